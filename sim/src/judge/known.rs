@@ -309,7 +309,9 @@ impl Known {
 
     /// COST: whether the fleet may be suspended: nobody has work.
     pub(super) fn may_sleep(&self) -> bool {
-        let works = |of: &Executor| of.registered && !of.idle && !of.refused;
+        // One that only the engine has spoken of is of no group, and keeps none awake.
+        let known = |of: &Executor| of.creates > 0 || of.shown.is_some();
+        let works = |of: &Executor| known(of) && of.registered && !of.idle && !of.refused;
         let goes =
             |of: &Executor| of.is_leaving() || of.lost.is_some() || of.end.is_some() || of.gone;
         let mut all = self.executors.values();

@@ -74,8 +74,10 @@ pub fn missing(truth: &Truth, rest: &Rest<'_>) -> Option<String> {
         true => there,
         false => truth.config.growing.max_executors.unwrap_or(u64::MAX),
     };
-    // ROLL: the new one comes first, where there is room for it.
-    if worse.is_some() && total < most {
+    // ROLL: the new one comes first, where there is room for it. FAIL-1: a fleet that has halted with everybody there makes none.
+    let mut groups = status.groups.values();
+    let makes = !groups.any(|group| group.unmet.contains_key(&Unmet::Halted));
+    if worse.is_some() && total < most && makes {
         return worse;
     }
     // More than that may be there where a late copy of a dead controller's create came: none is let go for it.

@@ -8,12 +8,15 @@ use evenkeel::core::{
     input::{EngineReport, Outcome, PodView},
     output::{Action, Notice, Why},
 };
+use std::collections::BTreeSet;
 
 /// The checker.
 #[derive(Clone, Debug, Default)]
 pub struct S4 {
     /// Who just registered.
     registered: Option<ExecutorId>,
+    /// Who was of an older template when its delete was decided: that is repeated, though the template is back by then.
+    outdated: BTreeSet<ExecutorId>,
 }
 
 impl Checker for S4 {
@@ -42,6 +45,10 @@ impl Checker for S4 {
                     return violated(format!(
                         "{executor} is deleted by name, though its UID is known"
                     ));
+                }
+                let pod = truth.pods.get(&executor.pod_name(&truth.fleet));
+                if *why == Why::Grow6 && pod.is_some_and(|pod| outdated(truth, *process, pod)) {
+                    self.outdated.insert(*executor);
                 }
                 wanted(truth, *process, *executor, *why)?;
                 if undrained(truth, *process, *executor, *why) {
@@ -86,6 +93,7 @@ impl Checker for S4 {
                     pod.view.node.is_none()
                         && waiting.all(|it| **it == *PodView::QUEUED)
                         && !outdated(truth, *process, pod)
+                        && !self.outdated.contains(executor)
                 });
                 // NEXT: others may get one.
                 let group = pod.and_then(|pod| pod.view.labels.group.as_ref());

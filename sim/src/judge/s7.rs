@@ -1,8 +1,12 @@
 //! S7: each end is told once, with its first cause; and what was no fault of the executor's is not charged to it.
 
-use super::{About, Checker, Fact, Rest, Result, Truth, truth::End, violated};
+use super::{
+    About, Checker, Fact, Rest, Result, Truth,
+    truth::{End, OWN_DISK_LIMIT},
+    violated,
+};
 use evenkeel::core::{
-    Output, Status,
+    Output, Status, ends,
     output::{Cause, Notice},
 };
 
@@ -20,15 +24,17 @@ impl Checker for S7 {
     }
 
     fn look(&mut self, fact: &Fact<'_>, truth: &Truth) -> Result {
-        let (process, executor, cause) = match fact {
+        let (process, executor, cause, evidence) = match fact {
             Fact::Said {
                 process,
                 output:
                     Output::Notice(Notice::Lost {
-                        executor, cause, ..
+                        executor,
+                        cause,
+                        evidence,
                     }),
                 ..
-            } => (process, executor, cause),
+            } => (process, executor, cause, evidence),
             Fact::Said {
                 process,
                 output: Output::Status(status),
@@ -132,7 +138,11 @@ impl Checker for S7 {
             .ends
             .get(executor)
             .filter(|(uid, _)| of.uid.as_ref() == Some(uid));
+        // Its node may end a pod for its own disk limit after something else has: nothing shows the first cause then.
+        let over_its_limit = matches!(shown, Some(End::Failed { .. }))
+            && ends::of(cause, evidence).is_some_and(|end| end.name == OWN_DISK_LIMIT);
         if let Some((_, End::Voluntary)) = truly
+            && !over_its_limit
             && matches!(cause, Cause::AppFailed { .. } | Cause::OomKilled)
         {
             return violated(format!(

@@ -111,13 +111,18 @@ pub enum End {
     Refused,
 }
 
+/// The end of a pod that wrote more than its template allows.
+pub(super) const OWN_DISK_LIMIT: &str = "own_disk_limit";
+
 /// What a view says of a pod's end: None where it goes on.
 pub(super) fn end_of(view: &PodView, gone: bool, all: bool) -> Option<End> {
     let finished = is_finished(view, all);
     if !finished && view.deleting.is_none() && !gone {
         return None;
     }
-    if !finished || view.deleting.is_some() || view.disruption.is_some() {
+    // One that its node ended for its own disk limit has failed, whoever else meant to put it out.
+    let put_out = view.disruption.is_some() && ends::shown(view).name != OWN_DISK_LIMIT;
+    if !finished || view.deleting.is_some() || put_out {
         return Some(End::Voluntary);
     }
     let exit_code = match &view.main {
