@@ -326,7 +326,7 @@ def test_a_task_that_kills_its_workers_is_told_how(make: Make) -> None:
         assert client.submit(sum, [1, 2]).result(timeout=60) == 3
 
 
-def test_a_worker_that_is_cut_off_is_given_up(make: Make) -> None:
+def test_a_worker_that_is_cut_off_is_given_up(make: Make, gate: Gate) -> None:
     cluster = make(1, scheduler_options={"dashboard_address": ":0", "allowed_failures": 0})
 
     def cut(dask_worker: Any) -> None:
@@ -334,12 +334,14 @@ def test_a_worker_that_is_cut_off_is_given_up(make: Make) -> None:
             await asyncio.sleep(600)
 
         type(dask_worker).close = hang
-        asyncio.get_running_loop().call_later(0.5, dask_worker.batched_stream.comm.abort)
+        opened = asyncio.get_running_loop().run_in_executor(None, gate.wait, None)
+        opened.add_done_callback(lambda _: dask_worker.batched_stream.comm.abort())
 
     with Client(cluster) as client:
         lasting = client.submit(time.sleep, 600)
         until(lambda: any(worker.executing for worker in cluster.scheduler.workers.values()))
         client.run(cut)
+        gate.open()
         with pytest.raises(KilledWorker) as error:
             lasting.result(timeout=60)
         if sys.version_info >= (3, 11):

@@ -5,8 +5,8 @@ from __future__ import annotations
 import asyncio
 import socket
 import threading
-import time
 from collections.abc import Callable, Iterator
+from types import SimpleNamespace
 
 import pytest
 
@@ -55,7 +55,25 @@ def requests() -> list[str]:
 
 
 @pytest.fixture
-def serve(requests: list[str]) -> Iterator[Serve]:
+def passes(monkeypatch: pytest.MonkeyPatch) -> Callable[[float], None]:
+    """Lets time pass for who listens. Else it does only by the pauses between connections, however slow the machine is."""
+    now = 0.0
+
+    def passes(seconds: float) -> None:
+        nonlocal now
+        now += seconds
+
+    def pause(_: object) -> float:
+        passes(0.1)
+        return 0.001
+
+    monkeypatch.setattr("dask_evenkeel.listener.time", SimpleNamespace(monotonic=lambda: now))
+    monkeypatch.setattr("dask_evenkeel.listener.Listener.pause", property(pause))
+    return passes
+
+
+@pytest.fixture
+def serve(requests: list[str], passes: Callable[[float], None]) -> Iterator[Serve]:
     """Gives these answers, each to one connection. Then nobody is there."""
     servers: list[threading.Thread] = []
 
@@ -73,7 +91,7 @@ def serve(requests: list[str]) -> Iterator[Serve]:
                             if isinstance(part, bytes):
                                 connection.sendall(part)
                             else:
-                                time.sleep(part)
+                                passes(part)
 
         servers.append(threading.Thread(target=run, daemon=True))
         servers[-1].start()

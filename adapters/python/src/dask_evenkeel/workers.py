@@ -17,13 +17,14 @@ from distributed.security import Security
 from distributed.system import MEMORY_LIMIT
 
 from dask_evenkeel.pool import Pool
+from dask_evenkeel.standby import EARLY
 
 #: What a process has to end in after it was asked to: nothing may be left 5 s after its notebook was killed.
 GRACE = 2
 #: Why a worker closes that is to begin anew.
 ANEW = "begin anew"
 #: All workers need the same, as those with a nanny have: Dask finds by hashes what belongs together.
-HASH_SEED = "6640"
+HASH_SEED = EARLY["PYTHONHASHSEED"]
 #: Where workers find the Dask settings of this program.
 SETTINGS = "DASK_INTERNAL_INHERIT_CONFIG"
 
