@@ -33,9 +33,12 @@ pub struct Place {
 impl Place {
     /// The one that the command line asks for, or a pool needs.
     pub async fn of(args: &RunArgs, file: &FleetFile) -> Result<Option<Self>, NoRun> {
-        let Some(at) = for_pools(args, file)?.or(args.listen) else {
+        let Some(at) = address(args, file)? else {
             return Ok(None);
         };
+        if pools(file) > 0 {
+            allow_many_connections();
+        }
         let refused = |why: &str| format!("--listen {at}: {why}");
         let token = args.token_file.as_deref().map(token).transpose()?;
         if token.is_none() && !at.ip().is_loopback() {
@@ -95,23 +98,31 @@ impl Place {
     }
 }
 
-/// Where the fleet has pools, their executors need the control API. Its address, where the command line names none.
-fn for_pools(args: &RunArgs, file: &FleetFile) -> Result<Option<SocketAddr>, NoRun> {
+/// How many of its groups are pools whose executors call in.
+fn pools(file: &FleetFile) -> usize {
     let groups = file.groups.keys().map(|group| file.config.group(group));
-    let pools = groups.filter(|group| group.pool).count();
-    if pools == 0 || file.cluster == ClusterKind::Fake {
-        return Ok(None);
-    }
-    // Each executor has a connection, and each hirer. Where the limit stays, connections wait until others have closed.
+    let calls = file.cluster != ClusterKind::Fake;
+    groups.filter(|group| group.pool && calls).count()
+}
+
+/// Each executor of a pool has a connection, and each hirer. Where the limit stays, connections wait until others have closed.
+fn allow_many_connections() {
     let files = getrlimit(Resource::Nofile);
     let most = files
         .maximum
         .map_or(MOST_FILES, |most| most.min(MOST_FILES));
     let current = files.current.map(|current| current.max(most));
     let _ = setrlimit(Resource::Nofile, Rlimit { current, ..files });
-    let why = match (args.listen, file.cluster) {
-        (Some(_), _) => return Ok(None),
-        (None, ClusterKind::Kube) => {
+}
+
+/// Where to listen: as the command line says, or on this machine where a pool needs it.
+fn address(args: &RunArgs, file: &FleetFile) -> Result<Option<SocketAddr>, NoRun> {
+    let pools = pools(file);
+    if args.listen.is_some() || pools == 0 {
+        return Ok(args.listen);
+    }
+    let why = match file.cluster {
+        ClusterKind::Kube => {
             "the pods of a pool call in by the control API: give --listen, --advertise and --token-file"
         }
         _ if pools < file.groups.len() => {

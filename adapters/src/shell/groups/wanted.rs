@@ -2,7 +2,9 @@
 //! another thread: a template is here before it is wished for.
 
 use crate::shell::{RequestMaker, rolls::Rolls};
-use crate::template::{CLAIM_PATH, ClaimPathError, PodTemplate, Template, names::is_label_value};
+use crate::template::{
+    CLAIM_PATH, ClaimPathError, PodTemplate, Template, Templates, names::is_label_value,
+};
 use evenkeel_core::{
     ExecutorId, Group, Span,
     config::{Fallback, GroupConfig},
@@ -65,25 +67,26 @@ impl Wanted {
         Arc::make_mut(&mut self.requests)
     }
 
-    /// The group may be made from this template, and from the same with the mark of its roll; its hash.
-    fn add_fallback(&mut self, group: &Group, template: Template) -> u64 {
+    /// The store, once it has that template with the mark of the group's roll.
+    fn with_rolled(&mut self, group: &Group, template: &Template) -> &mut Templates {
         let rolled = self.rolls.template(group, template.clone());
         let templates = &mut self.requests_mut().templates;
         templates.also(group.clone(), rolled);
-        templates.also(group.clone(), template)
+        templates
     }
 
-    /// The same for the group's own template.
+    /// The group is made from this template, or from the same with the mark of its roll; its hash.
     pub fn add_template(&mut self, group: &Group, template: Template) -> u64 {
-        self.add_fallback(group, template.clone());
-        let templates = &mut self.requests_mut().templates;
+        let templates = self.with_rolled(group, &template);
         templates.insert(group.clone(), template)
     }
 
     /// What a group may be made from beside its template; there before the knobs that name it.
     pub fn add_fallbacks(&mut self, group: &Group, all: Vec<(Span, Template)>) -> Vec<Fallback> {
         let added = all.into_iter().map(|(after, template)| Fallback {
-            template: self.add_fallback(group, template),
+            template: self
+                .with_rolled(group, &template)
+                .also(group.clone(), template),
             after,
         });
         added.collect()
