@@ -63,7 +63,8 @@ impl GroupFacts {
             return None;
         }
         let left = minimum.within.0.saturating_sub(self.gang.lacks(now).0);
-        Some(now.after(Span(left))).filter(|_| self.gang.rests_until(now).is_none())
+        // Where the time is over already, that is seen once more of it has passed.
+        Some(now.after(Span(left.max(1)))).filter(|_| self.gang.rests_until(now).is_none())
     }
 }
 
