@@ -226,11 +226,13 @@ impl<'a> Planner<'a> {
             Ramp::Governed => snapshot.governor.window,
             Ramp::Fixed { .. } => growing.max_in_flight,
         };
+        let kept: u64 = self.groups.iter().map(kept_until_terminated).sum();
+        let there = self.sum(|tally| tally.counting + tally.going);
         Room {
             window: window.saturating_sub(snapshot.governor.creates_in_flight),
-            pending: pending.saturating_sub(self.sum(Tally::in_the_way)),
+            pending: pending.saturating_sub(self.sum(Tally::in_the_way) + kept),
             crowded: self.is_crowded(),
-            executors: executors.saturating_sub(self.sum(|tally| tally.counting + tally.going)),
+            executors: executors.saturating_sub(there + kept),
             ids: if snapshot.incarnation() <= ID_PART_MAX {
                 (u64::from(ID_PART_MAX) + 1).saturating_sub(u64::from(snapshot.next))
             } else {
@@ -283,6 +285,14 @@ impl<'a> Planner<'a> {
             });
         }
     }
+}
+
+/// GROW-1, NEXT: how many of the places that a group has left it can fill only once their pods are gone.
+fn kept_until_terminated(standing: &Standing<'_>) -> u64 {
+    let facts = standing.facts;
+    let short = standing.aim().saturating_sub(standing.counting());
+    let missing = short.saturating_sub(facts.tally.holding.into());
+    facts.left.min(short).saturating_sub(missing)
 }
 
 impl Need<'_> {

@@ -48,14 +48,20 @@ impl Checker for S8 {
         let wanted = |group: &Group| known.groups.contains_key(group);
         let pending = truth.pending(known);
         let pending = pending.filter(|pod| pod.view.labels.group.as_ref().is_some_and(wanted));
-        let pending = pending.map(|pod| (pod.view.labels.group.as_ref(), pod.was_queued));
+        // NEXT: a group may fill the place that it has left for a trial, though a stranger's pod has crowded the fleet since.
+        let tries = !truth.config.group(group).fallbacks.is_empty();
+        let pending = pending.map(|pod| {
+            let strange = pod.executor.is_some_and(|id| !truth.ids.contains_key(&id));
+            let aside = pod.was_queued || (tries && strange);
+            (pod.view.labels.group.as_ref(), aside)
+        });
         let under_way = truth.counting_under_way(known).map(Some);
         let under_way = under_way.filter(|group| group.is_some_and(wanted));
         let under_way = under_way.map(|group| (group, false));
         let (mut all, mut same) = (1, 1);
-        for (its, was_queued) in pending.chain(under_way) {
+        for (its, aside) in pending.chain(under_way) {
             // Nobody is in the way of others from a queue; a controller may not know yet who was let out.
-            all += u64::from(!was_queued);
+            all += u64::from(!aside);
             same += u64::from(its == Some(group));
         }
         if of_group.is_some_and(|most| same > most) {
