@@ -336,6 +336,8 @@ impl Truth {
                 }
                 Action::DeleteClaim { name } => {
                     self.late_claims.remove(name);
+                    // The next controller may have given it to a pod by now.
+                    self.claims_lost |= *late;
                 }
                 _ => {}
             },
