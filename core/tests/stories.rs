@@ -137,80 +137,6 @@ fn an_end_does_not_wait_for_claims_that_go_by_themselves() {
     assert!(story.outputs.contains(&Output::Lease(LeaseWish::Remove)));
 }
 
-fn use_no_claims(story: &mut Story) {
-    story.reconfigure(|config| config.other_groups.claims = None);
-}
-
-/// CLAIM: no listing shows them any more, and they were left behind.
-#[test]
-fn claims_that_nobody_uses_any_more_go_with_their_executors() {
-    let mut story = Story::with(uses_claims, 1, Vec::new());
-    story.answer(done(0, None));
-    story.answer(done(0, None));
-    let runs = PodView {
-        claims: vec!["demo-claim-2-1".into()],
-        ..pod(NEW, 12, Phase::Running)
-    };
-    story.see(runs.clone());
-    use_no_claims(&mut story);
-    story.wait(1);
-    story.tell(Input::Relist);
-    story.list(21, vec![runs.clone()]);
-    assert_eq!(claims(&story.outputs)[1], [""; 0], "it is held");
-    story.tell(Input::Watched {
-        request: story.watch,
-        event: WatchEvent::Left(PodView {
-            revision: Revision::new(22).expect("not 0"),
-            deleting: Some(30),
-            ..runs
-        }),
-    });
-    assert_eq!(claims(&story.outputs)[1], ["demo-claim-2-1"]);
-}
-
-/// CLAIM, LIVE-4: nobody can make it any more, so its repeats were refused for ever, and a shutdown waited for them.
-#[test]
-fn an_unclear_claim_that_nobody_uses_any_more_is_deleted() {
-    let mut story = Story::with(uses_claims, 1, Vec::new());
-    story.answer(Outcome::Unclear(Failure::TimedOut));
-    use_no_claims(&mut story);
-    story.take();
-    story.wait(1000);
-    assert_eq!(claims(&story.outputs), [vec![], vec!["demo-claim-2-1"]]);
-}
-
-/// CLAIM, LIVE-4: who uses none any more may have given up the right to them, and a shutdown waited for them for ever.
-#[test]
-fn claims_that_may_not_be_deleted_are_let_be_where_none_are_used() {
-    let mut story = Story::with(uses_claims, 1, Vec::new());
-    story.answer(Outcome::Unclear(Failure::TimedOut));
-    story.set_target(0);
-    use_no_claims(&mut story);
-    story.wait(1000);
-    assert_eq!(claims(&story.outputs)[1], ["demo-claim-2-1"]);
-    story.desire(|change| change.shutdown = Some(Shutdown::Delete));
-    let refused = Refusal::NotPermitted("you may not".into());
-    story.answer(Outcome::Refused(refused));
-    story.list(21, Vec::new());
-    assert!(story.outputs.contains(&Output::Lease(LeaseWish::Remove)));
-}
-
-/// CLAIM, FAIL-3: each repeat was refused, and held the group for longer, though nobody needed the claim any more.
-#[test]
-fn a_claim_that_is_not_there_is_not_made_again_for_nobody() {
-    let mut story = Story::with(uses_claims, 1, Vec::new());
-    story.answer(Outcome::Unclear(Failure::TimedOut));
-    story.wait(1000);
-    story.answer(Outcome::Refused(Refusal::Quota("full".into())));
-    story.set_target(0);
-    story.wait(5000);
-    story.take();
-    story.tell(Input::Relist);
-    story.list(21, Vec::new());
-    story.wait(10_000);
-    assert_eq!(claims(&story.outputs), [[""; 0]; 2]);
-}
-
 /// CLAIM: a listing that was asked for before they were used shows none: that says nothing.
 #[test]
 fn a_listing_from_before_claims_were_used_is_not_waited_for() {
@@ -276,24 +202,6 @@ fn changed_knobs_hold_for_who_is_there() {
     assert_eq!(story.deletes().len(), 1);
     let now = story.controller.config();
     assert_eq!((now.engine, now.seed), (before.engine, before.seed));
-}
-
-/// FAIL-2: what a knob holds back comes at once when it is off.
-#[test]
-fn a_knob_that_is_off_holds_nobody_back() {
-    let short = |config: &mut Config| config.failing.short_life = Some(Span::seconds(60));
-    let mut story = Story::with(short, 1, Vec::new());
-    for sequence in 1..=2 {
-        assert_eq!(creates(&story.take()), 1);
-        let (id, revision) = (ExecutorId::new(2, sequence), 10 * u64::from(sequence));
-        story.see(pod(id, revision + 1, Phase::Running));
-        story.tell(Input::Engine(EngineReport::Registered(id)));
-        story.wait(11_000);
-        story.see(pod(id, revision + 2, Phase::Succeeded));
-    }
-    assert_eq!(creates(&story.take()), 0, "it ends too soon");
-    story.reconfigure(|config| config.failing.short_life = None);
-    assert_eq!(creates(&story.take()), 1);
 }
 
 /// A pod that waits for a node.
@@ -531,19 +439,6 @@ fn a_shutdown_before_the_lease_waits_for_it() {
     assert!(!story.outputs.contains(&Output::Finished));
     story.tell(held(2));
     story.list(10, vec![pod(OLD, 5, Phase::Running)]);
-    assert_eq!(story.deletes().len(), 1);
-}
-
-/// LIVE-4: it had begun to end while another one led; then its last wish won the lease, and its pods were left behind.
-#[test]
-fn a_shutdown_that_wins_the_lease_after_all_leaves_nothing() {
-    let there = || vec![pod(OLD, 5, Phase::Running)];
-    let mut story = Story::begin(1, there());
-    story.tell(Input::Lease(LeaseNews::HeldByOther));
-    story.now = Time(5_000);
-    story.desire(|change| change.shutdown = Some(Shutdown::Delete));
-    story.tell(held(3));
-    story.list(20, there());
     assert_eq!(story.deletes().len(), 1);
 }
 

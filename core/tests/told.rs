@@ -3,12 +3,12 @@
 use crate::story::{NEW, Story, creates, done, held, held_with, pod, uses_claims};
 use evenkeel_core::{
     Change, Config, ExecutorId, Input, Output, Span, Time, Uid,
-    config::{Fallback, Minimum, TooMany},
+    config::{Minimum, TooMany},
     input::{
         EngineReport, GroupWish, KillReason, LeaseNews, Memory, Outcome, Phase, PodView, Refusal,
         Shutdown, WatchEnd, WatchEvent,
     },
-    output::{Action, Cause, Evidence, LeaseWish, Notice},
+    output::{Action, Evidence, LeaseWish, Notice},
     plan::{Finding, Unmet},
     reconcile,
 };
@@ -220,21 +220,6 @@ fn without_the_lease_that_is_said_whatever_is_there() {
     }
 }
 
-/// FAIL-1: a halted fleet says so before anybody is missing.
-#[test]
-fn a_halted_fleet_that_has_everybody_says_so() {
-    const OLD: ExecutorId = ExecutorId::new(1, 1);
-    let none = |config: &mut Config| config.failing.max_failures = Some(0);
-    let mut story = Story::with(none, 2, vec![pod(OLD, 5, Phase::Running)]);
-    story.answer_newest_create(Outcome::Refused(Refusal::Invalid("no".into())));
-    assert_eq!(unmet(&story, Unmet::Halted), 1);
-    story.set_target(1);
-    assert!(says(&story, Unmet::Halted));
-    assert_eq!(unmet(&story, Unmet::Halted), 0);
-    story.desire(|change| change.resume_after_halt = true);
-    assert!(!says(&story, Unmet::Halted));
-}
-
 /// FAIL-1: with `back_off` nobody has to resume: one executor at a time is tried.
 #[test]
 fn a_fleet_with_too_many_failures_may_go_on_by_itself() {
@@ -426,22 +411,6 @@ fn who_appears_late_without_its_claim_goes() {
     assert_eq!(deleted(&story), [OLD]);
 }
 
-/// END-1: what the last view says, that of a pod that leaves the watch too, is the cause.
-#[test]
-fn the_view_of_its_going_tells_the_cause() {
-    let mut story = Story::begin(1, Vec::new());
-    story.see(pod(NEW, 12, Phase::Running));
-    story.tell(Input::Watched {
-        request: story.watch,
-        event: WatchEvent::Left(PodView {
-            disruption: Some("EvictionByEvictionAPI".into()),
-            deleting: Some(0),
-            ..pod(NEW, 13, Phase::Running)
-        }),
-    });
-    assert_eq!(story.lost(), [(NEW, Cause::Evicted)]);
-}
-
 /// ROLL: with another template the executors are outdated, and the first replacement is made at once.
 #[test]
 fn another_template_makes_executors_outdated() {
@@ -550,29 +519,6 @@ fn a_pause_is_written_down_before_the_lease_is_given_up() {
     assert_eq!(memory.groups["a"].rests, within.0);
     story.tell(Input::Lease(LeaseNews::Renewed { until }));
     assert_eq!(wishes(&mut story), [LeaseWish::GiveUp]);
-}
-
-/// NEXT: nobody gives way to a trial where that makes no room for it, as after `max_executors` was lowered.
-#[test]
-fn beyond_a_cap_nobody_gives_way() {
-    let give_way = |most| {
-        let knobs = |config: &mut Config| {
-            config.growing.max_executors = Some(most);
-            config.other_groups.fallbacks = vec![Fallback {
-                after: Span::seconds(60),
-                template: 8,
-            }];
-        };
-        let waits = (1..=4).map(|nth| {
-            let mut view = pod(ExecutorId::new(1, nth), nth.into(), Phase::Pending);
-            (view.node, view.labels.template) = (None, Some(8));
-            view
-        });
-        let mut story = Story::with(knobs, 5, waits.collect());
-        story.wait(600_000);
-        story.deletes().len()
-    };
-    assert_eq!((give_way(4), give_way(3)), (1, 0));
 }
 
 /// SHRINK-3: each is refused, and of ids that nobody gave out a few findings tell as much as all.

@@ -48,6 +48,10 @@ pub struct Written {
 pub enum Step {
     /// The engine sets targets.
     Target(BTreeMap<Group, u64>),
+    /// The fleet's keys are these from now on.
+    Config(Box<ConfigKeys>),
+    /// The groups' keys are these from now on; their targets and templates stay.
+    Groups(BTreeMap<Group, GroupKeys>),
     /// Watch events, one each, in the order written.
     Pods(Timed),
     /// A whole listing.
@@ -82,6 +86,8 @@ pub enum Step {
     ExpectWithin(Expect),
     /// What the status shows now.
     State(BTreeMap<Group, StateKeys>),
+    /// Whether the shutdown is over.
+    Finished(bool),
     /// How long until a plan could change by time alone.
     Wake(OrNever),
 }
@@ -239,6 +245,8 @@ impl Step {
     pub fn key(&self) -> &'static str {
         match self {
             Self::Target(_) => "target",
+            Self::Config(_) => "config",
+            Self::Groups(_) => "groups",
             Self::Pods(_) => "pods",
             Self::List(_) => "list",
             Self::Watch(_) => "watch",
@@ -256,6 +264,7 @@ impl Step {
             Self::Expect(_) => "expect",
             Self::ExpectWithin(_) => "expect_within",
             Self::State(_) => "state",
+            Self::Finished(_) => "finished",
             Self::Wake(_) => "wake",
         }
     }

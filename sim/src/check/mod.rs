@@ -1,12 +1,13 @@
 //! Scenario files: one story each, played against the real controller in virtual time, checked action by action.
 //!
-//! The rooms: `file` and `words` are what a file says, `play` goes through its steps, `stage` is what stands in for
-//! shell and cluster, `pods` what that cluster has shown, `done` what was done and how that compares.
+//! The rooms: `file` and `words` are what a file says, `settings` what its keys come to, `play` goes through its steps,
+//! `stage` is what stands in for shell and cluster, `pods` what that cluster has shown, `done` what was done and how that compares.
 
 mod done;
 mod file;
 mod play;
 mod pods;
+mod settings;
 mod stage;
 mod words;
 

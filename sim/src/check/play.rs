@@ -7,6 +7,7 @@ use super::{
         WatchStep, Written,
     },
     pods,
+    settings::{Settings, TEMPLATE},
     stage::{Endless, Stage, Told, word},
     words::{Id, PodPhase, Timed},
 };
@@ -24,9 +25,6 @@ use evenkeel::{
     template::FieldPath,
 };
 use std::collections::{BTreeMap, BTreeSet};
-
-/// The hash that stands for the template of a group whose story gives none.
-const TEMPLATE: u64 = 0x5ca1_ab1e_0ddb_a115;
 
 /// How a scenario went.
 pub struct Played {
@@ -52,21 +50,7 @@ pub struct Failed {
 pub fn play(document: &Document) -> Result<Played, FileError> {
     let file: ScenarioFile = document.decode()?;
     let written: Written = document.decode()?;
-    let mut config = file.config.config(&file.groups, 0);
-    config.jitter = false;
-    if !written.config.contains_key("relist_every") {
-        config.seeing.relist_every = None;
-    }
-    let silence = ["watch_silence", "watch_idle_timeout"];
-    let silence = silence.iter().any(|key| written.config.contains_key(*key));
-    if !silence {
-        config.seeing.watch_silence = Span(u64::MAX / 4);
-    }
-    for (group, keys) in &file.groups {
-        if let Some(knobs) = config.groups.get_mut(group) {
-            knobs.fallbacks = keys.fallbacks_of(TEMPLATE + 1..);
-        }
-    }
+    let settings = Settings::new(&file, &written);
     let limits = file.groups.iter().map(|(group, keys)| {
         let limit = keys
             .resources
@@ -81,12 +65,12 @@ pub fn play(document: &Document) -> Result<Played, FileError> {
         (group.clone(), view)
     });
     let templates = file.groups.keys().map(|group| (group.clone(), TEMPLATE));
-    let counts_view = written.config.contains_key("relist_every")
-        || silence
-        || file.steps.iter().any(|step| matches!(step, Step::Watch(_)));
+    let ends_watches = file.steps.iter().any(|step| matches!(step, Step::Watch(_)));
+    let counts_view = settings.has_timers() || ends_watches;
     let mut player = Player {
         document,
-        stage: Stage::new(config, limits.collect(), templates.collect()),
+        stage: Stage::new(settings.resolve(), limits.collect(), templates.collect()),
+        settings,
         wishes: BTreeMap::new(),
         suspended: false,
         groups: file.groups.keys().cloned().collect(),
@@ -98,7 +82,7 @@ pub fn play(document: &Document) -> Result<Played, FileError> {
     }
     let failed = player.run(&file)?;
     Ok(Played {
-        name: file.scenario,
+        name: file.scenario.clone(),
         failed,
         story: player.stage.story,
     })
@@ -107,6 +91,7 @@ pub fn play(document: &Document) -> Result<Played, FileError> {
 struct Player<'a> {
     document: &'a Document,
     stage: Stage,
+    settings: Settings<'a>,
     wishes: BTreeMap<Group, GroupWish>,
     suspended: bool,
     groups: Vec<Group>,
@@ -129,8 +114,8 @@ impl From<Endless> for Stop {
 
 type Done = Result<Option<Vec<String>>, Stop>;
 
-impl Player<'_> {
-    fn run(&mut self, file: &ScenarioFile) -> Result<Option<Failed>, FileError> {
+impl<'a> Player<'a> {
+    fn run(&mut self, file: &'a ScenarioFile) -> Result<Option<Failed>, FileError> {
         let fail = |step: usize, key: &'static str, what: Vec<String>| Failed { step, key, what };
         let endless = || {
             vec!["the controller does not come to rest at this moment; a story can have some 20,000 executors, and no more".to_owned()]
@@ -180,7 +165,7 @@ impl Player<'_> {
         Stop::File(Box::new(self.document.error(path, what)))
     }
 
-    fn step(&mut self, at: usize, step: &Step) -> Done {
+    fn step(&mut self, at: usize, step: &'a Step) -> Done {
         let stage = &mut self.stage;
         match step {
             Step::Target(targets) => {
@@ -195,6 +180,14 @@ impl Player<'_> {
                     change.groups.insert(group.clone(), wish.clone());
                 }
                 stage.tell_and_settle(Input::Desired(change))?;
+            }
+            Step::Config(keys) => {
+                self.settings.config = keys;
+                stage.reconfigure(self.settings.resolve())?;
+            }
+            Step::Groups(keys) => {
+                self.settings.groups = keys;
+                stage.reconfigure(self.settings.resolve())?;
             }
             Step::Pods(timed) => self.pods(at, timed)?,
             Step::List(timed) => {
@@ -310,6 +303,11 @@ impl Player<'_> {
                     self.compare_state(group, keys, &mut wrong);
                 }
                 return Ok(Some(wrong).filter(|wrong| !wrong.is_empty()));
+            }
+            Step::Finished(expected) => {
+                let got = stage.finished;
+                let what = format!("finished: expected {expected}, got {got}");
+                return Ok((got != *expected).then(|| vec![what]));
             }
             Step::Wake(expected) => {
                 let wake = stage.controller.plan_wake();

@@ -205,6 +205,15 @@ impl Stage {
         }
     }
 
+    /// Its settings are these from now on, and those of the next one.
+    pub fn reconfigure(&mut self, config: Config) -> Result<(), Endless> {
+        // The time until now has passed under the earlier ones.
+        self.tell_and_settle(Input::Wake)?;
+        self.controller.reconfigure(config);
+        self.config = self.controller.config().clone();
+        self.tell_and_settle(Input::Wake)
+    }
+
     /// Tells it, and lets it come to rest.
     pub fn tell_and_settle(&mut self, input: Input) -> Result<(), Endless> {
         self.tell(input);

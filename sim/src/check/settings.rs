@@ -1,0 +1,54 @@
+//! The controller's settings, from the keys of a scenario.
+
+use super::file::{ScenarioFile, Written};
+use evenkeel::{
+    core::{Config, Group, Span},
+    file::{ConfigKeys, GroupKeys},
+};
+use std::collections::BTreeMap;
+
+/// The hash that stands for the template of a group whose story gives none.
+pub const TEMPLATE: u64 = 0x5ca1_ab1e_0ddb_a115;
+
+/// The keys that hold now: those at the top of the file, or of the last step that gave others.
+pub struct Settings<'a> {
+    pub config: &'a ConfigKeys,
+    pub groups: &'a BTreeMap<Group, GroupKeys>,
+    relists: bool,
+    times_watches: bool,
+}
+
+impl<'a> Settings<'a> {
+    pub fn new(file: &'a ScenarioFile, written: &Written) -> Self {
+        let names = |key: &str| written.config.contains_key(key);
+        Self {
+            config: &file.config,
+            groups: &file.groups,
+            relists: names("relist_every"),
+            times_watches: names("watch_silence") || names("watch_idle_timeout"),
+        }
+    }
+
+    /// Whether time alone leads to listings or watches.
+    pub fn has_timers(&self) -> bool {
+        self.relists || self.times_watches
+    }
+
+    /// Without jitter, and without the timers that the top of the file does not name.
+    pub fn resolve(&self) -> Config {
+        let mut config = self.config.config(self.groups, 0);
+        config.jitter = false;
+        if !self.relists {
+            config.seeing.relist_every = None;
+        }
+        if !self.times_watches {
+            config.seeing.watch_silence = Span(u64::MAX / 4);
+        }
+        for (group, keys) in self.groups {
+            if let Some(knobs) = config.groups.get_mut(group) {
+                knobs.fallbacks = keys.fallbacks_of(TEMPLATE + 1..);
+            }
+        }
+        config
+    }
+}

@@ -1,0 +1,14 @@
+scenario: what was counted stays so while there is no limit, and the count goes on from there
+about: COST
+config: {max_executor_hours: 1}
+groups: {default: {target: 1}}
+steps:
+- pods: {1: running}
+- engine: {registered: [1]}
+- advance: 30m
+- config: {}
+- advance: 1h
+- state: {default: {executor_seconds: 1800}}
+- config: {max_executor_hours: 1}
+- advance: 1s
+- state: {default: {executor_seconds: 1801}}

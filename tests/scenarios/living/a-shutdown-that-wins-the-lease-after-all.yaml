@@ -1,0 +1,11 @@
+scenario: a shutdown that began while another driver led, and then wins the lease, leaves nothing behind
+about: LIVE-4
+groups: {default: {target: 1}}
+adopt: {"1-1": running}
+steps:
+- lease: lost
+- advance: 5s
+- shutdown: delete
+- lease: won
+- list: {"1-1": running}
+- expect_within: {delete: ["1-1"]}
