@@ -12,7 +12,7 @@ mod stage;
 
 pub use cases::{Case, run};
 pub use command::{Child, Command, Ended, Line, binary, cargo_build};
-pub use counts::{Creates, created, creates, doubled, names, per_second, rate};
+pub use counts::{Creates, created, creates, doubled, names, per_second, rate, reads_until_leased};
 pub use kept::{Kept, MENDED, lost};
 pub use link::{Link, Trouble};
 pub use outside::Outside;

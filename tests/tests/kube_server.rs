@@ -11,7 +11,10 @@ use evenkeel::{
     port::{Cluster, LeaseError, LeaseRequest, LeaseSpec, ListWish, Request},
     template::{Place, PodTemplate, ShortTemplate},
 };
-use evenkeel_tests::control_plane::{Admin, ControlPlane, assets, skips, skips_kubectl};
+use evenkeel_tests::{
+    control_plane::{Admin, ControlPlane, assets, skips, skips_kubectl},
+    end_to_end::until,
+};
 use futures::future::LocalBoxFuture;
 use libtest_mimic::{Arguments, Trial};
 use serde_json::{Value, json};
@@ -554,8 +557,13 @@ async fn kubeconfigs(plane: &ControlPlane) {
         }
         folders.push(folder);
     }
-    // The last of them may not be written yet.
-    tokio::time::sleep(Duration::from_secs(1)).await;
+    // The log is written after the answer: all are in it when a later request is.
+    let last = plane.admin().get("/api/v1/namespaces/last/pods").await;
+    last.expect("a list");
+    until("the log has all", Duration::from_secs(60), async || {
+        plane.audit().iter().any(|it| it.namespace() == "last")
+    })
+    .await;
     let audit = plane.audit();
     let mut wrong = Vec::new();
     for (number, case) in table.iter().enumerate() {

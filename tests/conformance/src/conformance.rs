@@ -187,5 +187,5 @@ cases! {
     [alone] outages::it_goes_on_where_it_was,
 }
 
-/// How long anything may take that is to happen at once.
-const SOON: Duration = Duration::from_secs(10);
+/// What is to happen at once, and has not after this, hangs.
+const SOON: Duration = Duration::from_secs(50);

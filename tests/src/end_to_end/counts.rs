@@ -1,4 +1,4 @@
-//! What the audit log says of a fleet: which creates there were, and how fast.
+//! What the audit log says of a fleet: which creates there were, how fast, and how its lease was taken.
 
 use crate::control_plane::AuditEvent;
 use jiff::Timestamp;
@@ -80,4 +80,26 @@ pub fn rate(created: &[Creates]) -> Option<f64> {
 #[allow(clippy::cast_precision_loss, reason = "a few thousand pods")]
 pub fn per_second(created: &[Creates]) -> f64 {
     rate(created).map_or(0.0, |seconds| created.len() as f64 / seconds)
+}
+
+/// How often the lease in that namespace was read after that moment, until it was written. None: it was not written.
+///
+/// Whoever waits for a lease reads it again and again: this tells whether one waited, however slow the machine is.
+#[must_use]
+pub fn reads_until_leased(
+    audit: &[AuditEvent],
+    namespace: &str,
+    after: Timestamp,
+) -> Option<usize> {
+    let mut requests: Vec<_> = audit
+        .iter()
+        .filter(|event| event.resource() == "leases" && event.namespace() == namespace)
+        .filter(|event| event.requested > after)
+        .collect();
+    requests.sort_by_key(|event| event.requested);
+    let read = requests.iter().position(|event| event.verb == "get")?;
+    // A write before the first read is a late one of its last holder.
+    requests[read..]
+        .iter()
+        .position(|event| event.verb != "get")
 }

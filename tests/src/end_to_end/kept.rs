@@ -64,6 +64,20 @@ impl Kept {
         assert!(pods < self.target, "too late for a ramp: {pods} pods");
     }
 
+    /// Holds the command in the middle of its ramp until that is done, however long it takes.
+    pub async fn meets_in_a_ramp(&self, fault: impl Future<Output = ()>) {
+        self.grows_to(10).await;
+        self.child.signal(Signal::STOP);
+        fault.await;
+        self.child.signal(Signal::CONT);
+    }
+
+    /// Waits until its group is short of executors for that reason, as the status names it.
+    pub async fn is_short_by(&mut self, reason: &str) {
+        let short = |line: &Line| line.json["groups"]["workers"]["unmet"][reason].is_object();
+        self.child.line(reason, PATIENCE, short).await;
+    }
+
     /// Deletes so many of its pods behind its back; whose they were.
     pub async fn loses(&self, admin: &Admin, pods: usize) -> BTreeSet<String> {
         let mut all = self.fleet.pods().await;

@@ -1,26 +1,30 @@
 //! The cluster refuses, or takes executors away.
 
 use crate::{TARGET, config};
+use evenkeel::port::{Cluster, ListWish};
 use evenkeel_tests::end_to_end::{Kept, Stage, rights, until};
 use serde_json::json;
 use std::{collections::BTreeSet, time::Duration};
-use tokio::time::sleep;
 
-/// How long PodGC may take to miss a node.
-const ORPHANED: Duration = Duration::from_secs(150);
+/// How long the cluster's controllers may take: PodGC needs a minute to miss a node.
+const PATIENCE: Duration = Duration::from_secs(150);
 
 /// A quota comes in the middle of a ramp, and is raised.
 pub async fn quota_in_a_ramp(stage: &mut Stage) {
     let fleet = stage.fleet("quota").await;
     let path = format!("/api/v1/namespaces/{}/resourcequotas", fleet.name);
     let quota = |pods: usize| json!({"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "few"}, "spec": {"hard": {"pods": pods.to_string()}}});
-    let kept = Kept::start(fleet, TARGET, config(), stage.kubeconfig());
-    kept.grows_to(10).await;
-    let made = stage.admin.post(&path, &quota(20)).await;
-    made.expect("made");
-    sleep(Duration::from_secs(5)).await;
-    let pods = kept.fleet.outside.pods();
-    assert!(pods < TARGET, "no quota held {pods} pods");
+    let mut kept = Kept::start(fleet, TARGET, config(), stage.kubeconfig());
+    kept.meets_in_a_ramp(async {
+        stage.admin.post(&path, &quota(20)).await.expect("made");
+        until("the quota is counted", PATIENCE, async || {
+            let quota = stage.admin.get(&format!("{path}/few")).await;
+            quota.is_ok_and(|quota| quota["status"]["used"]["pods"].is_string())
+        })
+        .await;
+    })
+    .await;
+    kept.is_short_by("quota").await;
     let raised = stage
         .admin
         .merge(&format!("{path}/few"), &quota(TARGET))
@@ -33,12 +37,17 @@ pub async fn quota_in_a_ramp(stage: &mut Stage) {
 pub async fn rights_withdrawn(stage: &mut Stage) {
     const USER: &str = "nobody-much";
     let kubeconfig = stage.user(USER, rights()).await;
-    let kept = Kept::start(stage.fleet("rights").await, TARGET, config(), &kubeconfig);
-    kept.grows_to(10).await;
-    stage.user(USER, json!([])).await;
-    sleep(Duration::from_secs(5)).await;
-    let pods = kept.fleet.outside.pods();
-    assert!(pods < TARGET, "{pods} pods were made without a right to");
+    let mut kept = Kept::start(stage.fleet("rights").await, TARGET, config(), &kubeconfig);
+    let cluster = kept.fleet.cluster(&kubeconfig).await;
+    kept.meets_in_a_ramp(async {
+        stage.user(USER, json!([])).await;
+        until("the server goes by that", PATIENCE, async || {
+            cluster.list(ListWish::default()).await.is_err()
+        })
+        .await;
+    })
+    .await;
+    kept.is_short_by("not_permitted").await;
     stage.user(USER, rights()).await;
     kept.is_well_without(stage, &BTreeSet::new()).await;
 }
@@ -74,7 +83,7 @@ pub async fn node_deleted(stage: &mut Stage) {
     let path = format!("/api/v1/nodes/{node}");
     let gone = stage.admin.delete(&path, &json!({})).await;
     gone.expect("deleted");
-    until("its pods are collected", ORPHANED, async || {
+    until("its pods are collected", PATIENCE, async || {
         let left = kept.fleet.pods().await;
         !left.iter().any(|pod| on_it.contains(&**pod))
     })

@@ -1,30 +1,16 @@
 //! The command is killed at a create, started again, and killed again: the fleet comes out as if nothing had been.
 
 use crate::{PATIENCE, set};
-use evenkeel_tests::{
-    control_plane::AuditEvent,
-    end_to_end::{Command, Moment, Stage, USER, Write, created, doubled, names, until},
+use evenkeel_tests::end_to_end::{
+    Command, Moment, Stage, Write, created, doubled, names, reads_until_leased, until,
 };
-use jiff::{SignedDuration, Timestamp};
+use jiff::Timestamp;
 use serde_json::json;
 use std::time::Duration;
 
 const TARGET: usize = 200;
 const FULL: [u64; 10] = [1, 20, 40, 60, 80, 100, 120, 140, 160, 180];
 const SHORT: [u64; 4] = [1, 60, 120, 180];
-
-/// The command's first write after that moment: each life writes its lease before all else. (Creates that the dead one
-/// had sent may still land.)
-fn first_write(audit: &[AuditEvent], namespace: &str, after: Timestamp) -> Option<Timestamp> {
-    let writes = audit.iter().filter(|event| {
-        event.user() == USER
-            && event.namespace() == namespace
-            && event.resource() == "leases"
-            && ["create", "update"].contains(&event.verb.as_str())
-            && event.requested > after
-    });
-    writes.map(|event| event.requested).min()
-}
 
 /// At ten moments of a ramp up to 200, half of them with the create sent and half with it answered.
 pub async fn killed_at_every_post(stage: &mut Stage) {
@@ -75,22 +61,10 @@ pub async fn killed_at_every_post(stage: &mut Stage) {
     assert_eq!(doubled(&made), Vec::<&str>::new());
     assert!(pods.iter().all(|pod| names(&made).contains(&**pod)));
 
-    let mut slowest = SignedDuration::ZERO;
     for start in &starts[1..] {
-        let write = first_write(&audit, "killed", *start).expect("each life writes its lease");
-        slowest = slowest.max(write.duration_since(*start));
+        let reads = reads_until_leased(&audit, "killed", *start);
+        assert_eq!(reads, Some(1), "it takes a dead one's lease at first sight");
     }
-    eprintln!(
-        "killed_at_every_post: {} kills, {} pods made for {TARGET}, at most {} live; the slowest restart wrote after {} ms",
-        moments.len(),
-        made.len(),
-        fleet.outside.most(),
-        slowest.as_millis()
-    );
-    assert!(
-        slowest <= SignedDuration::from_secs(2),
-        "{slowest} until a restart wrote"
-    );
     // A create that was held until its sender was dead may land when the next one has counted: one too many, for a while.
     let late = moments.len().div_ceil(2);
     assert!(made.len() <= TARGET + late, "{} made", made.len());

@@ -1,6 +1,6 @@
 //! A configuration that leads nowhere: one line that says so, and a status that says whose fault it is.
 
-use evenkeel_tests::end_to_end::{Command, Fleet, Stage};
+use evenkeel_tests::end_to_end::{Command, Fleet, Line, Stage};
 use rustix::process::Signal;
 use serde_json::{Value, json};
 use std::{net::TcpListener, path::Path, time::Duration};
@@ -94,8 +94,9 @@ pub async fn nowhere(stage: &mut Stage) {
         text.contains("the time is over: the fleet was not kept"),
         "{text}"
     );
-    let run = run().start();
-    tokio::time::sleep(Duration::from_secs(3)).await;
+    let mut run = run().start();
+    let missing = |line: &Line| line.text.contains("its namespace does not exist");
+    run.line("it says why", crate::PATIENCE, missing).await;
     run.signal(Signal::INT);
     assert!(run.ended(SOON).await.code().is_some());
 }

@@ -1,10 +1,10 @@
 //! Two commands of one fleet, started at once.
 
 use crate::PATIENCE;
-use evenkeel_tests::end_to_end::{Child, Stage, created, doubled, until};
+use evenkeel_tests::end_to_end::{Child, Stage, created, doubled, reads_until_leased, until};
+use jiff::Timestamp;
 use rustix::process::Signal;
 use serde_json::json;
-use std::time::{Duration, Instant};
 
 const TARGET: usize = 50;
 
@@ -42,8 +42,8 @@ pub async fn two_at_once(stage: &mut Stage) {
     assert!(told.text().contains("lease"), "{}", told.text());
     fleet.outside.has_and_had_at_most(TARGET).await;
 
-    let killed = Instant::now();
     first.kill().await;
+    let killed = Timestamp::now();
     for pod in fleet.pods().await.iter().take(5) {
         let path = format!("{}/{pod}", fleet.pods_path());
         stage
@@ -55,21 +55,15 @@ pub async fn two_at_once(stage: &mut Stage) {
     second
         .line("it makes good", PATIENCE, |line| line.is("action"))
         .await;
-    let took = killed.elapsed();
-    eprintln!(
-        "two_at_once: the other acted {:.1} s after the kill",
-        took.as_secs_f64()
-    );
-    // It tries every fifth of the lease's 15 s.
-    assert!(
-        took < Duration::from_secs(5),
-        "the other acted after {took:?}"
-    );
     second
         .line("it is at its target", PATIENCE, |line| line.at_target())
         .await;
     fleet.outside.has_and_had_at_most(TARGET).await;
-    let made = created(&stage.plane.audit(), "two");
+    let audit = stage.plane.audit();
+    // None: its look was under way, and all that came after is a write.
+    let reads = reads_until_leased(&audit, "two", killed);
+    assert!(reads <= Some(1), "it waited for a dead one: {reads:?}");
+    let made = created(&audit, "two");
     assert_eq!((made.len(), doubled(&made)), (TARGET + 5, vec![]));
 
     second.signal(Signal::TERM);

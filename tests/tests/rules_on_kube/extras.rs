@@ -270,6 +270,10 @@ pub async fn memory_not_grown(stage: &mut Stage) {
             .handle
             .metric(executor, "memory", used)
             .expect("runs");
+        until("it was asked for", PATIENCE, async || {
+            !resizes(stage, "not-grown").is_empty()
+        })
+        .await;
         tokio::time::sleep(std::time::Duration::from_secs(1)).await;
     }
     // KWOK's pods do not say what they have.

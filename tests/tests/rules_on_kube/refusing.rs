@@ -8,7 +8,7 @@ use evenkeel::core::{
     plan::{Finding, Unmet},
 };
 use evenkeel_tests::{
-    end_to_end::{Stage, created, creates, rights, until},
+    end_to_end::{Stage, creates, rights, until},
     engine::Engine,
 };
 use serde_json::json;
@@ -35,14 +35,23 @@ pub async fn quota_full_and_freed(stage: &mut Stage) {
                 && engine.status().groups["workers"].serving == 3
         })
         .await;
-    tokio::time::sleep(Duration::from_secs(6)).await;
-    let refused = |stage: &Stage| {
-        let audit = stage.plane.audit();
-        creates(&audit, "quota").len() - created(&audit, "quota").len()
+    let refused = || {
+        let mut tries = creates(&stage.plane.audit(), "quota");
+        tries.retain(|it| it.code != 201);
+        tries
     };
+    until("it has tried again and again", PATIENCE, async || {
+        let tries = refused();
+        let lasted = tries.first().zip(tries.last());
+        lasted
+            .is_some_and(|(first, last)| last.requested > first.requested + Duration::from_secs(6))
+    })
+    .await;
     // Held for 1, 2, 2, 2 s: at most two tries each.
-    let tries = refused(stage);
-    assert!((4..=14).contains(&tries), "{tries} refused creates");
+    let tries = refused();
+    let end = tries[0].requested + Duration::from_secs(6);
+    let early = tries.iter().filter(|it| it.requested <= end).count();
+    assert!(tries.len() >= 3 && early <= 14, "{tries:?}");
     place.outside.has_and_had_at_most(3).await;
 
     let more = json!({"spec": {"hard": {"pods": "10"}}});

@@ -1,6 +1,6 @@
 //! The link that has troubles when a test says so.
 
-use evenkeel_tests::end_to_end::{Link, Trouble};
+use evenkeel_tests::end_to_end::{Link, Trouble, until};
 use std::{
     io::ErrorKind,
     sync::{
@@ -16,6 +16,7 @@ use tokio::{
 };
 
 const SOON: Duration = Duration::from_millis(300);
+const PATIENCE: Duration = Duration::from_secs(60);
 
 /// A server that sends back what it gets, and counts it.
 async fn echo() -> (u16, Arc<AtomicUsize>) {
@@ -38,13 +39,20 @@ async fn echo() -> (u16, Arc<AtomicUsize>) {
     (port, arrived)
 }
 
-/// Says something, and waits a little for the answer: None where none comes.
-async fn says(client: &mut TcpStream) -> Option<std::io::Result<usize>> {
+/// Says something, and waits for the answer.
+async fn says(client: &mut TcpStream) -> std::io::Result<usize> {
+    client.write_all(b"hello").await?;
     let mut buffer = [0; 16];
-    if let Err(error) = client.write_all(b"hello").await {
-        return Some(Err(error));
-    }
-    timeout(SOON, client.read(&mut buffer)).await.ok()
+    let answer = timeout(PATIENCE, client.read(&mut buffer)).await;
+    answer.expect("an answer")
+}
+
+/// Waits until so many bytes have arrived, and a little for more.
+async fn have_arrived(arrived: &AtomicUsize, bytes: usize) -> bool {
+    let count = || arrived.load(Ordering::SeqCst);
+    until("they arrive", PATIENCE, async || count() >= bytes).await;
+    tokio::time::sleep(SOON).await;
+    count() == bytes
 }
 
 #[tokio::test]
@@ -55,7 +63,7 @@ async fn each_trouble_is_what_it_says() {
         let mut client = TcpStream::connect(("127.0.0.1", link.port()))
             .await
             .expect("the link listens");
-        assert!(matches!(says(&mut client).await, Some(Ok(5))));
+        assert!(matches!(says(&mut client).await, Ok(5)));
         arrived.store(0, Ordering::SeqCst);
         client
     };
@@ -63,22 +71,21 @@ async fn each_trouble_is_what_it_says() {
     let mut client = reach().await;
     link.has(Trouble::Slow(SOON / 4));
     let began = Instant::now();
-    assert!(matches!(says(&mut client).await, Some(Ok(5))));
+    assert!(matches!(says(&mut client).await, Ok(5)));
     assert!(began.elapsed() >= SOON / 2);
 
     link.has(Trouble::Cut);
-    assert!(matches!(says(&mut client).await, Some(Ok(0) | Err(_))));
+    assert!(matches!(says(&mut client).await, Ok(0) | Err(_)));
 
     link.has(Trouble::None);
     let mut client = reach().await;
     link.has(Trouble::Reset);
-    let answer = says(&mut client).await.expect("it is told");
+    let answer = says(&mut client).await;
     assert_eq!(
         answer.map_err(|error| error.kind()),
         Err(ErrorKind::ConnectionReset)
     );
-    tokio::time::sleep(SOON).await;
-    assert_eq!(arrived.load(Ordering::SeqCst), 5);
+    assert!(have_arrived(&arrived, 5).await);
 
     for (trouble, arrives, after) in [
         (Trouble::Silent, 0, 0),
@@ -88,12 +95,12 @@ async fn each_trouble_is_what_it_says() {
         link.has(Trouble::None);
         let mut client = reach().await;
         link.has(trouble);
-        assert!(says(&mut client).await.is_none(), "{trouble:?}");
-        assert_eq!(arrived.load(Ordering::SeqCst), arrives, "{trouble:?}");
+        let answer = timeout(SOON, says(&mut client)).await;
+        assert!(answer.is_err(), "{trouble:?}");
+        assert!(have_arrived(&arrived, arrives).await, "{trouble:?}");
         drop(client);
         link.has(Trouble::None);
-        tokio::time::sleep(SOON).await;
-        assert_eq!(arrived.load(Ordering::SeqCst), after, "{trouble:?}");
+        assert!(have_arrived(&arrived, after).await, "{trouble:?}");
     }
 }
 
@@ -107,9 +114,9 @@ async fn it_can_lead_elsewhere() {
             .expect("the link listens")
     };
     let mut client = reach().await;
-    assert!(matches!(says(&mut client).await, Some(Ok(5))));
+    assert!(matches!(says(&mut client).await, Ok(5)));
     link.lead_to(other);
-    assert!(matches!(says(&mut client).await, Some(Ok(0) | Err(_))));
-    assert!(matches!(says(&mut reach().await).await, Some(Ok(5))));
+    assert!(matches!(says(&mut client).await, Ok(0) | Err(_)));
+    assert!(matches!(says(&mut reach().await).await, Ok(5)));
     assert_eq!(arrived.load(Ordering::SeqCst), 5);
 }

@@ -8,6 +8,7 @@ use evenkeel::{
 };
 use futures::{StreamExt, stream};
 use serde_json::{Value, json};
+use tokio::time::Instant;
 
 /// The claim of that number, as a fleet makes it.
 fn claim(number: u32, fleet: &str) -> Value {
@@ -36,10 +37,16 @@ async fn make_claim(stage: &dyn Stage, manifest: &Value) -> Outcome {
     stage.cluster().execute(request).await
 }
 
+/// Again where a slow server did not show the claim in time, as the core does it: nothing was written then.
 async fn delete_claim(stage: &dyn Stage, number: u32) -> Outcome {
-    let name = claim_name(number).into();
-    let request = Request::DeleteClaim { name };
-    stage.cluster().execute(request).await
+    for _ in 0..60 {
+        let name = claim_name(number).into();
+        let outcome = stage.cluster().execute(Request::DeleteClaim { name }).await;
+        if outcome != Outcome::Refused(Refusal::TooLate) {
+            return outcome;
+        }
+    }
+    panic!("it is always too late");
 }
 
 async fn with_claims(stage: &dyn Stage) -> Listing {
@@ -51,6 +58,7 @@ async fn with_claims(stage: &dyn Stage) -> Listing {
 }
 
 pub(super) async fn one_made_is_listed_as_it_is(stage: &dyn Stage) {
+    let began = Instant::now();
     let (_, revision) = done(&make_claim(stage, &claim(1, FLEET)).await);
     let listing = with_claims(stage).await;
     let view = &listing.claims[0];
@@ -60,7 +68,7 @@ pub(super) async fn one_made_is_listed_as_it_is(stage: &dyn Stage) {
         (view.revision, view.deleting, view.class.clone()),
         (revision, false, None)
     );
-    assert!(view.age_ms <= 2_000, "{}", view.age_ms);
+    assert_age(view.age_ms, 0, began);
     let mut classy = claim(2, FLEET);
     classy["spec"]["storageClassName"] = json!("fast");
     done(&make_claim(stage, &classy).await);

@@ -7,6 +7,7 @@ use evenkeel::port::ListWish;
 use futures::{StreamExt, stream};
 use serde_json::json;
 use std::time::Duration;
+use tokio::time::Instant;
 
 pub(super) async fn nothing_there_is_an_empty_listing(stage: &dyn Stage) {
     let first = list(stage).await;
@@ -116,17 +117,14 @@ pub(super) async fn a_listing_is_not_older_than_an_answer(stage: &dyn Stage) {
 }
 
 pub(super) async fn a_pod_is_as_old_as_the_server_says(stage: &dyn Stage) {
+    let began = Instant::now();
     make(stage, 1).await;
-    let young = list(stage).await.pods[0].age_ms;
+    assert_age(list(stage).await.pods[0].age_ms, 0, began);
     stage.pass(Duration::from_secs(3)).await;
-    let old = list(stage).await.pods[0].age_ms;
-    // Both ends are in whole seconds.
-    assert!(young <= 2_000, "{young}");
-    assert!((2_000..=6_000).contains(&old), "{old}");
+    assert_age(list(stage).await.pods[0].age_ms, 2, began);
 
     let mut watch = Watching::from_now(stage).await;
     stage.pass(Duration::from_secs(2)).await;
     stage.run(&name(1)).await;
-    let seen = watch.seen().await.age_ms;
-    assert!((4_000..=9_000).contains(&seen), "{seen}");
+    assert_age(watch.seen().await.age_ms, 4, began);
 }

@@ -13,6 +13,7 @@ use evenkeel::{
 use futures::{StreamExt, stream::BoxStream};
 use serde_json::{Value, json};
 use std::time::Duration;
+use tokio::time::Instant;
 
 /// The name of executor `1-sequence`'s pod.
 pub(super) fn name(sequence: u32) -> String {
@@ -179,4 +180,12 @@ impl Watching {
     pub(super) async fn is_over(&mut self) -> bool {
         self.0.next().await.is_none()
     }
+}
+
+/// What was made after `began` is shown with an age of at least so many seconds, and no older than it can be.
+#[track_caller]
+pub(super) fn assert_age(age_ms: u64, least: u64, began: Instant) {
+    // Both ends of an age are in whole seconds.
+    let ages = Duration::from_secs(least)..=began.elapsed() + Duration::from_secs(2);
+    assert!(ages.contains(&Duration::from_millis(age_ms)), "{age_ms} ms");
 }
