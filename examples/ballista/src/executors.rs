@@ -36,6 +36,9 @@ impl ClusterState for Executors {
         for id in self.fleet.leaving().await.unwrap_or_default() {
             alive.remove(&id.to_string());
         }
+        for job in jobs.values() {
+            crate::repair::forget_stale_files(&mut *job.execution_graph.write().await)?;
+        }
         self.known
             .bind_schedulable_tasks(policy, jobs, Some(alive))
             .await

@@ -6,6 +6,7 @@
 mod executor;
 mod executors;
 mod query;
+mod repair;
 mod scheduler;
 mod tables;
 
