@@ -130,10 +130,13 @@ impl<'a> Planner<'a> {
         let back = back.filter(|_| self.gate.decides() && !stopped);
         self.wake_at(back, WakeReason::StartTimeout);
         let tally = &facts.tally;
-        let short = standing.aim().saturating_sub(standing.counting());
-        let waiting = short.min(u64::from(tally.holding));
-        self.lacks(place, Unmet::WaitingForTermination, waiting, None);
-        let mut missing = short - waiting;
+        self.lacks(
+            place,
+            Unmet::WaitingForTermination,
+            standing.waiting(),
+            None,
+        );
+        let mut missing = standing.missing();
         let (failing, startup) = (&config.failing, &facts.startup);
         let (held_back, until) = startup.held_back(failing, now, standing.target, missing);
         self.lacks(place, Unmet::BackingOff, held_back, until);
@@ -289,10 +292,8 @@ impl<'a> Planner<'a> {
 
 /// GROW-1, NEXT: how many of the places that a group has left it can fill only once their pods are gone.
 fn kept_until_terminated(standing: &Standing<'_>) -> u64 {
-    let facts = standing.facts;
-    let short = standing.aim().saturating_sub(standing.counting());
-    let missing = short.saturating_sub(facts.tally.holding.into());
-    facts.left.min(short).saturating_sub(missing)
+    let left = standing.facts.left.min(standing.short());
+    left.saturating_sub(standing.missing())
 }
 
 impl Need<'_> {

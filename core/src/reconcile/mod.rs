@@ -260,6 +260,20 @@ impl<'a> Standing<'a> {
         u64::from(self.facts.tally.counting)
     }
 
+    fn short(&self) -> u64 {
+        self.aim().saturating_sub(self.counting())
+    }
+
+    /// How many of those that it is short of can be made only once a pod is gone (GROW-1).
+    fn waiting(&self) -> u64 {
+        self.short().min(self.facts.tally.holding.into())
+    }
+
+    /// How many of them need not wait for that.
+    fn missing(&self) -> u64 {
+        self.short() - self.waiting()
+    }
+
     fn excess(&self) -> u64 {
         self.counting().saturating_sub(self.aim())
     }
