@@ -45,6 +45,8 @@ pub struct Truth {
     pub calm: Option<Time>,
     /// Claims were deleted: what waits for one may be given up for that, and only the controller knows when it saw it.
     pub claims_lost: bool,
+    /// The same of single claims, whose delete landed late: the next controller may have given them to a pod by then.
+    deleted_late: BTreeSet<Name>,
     /// Claims that were made by a create that landed after its controller had been told that it failed, and that nobody
     /// deleted since: none can know of them once the last pod is gone.
     pub late_claims: BTreeSet<Name>,
@@ -174,6 +176,7 @@ impl Truth {
             ends: BTreeMap::new(),
             calm: None,
             claims_lost: false,
+            deleted_late: BTreeSet::new(),
             late_claims: BTreeSet::new(),
             late_pods: BTreeSet::new(),
         }
@@ -195,9 +198,13 @@ impl Truth {
         names.iter().filter_map(|name| self.pods.get(name))
     }
 
+    fn may_lack(&self, claims: &[Name]) -> bool {
+        let lost = |claim| self.claims_lost || self.deleted_late.contains(claim);
+        claims.iter().any(lost)
+    }
+
     fn counts(&self, known: &Known, pod: &TruePod) -> bool {
-        let claim_lost =
-            self.claims_lost && pod.view.phase == Phase::Pending && !pod.view.claims.is_empty();
+        let claim_lost = pod.view.phase == Phase::Pending && self.may_lack(&pod.view.claims);
         let stays = |of: &Executor| !of.is_leaving() && !of.was_shown_ended();
         let alive = pod.is_alive() && pod.view.disruption.is_none();
         alive && !claim_lost && answered_for(known, pod).is_some_and(stays)
@@ -281,7 +288,7 @@ impl Truth {
             // Nor does one of an earlier incarnation whose claim the first listing lacked: it is to be deleted, and that is
             // said only once its create is answered (CLAIM).
             let past = id.incarnation < known.incarnation;
-            let claimless = self.claims_lost && past && !claims.is_empty();
+            let claimless = past && self.may_lack(claims);
             !let_go && !claimless
         });
         counting.map(|(_, group, _)| group)
@@ -336,8 +343,7 @@ impl Truth {
                 }
                 Action::DeleteClaim { name } => {
                     self.late_claims.remove(name);
-                    // The next controller may have given it to a pod by now.
-                    self.claims_lost |= *late;
+                    self.deleted_late.extend(late.then(|| name.clone()));
                 }
                 _ => {}
             },
