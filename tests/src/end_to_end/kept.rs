@@ -64,18 +64,22 @@ impl Kept {
         assert!(pods < self.target, "too late for a ramp: {pods} pods");
     }
 
-    /// Holds the command in the middle of its ramp until that is done, however long it takes.
-    pub async fn meets_in_a_ramp(&self, fault: impl Future<Output = ()>) {
+    /// Holds the command in the middle of its ramp until that is done, however long it takes. Says how many lines it had written.
+    pub async fn meets_in_a_ramp(&self, fault: impl Future<Output = ()>) -> usize {
         self.grows_to(10).await;
         self.child.signal(Signal::STOP);
         fault.await;
+        let lines = self.child.out().len();
         self.child.signal(Signal::CONT);
+        lines
     }
 
-    /// Waits until its group is short of executors for that reason, as the status names it.
-    pub async fn is_short_by(&mut self, reason: &str) {
+    /// Waits until a later line than those says that its group is short of executors for that reason, and sees that pods are missing.
+    pub async fn is_short_by(&mut self, from: usize, reason: &str) {
         let short = |line: &Line| line.json["groups"]["workers"]["unmet"][reason].is_object();
-        self.child.line(reason, PATIENCE, short).await;
+        self.child.line_from(from, reason, PATIENCE, short).await;
+        let pods = self.fleet.pods().await.len();
+        assert!(pods < self.target, "{pods} pods, in spite of {reason}");
     }
 
     /// Deletes so many of its pods behind its back; whose they were.

@@ -15,16 +15,17 @@ pub async fn quota_in_a_ramp(stage: &mut Stage) {
     let path = format!("/api/v1/namespaces/{}/resourcequotas", fleet.name);
     let quota = |pods: usize| json!({"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "few"}, "spec": {"hard": {"pods": pods.to_string()}}});
     let mut kept = Kept::start(fleet, TARGET, config(), stage.kubeconfig());
-    kept.meets_in_a_ramp(async {
-        stage.admin.post(&path, &quota(20)).await.expect("made");
-        until("the quota is counted", PATIENCE, async || {
-            let quota = stage.admin.get(&format!("{path}/few")).await;
-            quota.is_ok_and(|quota| quota["status"]["used"]["pods"].is_string())
+    let from = kept
+        .meets_in_a_ramp(async {
+            stage.admin.post(&path, &quota(20)).await.expect("made");
+            until("the quota is counted", PATIENCE, async || {
+                let quota = stage.admin.get(&format!("{path}/few")).await;
+                quota.is_ok_and(|quota| quota["status"]["used"]["pods"].is_string())
+            })
+            .await;
         })
         .await;
-    })
-    .await;
-    kept.is_short_by("quota").await;
+    kept.is_short_by(from, "quota").await;
     let raised = stage
         .admin
         .merge(&format!("{path}/few"), &quota(TARGET))
@@ -39,15 +40,16 @@ pub async fn rights_withdrawn(stage: &mut Stage) {
     let kubeconfig = stage.user(USER, rights()).await;
     let mut kept = Kept::start(stage.fleet("rights").await, TARGET, config(), &kubeconfig);
     let cluster = kept.fleet.cluster(&kubeconfig).await;
-    kept.meets_in_a_ramp(async {
-        stage.user(USER, json!([])).await;
-        until("the server goes by that", PATIENCE, async || {
-            cluster.list(ListWish::default()).await.is_err()
+    let from = kept
+        .meets_in_a_ramp(async {
+            stage.user(USER, json!([])).await;
+            until("the server goes by that", PATIENCE, async || {
+                cluster.list(ListWish::default()).await.is_err()
+            })
+            .await;
         })
         .await;
-    })
-    .await;
-    kept.is_short_by("not_permitted").await;
+    kept.is_short_by(from, "not_permitted").await;
     stage.user(USER, rights()).await;
     kept.is_well_without(stage, &BTreeSet::new()).await;
 }
