@@ -127,7 +127,8 @@ impl Kept {
         let made = created(&stage.plane.audit(), &self.fleet.name);
         assert_eq!(doubled(&made), Vec::<&str>::new());
         let ended = end(self.child).await;
-        assert_eq!(ended.code(), Some(0), "{}", ended.errors());
+        let why = ended.out.iter().rfind(|line| line.is("trouble"));
+        assert_eq!(ended.code(), Some(0), "{why:?}\n{}", ended.errors());
         let stopping = ended.out.iter().position(|line| line.is("stopping"));
         let before = &ended.out[..stopping.expect("it was stopped")];
         assert_eq!(lost(before), *killed, "{}", self.fleet.name);

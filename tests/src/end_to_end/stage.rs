@@ -215,7 +215,7 @@ impl Fleet {
             .arg("--kubeconfig")
             .arg(kubeconfig)
             // It may outlive a test that is killed: then it finds nobody to read its lines, and ends with this.
-            .args(["--namespace", &self.name, "--shutdown-timeout", "60s"])
+            .args(["--namespace", &self.name, "--shutdown-timeout", "110s"])
     }
 
     /// The API's path of the fleet's pods.
