@@ -51,6 +51,8 @@ impl Checker for O1 {
             let told = status.groups.get(group).map(|of| of.target);
             let right = known.suspended
                 || known.shutdown.is_some()
+                // COST: a fleet without executors begins to end with no delete that would show it.
+                || (known.may_end() && status.groups.values().all(|of| of.target == 0))
                 || told.is_none_or(|told| told == wish.target);
             if !right {
                 return violated(format!(
