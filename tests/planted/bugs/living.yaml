@@ -31,7 +31,7 @@ not-listed-anew:
       text: |-
         self.leading.synced = false;
       becomes: |-
-        self.leading.synced = !first && PLANTED;
+        self.leading.synced = before > 0 && PLANTED;
 
 lease-given-up:
   rule: LIVE-1
