@@ -21,7 +21,7 @@ struct Engine {
 }
 
 impl Engine {
-    fn hear(&mut self, fleet: &Running, event: Event) -> Result<(), Box<dyn Error>> {
+    fn handle_event(&mut self, fleet: &Running, event: Event) -> Result<(), Box<dyn Error>> {
         match event {
             Event::Notice(Notice::Drain { executor, .. }) => fleet.handle.drained(executor)?,
             Event::Notice(Notice::Lost {
@@ -37,11 +37,15 @@ impl Engine {
     }
 
     /// Lives for so long in virtual time.
-    async fn live(&mut self, fleet: &mut Running, span: Duration) -> Result<(), Box<dyn Error>> {
-        let end = tokio::time::Instant::now() + span;
+    async fn run_for(
+        &mut self,
+        fleet: &mut Running,
+        duration: Duration,
+    ) -> Result<(), Box<dyn Error>> {
+        let end = tokio::time::Instant::now() + duration;
         loop {
             tokio::select! {
-                Some(event) = fleet.events.recv() => self.hear(fleet, event)?,
+                Some(event) = fleet.events.recv() => self.handle_event(fleet, event)?,
                 Some(executor) = self.connections.recv() => {
                     self.executors.insert(executor);
                     fleet.handle.registered(executor)?;
@@ -76,14 +80,14 @@ async fn main() -> Result<(), Box<dyn Error>> {
         executors: BTreeSet::new(),
         losses: 0,
     };
-    engine.live(&mut fleet, Duration::from_secs(60)).await?;
+    engine.run_for(&mut fleet, Duration::from_secs(60)).await?;
     assert_eq!(engine.executors.len(), 5);
 
     println!("executor 1-1 runs out of memory");
     cluster
         .world(|world| world.kill_container("toy-exec-1-1", 137, Some("OOMKilled")))
         .map_err(|refused| refused.message)?;
-    engine.live(&mut fleet, Duration::from_secs(60)).await?;
+    engine.run_for(&mut fleet, Duration::from_secs(60)).await?;
     assert_eq!((engine.executors.len(), engine.losses), (5, 1));
 
     println!("a node is lost");
@@ -94,13 +98,15 @@ async fn main() -> Result<(), Box<dyn Error>> {
         Some(node)
     });
     assert!(node.is_some());
-    engine.live(&mut fleet, Duration::from_secs(3600)).await?;
+    engine
+        .run_for(&mut fleet, Duration::from_secs(3600))
+        .await?;
     assert_eq!(engine.executors.len(), 5);
     assert!(engine.losses >= 2);
     assert!(fleet.handle.status().borrow().at_target);
 
     fleet.handle.shutdown(Shutdown::Drain)?;
-    engine.live(&mut fleet, Duration::from_secs(600)).await?;
+    engine.run_for(&mut fleet, Duration::from_secs(600)).await?;
     fleet.finished().await?;
     assert_eq!(cluster.world(|world| world.pods().count()), 0);
     println!("{} lost in all, nothing left", engine.losses);

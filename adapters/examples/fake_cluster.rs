@@ -29,7 +29,7 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
     // Virtual time: a wait ends at once, and the clock says that it was waited. In a test:
     // #[tokio::test(start_paused = true)].
     tokio::time::pause();
-    let real = std::time::Instant::now();
+    let real_start = std::time::Instant::now();
 
     // Two containers crash every ten minutes or so. The same seed gives the same hour.
     let weather = Weather {
@@ -48,11 +48,11 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
     let mut from = cluster
         .list(ListWish::default())
         .await
-        .map_err(|why| format!("{why:?}"))?
+        .map_err(|error| format!("{error:?}"))?
         .revision;
     for name in ["one", "two", "three"] {
         let outcome = cluster.execute(create(name)).await;
-        println!("create {name}: {}", word(&outcome));
+        println!("create {name}: {}", describe(&outcome));
     }
 
     // A test may bring about any trouble it likes: here a create that takes effect, and whose answer is lost.
@@ -60,7 +60,7 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
     for _ in 0..2 {
         println!(
             "create four: {}",
-            word(&cluster.execute(create("four")).await)
+            describe(&cluster.execute(create("four")).await)
         );
     }
 
@@ -90,11 +90,11 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
 
     let pods = cluster.world(|world| world.pods().count());
     println!("{pods} pods after an hour; requests: {:?}", cluster.calls());
-    println!("it took {} ms", real.elapsed().as_millis());
+    println!("it took {} ms", real_start.elapsed().as_millis());
     Ok(())
 }
 
-fn word(outcome: &Outcome) -> String {
+fn describe(outcome: &Outcome) -> String {
     match outcome {
         Outcome::Done { .. } => "done".to_owned(),
         Outcome::Exists(Some(_)) => "it is there already".to_owned(),

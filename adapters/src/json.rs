@@ -22,7 +22,7 @@ pub fn notice(notice: &Notice) -> Value {
         Notice::Lost {
             cause, evidence, ..
         } => {
-            let mut lost = flat("notice", notice);
+            let mut lost = flatten("notice", notice);
             let end = ends::of(cause, evidence);
             if let Some(end) = end.filter(|end| !end.is_plain()) {
                 lost["end"] = json!({"name": end.name, "by": end.by, "says": end.says});
@@ -30,32 +30,32 @@ pub fn notice(notice: &Notice) -> Value {
             lost
         }
         Notice::Drain { why, .. } => {
-            let mut drain = flat("notice", notice);
+            let mut drain = flatten("notice", notice);
             drain["rule"] = why.rule().into();
             drain
         }
-        other => flat("notice", other),
+        other => flatten("notice", other),
     }
 }
 
 /// The same, with the [number](crate::Handle::number_of) of the executor that it is about under `number`.
 #[must_use]
 pub fn numbered_notice(notice: &Notice, number: impl FnOnce(ExecutorId) -> Option<u32>) -> Value {
-    let mut told = self::notice(notice);
+    let mut value = self::notice(notice);
     if let Notice::Started { executor, .. }
     | Notice::Drain { executor, .. }
     | Notice::Refuse { executor }
     | Notice::Lost { executor, .. } = notice
     {
-        told["number"] = number(*executor).into();
+        value["number"] = number(*executor).into();
     }
-    told
+    value
 }
 
 /// An effect that is begun: what it does is under `action` (`create`, `delete`, …), and all else beside it.
 #[must_use]
 pub fn action(id: ActionId, action: &Action) -> Value {
-    let mut action = flat("action", action);
+    let mut action = flatten("action", action);
     action["id"] = id.0.into();
     // A hash is beyond what JSON readers keep of a number.
     if let Some(template) = action.get_mut("template") {
@@ -74,34 +74,34 @@ pub fn status(status: &Status) -> Value {
 }
 
 /// How something is named in JSON, that is one of a closed list.
-pub(crate) fn word(of: &impl Serialize) -> String {
-    match plain(of) {
-        Value::String(word) => word,
+pub(crate) fn variant_name(value: &impl Serialize) -> String {
+    match to_json(value) {
+        Value::String(name) => name,
         Value::Object(map) => map.into_iter().next().unwrap_or_default().0,
         other => other.to_string(),
     }
 }
 
-fn plain(of: &impl Serialize) -> Value {
-    serde_json::to_value(of).expect("names and numbers can be written")
+fn to_json(value: &impl Serialize) -> Value {
+    serde_json::to_value(value).expect("names and numbers can be written")
 }
 
 /// An enum's value with the variant's name under `name`, and its fields beside it.
-fn flat(name: &str, value: &impl Serialize) -> Value {
-    let (variant, fields) = match plain(value) {
+fn flatten(name: &str, value: &impl Serialize) -> Value {
+    let (variant, fields) = match to_json(value) {
         Value::Object(map) => map.into_iter().next().unwrap_or_default(),
         other => (other.as_str().unwrap_or_default().to_owned(), Value::Null),
     };
-    let mut flat = match fields {
+    let mut object = match fields {
         Value::Object(fields) => fields,
         _ => Map::new(),
     };
-    flat.insert(name.to_owned(), snake(&variant).into());
-    Value::Object(flat)
+    object.insert(name.to_owned(), snake_case(&variant).into());
+    Value::Object(object)
 }
 
 /// `MarkFinished` as `mark_finished`.
-fn snake(variant: &str) -> String {
+fn snake_case(variant: &str) -> String {
     let mut snake = String::new();
     for c in variant.chars() {
         if c.is_ascii_uppercase() && !snake.is_empty() {
@@ -122,7 +122,7 @@ mod tests {
     use std::sync::Arc;
 
     #[test]
-    fn a_groups_status_has_both_names() {
+    fn group_status_has_old_and_new_field_names() {
         let group = GroupStatus {
             target: 3,
             counting: 2,
@@ -133,18 +133,18 @@ mod tests {
             groups: [("a".into(), group)].into(),
             ..Status::default()
         };
-        let told = super::status(&status)["groups"]["a"].take();
+        let value = super::status(&status)["groups"]["a"].take();
         let [old, new] = [
             ["target", "counting", "serving"],
             ["desired", "current", "ready"],
         ]
-        .map(|names| names.map(|name| told[name].as_u64()));
+        .map(|names| names.map(|name| value[name].as_u64()));
         assert_eq!((old, old), (new, [Some(3), Some(2), Some(1)]));
-        assert!(told["unmet"].is_object());
+        assert!(value["unmet"].is_object());
     }
 
     #[test]
-    fn what_happened_stands_beside_its_name() {
+    fn notices_and_actions_are_flattened() {
         let executor = ExecutorId::new(1, 2);
         let lost = Notice::Lost {
             executor,
@@ -168,8 +168,8 @@ mod tests {
                 ..Evidence::default()
             }),
         });
-        let says = "it lived for as long as activeDeadlineSeconds in its template lets it";
-        let end = json!({"name": "deadline", "by": "template", "says": says});
+        let description = "it lived for as long as activeDeadlineSeconds in its template lets it";
+        let end = json!({"name": "deadline", "by": "template", "says": description});
         assert_eq!(deadline["end"], end);
         assert_eq!(notice(&Notice::Halted), json!({"notice": "halted"}));
         let refuse = Notice::Refuse { executor };

@@ -49,6 +49,8 @@ pub mod kube;
 mod lock;
 pub mod meaning;
 mod merge;
+#[doc(hidden)]
+pub mod messages;
 #[cfg(feature = "page")]
 pub mod page;
 #[doc(hidden)]
@@ -60,11 +62,12 @@ pub mod shell;
 mod stat;
 pub mod status;
 pub mod template;
-#[doc(hidden)]
-pub mod words;
 
 pub use evenkeel_api as api;
 pub use evenkeel_core as core;
+/// The earlier name of [`messages`].
+#[doc(hidden)]
+pub use messages as words;
 pub use shell::{Event, Fleet, FleetBuilder, Handle, Running};
 pub use template::PodTemplate;
 

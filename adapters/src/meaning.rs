@@ -15,19 +15,19 @@ use evenkeel_core::{
 /// What a group is short for, and what to do.
 #[must_use]
 pub const fn unmet(unmet: Unmet) -> (&'static str, &'static str) {
-    let [_, what, then] = reason(unmet);
-    (what, then)
+    let [_, explanation, remedy] = describe_reason(unmet);
+    (explanation, remedy)
 }
 
 /// What a group is short for, in few words.
 #[must_use]
 pub const fn brief(unmet: Unmet) -> &'static str {
-    let [brief, _, _] = reason(unmet);
+    let [brief, _, _] = describe_reason(unmet);
     brief
 }
 
 /// In few words, in full, and what to do.
-const fn reason(unmet: Unmet) -> [&'static str; 3] {
+const fn describe_reason(unmet: Unmet) -> [&'static str; 3] {
     match unmet {
         Unmet::NoDesired => [
             "nothing asked for yet",
@@ -137,14 +137,14 @@ const fn reason(unmet: Unmet) -> [&'static str; 3] {
 /// Which fallback a group's new executors are made from, and why.
 #[must_use]
 pub fn fallback(in_use: &InUse) -> String {
-    let why = match in_use.why {
+    let reason = match in_use.why {
         Lack::NoNode => "those of the template before it had no node",
         Lack::TakenBack => "those of the template before it were taken back again and again",
         Lack::Earlier => "an earlier controller had passed over the template before it",
         _ => "the template before it finds no place",
     };
-    let nth = in_use.fallback;
-    format!("new executors are made from fallback {nth}, since {why} (fallbacks)")
+    let position = in_use.fallback;
+    format!("new executors are made from fallback {position}, since {reason} (fallbacks)")
 }
 
 /// What is not as it should be, and what to do.
@@ -233,12 +233,16 @@ pub const fn rule(why: Why) -> &'static str {
 
 /// Each reason and each finding by its name in JSON, in full, and what to do.
 #[cfg(any(feature = "http", test))]
-pub(crate) fn all() -> [Vec<(String, (&'static str, &'static str))>; 2] {
-    use crate::json::word;
+pub(crate) fn all_explanations() -> [Vec<(String, (&'static str, &'static str))>; 2] {
+    use crate::json::variant_name;
     let findings = findings();
-    let findings = findings.iter().map(|one| (word(one), finding(one)));
+    let findings = findings
+        .iter()
+        .map(|item| (variant_name(item), finding(item)));
     [
-        REASONS.map(|one| (word(&one), unmet(one))).into(),
+        REASONS
+            .map(|item| (variant_name(&item), unmet(item)))
+            .into(),
         findings.collect(),
     ]
 }
@@ -303,30 +307,32 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_runbook_has_the_words_that_are_told() {
+    fn runbook_documents_every_reason_and_finding() {
         let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/operating.md");
         let page = std::fs::read_to_string(page).expect("the page");
         let sections = page.split("\n### `").skip(1);
-        let names = sections.clone().filter_map(|it| it.split('`').next());
-        let all = all();
-        let mut told: Vec<_> = all
+        let names = sections
+            .clone()
+            .filter_map(|section| section.split('`').next());
+        let all = all_explanations();
+        let mut known_names: Vec<_> = all
             .iter()
             .flatten()
             .map(|(name, _)| name.as_str())
             .collect();
         let mut names: Vec<_> = names.collect();
-        told.sort_unstable();
+        known_names.sort_unstable();
         names.sort_unstable();
-        assert_eq!(names, told);
+        assert_eq!(names, known_names);
         for section in sections {
             let (name, text) = section.split_once("`\n").expect("a heading");
             if let Ok(reason) = serde_json::from_value::<Unmet>(name.into()) {
                 let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
-                let (told, _) = unmet(reason);
-                let told = told.split(" (").next().unwrap_or_default();
+                let (explanation, _) = unmet(reason);
+                let explanation = explanation.split(" (").next().unwrap_or_default();
                 assert!(
-                    text.to_lowercase().contains(&told.to_lowercase()),
-                    "{name}: {told}"
+                    text.to_lowercase().contains(&explanation.to_lowercase()),
+                    "{name}: {explanation}"
                 );
             }
         }

@@ -5,69 +5,96 @@ use std::collections::BTreeSet;
 
 /// `now`, with what has changed from `before` to `after`. Maps are put together key by key, and lists of what has names, such as
 /// containers and variables, name by name: in the order of `after` where that is another than before, else in that of `now`.
-pub fn merge(before: &Value, after: &Value, now: &Value) -> Value {
-    part(Some(before), Some(after), Some(now)).unwrap_or_default()
+pub fn merge(before: &Value, after: &Value, current: &Value) -> Value {
+    merge_value(Some(before), Some(after), Some(current)).unwrap_or_default()
 }
 
-fn part(before: Option<&Value>, after: Option<&Value>, now: Option<&Value>) -> Option<Value> {
+fn merge_value(
+    before: Option<&Value>,
+    after: Option<&Value>,
+    current: Option<&Value>,
+) -> Option<Value> {
     if before == after {
-        return now.cloned();
+        return current.cloned();
     }
-    match (before, after, now) {
-        (None | Some(Value::Object(_)), Some(Value::Object(new)), Some(Value::Object(said))) => {
-            let keys: BTreeSet<&String> = said.keys().chain(new.keys()).collect();
-            let of = |key: &String| {
-                let before = before.and_then(|it| it.get(key));
-                Some((key.clone(), part(before, new.get(key), said.get(key))?))
+    match (before, after, current) {
+        (
+            None | Some(Value::Object(_)),
+            Some(Value::Object(new)),
+            Some(Value::Object(existing)),
+        ) => {
+            let keys: BTreeSet<&String> = existing.keys().chain(new.keys()).collect();
+            let merge_entry = |key: &String| {
+                let before = before.and_then(|item| item.get(key));
+                Some((
+                    key.clone(),
+                    merge_value(before, new.get(key), existing.get(key))?,
+                ))
             };
-            Some(Value::Object(keys.into_iter().filter_map(of).collect()))
+            Some(Value::Object(
+                keys.into_iter().filter_map(merge_entry).collect(),
+            ))
         }
-        (None | Some(Value::Array(_)), Some(Value::Array(new)), Some(Value::Array(said)))
-            if [before, after, now].into_iter().flatten().all(has_names) =>
+        (None | Some(Value::Array(_)), Some(Value::Array(new)), Some(Value::Array(existing)))
+            if [before, after, current]
+                .into_iter()
+                .flatten()
+                .all(has_unique_names) =>
         {
             let old = before
                 .and_then(Value::as_array)
                 .map_or(&[][..], Vec::as_slice);
-            let all = match shared(old, new).eq(shared(new, old)) {
-                true => woven(said, new),
-                false => woven(new, said),
+            let all = match common_names(old, new).eq(common_names(new, old)) {
+                true => interleave(existing, new),
+                false => interleave(new, existing),
             };
-            let of = |it: &Value| part(named(old, it), named(new, it), named(said, it));
-            Some(all.into_iter().filter_map(of).collect())
+            let merge_entry = |item: &Value| {
+                merge_value(
+                    find_by_name(old, item),
+                    find_by_name(new, item),
+                    find_by_name(existing, item),
+                )
+            };
+            Some(all.into_iter().filter_map(merge_entry).collect())
         }
         _ => after.cloned(),
     }
 }
 
 /// Whether each thing in the list has a name of its own.
-fn has_names(list: &Value) -> bool {
+fn has_unique_names(list: &Value) -> bool {
     let list = list.as_array().map_or(&[][..], Vec::as_slice);
-    let names: BTreeSet<&str> = list.iter().filter_map(|it| it["name"].as_str()).collect();
+    let names: BTreeSet<&str> = list
+        .iter()
+        .filter_map(|item| item["name"].as_str())
+        .collect();
     names.len() == list.len()
 }
 
 /// The names in a list that the other has, too.
-fn shared<'a>(list: &'a [Value], other: &[Value]) -> impl Iterator<Item = &'a Value> {
-    let both = list.iter().filter(|it| named(other, it).is_some());
-    both.map(|it| &it["name"])
+fn common_names<'a>(list: &'a [Value], other: &[Value]) -> impl Iterator<Item = &'a Value> {
+    let both = list
+        .iter()
+        .filter(|item| find_by_name(other, item).is_some());
+    both.map(|item| &item["name"])
 }
 
 /// One of each name in either list: in the order of the first, and what only the second has behind what it follows there.
-fn woven<'a>(first: &'a [Value], second: &'a [Value]) -> Vec<&'a Value> {
-    let (mut all, mut at): (Vec<&Value>, _) = (first.iter().collect(), 0);
-    for it in second {
-        match all.iter().position(|other| other["name"] == it["name"]) {
-            Some(known) => at = known,
-            None => all.insert(at, it),
+fn interleave<'a>(first: &'a [Value], second: &'a [Value]) -> Vec<&'a Value> {
+    let (mut all, mut index): (Vec<&Value>, _) = (first.iter().collect(), 0);
+    for item in second {
+        match all.iter().position(|other| other["name"] == item["name"]) {
+            Some(known) => index = known,
+            None => all.insert(index, item),
         }
-        at += 1;
+        index += 1;
     }
     all
 }
 
 /// The one in the list with the name of this one.
-fn named<'a>(list: &'a [Value], like: &Value) -> Option<&'a Value> {
-    list.iter().find(|it| it["name"] == like["name"])
+fn find_by_name<'a>(list: &'a [Value], like: &Value) -> Option<&'a Value> {
+    list.iter().find(|item| item["name"] == like["name"])
 }
 
 #[cfg(test)]
@@ -76,8 +103,8 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn what_each_has_changed_holds() {
-        for (before, after, now, merged) in [
+    fn changes_from_both_sides_are_kept() {
+        for (before, after, current, merged) in [
             (
                 json!({"a": 1, "b": 1}),
                 json!({"a": 1, "b": 2}),
@@ -104,7 +131,7 @@ mod tests {
                 json!({"b": 1}),
             ),
         ] {
-            assert_eq!(merge(&before, &after, &now), merged);
+            assert_eq!(merge(&before, &after, &current), merged);
         }
         let list = |all: &[(&str, u32)]| -> Value {
             all.iter()
@@ -112,18 +139,18 @@ mod tests {
                 .collect()
         };
         let (before, after) = (list(&[("z", 1), ("b", 1)]), list(&[("z", 1), ("c", 2)]));
-        let now = list(&[("z", 5), ("b", 1), ("d", 4)]);
+        let current = list(&[("z", 5), ("b", 1), ("d", 4)]);
         let merged = list(&[("z", 5), ("c", 2), ("d", 4)]);
-        assert_eq!(merge(&before, &after, &now), merged);
+        assert_eq!(merge(&before, &after, &current), merged);
     }
 
     #[test]
-    fn what_has_names_stays_in_order() {
+    fn named_items_keep_their_order() {
         let list = |names: &str| -> Value {
             let all = names.chars();
             all.map(|name| json!({"name": name.to_string()})).collect()
         };
-        for (before, after, now, merged) in [
+        for (before, after, current, merged) in [
             // New ones stand where they were written, and those that others have added where they were.
             ("ab", "nab", "ab", "nab"),
             ("ab", "anb", "xaybz", "xanybz"),
@@ -131,8 +158,8 @@ mod tests {
             ("ab", "abc", "bxa", "bcxa"),
             ("ab", "ba", "axb", "bax"),
         ] {
-            let [before, after, now, merged] = [before, after, now, merged].map(list);
-            assert_eq!(merge(&before, &after, &now), merged);
+            let [before, after, current, merged] = [before, after, current, merged].map(list);
+            assert_eq!(merge(&before, &after, &current), merged);
         }
     }
 }

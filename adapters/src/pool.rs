@@ -18,7 +18,7 @@ pub const RETURN: Span = Span::seconds(5);
 /// The same after a restart of the driver, from when it leads: programs have to find it first.
 pub const ADOPTED: Span = Span::seconds(20);
 /// How long a waiting executor may be without a connection, and a claimed one without being seen.
-const ABSENT: Span = Span::seconds(60);
+const ABSENT_TIMEOUT: Span = Span::seconds(60);
 
 /// One request for executors. It lasts as long as its connection; earlier ones have lower numbers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -72,13 +72,13 @@ enum State {
     /// None: its program has no connection.
     Hired { user: Name, hire: Option<HireId> },
     /// It is being deleted, and nobody waits for that.
-    Leaving,
+    Deleting,
 }
 
 #[derive(Debug)]
 struct Hire {
-    ask: Ask,
-    holds: BTreeSet<ExecutorId>,
+    request: Ask,
+    executors: BTreeSet<ExecutorId>,
 }
 
 /// The waiting and the hired executors of a fleet, and the programs that ask for them.
@@ -98,7 +98,7 @@ pub struct Pool {
     queue: BTreeSet<HireId>,
     /// How many executors each user holds.
     held: BTreeMap<Name, u64>,
-    asked: u64,
+    last_hire_id: u64,
     steps: Vec<Step>,
 }
 
@@ -119,27 +119,37 @@ impl Pool {
 
     /// A program asks for executors.
     pub fn ask(&mut self, now: Time, mut ask: Ask) -> HireId {
-        self.asked += 1;
-        let id = HireId(self.asked);
+        self.last_hire_id += 1;
+        let id = HireId(self.last_hire_id);
         let (user, keep) = (ask.user.clone(), std::mem::take(&mut ask.keep));
         if ask.count > 0 {
             self.queue.insert(id);
         }
-        let holds = BTreeSet::new();
-        self.hires.insert(id, Hire { ask, holds });
+        let executors = BTreeSet::new();
+        self.hires.insert(
+            id,
+            Hire {
+                request: ask,
+                executors,
+            },
+        );
         for executor in keep {
-            self.keep(now, id, &user, executor);
+            self.reclaim(now, id, &user, executor);
         }
-        self.settle(id);
+        self.finish_if_done(id);
         id
     }
 
     /// The connection of that request has closed.
     pub fn hung_up(&mut self, now: Time, id: HireId) {
         self.queue.remove(&id);
-        let holds = self.hires.remove(&id).into_iter().flat_map(|it| it.holds);
-        for executor in holds {
-            if let Some(State::Hired { hire, .. }) = self.state(executor) {
+        let executors = self
+            .hires
+            .remove(&id)
+            .into_iter()
+            .flat_map(|hire| hire.executors);
+        for executor in executors {
+            if let Some(State::Hired { hire, .. }) = self.state_mut(executor) {
                 *hire = None;
                 self.timers.insert(executor, (now, RETURN));
             }
@@ -149,15 +159,15 @@ impl Pool {
     /// An executor has opened a connection, and waits on it.
     pub fn connected(&mut self, executor: ExecutorId) {
         self.connected.insert(executor);
-        match self.state(executor) {
+        match self.state_mut(executor) {
             Some(State::Fresh) => self.offer(executor),
-            Some(State::Adopted) => self.give_up(executor, KillReason::Asked),
+            Some(State::Adopted) => self.kill(executor, KillReason::Asked),
             // It is not asked again: what it runs by now is not to be trusted with another's arguments.
             Some(State::Hired { .. }) => {
-                let why = KillReason::Unhealthy("it did not get its arguments".into());
-                self.steps.push(Step::Kill(executor, why));
+                let reason = KillReason::Unhealthy("it did not get its arguments".into());
+                self.steps.push(Step::Kill(executor, reason));
             }
-            Some(State::Leaving) | None => {}
+            Some(State::Deleting) | None => {}
         }
     }
 
@@ -165,7 +175,7 @@ impl Pool {
     pub fn disconnected(&mut self, now: Time, executor: ExecutorId) {
         self.connected.remove(&executor);
         if self.withdraw(executor) {
-            self.timers.insert(executor, (now, ABSENT));
+            self.timers.insert(executor, (now, ABSENT_TIMEOUT));
         }
     }
 
@@ -177,24 +187,24 @@ impl Pool {
                 group,
                 adopted,
                 ..
-            } if is_pool(group) => self.started(now, *executor, group, *adopted),
+            } if is_pool(group) => self.on_started(now, *executor, group, *adopted),
             Notice::Drain { executor, .. } => {
                 self.drains.insert(*executor, notice.clone());
-                self.drain(*executor);
+                self.process_drain(*executor);
             }
-            Notice::Refuse { executor } if self.state(*executor) == Some(&mut State::Fresh) => {
-                self.leave(*executor);
+            Notice::Refuse { executor } if self.state_mut(*executor) == Some(&mut State::Fresh) => {
+                self.mark_leaving(*executor);
             }
-            Notice::Lost { executor, .. } => self.lost(*executor, notice.clone()),
+            Notice::Lost { executor, .. } => self.on_lost(*executor, notice.clone()),
             _ => {}
         }
     }
 
     /// Gives up the executors whose time is over. None runs out while this driver does not lead: programs may be talking to another.
-    pub fn tick(&mut self, now: Time, leads: bool) {
+    pub fn tick(&mut self, now: Time, is_leader: bool) {
         let mut due = Vec::new();
         for (executor, (since, span)) in &mut self.timers {
-            if !leads {
+            if !is_leader {
                 *since = now;
             } else if since.after(*span) <= now {
                 due.push(*executor);
@@ -202,12 +212,15 @@ impl Pool {
         }
         for executor in due {
             match self.members.get(&executor) {
-                Some(Member { group: None, .. }) | None => self.lost(executor, missing(executor)),
-                Some(member) if member.state == State::Fresh => {
-                    let why = KillReason::Unhealthy("its connection to the pool is closed".into());
-                    self.give_up(executor, why);
+                Some(Member { group: None, .. }) | None => {
+                    self.on_lost(executor, missing_notice(executor))
                 }
-                Some(_) => self.give_up(executor, KillReason::Asked),
+                Some(member) if member.state == State::Fresh => {
+                    let reason =
+                        KillReason::Unhealthy("its connection to the pool is closed".into());
+                    self.kill(executor, reason);
+                }
+                Some(_) => self.kill(executor, KillReason::Asked),
             }
         }
     }
@@ -237,14 +250,16 @@ impl Pool {
     #[must_use]
     pub fn waiting(&self, user: &str) -> usize {
         let waiting = self.queue.iter().filter_map(|id| self.hires.get(id));
-        waiting.filter(|hire| *hire.ask.user == *user).count()
+        waiting.filter(|hire| *hire.request.user == *user).count()
     }
 
-    fn state(&mut self, executor: ExecutorId) -> Option<&mut State> {
-        self.members.get_mut(&executor).map(|it| &mut it.state)
+    fn state_mut(&mut self, executor: ExecutorId) -> Option<&mut State> {
+        self.members
+            .get_mut(&executor)
+            .map(|member| &mut member.state)
     }
 
-    fn started(&mut self, now: Time, executor: ExecutorId, group: &Group, adopted: bool) {
+    fn on_started(&mut self, now: Time, executor: ExecutorId, group: &Group, adopted: bool) {
         let group = Some(group.clone());
         match self.members.get_mut(&executor) {
             Some(member) if member.group.is_some() => return,
@@ -257,7 +272,7 @@ impl Pool {
             known => {
                 if known.is_some() {
                     // The claim was to one of that id in a fleet that is no more.
-                    self.forget(executor, missing(executor));
+                    self.remove_member(executor, missing_notice(executor));
                 }
                 let state = match adopted {
                     true => State::Adopted,
@@ -272,7 +287,7 @@ impl Pool {
         if adopted {
             self.report(EngineReport::Registered(executor));
         }
-        self.drain(executor);
+        self.process_drain(executor);
         if self.connected.contains(&executor) {
             self.connected(executor);
         }
@@ -281,7 +296,10 @@ impl Pool {
     /// A fresh executor can be hired.
     fn offer(&mut self, executor: ExecutorId) {
         self.timers.remove(&executor);
-        let group = self.members.get(&executor).and_then(|it| it.group.clone());
+        let group = self
+            .members
+            .get(&executor)
+            .and_then(|member| member.group.clone());
         if group.is_some_and(|group| self.ready.entry(group).or_default().insert(executor)) {
             self.report(EngineReport::Registered(executor));
             self.report(EngineReport::Idle { executor, keep: 0 });
@@ -290,17 +308,20 @@ impl Pool {
 
     /// It can't be hired any more; whether it could before.
     fn withdraw(&mut self, executor: ExecutorId) -> bool {
-        let group = self.members.get(&executor).and_then(|it| it.group.as_ref());
+        let group = self
+            .members
+            .get(&executor)
+            .and_then(|member| member.group.as_ref());
         let ready = group.and_then(|group| self.ready.get_mut(group));
         ready.is_some_and(|ready| ready.remove(&executor))
     }
 
     /// Gives that request what it lacks, as far as executors wait and its user's limit allows.
     fn serve(&mut self, id: HireId) {
-        while let Some(Hire { ask, .. }) = self.hires.get_mut(&id) {
+        while let Some(Hire { request: ask, .. }) = self.hires.get_mut(&id) {
             let held = self.held.get(&ask.user).copied().unwrap_or(0);
-            let may = ask.count > 0 && ask.limit.is_none_or(|limit| held < limit);
-            let ready = self.ready.get_mut(&ask.group).filter(|_| may);
+            let can_hire = ask.count > 0 && ask.limit.is_none_or(|limit| held < limit);
+            let ready = self.ready.get_mut(&ask.group).filter(|_| can_hire);
             let Some(executor) = ready.and_then(BTreeSet::pop_first) else {
                 break;
             };
@@ -309,14 +330,14 @@ impl Pool {
                 self.queue.remove(&id);
             }
             self.connected.remove(&executor);
-            self.hand_over(executor, id);
+            self.assign(executor, id);
             self.report(EngineReport::Busy(executor));
             self.steps.push(Step::Start(id, executor));
         }
     }
 
     /// A program that has come back claims an executor.
-    fn keep(&mut self, now: Time, id: HireId, user: &Name, executor: ExecutorId) {
+    fn reclaim(&mut self, now: Time, id: HireId, user: &Name, executor: ExecutorId) {
         let member = self.members.entry(executor).or_insert(Member {
             group: None,
             state: State::Adopted,
@@ -324,22 +345,22 @@ impl Pool {
         let is_seen = member.group.is_some();
         match &member.state {
             State::Adopted => {}
-            State::Hired { user: its, .. } if its == user => self.take_back(executor),
-            _ => return self.steps.push(Step::Tell(id, missing(executor))),
+            State::Hired { user: holder, .. } if holder == user => self.unassign(executor),
+            _ => return self.steps.push(Step::Tell(id, missing_notice(executor))),
         }
-        self.hand_over(executor, id);
+        self.assign(executor, id);
         match is_seen {
             true => self.timers.remove(&executor),
-            false => self.timers.insert(executor, (now, ABSENT)),
+            false => self.timers.insert(executor, (now, ABSENT_TIMEOUT)),
         };
         self.steps.push(Step::Kept(id, executor));
-        self.drain(executor);
+        self.process_drain(executor);
     }
 
-    fn hand_over(&mut self, executor: ExecutorId, id: HireId) {
+    fn assign(&mut self, executor: ExecutorId, id: HireId) {
         if let Some((hire, member)) = self.hires.get_mut(&id).zip(self.members.get_mut(&executor)) {
-            hire.holds.insert(executor);
-            let user = hire.ask.user.clone();
+            hire.executors.insert(executor);
+            let user = hire.request.user.clone();
             *self.held.entry(user.clone()).or_default() += 1;
             let hire = Some(id);
             member.state = State::Hired { user, hire };
@@ -347,24 +368,24 @@ impl Pool {
     }
 
     /// Whoever had that executor has it no longer.
-    fn take_back(&mut self, executor: ExecutorId) {
-        let state = self.state(executor);
-        let before = state.map(|state| std::mem::replace(state, State::Leaving));
+    fn unassign(&mut self, executor: ExecutorId) {
+        let state = self.state_mut(executor);
+        let before = state.map(|state| std::mem::replace(state, State::Deleting));
         let Some(State::Hired { user, hire }) = before else {
             return;
         };
         self.held.entry(user).and_modify(|held| *held -= 1);
         if let Some(id) = hire {
             if let Some(hire) = self.hires.get_mut(&id) {
-                hire.holds.remove(&executor);
+                hire.executors.remove(&executor);
             }
-            self.settle(id);
+            self.finish_if_done(id);
         }
     }
 
     /// Ends a request that has nothing more to wait for.
-    fn settle(&mut self, id: HireId) {
-        let is_done = |hire: &Hire| hire.ask.count == 0 && hire.holds.is_empty();
+    fn finish_if_done(&mut self, id: HireId) {
+        let is_done = |hire: &Hire| hire.request.count == 0 && hire.executors.is_empty();
         if self.hires.get(&id).is_some_and(is_done) {
             self.hires.remove(&id);
             self.steps.push(Step::Done(id));
@@ -372,13 +393,13 @@ impl Pool {
     }
 
     /// If that executor is to drain: one that waits has nothing to finish, and of a hired one its program is told.
-    fn drain(&mut self, executor: ExecutorId) {
+    fn process_drain(&mut self, executor: ExecutorId) {
         let Some(notice) = self.drains.get(&executor) else {
             return;
         };
         match self.members.get(&executor).map(|member| &member.state) {
             Some(State::Fresh) => {
-                self.leave(executor);
+                self.mark_leaving(executor);
                 self.report(EngineReport::Drained(executor));
             }
             Some(State::Hired { hire: Some(id), .. }) => {
@@ -388,28 +409,28 @@ impl Pool {
         }
     }
 
-    fn leave(&mut self, executor: ExecutorId) {
+    fn mark_leaving(&mut self, executor: ExecutorId) {
         self.withdraw(executor);
         self.timers.remove(&executor);
-        self.take_back(executor);
+        self.unassign(executor);
     }
 
-    fn give_up(&mut self, executor: ExecutorId, why: KillReason) {
-        self.leave(executor);
-        self.steps.push(Step::Kill(executor, why));
+    fn kill(&mut self, executor: ExecutorId, reason: KillReason) {
+        self.mark_leaving(executor);
+        self.steps.push(Step::Kill(executor, reason));
     }
 
-    fn lost(&mut self, executor: ExecutorId, notice: Notice) {
+    fn on_lost(&mut self, executor: ExecutorId, notice: Notice) {
         self.drains.remove(&executor);
-        self.forget(executor, notice);
+        self.remove_member(executor, notice);
     }
 
     /// Tells the program that holds that executor of its end.
-    fn forget(&mut self, executor: ExecutorId, notice: Notice) {
-        if let Some(&mut State::Hired { hire: Some(id), .. }) = self.state(executor) {
+    fn remove_member(&mut self, executor: ExecutorId, notice: Notice) {
+        if let Some(&mut State::Hired { hire: Some(id), .. }) = self.state_mut(executor) {
             self.steps.push(Step::Tell(id, notice));
         }
-        self.leave(executor);
+        self.mark_leaving(executor);
         self.members.remove(&executor);
     }
 
@@ -419,7 +440,7 @@ impl Pool {
 }
 
 /// The end of an executor that a program claims, and the pool does not have.
-fn missing(executor: ExecutorId) -> Notice {
+fn missing_notice(executor: ExecutorId) -> Notice {
     Notice::Lost {
         executor,
         cause: Cause::Missing,

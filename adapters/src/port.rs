@@ -17,7 +17,7 @@
 
 use crate::{
     api::{pod::OwnerReference, waits::Waits},
-    template::{avoid, granted},
+    template::{with_excluded_nodes, with_grant},
 };
 use async_trait::async_trait;
 use evenkeel_core::{
@@ -50,12 +50,12 @@ pub trait Cluster: Send + Sync + 'static {
     }
 
     /// Lists all pods of the fleet, at one revision, and what else `wish` asks for.
-    async fn list(&self, wish: ListWish) -> Result<Listing, Failure>;
+    async fn list(&self, options: ListWish) -> Result<Listing, Failure>;
 
     /// Like [`list`](Self::list), with a time limit for each request. By default a listing is one request; an implementation that
     /// reads pages applies the limit to each page.
-    async fn list_within(&self, wish: ListWish, each: Duration) -> Result<Listing, Failure> {
-        let listed = tokio::time::timeout(each, self.list(wish)).await;
+    async fn list_within(&self, options: ListWish, timeout: Duration) -> Result<Listing, Failure> {
+        let listed = tokio::time::timeout(timeout, self.list(options)).await;
         listed.unwrap_or(Err(Failure::TimedOut))
     }
 
@@ -147,18 +147,18 @@ pub trait Cluster: Send + Sync + 'static {
     ///
     /// # Errors
     /// There is none, or none yet; or the cluster does not give it.
-    async fn log(&self, pod: &str, wish: LogWish) -> Result<LogText, LogError> {
+    async fn log(&self, pod: &str, options: LogWish) -> Result<LogText, LogError> {
         let Some(text) = self.log_tail(pod).await else {
             return Err(LogError::None("no output of it is at hand".to_owned()));
         };
-        if wish.follow {
+        if options.follow {
             return Err(LogError::NotFollowed);
         }
         let lines: Vec<&str> = text.lines().collect();
-        let most = wish.tail.map_or(usize::MAX, |tail| {
+        let max_lines = options.tail.map_or(usize::MAX, |tail| {
             usize::try_from(tail).unwrap_or(usize::MAX)
         });
-        let last = &lines[lines.len().saturating_sub(most)..];
+        let last = &lines[lines.len().saturating_sub(max_lines)..];
         let last: String = last.iter().map(|line| format!("{line}\n")).collect();
         Ok(stream::iter([Ok(last.into_bytes())]).boxed())
     }
@@ -267,16 +267,16 @@ impl Request {
     #[must_use]
     pub fn keep_from(mut self, nodes: &[Name]) -> Self {
         if let Self::Create { manifest, .. } = &mut self {
-            *manifest = avoid(std::mem::take(manifest), nodes);
+            *manifest = with_excluded_nodes(std::mem::take(manifest), nodes);
         }
         self
     }
 
     /// Gives the request's new pod these limits in place of its template's (MORE). `knobs` are the group's settings.
     #[must_use]
-    pub fn with_grant(mut self, grant: Grant, knobs: &GroupConfig) -> Self {
+    pub fn with_grant(mut self, grant: Grant, config: &GroupConfig) -> Self {
         if let Self::Create { manifest, .. } = &mut self {
-            *manifest = granted(std::mem::take(manifest), grant, knobs);
+            *manifest = with_grant(std::mem::take(manifest), grant, config);
         }
         self
     }

@@ -5,7 +5,7 @@
 
 use crate::{
     input::Shutdown,
-    words::{Group, Name, Span},
+    types::{Group, Name, Span},
 };
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -312,10 +312,10 @@ pub struct GroupConfig {
 impl GroupConfig {
     /// NEXT: how long an executor made from that template may be without a node before another template is tried; None: for
     /// ever, since there is no other.
-    pub(crate) fn waits_for_node(&self, template: u64) -> Option<Span> {
+    pub(crate) fn scheduling_timeout(&self, template: u64) -> Option<Span> {
         let mut fallbacks = self.fallbacks.iter();
-        let place = fallbacks.position(|it| it.template == template);
-        let next = place.map_or(0, |place| place + 1);
+        let index = fallbacks.position(|fallback| fallback.template == template);
+        let next = index.map_or(0, |index| index + 1);
         let next = self.fallbacks.get(next).or(self.fallbacks.last())?;
         Some(next.after)
     }

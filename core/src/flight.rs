@@ -8,7 +8,7 @@ use crate::{
     controller::Controller,
     input::Input,
     output::Output,
-    words::{Group, Name, Time},
+    types::{Group, Name, Time},
 };
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -104,9 +104,11 @@ impl Replay {
         self.steps += 1;
         self.controller.handle(step.at, step.input.clone());
         let replayed: Vec<Output> = std::iter::from_fn(|| self.controller.poll()).collect();
-        let most = replayed.len().max(step.outputs.len());
-        let differs = (0..most).find(|n| replayed.get(*n) != step.outputs.get(*n));
-        let Some(output) = differs else { return Ok(()) };
+        let output_count = replayed.len().max(step.outputs.len());
+        let first_difference = (0..output_count).find(|n| replayed.get(*n) != step.outputs.get(*n));
+        let Some(output) = first_difference else {
+            return Ok(());
+        };
         Err(Difference {
             step: self.steps,
             at: step.at.0,

@@ -2,7 +2,7 @@
 
 use crate::{
     output::Cause,
-    words::{ActionId, ExecutorId, Group, Name, RequestId, Revision, Time, Uid},
+    types::{ActionId, ExecutorId, Group, Name, RequestId, Revision, Time, Uid},
 };
 use serde::{Deserialize, Serialize};
 use std::{
@@ -229,8 +229,8 @@ impl Memory {
 
 impl Hash for Memory {
     fn hash<H: Hasher>(&self, state: &mut H) {
-        let begun = (&self.failures, self.halted);
-        (begun, &self.startup_failures, &self.backoffs).hash(state);
+        let first_fields = (&self.failures, self.halted);
+        (first_fields, &self.startup_failures, &self.backoffs).hash(state);
         // Where there is nothing of it, the hash is that of versions that had none.
         if !self.groups.is_empty() {
             self.groups.hash(state);
@@ -299,9 +299,9 @@ impl Usage {
     }
 
     /// Adds another usage to this one.
-    pub fn add(&mut self, more: Self) {
-        self.used = self.used.saturating_add(more.used);
-        self.cost = self.cost.saturating_add(more.cost);
+    pub fn add(&mut self, other: Self) {
+        self.used = self.used.saturating_add(other.used);
+        self.cost = self.cost.saturating_add(other.cost);
     }
 }
 
@@ -611,11 +611,15 @@ impl Refusal {
     ];
 
     /// Whether it is for want of rights, which somebody can grant.
-    pub(crate) fn lacks_rights(&self) -> bool {
+    pub(crate) fn is_permission_error(&self) -> bool {
         match self {
-            Self::NotPermitted(why) => {
-                let is_in_trouble = Self::IN_TROUBLE.iter().any(|words| why.contains(words));
-                !why.ends_with(Self::NO_OWNER) && !is_in_trouble && !self.is_by_failing_webhook()
+            Self::NotPermitted(message) => {
+                let is_server_error = Self::IN_TROUBLE
+                    .iter()
+                    .any(|fragment| message.contains(fragment));
+                !message.ends_with(Self::NO_OWNER)
+                    && !is_server_error
+                    && !self.is_by_failing_webhook()
             }
             Self::Forbidden(_) => true,
             _ => false,
@@ -625,7 +629,7 @@ impl Refusal {
     /// Whether a failing webhook caused the refusal, and not missing rights.
     #[must_use]
     pub fn is_by_failing_webhook(&self) -> bool {
-        matches!(self, Self::NotPermitted(why) if why.contains("webhook \""))
+        matches!(self, Self::NotPermitted(message) if message.contains("webhook \""))
     }
 }
 

@@ -17,7 +17,11 @@ pub mod output;
 pub mod plan;
 mod reconcile;
 mod snapshot;
-pub mod words;
+pub mod types;
+
+/// The earlier name of [`types`].
+#[doc(hidden)]
+pub use types as words;
 
 pub use config::Config;
 pub use controller::Controller;
@@ -26,4 +30,4 @@ pub use output::Output;
 pub use plan::{Plan, Status};
 pub use reconcile::{Desired, reconcile};
 pub use snapshot::{Change, ExecutorState, Snapshot, Spent};
-pub use words::{ActionId, ExecutorId, Group, Name, RequestId, Revision, Span, Time, Uid};
+pub use types::{ActionId, ExecutorId, Group, Name, RequestId, Revision, Span, Time, Uid};

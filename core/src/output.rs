@@ -3,7 +3,7 @@
 use crate::{
     input::{Memory, Phase},
     plan::{Finding, Status},
-    words::{ActionId, ExecutorId, Group, Name, RequestId, Revision, Time, Uid},
+    types::{ActionId, ExecutorId, Group, Name, RequestId, Revision, Time, Uid},
 };
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;

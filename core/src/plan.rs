@@ -3,7 +3,7 @@
 use crate::{
     input::Failure,
     output::{Action, Notice, Why},
-    words::{ExecutorId, Group, Name, Time},
+    types::{ExecutorId, Group, Name, Time},
 };
 use im::OrdSet;
 use serde::{Deserialize, Serialize};
@@ -94,9 +94,9 @@ pub struct GroupStatus {
 impl GroupStatus {
     /// How many executors are short for that reason.
     #[must_use]
-    pub fn short_for(&self, why: Unmet) -> u64 {
+    pub fn short_for(&self, reason: Unmet) -> u64 {
         self.unmet
-            .get(&why)
+            .get(&reason)
             .map_or(0, |unfilled| unfilled.executors)
     }
 }

@@ -1,6 +1,6 @@
 //! COST: what is counted, and what is remembered of it.
 
-use crate::story::{NEW, Story, held_with, pod};
+use crate::harness::{FIRST_EXECUTOR, Harness, lease_held_with, pod};
 use evenkeel_core::{
     Input, Span,
     input::{EngineReport, LeaseNews, Memory, Phase, WatchEvent},
@@ -11,88 +11,97 @@ use std::collections::BTreeMap;
 const HOUR: Span = Span::seconds(3600);
 
 /// One executor runs and is idle, in a fleet with this `max_idle`.
-fn idle(max_idle: Option<Span>) -> Story {
-    let mut story = Story::with(|config| config.costs.max_idle = max_idle, 1, Vec::new());
-    story.see(pod(NEW, 11, Phase::Running));
-    story.tell(Input::Engine(EngineReport::Registered(NEW)));
-    let (executor, keep) = (NEW, 0);
-    story.tell(Input::Engine(EngineReport::Idle { executor, keep }));
-    story
+fn idle_fleet(max_idle: Option<Span>) -> Harness {
+    let mut harness =
+        Harness::with_config(|config| config.costs.max_idle = max_idle, 1, Vec::new());
+    harness.observe(pod(FIRST_EXECUTOR, 11, Phase::Running));
+    harness.send(Input::Engine(EngineReport::Registered(FIRST_EXECUTOR)));
+    let (executor, keep) = (FIRST_EXECUTOR, 0);
+    harness.send(Input::Engine(EngineReport::Idle { executor, keep }));
+    harness
 }
 
-fn sleeps(story: &Story) -> bool {
-    let status = story.controller.status();
+fn is_suspended(harness: &Harness) -> bool {
+    let status = harness.controller.status();
     status.groups["a"].unmet.contains_key(&Unmet::Suspended)
 }
 
 /// COST, LIVE-2: another driver has led since, and left it awake, or asleep with those targets.
 #[test]
-fn a_fleet_sleeps_as_another_driver_has_left_it() {
-    let mut story = idle(Some(Span::seconds(60)));
-    story.wait(60_000);
-    assert!(sleeps(&story));
-    let left = |target| Some(BTreeMap::from([("a".into(), target)]));
-    let all = [
-        (left(1), true),
+fn idle_suspension_is_restored_from_checkpoint() {
+    let mut harness = idle_fleet(Some(Span::seconds(60)));
+    harness.advance(60_000);
+    assert!(is_suspended(&harness));
+    let saved_targets = |target| Some(BTreeMap::from([("a".into(), target)]));
+    let cases = [
+        (saved_targets(1), true),
         (None, false),
-        (left(1), true),
-        (left(2), false),
+        (saved_targets(1), true),
+        (saved_targets(2), false),
     ];
-    for (nth, (asleep, sleeps_on)) in (2..).zip(all) {
-        story.tell(Input::Lease(LeaseNews::Lost));
+    for (round, (asleep, stays_suspended)) in (2..).zip(cases) {
+        harness.send(Input::Lease(LeaseNews::Lost));
         let memory = Memory {
             asleep,
             ..Memory::default()
         };
-        story.tell(held_with(2 * nth, memory));
-        assert_eq!(sleeps(&story), sleeps_on, "as incarnation {}", 2 * nth);
+        harness.send(lease_held_with(2 * round, memory));
+        assert_eq!(
+            is_suspended(&harness),
+            stays_suspended,
+            "as incarnation {}",
+            2 * round
+        );
     }
 }
 
 /// COST: another price is that of the time to come.
 #[test]
-fn what_was_spent_stays_so_when_the_price_changes() {
-    let mut story = idle(None);
-    let set_price = |story: &mut Story, price| {
-        story.reconfigure(|config| config.other_groups.price = price);
+fn price_change_does_not_affect_past_cost() {
+    let mut harness = idle_fleet(None);
+    let set_price = |harness: &mut Harness, price| {
+        harness.reconfigure(|config| config.other_groups.price = price);
     };
-    let cost = |story: &Story| {
-        let snapshot = story.controller.snapshot();
-        snapshot.spent(story.controller.config(), story.now)["a"].cost
+    let cost = |harness: &Harness| {
+        let snapshot = harness.controller.snapshot();
+        snapshot.spent(harness.controller.config(), harness.now)["a"].cost
     };
-    set_price(&mut story, Some(2_000_000));
+    set_price(&mut harness, Some(2_000_000));
     for _ in 0..3 {
-        story.wait(HOUR.0 / 3);
-        set_price(&mut story, Some(2_000_000));
+        harness.advance(HOUR.0 / 3);
+        set_price(&mut harness, Some(2_000_000));
     }
-    set_price(&mut story, Some(500_000));
-    assert_eq!(cost(&story), Some(2_000_000));
-    story.wait(HOUR.0);
-    assert_eq!(cost(&story), Some(2_500_000));
-    assert_eq!(story.controller.memory().groups["a"].usage.cost, 2_500_000);
-    set_price(&mut story, None);
-    story.wait(HOUR.0);
-    assert_eq!(cost(&story), Some(2_500_000));
+    set_price(&mut harness, Some(500_000));
+    assert_eq!(cost(&harness), Some(2_000_000));
+    harness.advance(HOUR.0);
+    assert_eq!(cost(&harness), Some(2_500_000));
+    assert_eq!(
+        harness.controller.memory().groups["a"].usage.cost,
+        2_500_000
+    );
+    set_price(&mut harness, None);
+    harness.advance(HOUR.0);
+    assert_eq!(cost(&harness), Some(2_500_000));
 }
 
 /// COST, LIVE-2: of groups that are gone only the sum is written down.
 #[test]
-fn groups_that_are_gone_are_remembered_as_one_sum() {
-    let mut story = idle(None);
-    story.reconfigure(|config| config.costs.max_time = Some(HOUR));
-    story.wait(60_000);
-    let memory = story.controller.memory();
+fn usage_of_removed_groups_is_summed() {
+    let mut harness = idle_fleet(None);
+    harness.reconfigure(|config| config.costs.max_time = Some(HOUR));
+    harness.advance(60_000);
+    let memory = harness.controller.memory();
     assert_eq!(
         (memory.past.used, memory.groups["a"].usage.used),
         (0, 60_000)
     );
-    story.desire(|change| change.whole = Some(BTreeMap::new()));
-    story.tell(Input::Engine(EngineReport::Drained(NEW)));
-    story.tell(Input::Watched {
-        request: story.watch,
-        event: WatchEvent::Left(pod(NEW, 20, Phase::Running)),
+    harness.change_desired(|change| change.whole = Some(BTreeMap::new()));
+    harness.send(Input::Engine(EngineReport::Drained(FIRST_EXECUTOR)));
+    harness.send(Input::Watched {
+        request: harness.watch,
+        event: WatchEvent::Left(pod(FIRST_EXECUTOR, 20, Phase::Running)),
     });
-    let memory = story.controller.memory();
+    let memory = harness.controller.memory();
     assert_eq!((memory.past.used, memory.groups.len()), (60_000, 0));
     assert_eq!(memory.counted, Some(0));
 }

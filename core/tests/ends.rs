@@ -1,6 +1,6 @@
 //! The table of ends: each row is told as it says, and docs/causes.md is made of it.
 
-use crate::story::{NEW, Story, pod};
+use crate::harness::{FIRST_EXECUTOR, Harness, pod};
 use evenkeel_core::{
     ExecutorId, Input,
     ends::{self, By, Example, Exit, Shows, TABLE, Told, When},
@@ -10,60 +10,61 @@ use evenkeel_core::{
 use std::{collections::BTreeSet, fmt::Write as _, sync::Arc};
 
 /// A view that shows what the example does.
-fn view(id: ExecutorId, revision: u64, shows: &Example) -> PodView {
+fn view(id: ExecutorId, revision: u64, example: &Example) -> PodView {
     let text = |text: Option<&str>| text.map(Into::into);
-    let goes = shows.reason.is_none() && shows.main.is_none() && !shows.other_failed;
-    let phase = match shows.main {
-        _ if goes || shows.other_failed || shows.taken_back => Phase::Running,
+    let is_deleted = example.reason.is_none() && example.main.is_none() && !example.other_failed;
+    let phase = match example.main {
+        _ if is_deleted || example.other_failed || example.taken_back => Phase::Running,
         Some((0, _)) => Phase::Succeeded,
         _ => Phase::Failed,
     };
-    let ended = |(exit_code, reason): (i32, &str)| ContainerView::Terminated {
+    let terminated = |(exit_code, reason): (i32, &str)| ContainerView::Terminated {
         exit_code,
         reason: reason.into(),
     };
     // Its node gives its reason later.
-    let says = !shows.taken_back;
-    let said = shows.disruption.map(|(_, message)| message);
+    let has_reason = !example.taken_back;
+    let disruption_message = example.disruption.map(|(_, message)| message);
     PodView {
-        reason: text(shows.reason.filter(|_| says)),
-        message: text(shows.message.filter(|_| says)).or_else(|| text(said.or(shows.last_words))),
-        disruption: text(shows.disruption.map(|(reason, _)| reason)),
-        main: match shows.main {
-            None if shows.other_failed => Some(ContainerView::Running),
-            main => main.map(ended),
+        reason: text(example.reason.filter(|_| has_reason)),
+        message: text(example.message.filter(|_| has_reason))
+            .or_else(|| text(disruption_message.or(example.last_words))),
+        disruption: text(example.disruption.map(|(reason, _)| reason)),
+        main: match example.main {
+            None if example.other_failed => Some(ContainerView::Running),
+            main => main.map(terminated),
         },
-        sidecar_failed: shows.other_failed,
-        deleting: goes.then_some(30),
-        ready: goes && shows.ready != Some(false),
+        sidecar_failed: example.other_failed,
+        deleting: is_deleted.then_some(30),
+        ready: is_deleted && example.ready != Some(false),
         ..pod(id, revision, phase)
     }
 }
 
 /// What is told of an executor that ends so; one that can run did, and has registered.
-fn told(shows: &Example) -> (Cause, Arc<Evidence>) {
-    let all = shows.other_failed;
-    let mut story = Story::with(
-        |config| config.seeing.check_all_containers = all,
+fn reported_loss(example: &Example) -> (Cause, Arc<Evidence>) {
+    let check_all = example.other_failed;
+    let mut harness = Harness::with_config(
+        |config| config.seeing.check_all_containers = check_all,
         1,
         Vec::new(),
     );
-    let refused = shows.reason.is_some() && shows.main.is_none();
-    if shows.ran.unwrap_or(!refused) {
-        story.see(pod(NEW, 12, Phase::Running));
-        story.tell(Input::Engine(EngineReport::Registered(NEW)));
+    let refused = example.reason.is_some() && example.main.is_none();
+    if example.ran.unwrap_or(!refused) {
+        harness.observe(pod(FIRST_EXECUTOR, 12, Phase::Running));
+        harness.send(Input::Engine(EngineReport::Registered(FIRST_EXECUTOR)));
     }
-    if shows.taken_back {
+    if example.taken_back {
         let main = None;
-        story.see(PodView {
+        harness.observe(PodView {
             main,
-            ..pod(NEW, 13, Phase::Running)
+            ..pod(FIRST_EXECUTOR, 13, Phase::Running)
         });
     }
-    story.see(view(NEW, 14, shows));
-    story.tell(Input::Relist);
-    story.list(20, Vec::new());
-    let mut lost = story.outputs.iter().filter_map(|output| match output {
+    harness.observe(view(FIRST_EXECUTOR, 14, example));
+    harness.send(Input::Relist);
+    harness.list(20, Vec::new());
+    let mut lost = harness.outputs.iter().filter_map(|output| match output {
         Output::Notice(Notice::Lost {
             cause, evidence, ..
         }) => Some((cause.clone(), evidence.clone())),
@@ -73,11 +74,11 @@ fn told(shows: &Example) -> (Cause, Arc<Evidence>) {
 }
 
 #[test]
-fn each_row_is_told_as_it_says_and_found_again() {
-    for (end, shows) in ends::examples() {
-        let (cause, evidence) = told(shows);
+fn each_example_maps_to_its_row_and_cause() {
+    for (end, example) in ends::examples() {
+        let (cause, evidence) = reported_loss(example);
         let name = end.name;
-        assert_eq!(cause.name(), word(end.told), "{name}: {shows:?}");
+        assert_eq!(cause.name(), cause_name(end.told), "{name}: {example:?}");
         let failure = end.is_failure();
         assert!(
             failure.is_none_or(|failure| failure == cause.is_failure()),
@@ -89,11 +90,14 @@ fn each_row_is_told_as_it_says_and_found_again() {
 }
 
 #[test]
-fn the_words_of_the_rows_are_their_own() {
+fn rows_have_unique_names_sources_and_examples() {
     let names: BTreeSet<_> = TABLE.iter().map(|end| end.name).collect();
     assert_eq!(names.len(), TABLE.len());
-    let ours = [When::Decided, When::Reported];
-    for end in TABLE.iter().filter(|end| !ours.contains(&end.when)) {
+    let controller_rows = [When::Decided, When::Reported];
+    for end in TABLE
+        .iter()
+        .filter(|end| !controller_rows.contains(&end.when))
+    {
         assert!(!end.source.is_empty(), "{}", end.name);
         assert!(!end.examples.is_empty(), "{}", end.name);
     }
@@ -102,28 +106,28 @@ fn the_words_of_the_rows_are_their_own() {
 /// A kubelet that was started anew takes back what it said of a pod that it won't have any longer, kills it, and gives its
 /// reason last.
 #[test]
-fn who_is_refused_while_it_runs_has_not_failed() {
-    let mut story = Story::begin(1, Vec::new());
-    story.see(pod(NEW, 12, Phase::Running));
-    story.tell(Input::Engine(EngineReport::Registered(NEW)));
+fn pod_rejected_while_running_is_evicted() {
+    let mut harness = Harness::start(1, Vec::new());
+    harness.observe(pod(FIRST_EXECUTOR, 12, Phase::Running));
+    harness.send(Input::Engine(EngineReport::Registered(FIRST_EXECUTOR)));
     let taken_back = PodView {
         main: None,
-        ..pod(NEW, 13, Phase::Running)
+        ..pod(FIRST_EXECUTOR, 13, Phase::Running)
     };
-    story.see(taken_back.clone());
-    assert_eq!(story.lost(), [], "it may go on");
+    harness.observe(taken_back.clone());
+    assert_eq!(harness.lost(), [], "it may go on");
     let reason = "Error".into();
     let exit_code = 137;
-    story.see(PodView {
+    harness.observe(PodView {
         main: Some(ContainerView::Terminated { exit_code, reason }),
-        ..pod(NEW, 14, Phase::Running)
+        ..pod(FIRST_EXECUTOR, 14, Phase::Running)
     });
-    assert_eq!(story.lost(), [(NEW, Cause::Evicted)]);
+    assert_eq!(harness.lost(), [(FIRST_EXECUTOR, Cause::Evicted)]);
 }
 
 /// The cause's name; `completed` where it depends.
-fn word(told: Told) -> &'static str {
-    match told {
+fn cause_name(cause: Told) -> &'static str {
+    match cause {
         Told::Decision => "as decided",
         Told::Report => "as reported",
         Told::Completed(_) => "completed",
@@ -161,20 +165,23 @@ Paths are of Kubernetes 1.36.3, containerd 2.2.0 and Kueue 0.17.0. Recorded ends
 | --- | --- | --- |
 ";
 
-fn quoted(words: &[&str], or: &str) -> String {
-    let words: Vec<_> = words.iter().map(|word| format!("`{word}`")).collect();
-    words.join(or)
+fn quoted(values: &[&str], separator: &str) -> String {
+    let values: Vec<_> = values.iter().map(|value| format!("`{value}`")).collect();
+    values.join(separator)
 }
 
 /// What has to be shown, in words.
-fn shown(shows: &Shows) -> String {
+fn describe_pattern(shows: &Shows) -> String {
     let mut parts = Vec::new();
-    let mut part = |what: &str, words: &[&str]| {
-        if !words.is_empty() {
-            parts.push(format!("{what} {}", quoted(words, ", ")));
+    let mut part = |label: &str, values: &[&str]| {
+        if !values.is_empty() {
+            parts.push(format!("{label} {}", quoted(values, ", ")));
         }
     };
-    let by_queue = shows.disruption.iter().any(|it| ends::is_by_queue(it));
+    let by_queue = shows
+        .disruption
+        .iter()
+        .any(|reason| ends::is_by_queue(reason));
     let condition = match by_queue {
         true => "condition TerminationTarget:",
         false => "condition DisruptionTarget:",
@@ -205,13 +212,13 @@ fn shown(shows: &Shows) -> String {
     ];
     parts.extend(
         more.iter()
-            .filter(|(is, _)| *is)
-            .map(|(_, says)| (*says).to_owned()),
+            .filter(|(applies, _)| *applies)
+            .map(|(_, text)| (*text).to_owned()),
     );
     parts.join(", ")
 }
 
-fn page() -> String {
+fn render_page() -> String {
     let mut page = HEAD.to_owned();
     for end in TABLE {
         let when = match end.when {
@@ -220,7 +227,7 @@ fn page() -> String {
             When::Going => "goes",
             When::Finished | When::Either => "",
         };
-        let shows: Vec<String> = end.shows.iter().map(shown).collect();
+        let shows: Vec<String> = end.shows.iter().map(describe_pattern).collect();
         let shows = match (when, shows.join("; or ")) {
             ("", shows) if shows.is_empty() => "anything else".to_owned(),
             ("", shows) => shows,
@@ -231,43 +238,48 @@ fn page() -> String {
             (_, Some(true)) => "yes",
             (_, None) => "as decided",
         };
-        let told = match end.told {
-            Told::Decision | Told::Report => word(end.told).to_owned(),
-            told => format!("`{}`", word(told)),
+        let reported_as = match end.told {
+            Told::Decision | Told::Report => cause_name(end.told).to_owned(),
+            reported_as => format!("`{}`", cause_name(reported_as)),
         };
-        let (name, by, says) = (end.name, end.by.says(), end.says);
+        let (name, by, meaning) = (end.name, end.by.says(), end.says);
         let _ = writeln!(
             page,
-            "| `{name}` | {shows} | {by} | {told} | {failure} | {says} |"
+            "| `{name}` | {shows} | {by} | {reported_as} | {failure} | {meaning} |"
         );
     }
     page += SOURCES;
     for end in TABLE.iter().filter(|end| !end.source.is_empty()) {
-        let life = |life: &&str| format!("[{life}](../tests/lives/{life}.json)");
-        let lives: Vec<_> = end.lives.iter().map(life).collect();
+        let trace = |trace: &&str| format!("[{trace}](../tests/lives/{trace}.json)");
+        let traces: Vec<_> = end.lives.iter().map(trace).collect();
         let source = end.source.replace("containerd ", "containerd: ");
         let source = source.replace("kueue ", "Kueue: ");
-        let _ = writeln!(page, "| `{}` | {source} | {} |", end.name, lives.join(", "));
+        let _ = writeln!(
+            page,
+            "| `{}` | {source} | {} |",
+            end.name,
+            traces.join(", ")
+        );
     }
     page
 }
 
 #[test]
-fn the_page_is_what_the_table_says() {
+fn causes_page_is_up_to_date() {
     let file = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/causes.md");
-    let made = page();
+    let generated = render_page();
     if std::env::var_os("EVENKEEL_WRITE").is_some() {
-        return std::fs::write(file, made).expect("a file that can be written");
+        return std::fs::write(file, generated).expect("a file that can be written");
     }
-    let again = "EVENKEEL_WRITE=1 cargo test -p evenkeel-core --test outside the_page_is_what";
+    let command = "EVENKEEL_WRITE=1 cargo test -p evenkeel-core --test outside the_page_is_what";
     assert!(
-        std::fs::read_to_string(file).expect("docs/causes.md") == made,
-        "docs/causes.md is stale; this makes it anew: {again}"
+        std::fs::read_to_string(file).expect("docs/causes.md") == generated,
+        "docs/causes.md is stale; this makes it anew: {command}"
     );
 }
 
 #[test]
-fn who_did_it_is_said_for_programs_too() {
-    let words = serde_json::to_value([By::Node, By::Template, By::Other]).expect("words");
-    assert_eq!(words, serde_json::json!(["node", "template", "other"]));
+fn responsible_party_serializes_as_snake_case() {
+    let names = serde_json::to_value([By::Node, By::Template, By::Other]).expect("words");
+    assert_eq!(names, serde_json::json!(["node", "template", "other"]));
 }

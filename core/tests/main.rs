@@ -2,9 +2,9 @@
 
 mod costs;
 mod ends;
+mod harness;
 mod large;
 mod purity;
-mod stories;
-mod story;
-mod told;
-mod words;
+mod reporting;
+mod scenarios;
+mod types;

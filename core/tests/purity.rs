@@ -8,22 +8,22 @@ use std::{
 /// A word that sources must not hold, an example of it, and what to use instead.
 struct Ban {
     word: &'static str,
-    planted: &'static str,
+    example: &'static str,
     instead: &'static str,
 }
 
-const fn ban(word: &'static str, planted: &'static str, instead: &'static str) -> Ban {
+const fn ban(word: &'static str, example: &'static str, instead: &'static str) -> Ban {
     Ban {
         word,
-        planted,
+        example,
         instead,
     }
 }
 
 const CLOCK: &str = "the `Time` that every input brings";
 const ORDERED: &str = "BTreeMap and BTreeSet, or im's OrdMap and OrdSet";
-const WHOLE: &str = "whole numbers: milliseconds, per cent";
-const TELL: &str = "a notice, a finding or the status";
+const INTEGERS: &str = "whole numbers: milliseconds, per cent";
+const REPORT: &str = "a notice, a finding or the status";
 const SHELL: &str = "an output that the shell carries out";
 
 const BANS: [Ban; 25] = [
@@ -32,13 +32,13 @@ const BANS: [Ban; 25] = [
     ban("rand", "use rand::Rng;", "a draw from `Config::seed`"),
     ban("HashMap", "let m: HashMap<u8, u8>;", ORDERED),
     ban("HashSet", "use std::collections::{HashSet};", ORDERED),
-    ban("f32", "let x = 1 as f32;", WHOLE),
-    ban("f64", "fn f(x: f64) {}", WHOLE),
-    ban("println", "println!(\"here\");", TELL),
-    ban("print", "print!(\"here\");", TELL),
-    ban("eprintln", "eprintln!(\"here\");", TELL),
-    ban("eprint", "eprint!(\"here\");", TELL),
-    ban("dbg", "dbg!(x);", TELL),
+    ban("f32", "let x = 1 as f32;", INTEGERS),
+    ban("f64", "fn f(x: f64) {}", INTEGERS),
+    ban("println", "println!(\"here\");", REPORT),
+    ban("print", "print!(\"here\");", REPORT),
+    ban("eprintln", "eprintln!(\"here\");", REPORT),
+    ban("eprint", "eprint!(\"here\");", REPORT),
+    ban("dbg", "dbg!(x);", REPORT),
     ban("fs", "std::fs::read(path);", SHELL),
     ban("net", "use std::net::TcpStream;", SHELL),
     ban("env", "use std::{env, fmt};", "a knob in `Config`"),
@@ -51,8 +51,8 @@ const BANS: [Ban; 25] = [
     ban("async", "async fn f() {}", SHELL),
     ban("await", "f().await;", SHELL),
     ban("tokio", "tokio::spawn(f);", SHELL),
-    ban("tracing", "tracing::info!(\"x\");", TELL),
-    ban("log", "log::info!(\"x\");", TELL),
+    ban("tracing", "tracing::info!(\"x\");", REPORT),
+    ban("log", "log::info!(\"x\");", REPORT),
     ban("unsafe", "unsafe { f() }", "safe code"),
     ban("extern", "extern \"C\" fn f() {}", SHELL),
     // `cargo test` does not build the library once more for tests of its own.
@@ -63,19 +63,19 @@ const BANS: [Ban; 25] = [
 const DEPENDENCIES: [&str; 3] = ["im", "serde", "thiserror"];
 
 /// Strips what is no code: comments and what is in string literals; and forgives the version, known when built.
-fn code(line: &str) -> String {
+fn strip_non_code(line: &str) -> String {
     let mut code = String::new();
-    let mut in_text = false;
+    let mut in_string = false;
     let mut chars = line.chars().peekable();
     while let Some(c) = chars.next() {
         match c {
-            '\\' if in_text => {
+            '\\' if in_string => {
                 chars.next();
             }
             '"' if code.ends_with('\'') && chars.peek() == Some(&'\'') => code.push(' '),
-            '"' => in_text = !in_text,
-            '/' if !in_text && chars.peek() == Some(&'/') => break,
-            _ if in_text => {}
+            '"' => in_string = !in_string,
+            '/' if !in_string && chars.peek() == Some(&'/') => break,
+            _ if in_string => {}
             _ => code.push(c),
         }
     }
@@ -86,17 +86,17 @@ fn code(line: &str) -> String {
 }
 
 /// What is wrong with a source file, line by line.
-fn faults(name: &str, text: &str) -> Vec<String> {
-    let mut faults = Vec::new();
+fn violations(name: &str, text: &str) -> Vec<String> {
+    let mut violations = Vec::new();
     if !text.starts_with("//! ") {
-        faults.push(format!("{name}: says in no `//!` line what it is for"));
+        violations.push(format!("{name}: says in no `//!` line what it is for"));
     }
     for (number, line) in text.lines().enumerate() {
-        let code = code(line);
+        let code = strip_non_code(line);
         let words = code.split(|c: char| !c.is_alphanumeric() && c != '_');
         for word in words {
             if let Some(ban) = BANS.iter().find(|ban| ban.word == word) {
-                faults.push(format!(
+                violations.push(format!(
                     "{name}:{}: `{word}` is banned from the core; use {}",
                     number + 1,
                     ban.instead
@@ -104,12 +104,12 @@ fn faults(name: &str, text: &str) -> Vec<String> {
             }
         }
     }
-    faults
+    violations
 }
 
 /// The names in the manifest's table of dependencies, and what tables there are beside it that could add to them.
-fn manifest_faults(text: &str) -> Vec<String> {
-    let mut faults = Vec::new();
+fn manifest_violations(text: &str) -> Vec<String> {
+    let mut violations = Vec::new();
     let mut found = Vec::new();
     let mut table = "";
     for line in text.lines().map(str::trim) {
@@ -117,7 +117,7 @@ fn manifest_faults(text: &str) -> Vec<String> {
             table = name.trim_end_matches(']');
             let adds = table.ends_with("dependencies") || table.contains("dependencies.");
             if adds && table != "dependencies" && table != "dev-dependencies" {
-                faults.push(format!(
+                violations.push(format!(
                     "Cargo.toml: table [{table}] is not for the core; use [dependencies]"
                 ));
             }
@@ -127,18 +127,18 @@ fn manifest_faults(text: &str) -> Vec<String> {
     }
     found.sort_unstable();
     if found != DEPENDENCIES {
-        faults.push(format!(
+        violations.push(format!(
             "Cargo.toml: depends on {found:?}; use {DEPENDENCIES:?} and nothing else"
         ));
     }
-    faults
+    violations
 }
 
-fn sources(folder: &Path, found: &mut Vec<PathBuf>) {
-    for entry in fs::read_dir(folder).expect("a readable folder") {
+fn collect_sources(dir: &Path, found: &mut Vec<PathBuf>) {
+    for entry in fs::read_dir(dir).expect("a readable folder") {
         let path = entry.expect("a readable entry").path();
         if path.is_dir() {
-            sources(&path, found);
+            collect_sources(&path, found);
         } else if path.extension().is_some_and(|extension| extension == "rs") {
             found.push(path);
         }
@@ -146,26 +146,26 @@ fn sources(folder: &Path, found: &mut Vec<PathBuf>) {
 }
 
 #[test]
-fn the_core_keeps_its_bans() {
+fn core_uses_nothing_banned() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let mut files = Vec::new();
-    sources(&root.join("src"), &mut files);
+    collect_sources(&root.join("src"), &mut files);
     assert!(files.len() > 20, "found only {files:?}");
     let mut all =
-        manifest_faults(&fs::read_to_string(root.join("Cargo.toml")).expect("a manifest"));
+        manifest_violations(&fs::read_to_string(root.join("Cargo.toml")).expect("a manifest"));
     for path in files {
         let text = fs::read_to_string(&path).expect("a readable source");
-        all.extend(faults(&path.display().to_string(), &text));
+        all.extend(violations(&path.display().to_string(), &text));
     }
     assert!(all.is_empty(), "\n{}", all.join("\n"));
 }
 
 #[test]
-fn each_ban_is_seen_where_it_is_broken() {
+fn each_ban_violation_is_detected() {
     for ban in &BANS {
-        let text = format!("//! Fine.\n\n{}\n", ban.planted);
-        let found = faults("planted.rs", &text);
-        assert_eq!(found.len(), 1, "{}: {found:?}", ban.planted);
+        let text = format!("//! Fine.\n\n{}\n", ban.example);
+        let found = violations("planted.rs", &text);
+        assert_eq!(found.len(), 1, "{}: {found:?}", ban.example);
         assert!(
             found[0].starts_with("planted.rs:3: ") && found[0].contains(ban.instead),
             "{found:?}"
@@ -174,7 +174,7 @@ fn each_ban_is_seen_where_it_is_broken() {
 }
 
 #[test]
-fn what_only_looks_like_a_breach_is_let_be() {
+fn comments_and_strings_are_not_violations() {
     let text = concat!(
         "//! Talks of println! and HashMap.\n",
         "/// No `Instant` here.\n",
@@ -182,24 +182,24 @@ fn what_only_looks_like_a_breach_is_let_be() {
         "let text = \"an \\\" async tokio\"; // dbg!\n",
         "let environment = brand.netted(logged);\n",
     );
-    assert_eq!(faults("fine.rs", text), Vec::<String>::new());
+    assert_eq!(violations("fine.rs", text), Vec::<String>::new());
 }
 
 #[test]
-fn a_file_without_a_purpose_is_seen() {
-    assert_eq!(faults("bare.rs", "use serde;\n").len(), 1);
+fn missing_module_doc_is_detected() {
+    assert_eq!(violations("bare.rs", "use serde;\n").len(), 1);
 }
 
 #[test]
-fn a_dependency_more_or_less_is_seen() {
+fn dependency_changes_are_detected() {
     let good = "[dependencies]\nim.workspace = true\nserde = { version = \"1\" }\nthiserror.workspace = true\n";
-    assert!(manifest_faults(good).is_empty());
-    assert!(manifest_faults(&format!("{good}\n[dev-dependencies]\nrand = \"0\"\n")).is_empty());
+    assert!(manifest_violations(good).is_empty());
+    assert!(manifest_violations(&format!("{good}\n[dev-dependencies]\nrand = \"0\"\n")).is_empty());
     let more = format!("{good}tokio = \"1\"\n");
     let less = good.replace("thiserror.workspace = true\n", "");
     let other_table = format!("{good}[target.'cfg(unix)'.dependencies]\nlibc = \"0\"\n");
     let dotted = format!("{good}[dependencies.rand]\nversion = \"0\"\n");
     for text in [more, less, other_table, dotted] {
-        assert_eq!(manifest_faults(&text).len(), 1, "{text}");
+        assert_eq!(manifest_violations(&text).len(), 1, "{text}");
     }
 }

@@ -53,49 +53,49 @@ pub enum Write {
 ///
 /// `AlreadyExists` is answered `Exists(None)`: the adapter follows it with one GET and fills in what that shows (GROW-3).
 #[must_use]
-pub fn outcome(write: Write, answer: &Refused) -> Outcome {
-    let message = || answer.message.as_str().into();
-    if let Some(refusal) = by_admission(write, answer) {
+pub fn outcome(write: Write, response: &Refused) -> Outcome {
+    let message = || response.message.as_str().into();
+    if let Some(refusal) = admission_refusal(write, response) {
         return Outcome::Refused(refusal);
     }
-    match (answer.code, write) {
+    match (response.code, write) {
         (401, _) => Outcome::Refused(Refusal::Unauthorized),
         // A proxy's own page says nothing of the pod, unless that it is too large to pass.
-        (code @ 400..500, _) if answer.is_foreign() && !matches!(code, 413 | 429) => {
+        (code @ 400..500, _) if response.is_foreign() && !matches!(code, 413 | 429) => {
             Outcome::Unclear(Failure::Server(code))
         }
-        (403, _) => Outcome::Refused(forbidden(write, answer)),
+        (403, _) => Outcome::Refused(classify_forbidden(write, response)),
         // What stands before an API server that is down says so of everything.
-        (404, _) if !answer.is_absent() => Outcome::Unclear(Failure::Server(404)),
+        (404, _) if !response.is_absent() => Outcome::Unclear(Failure::Server(404)),
         // A POST is answered so where the namespace is missing.
         (404, Write::Create) => Outcome::Refused(Refusal::NamespaceGone),
         // An older server has no such subresource: that says nothing of the pod.
-        (404, Write::Resize) if !answer.message.starts_with("pods ") => {
+        (404, Write::Resize) if !response.message.starts_with("pods ") => {
             Outcome::Refused(Refusal::Invalid(message()))
         }
         (404 | 410, _) => Outcome::Absent,
-        (409, Write::Create) if answer.reason == "AlreadyExists" => Outcome::Exists(None),
+        (409, Write::Create) if response.reason == "AlreadyExists" => Outcome::Exists(None),
         (409, Write::Create) => Outcome::Refused(Refusal::QuotaRace),
         // It met other writes again and again, and the server gave up repeating it: the object is there.
-        (409, Write::Patch | Write::Resize) if answer.message.contains("has been modified;") => {
+        (409, Write::Patch | Write::Resize) if response.message.contains("has been modified;") => {
             Outcome::Refused(Refusal::QuotaRace)
         }
         (409, _) => Outcome::Changed,
         // The server answers a PATCH over another UID so: the field can't be changed.
-        (422, Write::Patch | Write::Resize) if answer.message.contains("metadata.uid") => {
+        (422, Write::Patch | Write::Resize) if response.message.contains("metadata.uid") => {
             Outcome::Changed
         }
         (429, _) => Outcome::Refused(Refusal::Throttled {
-            retry_after_ms: answer.retry_after_ms,
+            retry_after_ms: response.retry_after_ms,
         }),
         // An API server that shuts down takes nothing, and says when to come back; so do proxies before one that is not there.
         // With ServerTimeout, a server says that it could not do it at this time.
         (code @ (500 | 503), _)
-            if answer.retry_after_ms.is_some()
-                && (code == 503 || answer.reason == "ServerTimeout") =>
+            if response.retry_after_ms.is_some()
+                && (code == 503 || response.reason == "ServerTimeout") =>
         {
             Outcome::Refused(Refusal::Throttled {
-                retry_after_ms: answer.retry_after_ms,
+                retry_after_ms: response.retry_after_ms,
             })
         }
         (400..500, _) => Outcome::Refused(Refusal::Invalid(message())),
@@ -106,18 +106,21 @@ pub fn outcome(write: Write, answer: &Refused) -> Outcome {
 
 /// What those have against a request that are asked before it is carried out; None: it is not they who answer. A webhook's refusal
 /// may have any code, and says nothing of the object or of the server. One that can't be asked is a 500 (Kubernetes 1.36).
-fn by_admission(write: Write, answer: &Refused) -> Option<Refusal> {
-    let message = || answer.message.as_str().into();
-    let says = |words: &str| answer.message.contains(words);
-    let fails = answer.code == 500 && says("failed calling webhook \"");
-    let quota = answer.code == 500 && says("resource quota evaluation timed out");
-    let denies = answer.message.starts_with("admission webhook \"") && says("denied the request");
-    let later = fails || quota || (denies && matches!(answer.code, 429 | 500..));
+fn admission_refusal(write: Write, response: &Refused) -> Option<Refusal> {
+    let message = || response.message.as_str().into();
+    let contains = |text: &str| response.message.contains(text);
+    let webhook_failed = response.code == 500 && contains("failed calling webhook \"");
+    let quota_timed_out = response.code == 500 && contains("resource quota evaluation timed out");
+    let webhook_denied =
+        response.message.starts_with("admission webhook \"") && contains("denied the request");
+    let retryable = webhook_failed
+        || quota_timed_out
+        || (webhook_denied && matches!(response.code, 429 | 500..));
     match write {
-        Write::Create if quota => Some(Refusal::Quota(message())),
-        Write::Create if later => Some(Refusal::NotPermitted(message())),
-        _ if later => Some(Refusal::QuotaRace),
-        _ if denies && !matches!(answer.code, 400 | 403 | 422) => {
+        Write::Create if quota_timed_out => Some(Refusal::Quota(message())),
+        Write::Create if retryable => Some(Refusal::NotPermitted(message())),
+        _ if retryable => Some(Refusal::QuotaRace),
+        _ if webhook_denied && !matches!(response.code, 400 | 403 | 422) => {
             Some(Refusal::Forbidden(message()))
         }
         _ => None,
@@ -125,9 +128,9 @@ fn by_admission(write: Write, answer: &Refused) -> Option<Refusal> {
 }
 
 /// What a 403 means: only its message tells (measured on Kubernetes 1.36).
-fn forbidden(write: Write, answer: &Refused) -> Refusal {
-    let says = |words: &str| answer.message.contains(words);
-    if answer.has_cause("NamespaceTerminating") {
+fn classify_forbidden(write: Write, response: &Refused) -> Refusal {
+    let contains = |text: &str| response.message.contains(text);
+    if response.has_cause("NamespaceTerminating") {
         return Refusal::NamespaceGone;
     }
     // The last: pods of this priority class need a quota that names it, and there is none yet.
@@ -136,37 +139,37 @@ fn forbidden(write: Write, answer: &Refused) -> Refusal {
         "status unknown for quota",
         "insufficient quota to consume",
     ];
-    if QUOTA.iter().any(|words| says(words)) {
-        return Refusal::Quota(answer.message.as_str().into());
+    if QUOTA.iter().any(|text| contains(text)) {
+        return Refusal::Quota(response.message.as_str().into());
     }
     // The service account of a new namespace is made a moment after it.
-    if says("serviceaccount") && says("not found") {
+    if contains("serviceaccount") && contains("not found") {
         return Refusal::NamespaceGone;
     }
-    if Refusal::IN_TROUBLE.iter().any(|words| says(words)) {
+    if Refusal::IN_TROUBLE.iter().any(|text| contains(text)) {
         return match write {
-            Write::Create => Refusal::NotPermitted(answer.message.as_str().into()),
+            Write::Create => Refusal::NotPermitted(response.message.as_str().into()),
             _ => Refusal::QuotaRace,
         };
     }
     // A server that has just started says so to all but administrators, until it has read its roles.
-    if write == Write::Create && says("cannot create resource") {
-        return Refusal::NotPermitted(answer.message.as_str().into());
+    if write == Write::Create && contains("cannot create resource") {
+        return Refusal::NotPermitted(response.message.as_str().into());
     }
     // The node is gone, and its pods will be; or it has never as much. Nobody's rights are in question.
-    let no_node = says("node ") && says("not found");
-    let too_small = answer.has_cause("NodeCapacity");
+    let no_node = contains("node ") && contains("not found");
+    let too_small = response.has_cause("NodeCapacity");
     if write == Write::Resize && (no_node || too_small) {
-        return Refusal::Invalid(answer.message.as_str().into());
+        return Refusal::Invalid(response.message.as_str().into());
     }
-    Refusal::Forbidden(answer.message.as_str().into())
+    Refusal::Forbidden(response.message.as_str().into())
 }
 
 /// Whether a refusal, or a warning, is over a pod's security context, so that a pod as Pod Security's `restricted` asks may
 /// be taken: by that admission itself, or by a webhook or policy (Kyverno, Gatekeeper) that says as much.
 #[must_use]
 pub fn asks_for_restricted(message: &str) -> bool {
-    const WORDS: [&str; 6] = [
+    const KEYWORDS: [&str; 6] = [
         "securitycontext",
         "runasnonroot",
         "running as root",
@@ -177,24 +180,24 @@ pub fn asks_for_restricted(message: &str) -> bool {
     if let Some((_, level)) = message.split_once("PodSecurity \"") {
         return level.starts_with("restricted");
     }
-    let words = message.to_lowercase();
-    let by_policy = words.contains("denied the request") || words.contains("denied request");
-    by_policy && WORDS.iter().any(|word| words.contains(word))
+    let text = message.to_lowercase();
+    let by_policy = text.contains("denied the request") || text.contains("denied request");
+    by_policy && KEYWORDS.iter().any(|keyword| text.contains(keyword))
 }
 
 /// What a failed read or lease request means.
 #[must_use]
-pub fn failure(answer: &Refused) -> Failure {
-    match answer.code {
+pub fn failure(response: &Refused) -> Failure {
+    match response.code {
         401 => Failure::Unauthorized,
         410 => Failure::Expired,
         429 => Failure::Throttled,
-        400..500 if answer.is_foreign() => Failure::Undecodable,
+        400..500 if response.is_foreign() => Failure::Undecodable,
         // As where it is gone already: nothing is made there any more.
-        403 if answer.has_cause("NamespaceTerminating") => Failure::Server(404),
+        403 if response.has_cause("NamespaceTerminating") => Failure::Server(404),
         403 => Failure::Forbidden,
-        404 if !answer.is_absent() => Failure::Undecodable,
-        504 if answer.has_cause("ResourceVersionTooLarge") => Failure::RevisionTooNew,
+        404 if !response.is_absent() => Failure::Undecodable,
+        504 if response.has_cause("ResourceVersionTooLarge") => Failure::RevisionTooNew,
         code @ 400.. => Failure::Server(code),
         _ => Failure::Undecodable,
     }
@@ -215,7 +218,7 @@ mod tests {
 
     /// The server's own words, as Kubernetes 1.36.3 gave them; `kube_server` provokes them anew.
     #[test]
-    fn a_403_is_told_by_its_message() {
+    fn forbidden_is_classified_by_message() {
         let forbidden = |message: &str| outcome(Write::Create, &refused(403, "Forbidden", message));
         for message in [
             r#"pods "b" is forbidden: exceeded quota: few, requested: pods=1, used: pods=1, limited: pods=1"#,
@@ -225,8 +228,11 @@ mod tests {
             let quota = Outcome::Refused(Refusal::Quota(message.into()));
             assert_eq!(forbidden(message), quota);
         }
-        let early = r#"pods "a" is forbidden: error looking up service account default/default: serviceaccount "default" not found"#;
-        assert_eq!(forbidden(early), Outcome::Refused(Refusal::NamespaceGone));
+        let no_service_account = r#"pods "a" is forbidden: error looking up service account default/default: serviceaccount "default" not found"#;
+        assert_eq!(
+            forbidden(no_service_account),
+            Outcome::Refused(Refusal::NamespaceGone)
+        );
         let unpermitted = r#"pods is forbidden: User "nobody-much" cannot create resource "pods" in API group "" in the namespace "default""#;
         let held = Outcome::Refused(Refusal::NotPermitted(unpermitted.into()));
         assert_eq!(forbidden(unpermitted), held);
@@ -240,7 +246,7 @@ mod tests {
             let rejected = Outcome::Refused(Refusal::Forbidden(message.into()));
             assert_eq!(forbidden(message), rejected);
         }
-        let ending = Refused {
+        let terminating = Refused {
             causes: vec!["NamespaceTerminating".into()],
             ..refused(
                 403,
@@ -249,53 +255,58 @@ mod tests {
             )
         };
         assert_eq!(
-            outcome(Write::Create, &ending),
+            outcome(Write::Create, &terminating),
             Outcome::Refused(Refusal::NamespaceGone)
         );
     }
 
     /// The words are those of Kubernetes' source.
     #[test]
-    fn a_server_in_trouble_says_nothing_of_the_pod() {
+    fn server_side_403_is_retryable() {
         for message in [
             r#"pods "a" is forbidden: not yet ready to handle request"#,
             r#"pods "a" is forbidden: error looking up service account default/default: etcdserver: request timed out"#,
             r#"pods "a" is forbidden: unable to CREATE /v1, Resource=pods at this time because there was an error enforcing limit ranges"#,
         ] {
             for write in [Write::Create, Write::Delete, Write::Patch, Write::Resize] {
-                let later = match write {
+                let retryable = match write {
                     Write::Create => Refusal::NotPermitted(message.into()),
                     _ => Refusal::QuotaRace,
                 };
-                let answer = refused(403, "Forbidden", message);
-                assert_eq!(outcome(write, &answer), Outcome::Refused(later));
+                let response = refused(403, "Forbidden", message);
+                assert_eq!(outcome(write, &response), Outcome::Refused(retryable));
             }
         }
     }
 
     /// The words are those of Kubernetes 1.36.3, up to what the webhook and the network say.
     #[test]
-    fn a_webhook_says_nothing_of_the_server_nor_of_the_pod() {
-        let fails = r#"Internal error occurred: failed calling webhook "w.example.org": failed to call webhook: Post "https://127.0.0.1:1/?timeout=10s": context deadline exceeded"#;
-        let denies = r#"admission webhook "w.example.org" denied the request: no"#;
+    fn webhook_errors_are_not_blamed_on_server_or_pod() {
+        let webhook_failed = r#"Internal error occurred: failed calling webhook "w.example.org": failed to call webhook: Post "https://127.0.0.1:1/?timeout=10s": context deadline exceeded"#;
+        let webhook_denied = r#"admission webhook "w.example.org" denied the request: no"#;
         let all = [Write::Create, Write::Delete, Write::Patch, Write::Resize];
         for write in all {
-            for (code, message) in [(500, fails), (429, denies), (500, denies), (503, denies)] {
-                let later = match write {
+            for (code, message) in [
+                (500, webhook_failed),
+                (429, webhook_denied),
+                (500, webhook_denied),
+                (503, webhook_denied),
+            ] {
+                let retryable = match write {
                     Write::Create => Refusal::NotPermitted(message.into()),
                     _ => Refusal::QuotaRace,
                 };
                 assert_eq!(
                     outcome(write, &refused(code, "Unknown", message)),
-                    Outcome::Refused(later),
+                    Outcome::Refused(retryable),
                     "{write:?} {code}"
                 );
             }
             for code in [401, 403, 404, 409, 410] {
-                let never = Outcome::Refused(Refusal::Forbidden(denies.into()));
+                let forbidden = Outcome::Refused(Refusal::Forbidden(webhook_denied.into()));
                 assert_eq!(
-                    outcome(write, &refused(code, "Unknown", denies)),
-                    never,
+                    outcome(write, &refused(code, "Unknown", webhook_denied)),
+                    forbidden,
                     "{code}"
                 );
             }
@@ -308,35 +319,35 @@ mod tests {
     }
 
     #[test]
-    fn who_says_when_to_come_back_has_done_nothing() {
-        let with_wait = |code| Refused {
+    fn retry_after_means_the_write_had_no_effect() {
+        let with_retry_after = |code| Refused {
             retry_after_ms: Some(6000),
             ..refused(code, "", "m")
         };
-        let put_off = Outcome::Refused(Refusal::Throttled {
+        let throttled = Outcome::Refused(Refusal::Throttled {
             retry_after_ms: Some(6000),
         });
         for write in [Write::Create, Write::Delete, Write::Patch, Write::Resize] {
             for code in [429, 503] {
-                assert_eq!(outcome(write, &with_wait(code)), put_off, "{code}");
+                assert_eq!(outcome(write, &with_retry_after(code)), throttled, "{code}");
             }
             let timeout = Refused {
                 reason: "ServerTimeout".into(),
-                ..with_wait(500)
+                ..with_retry_after(500)
             };
-            assert_eq!(outcome(write, &timeout), put_off);
+            assert_eq!(outcome(write, &timeout), throttled);
             // Here it may have been carried out all the same.
             for code in [500, 504] {
                 let unclear = Outcome::Unclear(Failure::Server(code));
-                assert_eq!(outcome(write, &with_wait(code)), unclear);
+                assert_eq!(outcome(write, &with_retry_after(code)), unclear);
             }
         }
     }
 
     /// The words are those of Kubernetes 1.36.3 up to the policies' own.
     #[test]
-    fn a_refusal_over_the_security_context_is_told_from_others() {
-        for (message, asks) in [
+    fn security_context_refusals_are_recognized() {
+        for (message, expected) in [
             (
                 r#"pods "a" is forbidden: violates PodSecurity "restricted:latest": runAsNonRoot != true"#,
                 true,
@@ -374,12 +385,12 @@ mod tests {
                 false,
             ),
         ] {
-            assert_eq!(asks_for_restricted(message), asks, "{message}");
+            assert_eq!(asks_for_restricted(message), expected, "{message}");
         }
     }
 
     #[test]
-    fn a_page_of_something_between_is_no_verdict() {
+    fn proxy_error_page_is_unclear() {
         let page = |code| refused(code, "", "RBAC: access denied");
         for write in [Write::Create, Write::Delete, Write::Patch, Write::Resize] {
             for code in [400, 403, 404, 409, 422] {
@@ -403,7 +414,7 @@ mod tests {
     }
 
     #[test]
-    fn a_409_means_another_thing_to_each_verb() {
+    fn conflict_is_classified_per_verb() {
         let exists = refused(409, "AlreadyExists", r#"pods "a" already exists"#);
         assert_eq!(outcome(Write::Create, &exists), Outcome::Exists(None));
         let deleted = r#"object is being deleted: pods "a" already exists"#;
@@ -411,31 +422,32 @@ mod tests {
         assert_eq!(outcome(Write::Create, &deleted), Outcome::Exists(None));
         let race = r#"Operation cannot be fulfilled on resourcequotas "few": the object has been modified; please apply your changes to the latest version and try again"#;
         let race = refused(409, "Conflict", race);
-        let again = Outcome::Refused(Refusal::QuotaRace);
-        assert_eq!(outcome(Write::Create, &race), again);
+        let retryable = Outcome::Refused(Refusal::QuotaRace);
+        assert_eq!(outcome(Write::Create, &race), retryable);
         let uid = "Operation cannot be fulfilled on pods \"a\": Precondition failed: UID in precondition: 1, UID in object meta: 2";
         let uid = refused(409, "Conflict", uid);
         assert_eq!(outcome(Write::Delete, &uid), Outcome::Changed);
         assert_eq!(outcome(Write::Patch, &uid), Outcome::Changed);
-        let fixed = r#"Pod "a" is invalid: metadata.uid: Invalid value: "1": field is immutable"#;
-        let fixed = refused(422, "Invalid", fixed);
-        assert_eq!(outcome(Write::Patch, &fixed), Outcome::Changed);
-        let message = fixed.message.as_str().into();
+        let immutable =
+            r#"Pod "a" is invalid: metadata.uid: Invalid value: "1": field is immutable"#;
+        let immutable = refused(422, "Invalid", immutable);
+        assert_eq!(outcome(Write::Patch, &immutable), Outcome::Changed);
+        let message = immutable.message.as_str().into();
         let invalid = Outcome::Refused(Refusal::Invalid(message));
-        assert_eq!(outcome(Write::Create, &fixed), invalid);
-        assert_eq!(outcome(Write::Resize, &fixed), Outcome::Changed);
+        assert_eq!(outcome(Write::Create, &immutable), invalid);
+        assert_eq!(outcome(Write::Resize, &immutable), Outcome::Changed);
         let busy = r#"Operation cannot be fulfilled on pods "a": the object has been modified; please apply your changes to the latest version and try again"#;
         let busy = refused(409, "Conflict", busy);
         for write in [Write::Patch, Write::Resize] {
-            assert_eq!(outcome(write, &busy), again);
+            assert_eq!(outcome(write, &busy), retryable);
         }
         assert_eq!(outcome(Write::Delete, &busy), Outcome::Changed);
     }
 
     /// The server's own words, as Kubernetes 1.36.3 gave them; `kube_server` provokes them anew.
     #[test]
-    fn a_resize_that_can_not_be_says_nothing_of_the_pod() {
-        let resize = |answer: &Refused| outcome(Write::Resize, answer);
+    fn impossible_resize_does_not_mean_pod_is_absent() {
+        let resize = |response: &Refused| outcome(Write::Resize, response);
         let gone = refused(404, "NotFound", r#"pods "a" not found"#);
         assert_eq!(resize(&gone), Outcome::Absent);
         let unknown = refused(
@@ -456,20 +468,20 @@ mod tests {
                 r#"pods "a" is forbidden: node didn't have enough allocatable resources: memory, requested: 107374182400, allocatable: 8589934592"#,
             )
         };
-        for answer in [unknown, no_node, too_small] {
-            let message = answer.message.as_str().into();
+        for response in [unknown, no_node, too_small] {
+            let message = response.message.as_str().into();
             let refusal = Outcome::Refused(Refusal::Invalid(message));
-            assert_eq!(resize(&answer), refusal);
+            assert_eq!(resize(&response), refusal);
         }
-        let rights = r#"pods "a" is forbidden: User "u" cannot patch resource "pods/resize" in API group "" in the namespace "default""#;
-        let rights = refused(403, "Forbidden", rights);
-        let message = rights.message.as_str().into();
+        let rbac_denial = r#"pods "a" is forbidden: User "u" cannot patch resource "pods/resize" in API group "" in the namespace "default""#;
+        let rbac_denial = refused(403, "Forbidden", rbac_denial);
+        let message = rbac_denial.message.as_str().into();
         let forbidden = Outcome::Refused(Refusal::Forbidden(message));
-        assert_eq!(resize(&rights), forbidden);
+        assert_eq!(resize(&rbac_denial), forbidden);
     }
 
     #[test]
-    fn every_code_is_of_some_sort() {
+    fn every_status_code_is_classified() {
         let create = |code| outcome(Write::Create, &refused(code, "Unknown", "m"));
         for code in [400, 413, 422] {
             let invalid = Outcome::Refused(Refusal::Invalid("m".into()));
@@ -501,7 +513,7 @@ mod tests {
     }
 
     #[test]
-    fn a_failed_read_says_what_helps() {
+    fn failed_reads_are_classified() {
         let code = |code| failure(&refused(code, "Unknown", ""));
         assert_eq!(code(401), Failure::Unauthorized);
         assert_eq!(code(403), Failure::Forbidden);

@@ -42,8 +42,8 @@ impl Claim {
     /// Whether it is that fleet's.
     #[must_use]
     pub fn is_of(&self, fleet: &str) -> bool {
-        let its = self.metadata.labels.get(labels::FLEET);
-        its.is_some_and(|its| its == fleet)
+        let label = self.metadata.labels.get(labels::FLEET);
+        label.is_some_and(|label| label == fleet)
     }
 
     /// The answer to the making of a claim under this one's name: done, where it is that fleet's own and not on its way
@@ -86,14 +86,14 @@ mod tests {
     use super::*;
     use serde_json::json;
 
-    fn claim(of: serde_json::Value) -> Claim {
-        serde_json::from_value(of).expect("a claim")
+    fn claim(json: serde_json::Value) -> Claim {
+        serde_json::from_value(json).expect("a claim")
     }
 
     #[test]
-    fn a_claim_is_seen_as_the_fleet_needs_it() {
+    fn claim_is_converted_to_a_view() {
         let now: Timestamp = "2026-01-01T00:01:00Z".parse().expect("a time");
-        let whole = claim(json!({
+        let complete = claim(json!({
             "metadata": {
                 "name": "c", "resourceVersion": "7", "uid": "u", "creationTimestamp": "2026-01-01T00:00:00Z",
                 "deletionTimestamp": "2026-01-01T00:00:30Z",
@@ -102,14 +102,14 @@ mod tests {
             "spec": {"storageClassName": "", "resources": {"requests": {"storage": "1.5Ki"}}},
             "status": {"phase": "Bound"},
         }));
-        assert!(whole.is_of("f") && !whole.is_of("g"));
-        assert_eq!(whole.taken("f"), Outcome::Exists(None), "it is going");
-        let mut stays = whole.clone();
-        stays.metadata.deletion_timestamp = None;
-        assert_eq!(stays.taken("g"), Outcome::Exists(None), "a stranger's");
+        assert!(complete.is_of("f") && !complete.is_of("g"));
+        assert_eq!(complete.taken("f"), Outcome::Exists(None), "it is going");
+        let mut live = complete.clone();
+        live.metadata.deletion_timestamp = None;
+        assert_eq!(live.taken("g"), Outcome::Exists(None), "a stranger's");
         let (revision, uid) = ("7".parse().ok(), Some("u".into()));
-        assert_eq!(stays.taken("f"), Outcome::Done { revision, uid });
-        let view = whole.view(now).expect("a view");
+        assert_eq!(live.taken("f"), Outcome::Done { revision, uid });
+        let view = complete.view(now).expect("a view");
         assert_eq!((&*view.name, view.revision.get()), ("c", 7));
         assert_eq!((&*view.group, view.class.as_deref()), ("g", Some("")));
         assert_eq!(
@@ -119,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn what_lacks_a_group_or_a_size_is_none_of_ours() {
+    fn claim_without_group_or_size_has_no_view() {
         let labels = json!({"evenkeel.dev/fleet": "f"});
         let meta = |labels| json!({"name": "c", "resourceVersion": "7", "labels": labels});
         let size = json!({"resources": {"requests": {"storage": "1Gi"}}});

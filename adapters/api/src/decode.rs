@@ -129,7 +129,7 @@ pub fn event(line: &[u8], fleet: &str, server_now: Timestamp, known: &mut Known)
     let json = event.object.get().as_bytes();
     match event.r#type.as_str() {
         "BOOKMARK" => bookmark(json),
-        "ERROR" => WatchEvent::Ended(ended(json)),
+        "ERROR" => WatchEvent::Ended(watch_error(json)),
         _ => WatchEvent::Undecodable(
             pod(json, fleet, server_now, known).map_or_else(|name| name, |pod| pod.name),
         ),
@@ -137,15 +137,16 @@ pub fn event(line: &[u8], fleet: &str, server_now: Timestamp, known: &mut Known)
 }
 
 fn bookmark(json: &[u8]) -> WatchEvent {
-    let said = serde_json::from_slice::<Said>(json).ok();
-    said.and_then(|said| said.metadata?.resource_version.parse().ok())
+    let response = serde_json::from_slice::<ResponseBody>(json).ok();
+    response
+        .and_then(|response| response.metadata?.resource_version.parse().ok())
         .map_or_else(
             || WatchEvent::Undecodable("(bookmark)".into()),
             WatchEvent::Bookmark,
         )
 }
 
-fn ended(json: &[u8]) -> WatchEnd {
+fn watch_error(json: &[u8]) -> WatchEnd {
     match serde_json::from_slice::<Status>(json) {
         Ok(status) => gone(&status.refused(200, None)),
         Err(_) => WatchEnd::Failed(Failure::Undecodable),
@@ -162,30 +163,30 @@ pub fn gone(refused: &answer::Refused) -> WatchEnd {
 
 /// What an object says of itself; a `Status` says it of another, in its details.
 #[derive(Deserialize)]
-struct Said {
+struct ResponseBody {
     kind: String,
-    metadata: Option<Itself>,
-    details: Option<Itself>,
+    metadata: Option<ObjectIdentity>,
+    details: Option<ObjectIdentity>,
 }
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-struct Itself {
+struct ObjectIdentity {
     uid: String,
     resource_version: String,
 }
 
 /// What a success says of a write's effect.
 pub fn done(body: &[u8]) -> Outcome {
-    let of = match serde_json::from_slice::<Said>(body) {
-        Ok(said) if said.kind == "Status" => Some(said.details.unwrap_or_default()),
-        Ok(said) => said.metadata,
+    let identity = match serde_json::from_slice::<ResponseBody>(body) {
+        Ok(response) if response.kind == "Status" => Some(response.details.unwrap_or_default()),
+        Ok(response) => response.metadata,
         Err(_) => None,
     };
-    match of {
-        Some(of) => Outcome::Done {
-            revision: of.resource_version.parse().ok(),
-            uid: (!of.uid.is_empty()).then(|| Uid::from(of.uid.as_str())),
+    match identity {
+        Some(identity) => Outcome::Done {
+            revision: identity.resource_version.parse().ok(),
+            uid: (!identity.uid.is_empty()).then(|| Uid::from(identity.uid.as_str())),
         },
         // No answer of an API server; something between gave it.
         None => Outcome::Unclear(Failure::Undecodable),
@@ -205,7 +206,7 @@ mod tests {
     }
 
     #[test]
-    fn a_claim_whose_volume_is_gone_has_no_room() {
+    fn lost_claim_has_zero_size() {
         let bytes = |phase: &str| {
             let labels = r#"{"evenkeel.dev/fleet":"f","evenkeel.dev/group":"g"}"#;
             let json = format!(
@@ -221,7 +222,7 @@ mod tests {
     }
 
     #[test]
-    fn events_are_told_apart() {
+    fn event_types_are_decoded() {
         let line = |kind: &str, object: &str| {
             event(
                 format!(r#"{{"type":"{kind}","object":{object}}}"#).as_bytes(),
@@ -240,15 +241,15 @@ mod tests {
         assert_eq!(line("BOOKMARK", empty), WatchEvent::Bookmark(revision(12)));
         let gone = r#"{"kind":"Status","code":410,"reason":"Expired","message":"too old resource version: 350 (354)"}"#;
         assert_eq!(line("ERROR", gone), WatchEvent::Ended(WatchEnd::Expired));
-        let trouble = r#"{"kind":"Status","code":500,"reason":"InternalError"}"#;
+        let server_error = r#"{"kind":"Status","code":500,"reason":"InternalError"}"#;
         assert_eq!(
-            line("ERROR", trouble),
+            line("ERROR", server_error),
             WatchEvent::Ended(WatchEnd::Failed(Failure::Server(500)))
         );
     }
 
     #[test]
-    fn what_does_not_decode_is_named() {
+    fn undecodable_objects_are_reported_by_name() {
         let named = r#"{"type":"ADDED","object":{"metadata":{"name":"odd","uid":"u","resourceVersion":"x"}}}"#;
         assert_eq!(
             event(named.as_bytes(), "f", NOW, &mut Known::default()),
@@ -266,20 +267,20 @@ mod tests {
     }
 
     #[test]
-    fn a_page_says_at_which_revision_it_is_and_what_comes_next() {
+    fn page_has_revision_and_continue_token() {
         let page =
             |metadata: &str| page(format!(r#"{{"metadata":{metadata},"items":[]}}"#).as_bytes());
-        let of = |next: Option<&str>| Page {
+        let page_with = |next: Option<&str>| Page {
             revision: revision(9),
             next: next.map(str::to_owned),
         };
         let more = r#"{"resourceVersion":"9","continue":"next"}"#;
-        assert_eq!(page(more), Ok(of(Some("next"))));
+        assert_eq!(page(more), Ok(page_with(Some("next"))));
         assert_eq!(
             page(r#"{"resourceVersion":"9","continue":""}"#),
-            Ok(of(None))
+            Ok(page_with(None))
         );
-        assert_eq!(page(r#"{"resourceVersion":"9"}"#), Ok(of(None)));
+        assert_eq!(page(r#"{"resourceVersion":"9"}"#), Ok(page_with(None)));
         assert_eq!(page(r#"{"resourceVersion":""}"#), Err(Failure::Undecodable));
     }
 

@@ -1,6 +1,6 @@
 //! The items of a list, cut out of its bytes as they arrive: no page is ever in memory as a whole.
 
-use super::lines::{LONGEST, TooLong};
+use super::lines::{MAX_LINE_BYTES, TooLong};
 
 /// What has come of a page so far.
 #[derive(Default)]
@@ -12,7 +12,7 @@ pub struct Items {
     /// How many objects and arrays are open here.
     depth: usize,
     /// The second of them is an array: the one of the items, as a list has no other there.
-    listing: bool,
+    in_items: bool,
     in_string: bool,
     escaped: bool,
 }
@@ -22,7 +22,7 @@ impl Items {
     ///
     /// # Errors
     /// An item, or what stands beside them all, is longer than any of an API server.
-    pub fn push(&mut self, chunk: &[u8], each: &mut dyn FnMut(&[u8])) -> Result<(), TooLong> {
+    pub fn push(&mut self, chunk: &[u8], on_item: &mut dyn FnMut(&[u8])) -> Result<(), TooLong> {
         let mut from = 0;
         for (at, byte) in chunk.iter().enumerate() {
             if self.in_string {
@@ -33,30 +33,30 @@ impl Items {
             match byte {
                 b'"' => self.in_string = true,
                 b'{' | b'[' => {
-                    if self.depth == 2 && self.listing {
+                    if self.depth == 2 && self.in_items {
                         // What stands between items is of no use.
                         from = at;
                     }
                     self.depth += 1;
                     if self.depth == 2 {
-                        self.listing = *byte == b'[';
-                        if self.listing {
+                        self.in_items = *byte == b'[';
+                        if self.in_items {
                             self.rest.extend_from_slice(&chunk[from..=at]);
                         }
                     }
                 }
                 b'}' | b']' => {
-                    if self.depth == 2 && self.listing {
+                    if self.depth == 2 && self.in_items {
                         from = at;
-                        self.listing = false;
+                        self.in_items = false;
                     }
                     self.depth = self.depth.saturating_sub(1);
-                    if self.depth == 2 && self.listing {
+                    if self.depth == 2 && self.in_items {
                         if self.item.is_empty() {
-                            each(&chunk[from..=at]);
+                            on_item(&chunk[from..=at]);
                         } else {
                             self.item.extend_from_slice(&chunk[from..=at]);
-                            each(&self.item);
+                            on_item(&self.item);
                             self.item.clear();
                         }
                     }
@@ -64,12 +64,12 @@ impl Items {
                 _ => {}
             }
         }
-        match (self.listing, self.depth) {
+        match (self.in_items, self.depth) {
             (true, 2) => {}
             (true, _) => self.item.extend_from_slice(&chunk[from..]),
             (false, _) => self.rest.extend_from_slice(&chunk[from..]),
         }
-        match self.item.len().max(self.rest.len()) > LONGEST {
+        match self.item.len().max(self.rest.len()) > MAX_LINE_BYTES {
             true => Err(TooLong),
             false => Ok(()),
         }
@@ -87,7 +87,7 @@ mod tests {
     use serde_json::{Value, json};
 
     /// What becomes of a text that comes in chunks of that size.
-    fn cut(text: &str, size: usize) -> (Vec<Value>, Value) {
+    fn parse_in_chunks(text: &str, size: usize) -> (Vec<Value>, Value) {
         let (mut items, mut found) = (Items::default(), Vec::new());
         for chunk in text.as_bytes().chunks(size) {
             for chunk in [chunk, &[]] {
@@ -113,11 +113,11 @@ mod tests {
     }
 
     #[test]
-    fn where_the_chunks_are_cut_does_not_matter() {
+    fn result_is_independent_of_chunk_boundaries() {
         let page = page();
         for text in [page.to_string(), format!("{page:#}")] {
             for size in 1..=text.len() {
-                let (items, mut rest) = cut(&text, size);
+                let (items, mut rest) = parse_in_chunks(&text, size);
                 assert_eq!(rest["items"].take(), json!([]), "{size}");
                 rest["items"] = items.into();
                 assert_eq!(rest, page, "{size}");
@@ -126,7 +126,7 @@ mod tests {
     }
 
     #[test]
-    fn an_item_without_an_end_is_given_up_and_many_are_not() {
+    fn size_limit_applies_per_item() {
         let (chunk, mut items) = (
             format!("{{\"a\":\"{}\"}},", "x".repeat(1 << 20)),
             Items::default(),
@@ -144,7 +144,7 @@ mod tests {
             r#"{"items":null,"metadata":{}}"#,
             r#"{"items":[],"metadata":{}}"#,
         ] {
-            let (items, rest) = cut(text, text.len());
+            let (items, rest) = parse_in_chunks(text, text.len());
             assert_eq!((items.len(), rest.to_string()), (0, text.to_owned()));
         }
     }

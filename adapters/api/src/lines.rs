@@ -3,7 +3,7 @@
 use bytes::{Bytes, BytesMut};
 
 /// No event of an API server is longer: etcd takes objects of 1.5 MiB.
-pub(crate) const LONGEST: usize = 32 << 20;
+pub(crate) const MAX_LINE_BYTES: usize = 32 << 20;
 
 /// What has come and is not yet a whole line.
 #[derive(Default)]
@@ -20,7 +20,7 @@ pub struct TooLong;
 impl Lines {
     /// Takes in what has come.
     pub fn push(&mut self, chunk: &[u8]) -> Result<(), TooLong> {
-        if self.buffer.len().saturating_add(chunk.len()) > LONGEST {
+        if self.buffer.len().saturating_add(chunk.len()) > MAX_LINE_BYTES {
             return Err(TooLong);
         }
         self.buffer.extend_from_slice(chunk);
@@ -53,27 +53,27 @@ mod tests {
 
     /// All texts of up to nine letters and ends of lines, in chunks of each size.
     #[test]
-    fn where_the_chunks_are_cut_does_not_matter() {
+    fn result_is_independent_of_chunk_boundaries() {
         for bits in 1..1_usize << 10 {
             let letter = |at| [b"abcdefghi"[at], b'\n'][bits >> at & 1];
             let text: Vec<u8> = (0..bits.ilog2() as usize).map(letter).collect();
             // The last one has no end yet.
-            let whole = text.split_inclusive(|byte| *byte == b'\n');
-            let whole = whole.filter_map(|line| line.strip_suffix(b"\n"));
-            let whole: Vec<_> = whole.filter(|line| !line.is_empty()).collect();
+            let expected = text.split_inclusive(|byte| *byte == b'\n');
+            let expected = expected.filter_map(|line| line.strip_suffix(b"\n"));
+            let expected: Vec<_> = expected.filter(|line| !line.is_empty()).collect();
             for size in 1..=text.len() {
                 let (mut lines, mut seen) = (Lines::default(), Vec::new());
                 for chunk in text.chunks(size) {
                     lines.push(chunk).expect("short");
                     seen.extend(std::iter::from_fn(|| lines.next_line()));
                 }
-                assert_eq!(seen, whole, "{text:?} by {size}");
+                assert_eq!(seen, expected, "{text:?} by {size}");
             }
         }
     }
 
     #[test]
-    fn a_line_without_an_end_is_given_up() {
+    fn unterminated_line_hits_the_limit() {
         let mut lines = Lines::default();
         let chunk = vec![b'x'; 1 << 20];
         let pushed = (0..64).take_while(|_| lines.push(&chunk).is_ok()).count();

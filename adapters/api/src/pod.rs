@@ -44,8 +44,8 @@ pub struct Metadata {
 impl Metadata {
     /// How old the object is in milliseconds, at `server_now` by the server's own clock.
     pub fn age_ms(&self, server_now: Timestamp) -> u64 {
-        self.creation_timestamp.map_or(0, |born| {
-            u64::try_from(server_now.as_millisecond() - born.as_millisecond()).unwrap_or(0)
+        self.creation_timestamp.map_or(0, |created| {
+            u64::try_from(server_now.as_millisecond() - created.as_millisecond()).unwrap_or(0)
         })
     }
 }

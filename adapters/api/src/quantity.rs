@@ -145,15 +145,15 @@ fn parse(text: &str) -> Option<Quantity> {
 
 /// A unit as a factor and a power of ten.
 fn scale(unit: &str) -> Option<(i128, i32)> {
-    let place = |units: &[&str]| {
-        let mut places = units.iter().zip(0..);
-        places.find_map(|(it, place)| (*it == unit).then_some(place))
+    let index_in = |units: &[&str]| {
+        let mut indexed = units.iter().zip(0..);
+        indexed.find_map(|(suffix, index)| (*suffix == unit).then_some(index))
     };
-    if let Some(place) = place(&DECIMAL) {
-        return Some((1, 3 * place - 9));
+    if let Some(index) = index_in(&DECIMAL) {
+        return Some((1, 3 * index - 9));
     }
-    if let Some(place) = place(&BINARY) {
-        return Some((1024 << (10 * place), 0));
+    if let Some(index) = index_in(&BINARY) {
+        return Some((1024 << (10 * index), 0));
     }
     let exponent = unit.strip_prefix(['e', 'E'])?.parse().ok()?;
     // Beyond this nothing could be counted anyway.
@@ -192,7 +192,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_quantity_is_refused() {
+    fn invalid_quantities_are_rejected() {
         for text in [
             "", "-", ".", "1.2.3", "1 Gi", "1gi", "Gi", "1e", "1e99", "0x10", "500 m", "much",
         ] {
@@ -220,8 +220,8 @@ mod tests {
     }
 
     #[test]
-    fn one_amount_is_written_in_one_way() {
-        for (text, is) in [
+    fn equal_amounts_have_one_canonical_form() {
+        for (text, expected) in [
             ("1024Mi", "1Gi"),
             ("0Mi", "0"),
             ("-1Mi", "-1Mi"),
@@ -232,7 +232,7 @@ mod tests {
             ("2000000", "2M"),
             ("0.5Ki", "512"),
         ] {
-            assert_eq!(canonical(text).as_deref(), Ok(is), "{text}");
+            assert_eq!(canonical(text).as_deref(), Ok(expected), "{text}");
         }
     }
 

@@ -3,7 +3,9 @@
 use super::{
     labels,
     pod::{ContainerStatus, Pod, Terminated},
-    view::{ON_ITS_WAY, is_gated, main_first, pulls, unscheduled},
+    view::{
+        STARTING_REASONS, is_gated, pulling_container, statuses_main_first, unscheduled_condition,
+    },
 };
 use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -30,10 +32,10 @@ impl Waits {
         is_pull(&self.says)
     }
 
-    fn on_its_node(says: String) -> Self {
+    fn scheduled(message: String) -> Self {
         Self {
             unscheduled: false,
-            says,
+            says: message,
         }
     }
 }
@@ -42,18 +44,18 @@ impl Waits {
 /// own, as its name, is left out.
 #[must_use]
 pub fn of_status(pod: &Pod) -> Option<Waits> {
-    let own = pod.metadata.name.as_str();
+    let pod_name = pod.metadata.name.as_str();
     let status = &pod.status;
-    if let Some(condition) = unscheduled(pod)
+    if let Some(condition) = unscheduled_condition(pod)
         && let Some(message) = &condition.message
     {
-        let says = match is_gated(condition) {
-            true => queued(pod),
-            false => scheduler(message),
+        let message = match is_gated(condition) {
+            true => queued_message(pod),
+            false => scheduler_message(message),
         };
         return Some(Waits {
             unscheduled: true,
-            says,
+            says: message,
         });
     }
     if let (Some(reason), Some(message), "Failed") =
@@ -62,131 +64,150 @@ pub fn of_status(pod: &Pod) -> Option<Waits> {
     {
         let message = message.strip_prefix("Pod was rejected: ");
         let message = message.or(status.message.as_deref()).unwrap_or_default();
-        let says = format!("the node rejects it: {message} ({reason})");
-        return Some(Waits::on_its_node(neat(&says, own)));
+        let message = format!("the node rejects it: {message} ({reason})");
+        return Some(Waits::scheduled(normalize(&message, pod_name)));
     }
-    let containers = main_first(pod);
-    let began = |it: &ContainerStatus| it.state.waiting.is_none() && never_began(it).is_none();
-    let runs =
-        status.phase != "Pending" && containers.iter().any(|(it, is_main)| *is_main && began(it));
-    if runs || status.phase == "Succeeded" {
+    let containers = statuses_main_first(pod);
+    let has_started = |status: &ContainerStatus| {
+        status.state.waiting.is_none() && start_failure(status).is_none()
+    };
+    let is_running = status.phase != "Pending"
+        && containers
+            .iter()
+            .any(|(container_status, is_main)| *is_main && has_started(container_status));
+    if is_running || status.phase == "Succeeded" {
         return None;
     }
-    let mut said: Vec<String> = Vec::new();
+    let mut messages: Vec<String> = Vec::new();
     let inits = status.init_container_statuses.iter();
-    let inits = inits.map(|it| Some(named("init container", it, &init(it)?)));
-    let all = containers.into_iter();
-    let all = all.map(|(it, is_main)| match container(it)? {
-        says if is_main && says != FAILS => Some(says),
-        says => Some(named("container", it, &says)),
+    let inits = inits.map(|status| {
+        Some(with_container_name(
+            "init container",
+            status,
+            &init_container_message(status)?,
+        ))
     });
-    for one in inits.chain(all).flatten() {
-        if !said.contains(&one) {
-            said.push(one);
+    let all = containers.into_iter();
+    let all = all.map(|(status, is_main)| match container_message(status)? {
+        message if is_main && message != FAILS => Some(message),
+        message => Some(with_container_name("container", status, &message)),
+    });
+    for message in inits.chain(all).flatten() {
+        if !messages.contains(&message) {
+            messages.push(message);
         }
     }
-    if said.is_empty() {
-        said.extend(pulls(pod).map(|container| pulled(pod, container)));
+    if messages.is_empty() {
+        messages.extend(pulling_container(pod).map(|container| pulling_message(pod, container)));
     }
-    (!said.is_empty()).then(|| Waits::on_its_node(neat(&said.join("; "), own)))
+    (!messages.is_empty()).then(|| Waits::scheduled(normalize(&messages.join("; "), pod_name)))
 }
 
 /// Whose image is on its way.
-fn pulled(pod: &Pod, container: &str) -> String {
+fn pulling_message(pod: &Pod, container: &str) -> String {
     let mut containers = pod.spec.containers.iter();
-    let image = containers.find(|it| it.name == container);
-    match image.and_then(|it| it.image.as_deref()) {
-        Some(image) => format!("image `{image}` {PULLED}"),
-        None => format!("the image of container `{container}` {PULLED}"),
+    let image = containers.find(|spec| spec.name == container);
+    match image.and_then(|spec| spec.image.as_deref()) {
+        Some(image) => format!("image `{image}` {PULLING_SUFFIX}"),
+        None => format!("the image of container `{container}` {PULLING_SUFFIX}"),
     }
 }
 
 /// Whether it says no more than that an image is on its way.
 #[must_use]
-pub fn is_pull(says: &str) -> bool {
-    says.ends_with(PULLED)
+pub fn is_pull(message: &str) -> bool {
+    message.ends_with(PULLING_SUFFIX)
 }
 
 /// How a sentence ends that tells of nothing wrong.
-const PULLED: &str = "is being pulled";
+const PULLING_SUFFIX: &str = "is being pulled";
 
 /// The same with whom it is about.
-fn named(what: &str, status: &ContainerStatus, says: &str) -> String {
-    let colon = if says.starts_with(FAILS) { "" } else { ":" };
-    format!("{what} `{}`{colon} {says}", status.name)
+fn with_container_name(kind: &str, status: &ContainerStatus, message: &str) -> String {
+    let colon = if message.starts_with(FAILS) { "" } else { ":" };
+    format!("{kind} `{}`{colon} {message}", status.name)
 }
 
 /// In which queue it waits for its turn: Kueue's has a name.
-fn queued(pod: &Pod) -> String {
+fn queued_message(pod: &Pod) -> String {
     match pod.metadata.labels.get(labels::QUEUE) {
-        Some(queue) => cut(&format!("queued in `{queue}` (Kueue)")),
+        Some(queue) => truncate(&format!("queued in `{queue}` (Kueue)")),
         None => "queued behind a scheduling gate".to_owned(),
     }
 }
 
 /// What the scheduler says, without what it says of preemption.
-fn scheduler(message: &str) -> String {
+fn scheduler_message(message: &str) -> String {
     let (first, _) = message.split_once(". ").unwrap_or((message, ""));
     let first = first.trim_end_matches('.');
     match first.starts_with("0/") {
-        true => cut(&format!("no node fits: {first}")),
-        false => cut(first),
+        true => truncate(&format!("no node fits: {first}")),
+        false => truncate(first),
     }
 }
 
-fn never_began(status: &ContainerStatus) -> Option<&Terminated> {
-    let ended = status.state.terminated.as_ref();
-    ended.filter(|it| matches!(&*it.reason, "StartError" | "ContainerCannotRun"))
+fn start_failure(status: &ContainerStatus) -> Option<&Terminated> {
+    let terminated = status.state.terminated.as_ref();
+    terminated.filter(|state| matches!(&*state.reason, "StartError" | "ContainerCannotRun"))
 }
 
 /// An init container may also have run, and failed.
-fn init(status: &ContainerStatus) -> Option<String> {
-    if let Some(ended) = &status.state.terminated
-        && ended.exit_code != 0
-        && never_began(status).is_none()
+fn init_container_message(status: &ContainerStatus) -> Option<String> {
+    if let Some(terminated) = &status.state.terminated
+        && terminated.exit_code != 0
+        && start_failure(status).is_none()
     {
-        let said = ended.message.as_deref().filter(|it| !it.trim().is_empty());
-        let said = said.map_or_else(String::new, |it| format!(": {it}"));
-        let reason = match &*ended.reason {
+        let detail = terminated
+            .message
+            .as_deref()
+            .filter(|text| !text.trim().is_empty());
+        let detail = detail.map_or_else(String::new, |text| format!(": {text}"));
+        let reason = match &*terminated.reason {
             "" | "Error" => String::new(),
             reason => format!(" ({reason})"),
         };
         return Some(format!(
-            "{FAILS} with exit code {}{reason}{said}",
-            ended.exit_code
+            "{FAILS} with exit code {}{reason}{detail}",
+            terminated.exit_code
         ));
     }
     match &status.state.running {
         // It is tried again.
         Some(_) if status.restart_count > 0 && !status.ready => Some(FAILS.to_owned()),
-        _ => container(status),
+        _ => container_message(status),
     }
 }
 
 /// Why it fails is said while it is down, and kept from there: see [`Known`].
 const FAILS: &str = "fails";
 
-fn container(status: &ContainerStatus) -> Option<String> {
-    if let Some(ended) = never_began(status) {
-        return Some(start_error(ended.message.as_deref().unwrap_or_default()));
+fn container_message(status: &ContainerStatus) -> Option<String> {
+    if let Some(terminated) = start_failure(status) {
+        return Some(start_error_message(
+            terminated.message.as_deref().unwrap_or_default(),
+        ));
     }
     let waiting = status.state.waiting.as_ref()?;
     let (reason, message) = (&*waiting.reason, waiting.message.as_deref());
     let message = message.unwrap_or_default().trim();
     match reason {
         "CrashLoopBackOff" => Some(FAILS.to_owned()),
-        "ErrImagePull" | "ImagePullBackOff" | "RegistryUnavailable" => Some(pull(message)),
+        "ErrImagePull" | "ImagePullBackOff" | "RegistryUnavailable" => {
+            Some(pull_error_message(message))
+        }
         "InvalidImageName" => Some(match quoted(message) {
             Some(image) => {
-                let (_, why) = message
+                let (_, cause) = message
                     .rsplit_once("reference format: ")
                     .unwrap_or_default();
-                let why = if why.is_empty() { reason } else { why };
-                format!("`{image}` is no image's name: {why}")
+                let cause = if cause.is_empty() { reason } else { cause };
+                format!("`{image}` is no image's name: {cause}")
             }
             None => format!("{message} ({reason})"),
         }),
-        _ if ON_ITS_WAY.contains(&reason) => (!message.is_empty()).then(|| message.to_owned()),
+        _ if STARTING_REASONS.contains(&reason) => {
+            (!message.is_empty()).then(|| message.to_owned())
+        }
         _ if message.is_empty() => Some(reason.to_owned()),
         _ => Some(format!("{message} ({reason})")),
     }
@@ -194,12 +215,12 @@ fn container(status: &ContainerStatus) -> Option<String> {
 
 /// What stands between the first quotation marks.
 fn quoted(text: &str) -> Option<&str> {
-    text.split('"').nth(1).filter(|it| !it.is_empty())
+    text.split('"').nth(1).filter(|text| !text.is_empty())
 }
 
 /// A failed pull: the image, and the innermost of what went wrong, which the kubelet and the runtime have wrapped.
-fn pull(message: &str) -> String {
-    const WRAPS: [&str; 8] = [
+fn pull_error_message(message: &str) -> String {
+    const WRAPPER_PREFIXES: [&str; 8] = [
         "Back-off pulling image",
         "ErrImagePull",
         "failed to pull and unpack image",
@@ -209,48 +230,57 @@ fn pull(message: &str) -> String {
         "failed to do request",
         "rpc error",
     ];
-    let mut why = message;
-    while let Some(wrap) = WRAPS.iter().find(|wrap| why.starts_with(**wrap)) {
-        why = why[wrap.len()..].trim_start_matches([':', ' ']);
+    let mut cause = message;
+    while let Some(prefix) = WRAPPER_PREFIXES
+        .iter()
+        .find(|prefix| cause.starts_with(**prefix))
+    {
+        cause = cause[prefix.len()..].trim_start_matches([':', ' ']);
         // Of which image, by which request, or with which code.
-        if let Some((_, rest)) = why.split_once("desc = ").filter(|_| *wrap == "rpc error") {
-            why = rest;
-        } else if let Some(rest) = why.strip_prefix("Head ").or(why.strip_prefix("Get "))
+        if let Some((_, rest)) = cause
+            .split_once("desc = ")
+            .filter(|_| *prefix == "rpc error")
+        {
+            cause = rest;
+        } else if let Some(rest) = cause.strip_prefix("Head ").or(cause.strip_prefix("Get "))
             && rest.starts_with('"')
         {
-            why = rest;
+            cause = rest;
         }
-        if let Some((_, rest)) = why.strip_prefix('"').and_then(|it| it.split_once('"')) {
-            why = rest.trim_start_matches([':', ' ']);
+        if let Some((_, rest)) = cause
+            .strip_prefix('"')
+            .and_then(|text| text.split_once('"'))
+        {
+            cause = rest.trim_start_matches([':', ' ']);
         }
     }
     // containerd names the image once more, in full.
-    if let Some((name, rest)) = why.split_once(": ")
+    if let Some((name, rest)) = cause.split_once(": ")
         && name.contains('/')
         && !name.contains(' ')
     {
-        why = rest;
+        cause = rest;
     }
     let image =
-        quoted(message).map_or_else(|| "its image".to_owned(), |it| format!("image `{it}`"));
-    match why {
+        quoted(message).map_or_else(|| "its image".to_owned(), |name| format!("image `{name}`"));
+    match cause {
         "" => format!("{image} can't be pulled"),
-        why => format!("{image} can't be pulled: {why}"),
+        cause => format!("{image} can't be pulled: {cause}"),
     }
 }
 
 /// A container that could not be started: what the innermost says, which runc and containerd have wrapped.
-fn start_error(message: &str) -> String {
-    let (_, why) = message
+fn start_error_message(message: &str) -> String {
+    let (_, cause) = message
         .rsplit_once("unable to start container process: ")
         .unwrap_or(("", message));
-    let why = why
+    let cause = cause
         .strip_prefix("error during container init: ")
-        .unwrap_or(why);
-    let why = why.strip_suffix(": unknown").unwrap_or(why);
-    match why.strip_prefix("exec: ") {
-        Some(why) => format!("its command can't be started: {why}"),
-        None => format!("it can't be started: {why}"),
+        .unwrap_or(cause);
+    let cause = cause.strip_suffix(": unknown").unwrap_or(cause);
+    match cause.strip_prefix("exec: ") {
+        Some(cause) => format!("its command can't be started: {cause}"),
+        None => format!("it can't be started: {cause}"),
     }
 }
 
@@ -267,43 +297,44 @@ pub struct PodEvent {
 #[must_use]
 pub fn of_events<'a>(pod: &str, events: impl IntoIterator<Item = &'a PodEvent>) -> Option<Waits> {
     // These sum up others, or tell what the status has.
-    let is_weak = |it: &PodEvent| {
-        matches!(&*it.reason, "Failed" | "BackOff" | "FailedScheduling")
-            || it.note.starts_with("Unable to attach or mount volumes")
+    let is_generic = |event: &PodEvent| {
+        matches!(&*event.reason, "Failed" | "BackOff" | "FailedScheduling")
+            || event.note.starts_with("Unable to attach or mount volumes")
     };
-    let (weak, strong): (Vec<_>, Vec<_>) = events.into_iter().partition(|it| is_weak(it));
-    let event = strong.last().or(weak.last())?;
+    let (generic, specific): (Vec<_>, Vec<_>) =
+        events.into_iter().partition(|event| is_generic(event));
+    let event = specific.last().or(generic.last())?;
     let (reason, note) = (&event.reason, event.note.trim());
-    let said = match note.strip_prefix("MountVolume.SetUp failed for volume ") {
+    let message = match note.strip_prefix("MountVolume.SetUp failed for volume ") {
         Some(rest) => {
-            let (volume, why) = rest.split_once(" : ").unwrap_or((rest, ""));
+            let (volume, cause) = rest.split_once(" : ").unwrap_or((rest, ""));
             let volume = volume.trim_matches('"');
-            format!("volume `{volume}` can't be mounted: {why}")
+            format!("volume `{volume}` can't be mounted: {cause}")
         }
         None => format!("{note} ({reason})"),
     };
-    Some(Waits::on_its_node(neat(&said, pod)))
+    Some(Waits::scheduled(normalize(&message, pod)))
 }
 
 /// Whose image is pulled, where that is what this Event tells.
 #[must_use]
 pub fn of_pull(event: &PodEvent) -> Option<Waits> {
     let image = quoted(&event.note).filter(|_| event.reason == "Pulling")?;
-    Some(Waits::on_its_node(cut(&format!(
-        "image `{image}` {PULLED}"
+    Some(Waits::scheduled(truncate(&format!(
+        "image `{image}` {PULLING_SUFFIX}"
     ))))
 }
 
 /// What the API server says as it refuses to make a pod, without that pod's name.
 #[must_use]
 pub fn of_refusal(message: &str) -> String {
-    let told = message.strip_prefix("pods \"");
-    let told = told.and_then(|it| it.split_once("\" is forbidden: "));
-    cut(told.map_or(message, |(_, why)| why))
+    let stripped = message.strip_prefix("pods \"");
+    let stripped = stripped.and_then(|text| text.split_once("\" is forbidden: "));
+    truncate(stripped.map_or(message, |(_, cause)| cause))
 }
 
 /// One line of a stated length, without what only this pod has in it.
-fn neat(text: &str, pod: &str) -> String {
+fn normalize(text: &str, pod: &str) -> String {
     // `(pod: "NAME_NAMESPACE(UID)", container: main)`
     let text = match text.split_once(" (pod: \"") {
         Some((before, after)) => {
@@ -318,29 +349,29 @@ fn neat(text: &str, pod: &str) -> String {
         pod => text.replace(pod, "…"),
     };
     // UIDs, and what a runtime numbers its sandboxes by.
-    let is_of_number = |it: char| it == '-' || it.is_ascii_hexdigit();
-    let mut neat = String::new();
+    let is_id_char = |c: char| c == '-' || c.is_ascii_hexdigit();
+    let mut normalized = String::new();
     let mut rest = &*text;
-    while let Some(at) = rest.find(is_of_number) {
+    while let Some(at) = rest.find(is_id_char) {
         let (before, from) = rest.split_at(at);
-        let end = from.find(|it| !is_of_number(it)).unwrap_or(from.len());
-        neat += before;
-        let is_own = end >= 32 && !neat.ends_with("sha256:");
-        neat += if is_own { "…" } else { &from[..end] };
+        let end = from.find(|c| !is_id_char(c)).unwrap_or(from.len());
+        normalized += before;
+        let is_unique_id = end >= 32 && !normalized.ends_with("sha256:");
+        normalized += if is_unique_id { "…" } else { &from[..end] };
         rest = &from[end..];
     }
-    cut(&(neat + rest))
+    truncate(&(normalized + rest))
 }
 
 /// A message as one line of plain text: it may hold anything, and a terminal shows it.
 #[must_use]
 pub fn one_line(text: &str) -> String {
-    let words = text.split(|it: char| it.is_whitespace() || it.is_control());
+    let words = text.split(|c: char| c.is_whitespace() || c.is_control());
     let words: Vec<_> = words.filter(|word| !word.is_empty()).collect();
     words.join(" ")
 }
 
-fn cut(text: &str) -> String {
+fn truncate(text: &str) -> String {
     let line = one_line(text);
     match line.char_indices().nth(LONGEST) {
         None => line,
@@ -355,16 +386,16 @@ fn cut(text: &str) -> String {
 /// container waits to be tried again, the words before it stay.
 #[derive(Debug, Default)]
 pub struct Known {
-    said: BTreeMap<String, Waits>,
+    reasons: BTreeMap<String, Waits>,
     /// Those that have left, the oldest first: somebody may still ask what kept them.
-    left: VecDeque<String>,
+    removed: VecDeque<String>,
     /// The zones of nodes that pods are on.
     zones: BTreeMap<String, String>,
 }
 
 impl Known {
     /// So many that have left are remembered.
-    const LEFT: usize = 256;
+    const MAX_REMOVED: usize = 256;
 
     /// Takes note of how a pod is.
     pub fn see(&mut self, pod: &Pod) {
@@ -373,37 +404,43 @@ impl Known {
         {
             self.zones.insert(node.clone(), zone.clone());
         }
-        let (name, now) = (&pod.metadata.name, of_status(pod));
-        match (now, self.said.get_mut(name)) {
-            (Some(now), Some(known)) if known.says.starts_with(&now.says) => {}
+        let (name, current) = (&pod.metadata.name, of_status(pod));
+        match (current, self.reasons.get_mut(name)) {
+            (Some(current), Some(known)) if known.says.starts_with(&current.says) => {}
             // It is tried once more.
-            (Some(now), Some(known)) if now.is_pull() && !known.unscheduled => {}
-            (Some(now), Some(known)) => *known = now,
-            (Some(now), None) => drop(self.said.insert(name.clone(), now)),
+            (Some(current), Some(known)) if current.is_pull() && !known.unscheduled => {}
+            (Some(current), Some(known)) => *known = current,
+            (Some(current), None) => drop(self.reasons.insert(name.clone(), current)),
             // On its way out it says nothing of what kept it.
             (None, Some(_)) if pod.metadata.deletion_timestamp.is_some() => {}
-            (None, Some(_)) => drop(self.said.remove(name)),
+            (None, Some(_)) => drop(self.reasons.remove(name)),
             (None, None) => {}
         }
     }
 
     /// That pod is gone.
     pub fn leave(&mut self, pod: &str) {
-        if self.said.contains_key(pod) {
-            self.left.push_back(pod.to_owned());
+        if self.reasons.contains_key(pod) {
+            self.removed.push_back(pod.to_owned());
         }
-        if self.left.len() > Self::LEFT
-            && let Some(oldest) = self.left.pop_front()
+        if self.removed.len() > Self::MAX_REMOVED
+            && let Some(oldest) = self.removed.pop_front()
         {
-            self.said.remove(&oldest);
+            self.reasons.remove(&oldest);
         }
     }
 
     /// There are only these.
-    pub fn keep<'a>(&mut self, there: impl IntoIterator<Item = &'a str>) {
-        let there: BTreeSet<_> = there.into_iter().collect();
-        let gone = self.said.keys().filter(|it| !there.contains(it.as_str()));
-        let gone: Vec<_> = gone.filter(|it| !self.left.contains(it)).cloned().collect();
+    pub fn keep<'a>(&mut self, existing: impl IntoIterator<Item = &'a str>) {
+        let existing: BTreeSet<_> = existing.into_iter().collect();
+        let gone = self
+            .reasons
+            .keys()
+            .filter(|name| !existing.contains(name.as_str()));
+        let gone: Vec<_> = gone
+            .filter(|name| !self.removed.contains(name))
+            .cloned()
+            .collect();
         for pod in gone {
             self.leave(&pod);
         }
@@ -418,7 +455,7 @@ impl Known {
     /// What keeps that pod from running.
     #[must_use]
     pub fn of(&self, pod: &str) -> Option<&Waits> {
-        self.said.get(pod)
+        self.reasons.get(pod)
     }
 }
 
@@ -427,50 +464,56 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_failed_pull_names_the_image_and_the_innermost_reason() {
+    fn pull_error_names_image_and_root_cause() {
         let whole = r#"rpc error: code = NotFound desc = failed to pull and unpack image "docker.io/library/shop:2": failed to resolve reference "docker.io/library/shop:2": docker.io/library/shop:2: not found"#;
-        let backs_off = format!("Back-off pulling image \"shop:2\": ErrImagePull: {whole}");
+        let backoff_message = format!("Back-off pulling image \"shop:2\": ErrImagePull: {whole}");
         assert_eq!(
-            pull(&backs_off),
+            pull_error_message(&backoff_message),
             "image `shop:2` can't be pulled: not found"
         );
         assert_eq!(
-            pull(whole),
+            pull_error_message(whole),
             "image `docker.io/library/shop:2` can't be pulled: not found"
         );
         // Older kubelets say no more; what was known before stays.
-        let bare = pull("Back-off pulling image \"shop:2\"");
+        let bare = pull_error_message("Back-off pulling image \"shop:2\"");
         assert_eq!(bare, "image `shop:2` can't be pulled");
-        assert_eq!(pull(""), "its image can't be pulled");
+        assert_eq!(pull_error_message(""), "its image can't be pulled");
     }
 
     #[test]
-    fn a_refusal_is_told_without_the_pods_name() {
+    fn refusal_message_omits_pod_name() {
         let quota = r#"pods "shop-exec-1-1" is forbidden: exceeded quota: few, requested: pods=1, used: pods=2, limited: pods=2"#;
-        let told = "exceeded quota: few, requested: pods=1, used: pods=2, limited: pods=2";
-        assert_eq!(of_refusal(quota), told);
+        let expected = "exceeded quota: few, requested: pods=1, used: pods=2, limited: pods=2";
+        assert_eq!(of_refusal(quota), expected);
         let webhook = r#"admission webhook "team.example.com" denied the request: no label team"#;
         assert_eq!(of_refusal(webhook), webhook);
     }
 
     #[test]
-    fn pods_that_hang_alike_say_the_same() {
-        let of = |pod: &str, sandbox: &str| {
+    fn pods_with_same_problem_get_same_message() {
+        let message_for = |pod: &str, sandbox: &str| {
             let note = format!(
                 "Failed to create pod sandbox: failed to setup network for sandbox \"{sandbox}\": no address for {pod}"
             );
             let reason = "FailedCreatePodSandBox".to_owned();
-            let says = of_events(pod, &[PodEvent { reason, note }]);
-            says.expect("a reason").says
+            let reason = of_events(pod, &[PodEvent { reason, note }]);
+            reason.expect("a reason").says
         };
-        let one = of("shop-exec-1-1", &"0123456789abcdef".repeat(4));
-        assert_eq!(one, of("shop-exec-1-2", &"fedcba9876543210".repeat(4)));
-        assert!(one.starts_with("Failed to create pod sandbox: "), "{one}");
+        let message = message_for("shop-exec-1-1", &"0123456789abcdef".repeat(4));
+        assert_eq!(
+            message,
+            message_for("shop-exec-1-2", &"fedcba9876543210".repeat(4))
+        );
+        assert!(
+            message.starts_with("Failed to create pod sandbox: "),
+            "{message}"
+        );
     }
 
     #[test]
-    fn no_sentence_is_longer_than_is_stated() {
-        assert_eq!(cut(&"ä ".repeat(500)).chars().count(), LONGEST);
-        assert_eq!(cut("two\n lines "), "two lines");
+    fn messages_are_truncated_to_the_limit() {
+        assert_eq!(truncate(&"ä ".repeat(500)).chars().count(), LONGEST);
+        assert_eq!(truncate("two\n lines "), "two lines");
     }
 }

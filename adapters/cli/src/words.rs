@@ -1,7 +1,7 @@
 //! What the library has in plain words, and what only the command says.
 
 use evenkeel::core::plan::{Class, GroupStatus};
-pub use evenkeel::words::*;
+pub use evenkeel::messages::*;
 use std::collections::BTreeMap;
 
 /// How many executors of a group are on the way to running.

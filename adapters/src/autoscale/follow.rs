@@ -16,7 +16,9 @@ impl Handle {
     /// The fleet has ended.
     pub async fn leaving(&self) -> Result<BTreeSet<ExecutorId>, Closed> {
         let fleet = self.snapshot().await?;
-        let leaving = fleet.executors().filter(|(_, it)| it.leaves_by().is_some());
+        let leaving = fleet
+            .executors()
+            .filter(|(_, state)| state.leaves_by().is_some());
         Ok(leaving.map(|(executor, _)| executor).collect())
     }
 }
@@ -39,11 +41,11 @@ impl Autoscaler {
     ) -> Result<(), ScaleError> {
         let group = group.into();
         let fleet = handle.snapshot().await?;
-        let ours = fleet
-            .executors()
-            .filter(|(_, it)| *it.group() == group && it.is_registered() && !it.has_ended());
+        let members = fleet.executors().filter(|(_, state)| {
+            *state.group() == group && state.is_registered() && !state.has_ended()
+        });
         let (mut reports, mut leaving) = (Vec::new(), BTreeSet::new());
-        for (executor, state) in ours {
+        for (executor, state) in members {
             let needed = needed.contains(&executor);
             if state.leaves_by().is_some() {
                 // Who was leaving at the last look has got nothing since: `needed` has all that it had.
@@ -61,14 +63,14 @@ impl Autoscaler {
         self.leaving = leaving;
         handle.report(reports)?;
         let target = self.target(handle.now(), load);
-        let told = handle
+        let current_target = handle
             .status()
             .borrow()
             .groups
             .get(&group)
-            .map(|it| it.target);
+            .map(|status| status.target);
         // Said again, it would be written down again.
-        match told == Some(target) {
+        match current_target == Some(target) {
             true => Ok(()),
             false => handle.scale(group, target),
         }

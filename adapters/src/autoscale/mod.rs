@@ -43,28 +43,28 @@ impl Load {
     ///
     /// All of them; but where those that run now can do what waits before a new executor is there, no more than run now. What
     /// lies between is so much that each new executor has work for as long as its start takes.
-    fn at_a_time(&self, start_up: Span) -> u64 {
+    fn desired_concurrency(&self, start_up: Span) -> u64 {
         let all = self.running.saturating_add(self.waiting);
         let divisor = u128::from(self.done) * u128::from(start_up.0);
         if divisor == 0 {
             return all;
         }
-        let worth = (u128::from(self.waiting) * u128::from(self.took.0)).div_ceil(divisor);
-        let worth = u64::try_from(worth).unwrap_or(u64::MAX);
-        worth.clamp(self.running, all).max(all.min(1))
+        let useful = (u128::from(self.waiting) * u128::from(self.took.0)).div_ceil(divisor);
+        let useful = u64::try_from(useful).unwrap_or(u64::MAX);
+        useful.clamp(self.running, all).max(all.min(1))
     }
 }
 
 /// Sets a group's target by its tasks: up at once, and down when less was needed for a while.
 #[derive(Clone, Debug)]
 pub struct Autoscaler {
-    tasks_each: u64,
-    least: u64,
-    most: u64,
+    tasks_per_executor: u64,
+    min: u64,
+    max: u64,
     start_up: Span,
     idle: Span,
     /// What was needed, and until when; each later one is less, as what was needed more recently hides what was not more.
-    needed: VecDeque<(Time, u64)>,
+    recent_demand: VecDeque<(Time, u64)>,
     /// Who was leaving at the last look.
     leaving: BTreeSet<ExecutorId>,
 }
@@ -73,14 +73,14 @@ impl Autoscaler {
     /// For executors that run so many tasks at a time, at least 1. Without the other settings, there is one for each so many
     /// tasks, at once.
     #[must_use]
-    pub fn new(tasks_each: u64) -> Self {
+    pub fn new(tasks_per_executor: u64) -> Self {
         Self {
-            tasks_each: tasks_each.max(1),
-            least: 0,
-            most: u64::MAX,
+            tasks_per_executor: tasks_per_executor.max(1),
+            min: 0,
+            max: u64::MAX,
             start_up: Span(0),
             idle: Span(0),
-            needed: VecDeque::new(),
+            recent_demand: VecDeque::new(),
             leaving: BTreeSet::new(),
         }
     }
@@ -88,30 +88,30 @@ impl Autoscaler {
     /// So many are there without any task.
     #[must_use]
     pub fn at_least(mut self, executors: u64) -> Self {
-        self.least = executors;
+        self.min = executors;
         self
     }
 
     /// There are never more, also where [`at_least`](Self::at_least) says so.
     #[must_use]
     pub fn at_most(mut self, executors: u64) -> Self {
-        self.most = executors;
+        self.max = executors;
         self
     }
 
     /// How long it takes until a new executor has its first task. Where it is known how long tasks [took](Load::took), none is
     /// started for work that will be done by then.
     #[must_use]
-    pub fn start_up(mut self, span: Span) -> Self {
-        self.start_up = span;
+    pub fn start_up(mut self, duration: Span) -> Self {
+        self.start_up = duration;
         self
     }
 
     /// The target falls when less was needed for so long, and no lower than what was needed in that time. A pause between two
     /// stages or queries then costs no executor.
     #[must_use]
-    pub fn idle(mut self, span: Span) -> Self {
-        self.idle = span;
+    pub fn idle(mut self, duration: Span) -> Self {
+        self.idle = duration;
         self
     }
 
@@ -119,19 +119,25 @@ impl Autoscaler {
     /// [`Handle::now`](crate::Handle::now).
     pub fn target(&mut self, now: Time, load: Load) -> u64 {
         // What was needed last was needed until now.
-        if let Some((until, _)) = self.needed.back_mut() {
+        if let Some((until, _)) = self.recent_demand.back_mut() {
             *until = now;
         }
-        let needed = load.at_a_time(self.start_up).div_ceil(self.tasks_each);
-        while self.needed.back().is_some_and(|(_, it)| *it <= needed) {
-            self.needed.pop_back();
+        let needed = load
+            .desired_concurrency(self.start_up)
+            .div_ceil(self.tasks_per_executor);
+        while self
+            .recent_demand
+            .back()
+            .is_some_and(|(_, demand)| *demand <= needed)
+        {
+            self.recent_demand.pop_back();
         }
-        self.needed.push_back((now, needed));
-        let is_over = |(until, _): &(Time, u64)| until.after(self.idle) <= now;
-        while self.needed.len() > 1 && self.needed.front().is_some_and(is_over) {
-            self.needed.pop_front();
+        self.recent_demand.push_back((now, needed));
+        let is_expired = |(until, _): &(Time, u64)| until.after(self.idle) <= now;
+        while self.recent_demand.len() > 1 && self.recent_demand.front().is_some_and(is_expired) {
+            self.recent_demand.pop_front();
         }
-        let most = self.needed.front().map_or(needed, |(_, most)| *most);
-        most.max(self.least).min(self.most)
+        let peak = self.recent_demand.front().map_or(needed, |(_, peak)| *peak);
+        peak.max(self.min).min(self.max)
     }
 }

@@ -403,7 +403,7 @@ impl GroupKeys {
         } else {
             short.ordinary()?
         };
-        let template = template.with(|pod| {
+        let template = template.with_change(|pod| {
             let spec = &mut pod["spec"];
             if let Some(folder) = &self.working_dir {
                 spec["containers"][0]["workingDir"] = folder.as_str().into();

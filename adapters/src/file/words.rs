@@ -1,7 +1,7 @@
 //! How fleet files write durations, numbers and amounts.
 
 use crate::api::quantity::{NoQuantity, Quantity};
-use evenkeel_core::{Span, words::ID_PART_MAX};
+use evenkeel_core::{Span, types::ID_PART_MAX};
 use serde::{
     Deserialize, Deserializer,
     de::{Error, MapAccess, Unexpected, Visitor, value::MapAccessDeserializer},

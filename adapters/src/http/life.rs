@@ -2,7 +2,7 @@
 
 use super::{Api, past, peer::Peer, problem::Problem, who};
 use crate::{
-    json::word,
+    json::variant_name,
     page::{End, Page},
 };
 use axum::{
@@ -92,7 +92,7 @@ pub(super) async fn one(
         id: name,
         number: api.handle.number_to_tell(id),
         group,
-        class: class.map_or_else(|| "gone".to_owned(), |class| word(&class)),
+        class: class.map_or_else(|| "gone".to_owned(), |class| variant_name(&class)),
         registered: executor.is_some_and(|executor| executor.is_registered()),
         memory: executor.and_then(|executor| executor.memory().or(executor.grant().memory)),
         disk_percent: executor.and_then(|executor| executor.grant().disk),
@@ -172,7 +172,7 @@ pub(super) async fn all(State(api): State<Api>) -> Result<Json<Executors>, Probl
             number: api.handle.number_to_tell(id),
             group: executor.group().to_string(),
             age_ms: executor.age(now).map(|age| age.0),
-            class: word(&executor.class()?),
+            class: variant_name(&executor.class()?),
             registered: executor.is_registered(),
             counting: executor.counts(),
             leaves_by: executor.leaves_by().map(Why::rule),

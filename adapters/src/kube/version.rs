@@ -2,7 +2,7 @@
 
 use crate::template::{
     FieldPath, PodTemplate,
-    known::{dated, fields_of},
+    known::{field_with_versions, fields_of},
     spreads_over_zones,
 };
 use evenkeel_core::{
@@ -80,7 +80,7 @@ fn look(
     }
     let known = fields_of(of).unwrap_or_default();
     for (key, value) in value.as_object().into_iter().flatten() {
-        let Some((field, versions)) = dated(known, key) else {
+        let Some((field, versions)) = field_with_versions(known, key) else {
             continue;
         };
         let at = at.then(key.as_str());

@@ -1,7 +1,7 @@
 //! Inputs and outputs in words, a sentence each: what only pages tell, beside the words that the command has too.
 
-use crate::words::{self as common, failure};
-pub use crate::words::{action, cause, finding, why};
+use crate::messages::{self as common, failure};
+pub use crate::messages::{action, cause, finding, why};
 use evenkeel_core::{
     Input, Output, ends,
     input::{

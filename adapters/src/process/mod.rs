@@ -45,7 +45,7 @@ use crate::{
     port::{
         Cluster, Lease, LeaseError, LeaseRequest, ListWish, LogError, LogText, LogWish, Request,
     },
-    template::{FieldPath, PodTemplate, changed},
+    template::{FieldPath, PodTemplate, modify_manifest},
 };
 use async_trait::async_trait;
 use evenkeel_core::{
@@ -164,7 +164,7 @@ impl ProcessCluster {
 
 /// A pod without any grace would be gone before its process is, and another could come under its name.
 fn with_some_grace(manifest: String) -> String {
-    changed(manifest, |pod| {
+    modify_manifest(manifest, |pod| {
         let grace = pod.pointer_mut("/spec/terminationGracePeriodSeconds");
         if let Some(grace) = grace.filter(|it| **it == 0) {
             *grace = 1.into();

@@ -12,7 +12,7 @@ pub(super) fn processes() -> impl Iterator<Item = u32> {
 
 /// The group of a process that lives.
 pub(super) fn group_of(pid: u32) -> Option<u32> {
-    let seen = Stat::of(pid).ok().filter(|seen| seen.lives);
+    let seen = Stat::of(pid).ok().filter(|seen| seen.is_alive);
     seen.map(|seen| seen.group)
 }
 
@@ -25,7 +25,7 @@ pub(super) fn members(group: u32) -> Vec<u32> {
 /// Whether that process still lives in that group. One that can't be looked at now, as without open files, is taken to.
 pub(super) fn is_still_in(pid: u32, group: u32) -> bool {
     match Stat::of(pid) {
-        Ok(seen) => seen.lives && seen.group == group,
+        Ok(seen) => seen.is_alive && seen.group == group,
         Err(error) => !is_of_nobody(&error),
     }
 }
@@ -50,8 +50,9 @@ fn children(pid: u32, group: u32) -> Vec<u32> {
     });
     let listed: Option<Vec<Vec<u32>>> = listed.collect();
     let all = listed.map_or_else(|| processes().collect(), |it| it.concat());
-    let is_child =
-        |it: &u32| Stat::of(*it).is_ok_and(|it| it.parent == pid && it.group == group && it.lives);
+    let is_child = |it: &u32| {
+        Stat::of(*it).is_ok_and(|it| it.parent == pid && it.group == group && it.is_alive)
+    };
     all.into_iter().filter(is_child).collect()
 }
 
@@ -89,7 +90,7 @@ pub(super) fn left_behind() -> Vec<u32> {
     let own = group_of(me);
     let is_left = |pid: &u32| {
         let seen = Stat::of(*pid);
-        seen.is_ok_and(|it| !it.lives && it.parent == me && Some(it.group) != own)
+        seen.is_ok_and(|it| !it.is_alive && it.parent == me && Some(it.group) != own)
     };
     processes().filter(is_left).collect()
 }

@@ -18,7 +18,7 @@ use evenkeel_core::{
     ActionId, ExecutorId, Group, Input, Name, Span, Status, Time,
     input::{DesiredChange, EngineReport, GroupWish, KillReason, Outcome, Shutdown},
     output::{Action, Cause, Notice},
-    words::ID_PART_MAX,
+    types::ID_PART_MAX,
 };
 use futures::{
     FutureExt, Stream,

@@ -1,6 +1,6 @@
 //! Where pods may go: not to some nodes (GROW-7), and evenly over zones (SHRINK-2).
 
-use super::{PodTemplate, changed};
+use super::{PodTemplate, modify_manifest};
 use crate::api::{labels, waits::ZONE};
 use evenkeel_core::Name;
 use serde_json::{Value, json};
@@ -11,14 +11,14 @@ pub(crate) fn spreads_over_zones(template: &PodTemplate) -> bool {
     let mut keys = constraints
         .into_iter()
         .flatten()
-        .map(|it| &it["topologyKey"]);
+        .map(|constraint| &constraint["topologyKey"]);
     keys.any(|key| key == ZONE)
 }
 
 /// That pod, which is to go to none of these nodes, whatever else its template asks for. It is made from the same template: its
 /// label says so.
-pub(crate) fn avoid(manifest: String, nodes: &[Name]) -> String {
-    changed(manifest, |pod| keep_from(pod, nodes))
+pub(crate) fn with_excluded_nodes(manifest: String, nodes: &[Name]) -> String {
+    modify_manifest(manifest, |pod| exclude_nodes(pod, nodes))
 }
 
 /// Where a pod says which nodes it needs.
@@ -31,33 +31,35 @@ const TERMS: [&str; 5] = [
 ];
 
 /// A pod that has something else there than a list, or on the way than maps, stays as it is: the server says what is wrong with it.
-pub(super) fn keep_from(pod: &mut Value, nodes: &[Name]) {
+pub(super) fn exclude_nodes(pod: &mut Value, nodes: &[Name]) {
     if nodes.is_empty() {
         return;
     }
     // By the field: a node's label of its name may be another, or none. Each requirement of a field may name one value.
-    let other =
+    let exclusion =
         |node: &Name| json!({"key": "metadata.name", "operator": "NotIn", "values": [&**node]});
-    let others: Vec<Value> = nodes.iter().map(other).collect();
+    let exclusions: Vec<Value> = nodes.iter().map(exclusion).collect();
     let terms = TERMS.iter().try_fold(&mut *pod, |value, key| {
         (value.is_null() || value.is_object()).then(|| &mut value[key])
     });
     match terms {
-        Some(none @ Value::Null) => *none = json!([{"matchFields": others}]),
-        Some(Value::Array(terms)) => terms.iter_mut().for_each(|term| also(term, &others)),
+        Some(none @ Value::Null) => *none = json!([{"matchFields": exclusions}]),
+        Some(Value::Array(terms)) => terms
+            .iter_mut()
+            .for_each(|term| add_requirements(term, &exclusions)),
         _ => return,
     }
     pod["metadata"]["annotations"][labels::LEFT_OUT] = nodes.join(",").into();
 }
 
 /// Has a term ask for these fields, too.
-fn also(term: &mut Value, others: &[Value]) {
-    let has = |key: &str| term[key].as_array().is_some_and(|it| !it.is_empty());
+fn add_requirements(term: &mut Value, exclusions: &[Value]) {
+    let has = |key: &str| term[key].as_array().is_some_and(|list| !list.is_empty());
     // One without any is no node's, and stays so.
     if has("matchExpressions") || has("matchFields") {
         match &mut term["matchFields"] {
-            Value::Array(fields) => fields.extend(others.iter().cloned()),
-            none => *none = others.into(),
+            Value::Array(fields) => fields.extend(exclusions.iter().cloned()),
+            none => *none = exclusions.into(),
         }
     }
 }
@@ -68,7 +70,7 @@ mod tests {
 
     fn terms(affinity: Value) -> Value {
         let mut pod = json!({"spec": {"affinity": affinity}});
-        keep_from(&mut pod, &["n-1".into(), "n-2".into()]);
+        exclude_nodes(&mut pod, &["n-1".into(), "n-2".into()]);
         let required = "/spec/affinity/nodeAffinity/requiredDuringSchedulingIgnoredDuringExecution/nodeSelectorTerms";
         pod.pointer(required).cloned().unwrap_or_default()
     }
@@ -78,7 +80,7 @@ mod tests {
     }
 
     #[test]
-    fn a_pod_that_may_go_anywhere_may_go_to_the_others() {
+    fn affinity_is_added_to_pod_without_one() {
         for none in [
             json!(null),
             json!({"podAntiAffinity": {}}),
@@ -92,21 +94,21 @@ mod tests {
     }
 
     #[test]
-    fn what_the_server_refuses_stays_as_it_is() {
+    fn malformed_affinity_is_left_unchanged() {
         let required = "requiredDuringSchedulingIgnoredDuringExecution";
-        for wrong in [
+        for malformed in [
             json!([{"nodeAffinity": {}}]),
             json!("zone-a"),
             json!({"nodeAffinity": {required: [{"nodeSelectorTerms": []}]}}),
             json!({"nodeAffinity": {required: {"nodeSelectorTerms": {"matchFields": []}}}}),
         ] {
-            let pod = json!({"metadata": {}, "spec": {"affinity": wrong}}).to_string();
-            assert_eq!(avoid(pod.clone(), &["n-1".into()]), pod);
+            let pod = json!({"metadata": {}, "spec": {"affinity": malformed}}).to_string();
+            assert_eq!(with_excluded_nodes(pod.clone(), &["n-1".into()]), pod);
         }
     }
 
     #[test]
-    fn what_its_template_asks_for_holds_as_well() {
+    fn existing_affinity_is_preserved() {
         let (gpu, here) = (
             json!([{"key": "gpu", "operator": "Exists"}]),
             json!([{"key": "metadata.name", "operator": "In", "values": ["n-3"]}]),

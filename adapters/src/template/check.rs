@@ -3,7 +3,7 @@
 use super::{
     names, object,
     path::{FieldPath, Step},
-    written,
+    to_plain_string,
 };
 use crate::api::{claim::VOLUME, labels, quantity::Quantity};
 use serde_json::{Map, Value, json};
@@ -97,13 +97,13 @@ pub enum TemplateProblem {
     },
 }
 
-type Checked<T> = Result<T, TemplateError>;
+type Validated<T> = Result<T, TemplateError>;
 
 /// Keys of `metadata` that a template may have.
 const METADATA: [&str; 3] = ["labels", "annotations", "finalizers"];
 
 /// The template in its settled form: what Evenkeel needs of it is written out.
-pub(super) fn checked(mut value: Value) -> Checked<Value> {
+pub(super) fn validate(mut value: Value) -> Validated<Value> {
     // A whole pod is a template with a name.
     if object::kind_of(&value) == Some("Pod")
         && let Some(template) = object::template_in(&value)
@@ -112,46 +112,53 @@ pub(super) fn checked(mut value: Value) -> Checked<Value> {
     }
     let root = FieldPath::default();
     let keys = ["metadata", "spec"];
-    settled(&mut value, &root, &keys, TemplateProblem::NotOfATemplate)?;
-    let at = root.then("spec");
+    normalize_map(&mut value, &root, &keys, TemplateProblem::NotOfATemplate)?;
+    let path = root.then("spec");
     if value["spec"].is_null() {
-        return wrong(at, TemplateProblem::Missing);
+        return invalid(path, TemplateProblem::Missing);
     }
-    let containers = checked_spec(&mut value["spec"], &at)?;
-    checked_metadata(&mut value["metadata"], &root.then("metadata"), &containers)?;
+    let containers = validate_spec(&mut value["spec"], &path)?;
+    validate_metadata(&mut value["metadata"], &root.then("metadata"), &containers)?;
     Ok(value)
 }
 
 /// Takes out what is null, as tools write what they do not set: `creationTimestamp: null`. The map may have those keys only.
-fn settled(
+fn normalize_map(
     value: &mut Value,
-    at: &FieldPath,
+    path: &FieldPath,
     keys: &[&str],
-    otherwise: TemplateProblem,
-) -> Checked<()> {
-    let map = map(value, at)?;
+    unknown_key_problem: TemplateProblem,
+) -> Validated<()> {
+    let map = map(value, path)?;
     map.retain(|_, value| !value.is_null());
     match map.keys().find(|key| !keys.contains(&key.as_str())) {
-        Some(key) => wrong(at.then(key.as_str()), otherwise),
+        Some(key) => invalid(path.then(key.as_str()), unknown_key_problem),
         None => Ok(()),
     }
 }
 
-fn checked_metadata(metadata: &mut Value, at: &FieldPath, containers: &[String]) -> Checked<()> {
-    settled(metadata, at, &METADATA, TemplateProblem::OursToSet)?;
+fn validate_metadata(
+    metadata: &mut Value,
+    path: &FieldPath,
+    containers: &[String],
+) -> Validated<()> {
+    normalize_map(metadata, path, &METADATA, TemplateProblem::OursToSet)?;
     for list in ["labels", "annotations"] {
-        let here = at.then(list);
-        for (key, value) in map(&mut metadata[list], &here)?.iter() {
-            let (here, is_label) = (here.then(key.as_str()), list == "labels");
+        let field_path = path.then(list);
+        for (key, value) in map(&mut metadata[list], &field_path)?.iter() {
+            let (field_path, is_label) = (field_path.then(key.as_str()), list == "labels");
             if !names::is_label_key(key) {
-                return wrong(here, TemplateProblem::NotALabelKey(key.clone()));
+                return invalid(field_path, TemplateProblem::NotALabelKey(key.clone()));
             }
             if is_label && (key.starts_with("evenkeel.dev/") || key == labels::MANAGED_BY.0) {
-                return wrong(here, TemplateProblem::OursToSet);
+                return invalid(field_path, TemplateProblem::OursToSet);
             }
-            let value = text(value, &here)?;
+            let value = text(value, &field_path)?;
             if is_label && !names::is_label_value(value) {
-                return wrong(here, TemplateProblem::NotALabelValue(value.to_owned()));
+                return invalid(
+                    field_path,
+                    TemplateProblem::NotALabelValue(value.to_owned()),
+                );
             }
         }
     }
@@ -160,149 +167,159 @@ fn checked_metadata(metadata: &mut Value, at: &FieldPath, containers: &[String])
         *main = containers.first().cloned().into();
     }
     if !containers.iter().any(|name| main == name) {
-        let (name, has) = (written(main), containers.to_vec());
-        let here = at.then("annotations").then(labels::MAIN_CONTAINER);
-        return wrong(here, TemplateProblem::NoSuchContainer { name, has });
+        let (name, has) = (to_plain_string(main), containers.to_vec());
+        let field_path = path.then("annotations").then(labels::MAIN_CONTAINER);
+        return invalid(field_path, TemplateProblem::NoSuchContainer { name, has });
     }
     Ok(())
 }
 
 /// Checks a PodSpec, and gives the names of its containers.
-fn checked_spec(spec: &mut Value, at: &FieldPath) -> Checked<Vec<String>> {
-    map(spec, at)?;
+fn validate_spec(spec: &mut Value, path: &FieldPath) -> Validated<Vec<String>> {
+    map(spec, path)?;
     let policy = &mut spec["restartPolicy"];
     if policy.is_null() {
         *policy = "Never".into();
     } else if policy != "Never" {
-        let problem = TemplateProblem::RestartPolicy(written(policy));
-        return wrong(at.then("restartPolicy"), problem);
+        let problem = TemplateProblem::RestartPolicy(to_plain_string(policy));
+        return invalid(path.then("restartPolicy"), problem);
     }
-    for (here, volume) in list(spec, "volumes", at)? {
+    for (field_path, volume) in list(spec, "volumes", path)? {
         if volume["name"] == VOLUME {
-            return wrong(here.then("name"), TemplateProblem::ClaimVolume);
+            return invalid(field_path.then("name"), TemplateProblem::ClaimVolume);
         }
     }
-    let mut known = Vec::new();
-    for (here, container) in list(spec, "containers", at)? {
-        checked_container(container, &here, &mut known)?;
-        never_restarts(container, &here, false)?;
+    let mut seen_names = Vec::new();
+    for (field_path, container) in list(spec, "containers", path)? {
+        validate_container(container, &field_path, &mut seen_names)?;
+        validate_restart_policy(container, &field_path, false)?;
     }
-    if known.is_empty() {
-        return wrong(at.then("containers"), TemplateProblem::NoContainers);
+    if seen_names.is_empty() {
+        return invalid(path.then("containers"), TemplateProblem::NoContainers);
     }
-    let ours = known.clone();
-    for (here, container) in list(spec, "initContainers", at)? {
-        checked_container(container, &here, &mut known)?;
-        never_restarts(container, &here, true)?;
+    let container_names = seen_names.clone();
+    for (field_path, container) in list(spec, "initContainers", path)? {
+        validate_container(container, &field_path, &mut seen_names)?;
+        validate_restart_policy(container, &field_path, true)?;
     }
-    Ok(ours)
+    Ok(container_names)
 }
 
 /// A container's own policy and rules go before those of its pod. An init container may run again, and one with `Always` is a
 /// sidecar; but no rule may start the executor again.
-fn never_restarts(container: &Value, at: &FieldPath, init: bool) -> Checked<()> {
+fn validate_restart_policy(container: &Value, path: &FieldPath, is_init: bool) -> Validated<()> {
     let refused = |key: &str, value: &Value| {
-        wrong(at.then(key), TemplateProblem::RestartPolicy(written(value)))
+        invalid(
+            path.then(key),
+            TemplateProblem::RestartPolicy(to_plain_string(value)),
+        )
     };
     let policy = &container["restartPolicy"];
-    if !init && !policy.is_null() && policy != "Never" {
+    if !is_init && !policy.is_null() && policy != "Never" {
         return refused("restartPolicy", policy);
     }
-    let mut rules = list(container, "restartPolicyRules", at)?;
-    match rules.find(|(_, rule)| !init || rule["action"] != "Restart") {
+    let mut rules = list(container, "restartPolicyRules", path)?;
+    match rules.find(|(_, rule)| !is_init || rule["action"] != "Restart") {
         Some((_, rule)) => refused("restartPolicyRules", &rule["action"]),
         None => Ok(()),
     }
 }
 
-fn checked_container(container: &Value, at: &FieldPath, known: &mut Vec<String>) -> Checked<()> {
-    entries(container, at).map(drop)?;
-    let required = |key: &str| match text(&container[key], &at.then(key))? {
-        "" => wrong(at.then(key), TemplateProblem::Missing),
+fn validate_container(
+    container: &Value,
+    path: &FieldPath,
+    seen_names: &mut Vec<String>,
+) -> Validated<()> {
+    entries(container, path).map(drop)?;
+    let required = |key: &str| match text(&container[key], &path.then(key))? {
+        "" => invalid(path.then(key), TemplateProblem::Missing),
         text => Ok(text.to_owned()),
     };
     let name = required("name")?;
     if !names::is_dns_label(&name, 63) {
-        return wrong(at.then("name"), TemplateProblem::NotADnsLabel(name));
+        return invalid(path.then("name"), TemplateProblem::NotADnsLabel(name));
     }
-    if known.contains(&name) {
-        return wrong(at.then("name"), TemplateProblem::DuplicateContainer(name));
+    if seen_names.contains(&name) {
+        return invalid(path.then("name"), TemplateProblem::DuplicateContainer(name));
     }
-    known.push(name);
+    seen_names.push(name);
     required("image")?;
     for key in ["command", "args"] {
-        for (here, word) in list(container, key, at)? {
-            text(word, &here)?;
+        for (field_path, argument) in list(container, key, path)? {
+            text(argument, &field_path)?;
         }
     }
-    for (here, entry) in list(container, "env", at)? {
-        checked_env(entry, &here)?;
+    for (field_path, entry) in list(container, "env", path)? {
+        validate_env(entry, &field_path)?;
     }
-    checked_resources(&container["resources"], &at.then("resources"))
+    validate_resources(&container["resources"], &path.then("resources"))
 }
 
-fn checked_env(entry: &Value, at: &FieldPath) -> Checked<()> {
-    entries(entry, at).map(drop)?;
-    let here = at.then("name");
-    let name = text(&entry["name"], &here)?;
+fn validate_env(entry: &Value, path: &FieldPath) -> Validated<()> {
+    entries(entry, path).map(drop)?;
+    let field_path = path.then("name");
+    let name = text(&entry["name"], &field_path)?;
     if !names::is_env_name(name) {
-        return wrong(here, TemplateProblem::NotAnEnvName(name.to_owned()));
+        return invalid(field_path, TemplateProblem::NotAnEnvName(name.to_owned()));
     }
     match &entry["value"] {
         Value::Null => Ok(()),
-        value => text(value, &at.then("value")).map(drop),
+        value => text(value, &path.then("value")).map(drop),
     }
 }
 
-fn checked_resources(resources: &Value, at: &FieldPath) -> Checked<()> {
-    entries(resources, at).map(drop)?;
-    let (requests, limits) = (at.then("requests"), at.then("limits"));
+fn validate_resources(resources: &Value, path: &FieldPath) -> Validated<()> {
+    entries(resources, path).map(drop)?;
+    let (requests, limits) = (path.then("requests"), path.then("limits"));
     for (name, limit) in entries(&resources["limits"], &limits)? {
         quantity(limit, &limits.then(name.as_str()))?;
     }
     for (name, request) in entries(&resources["requests"], &requests)? {
-        let here = requests.then(name.as_str());
-        let amount = quantity(request, &here)?;
+        let field_path = requests.then(name.as_str());
+        let amount = quantity(request, &field_path)?;
         let limit = &resources["limits"][name];
-        if !limit.is_null() && amount > quantity(limit, &here)? {
-            let (request, limit) = (written(request), written(limit));
-            return wrong(here, TemplateProblem::RequestOverLimit { request, limit });
+        if !limit.is_null() && amount > quantity(limit, &field_path)? {
+            let (request, limit) = (to_plain_string(request), to_plain_string(limit));
+            return invalid(
+                field_path,
+                TemplateProblem::RequestOverLimit { request, limit },
+            );
         }
     }
     Ok(())
 }
 
 /// An amount: text, or a plain number.
-fn quantity(value: &Value, at: &FieldPath) -> Checked<Quantity> {
-    let text = written(value);
+fn quantity(value: &Value, path: &FieldPath) -> Validated<Quantity> {
+    let text = to_plain_string(value);
     match text.parse::<Quantity>() {
-        Err(_) => wrong(at.clone(), TemplateProblem::NotAQuantity(text)),
+        Err(_) => invalid(path.clone(), TemplateProblem::NotAQuantity(text)),
         Ok(amount) if amount.is_negative() => {
-            wrong(at.clone(), TemplateProblem::NegativeQuantity(text))
+            invalid(path.clone(), TemplateProblem::NegativeQuantity(text))
         }
         Ok(amount) => Ok(amount),
     }
 }
 
 /// The map that is there, to be written to; an absent one is made.
-fn map<'a>(value: &'a mut Value, at: &FieldPath) -> Checked<&'a mut Map<String, Value>> {
+fn map<'a>(value: &'a mut Value, path: &FieldPath) -> Validated<&'a mut Map<String, Value>> {
     if value.is_null() {
         *value = json!({});
     }
     match value {
         Value::Object(map) => Ok(map),
-        _ => wrong(at.clone(), TemplateProblem::NotAMap),
+        _ => invalid(path.clone(), TemplateProblem::NotAMap),
     }
 }
 
 /// The entries of the map that is there; an absent one has none.
 pub(super) fn entries<'a>(
     value: &'a Value,
-    at: &FieldPath,
-) -> Checked<impl Iterator<Item = (&'a String, &'a Value)>> {
+    path: &FieldPath,
+) -> Validated<impl Iterator<Item = (&'a String, &'a Value)>> {
     match value {
         Value::Null | Value::Object(_) => Ok(value.as_object().into_iter().flatten()),
-        _ => wrong(at.clone(), TemplateProblem::NotAMap),
+        _ => invalid(path.clone(), TemplateProblem::NotAMap),
     }
 }
 
@@ -310,28 +327,28 @@ pub(super) fn entries<'a>(
 fn list<'a>(
     value: &'a Value,
     key: &str,
-    at: &FieldPath,
-) -> Checked<impl Iterator<Item = (FieldPath, &'a Value)> + use<'a>> {
-    let (list, at) = (&value[key], at.then(key));
+    path: &FieldPath,
+) -> Validated<impl Iterator<Item = (FieldPath, &'a Value)> + use<'a>> {
+    let (list, path) = (&value[key], path.then(key));
     if !list.is_null() && !list.is_array() {
-        return wrong(at, TemplateProblem::NotAList);
+        return invalid(path, TemplateProblem::NotAList);
     }
     let values = list.as_array().into_iter().flatten().enumerate();
-    Ok(values.map(move |(index, value)| (at.then(index), value)))
+    Ok(values.map(move |(index, value)| (path.then(index), value)))
 }
 
-fn text<'a>(value: &'a Value, at: &FieldPath) -> Checked<&'a str> {
-    let sort = match value {
+fn text<'a>(value: &'a Value, path: &FieldPath) -> Validated<&'a str> {
+    let found_type = match value {
         Value::String(text) => return Ok(text),
-        Value::Null => return wrong(at.clone(), TemplateProblem::Missing),
+        Value::Null => return invalid(path.clone(), TemplateProblem::Missing),
         Value::Array(_) | Value::Object(_) => "a list or map",
         Value::Number(_) => "a number",
         Value::Bool(_) => "true or false",
     };
-    wrong(at.clone(), TemplateProblem::NotText(sort))
+    invalid(path.clone(), TemplateProblem::NotText(found_type))
 }
 
-fn wrong<T>(field: FieldPath, problem: TemplateProblem) -> Checked<T> {
+fn invalid<T>(field: FieldPath, problem: TemplateProblem) -> Validated<T> {
     Err(TemplateError { field, problem })
 }
 
@@ -360,7 +377,7 @@ mod tests {
     use super::*;
 
     fn error(value: Value) -> String {
-        checked(value).expect_err("a bad template").to_string()
+        validate(value).expect_err("a bad template").to_string()
     }
 
     fn container(extra: Value) -> Value {
@@ -372,7 +389,7 @@ mod tests {
     }
 
     /// A part of a template, the field that is wrong, and what is said of it.
-    const FAULTS: &str = r#"
+    const INVALID_TEMPLATES: &str = r#"
 whole "pod" |  | must be a map
 whole {} | spec | missing
 whole {"kind": "Deployment", "spec": {}} | kind | metadata and spec only
@@ -405,12 +422,12 @@ container {"resources": {"requests": {"cpu": 2}, "limits": {"cpu": "1500m"}}} | 
 "#;
 
     #[test]
-    fn every_fault_names_its_field() {
+    fn every_error_names_its_field() {
         let spec = |spec: Value| json!({ "spec": spec });
         let metadata = |metadata: Value| json!({"metadata": metadata, "spec": {"containers": [{"name": "a", "image": "i"}]}});
         let good = json!({"name": "a", "image": "i"});
-        for row in FAULTS.trim().lines() {
-            let [value, field, fault] = row.split(" | ").collect::<Vec<_>>()[..] else {
+        for row in INVALID_TEMPLATES.trim().lines() {
+            let [value, field, expected] = row.split(" | ").collect::<Vec<_>>()[..] else {
                 panic!("{row}");
             };
             let (part, value) = value.split_once(' ').expect("what it is of");
@@ -424,12 +441,12 @@ container {"resources": {"requests": {"cpu": 2}, "limits": {"cpu": "1500m"}}} | 
             };
             let line = error(value);
             assert!(line.starts_with(&format!("{field}: ")), "{line}");
-            assert!(line.contains(fault), "{line}");
+            assert!(line.contains(expected), "{line}");
         }
     }
 
     #[test]
-    fn no_container_starts_an_executor_again() {
+    fn container_restart_policies_are_rejected() {
         let rule = |action: &str| json!([{"action": action, "exitCodes": {"operator": "In", "values": [42]}}]);
         let both = |policy: &str, action: &str| json!({"restartPolicy": policy, "restartPolicyRules": rule(action)});
         let with = |list: &str, extra: Value| {
@@ -468,7 +485,7 @@ container {"resources": {"requests": {"cpu": 2}, "limits": {"cpu": "1500m"}}} | 
                 Some("restartPolicyRules: RestartAllContainers"),
             ),
         ] {
-            let found = checked(with(list, extra))
+            let found = validate(with(list, extra))
                 .err()
                 .map(|error| error.to_string());
             match refused {
@@ -482,11 +499,11 @@ container {"resources": {"requests": {"cpu": 2}, "limits": {"cpu": "1500m"}}} | 
     }
 
     #[test]
-    fn what_tools_write_out_is_no_fault() {
+    fn null_fields_written_by_tools_are_accepted() {
         let value = json!({"metadata": {"creationTimestamp": null, "labels": null},
             "spec": {"containers": [{"name": "a", "image": "i", "resources": {}, "env": null}]}});
-        let settled = checked(value).expect("a good template");
-        assert_eq!(settled["spec"]["restartPolicy"], "Never");
-        assert!(settled["metadata"].get("creationTimestamp").is_none());
+        let normalized = validate(value).expect("a good template");
+        assert_eq!(normalized["spec"]["restartPolicy"], "Never");
+        assert!(normalized["metadata"].get("creationTimestamp").is_none());
     }
 }

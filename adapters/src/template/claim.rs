@@ -59,8 +59,8 @@ impl PodTemplate {
             .filter(|container| container["name"] == self.main_container())
             .flat_map(mounts);
         // `/data/` is the same place as `/data`.
-        let is_there = |at: &str| Path::new(at) == Path::new(path);
-        match main.find(|mount| mount["mountPath"].as_str().is_some_and(is_there)) {
+        let is_same_path = |at: &str| Path::new(at) == Path::new(path);
+        match main.find(|mount| mount["mountPath"].as_str().is_some_and(is_same_path)) {
             None => Ok(()),
             Some(mount) => Err(ClaimPathError::Taken {
                 path: path.to_owned(),
@@ -73,27 +73,27 @@ impl PodTemplate {
 
 /// Gives the pod its claim. A template that mounts it for itself has the last word on where.
 pub(super) fn mount(pod: &mut Value, main: &str, mount: &ClaimMount) {
-    let theirs = mounts_claim(pod);
+    let template_mounts_claim = mounts_claim(pod);
     let spec = &mut pod["spec"];
     let volume = json!({"name": VOLUME, "persistentVolumeClaim": {"claimName": &*mount.claim}});
     push(&mut spec["volumes"], volume);
     let containers = spec["containers"].as_array_mut();
     for container in containers.into_iter().flatten() {
-        if !theirs && container["name"] == main {
-            let ours = json!({"name": VOLUME, "mountPath": mount.path});
-            push(&mut container["volumeMounts"], ours);
+        if !template_mounts_claim && container["name"] == main {
+            let claim_mount = json!({"name": VOLUME, "mountPath": mount.path});
+            push(&mut container["volumeMounts"], claim_mount);
         }
     }
 }
 
 /// The claim of that name, as JSON for the API server.
-pub(crate) fn claim_manifest(place: &Place, name: &str, claims: &Claims) -> String {
+pub(crate) fn claim_manifest(context: &Place, name: &str, claims: &Claims) -> String {
     let mut claim = json!({
         "apiVersion": "v1", "kind": "PersistentVolumeClaim",
         "metadata": {
             "name": name,
             "labels": {
-                labels::FLEET: &*place.fleet, labels::GROUP: &*place.group,
+                labels::FLEET: &*context.fleet, labels::GROUP: &*context.group,
                 labels::MANAGED_BY.0: labels::MANAGED_BY.1,
             },
         },
@@ -105,7 +105,7 @@ pub(crate) fn claim_manifest(place: &Place, name: &str, claims: &Claims) -> Stri
     if let Some(class) = &claims.class {
         claim["spec"]["storageClassName"] = (**class).into();
     }
-    place.set_owner(&mut claim["metadata"]);
+    context.set_owner(&mut claim["metadata"]);
     claim.to_string()
 }
 
@@ -142,7 +142,7 @@ mod tests {
         PodTemplate::from_value(json!({ "spec": spec })).expect("a good template")
     }
 
-    fn place() -> Place {
+    fn context() -> Place {
         Place {
             fleet: "demo".into(),
             group: "small".into(),
@@ -156,11 +156,11 @@ mod tests {
     }
 
     fn pod(spec: Value) -> Value {
-        let text = template(spec).manifest(&place(), ExecutorId::new(1, 1));
+        let text = template(spec).manifest(&context(), ExecutorId::new(1, 1));
         serde_json::from_str(&text).expect("JSON")
     }
 
-    fn ours() -> Value {
+    fn claim_volume() -> Value {
         json!({"name": "evenkeel-claim", "persistentVolumeClaim": {"claimName": "demo-claim-1-1"}})
     }
 
@@ -176,7 +176,7 @@ mod tests {
         let spec = &pod["spec"];
         assert_eq!(
             spec["volumes"],
-            json!([{"name": "tmp", "emptyDir": {}}, ours()])
+            json!([{"name": "tmp", "emptyDir": {}}, claim_volume()])
         );
         assert_eq!(
             spec["containers"][0]["volumeMounts"],
@@ -186,19 +186,23 @@ mod tests {
     }
 
     #[test]
-    fn a_template_that_mounts_it_for_itself_has_the_last_word() {
-        let theirs = json!([{"name": "evenkeel-claim", "mountPath": "/shuffle", "subPath": "a"}]);
+    fn explicit_mount_in_template_takes_precedence() {
+        let explicit_mount =
+            json!([{"name": "evenkeel-claim", "mountPath": "/shuffle", "subPath": "a"}]);
         for list in ["containers", "initContainers"] {
             let mut spec = json!({"containers": [{"name": "main", "image": "i"}]});
             let mut other = json!({"name": "other", "image": "i"});
-            other["volumeMounts"] = theirs.clone();
+            other["volumeMounts"] = explicit_mount.clone();
             push(&mut spec[list], other);
             assert_eq!(template(spec.clone()).check_claim_path("/a"), Ok(()));
             let pod = pod(spec);
-            assert_eq!(pod["spec"]["volumes"], json!([ours()]));
+            assert_eq!(pod["spec"]["volumes"], json!([claim_volume()]));
             assert_eq!(pod["spec"]["containers"][0].get("volumeMounts"), None);
             let last = pod["spec"][list].as_array().and_then(|all| all.last());
-            assert_eq!(last.map(|it| &it["volumeMounts"]), Some(&theirs));
+            assert_eq!(
+                last.map(|container| &container["volumeMounts"]),
+                Some(&explicit_mount)
+            );
         }
     }
 
@@ -223,21 +227,21 @@ mod tests {
     }
 
     #[test]
-    fn a_claim_is_as_the_config_says_and_owned_as_the_pods_are() {
+    fn claim_follows_config_and_has_the_pods_owner() {
         let claims = Claims {
             bytes: 10 << 30,
             class: None,
             reuse: true,
             wait: false,
         };
-        let made = |place: &Place, claims: &Claims| -> Value {
-            let text = claim_manifest(place, "demo-claim-1-1", claims);
+        let manifest = |context: &Place, claims: &Claims| -> Value {
+            let text = claim_manifest(context, "demo-claim-1-1", claims);
             serde_json::from_str(&text).expect("JSON")
         };
         let labels = json!({"evenkeel.dev/fleet": "demo", "evenkeel.dev/group": "small",
             "app.kubernetes.io/managed-by": "evenkeel"});
         assert_eq!(
-            made(&place(), &claims),
+            manifest(&context(), &claims),
             json!({
                 "apiVersion": "v1", "kind": "PersistentVolumeClaim",
                 "metadata": {"name": "demo-claim-1-1", "labels": labels},
@@ -252,10 +256,10 @@ mod tests {
         };
         let owned = Place {
             owner: Some(owner),
-            ..place()
+            ..context()
         };
         let class = Some("fast".into());
-        let claim = made(&owned, &Claims { class, ..claims });
+        let claim = manifest(&owned, &Claims { class, ..claims });
         assert_eq!(claim["spec"]["storageClassName"], "fast");
         assert_eq!(claim["metadata"]["ownerReferences"][0]["uid"], "u-1");
     }

@@ -1,11 +1,11 @@
 //! What one executor's pod has that its group's template doesn't say.
 
-use super::{avoid::keep_from, grant::give, manifest::add_variables};
+use super::{avoid::exclude_nodes, grant::apply_grant, manifest::add_variables};
 use evenkeel_core::{ExecutorId, Name, Snapshot, config::More, input::Grant};
 use serde_json::Value;
 
 /// The marks by which the Cluster Autoscaler and Karpenter leave a pod's node alone.
-pub(crate) const MARKS: [(&str, &str); 2] = [
+pub(crate) const AUTOSCALER_ANNOTATIONS: [(&str, &str); 2] = [
     ("cluster-autoscaler.kubernetes.io/safe-to-evict", "false"),
     ("karpenter.sh/do-not-disrupt", "true"),
 ];
@@ -20,33 +20,40 @@ pub(crate) struct Extras {
     /// The nodes that it is not to go to (GROW-7).
     pub avoid: Vec<Name>,
     /// Whether it begins with the marks for autoscalers (SPOT).
-    pub marks: bool,
+    pub protect_from_autoscalers: bool,
     /// Its number, where it has one, and others: variables of its environment.
     pub variables: Vec<(&'static str, String)>,
 }
 
 impl Extras {
     /// What the controller has decided for that executor.
-    pub fn decided(snapshot: &Snapshot, executor: ExecutorId, more_disk: Option<More>) -> Self {
+    pub fn from_snapshot(
+        snapshot: &Snapshot,
+        executor: ExecutorId,
+        more_disk: Option<More>,
+    ) -> Self {
         let state = snapshot.executor(executor);
-        let left_out = snapshot.nodes_left_out();
+        let excluded = snapshot.nodes_left_out();
         Self {
             grant: state.map_or(Grant::default(), |state| state.grant()),
             more_disk,
-            avoid: left_out.map(|(node, _)| node.clone()).collect(),
+            avoid: excluded.map(|(node, _)| node.clone()).collect(),
             ..Self::default()
         }
     }
 
     /// Writes it into a pod.
-    pub(super) fn write(&self, pod: &mut Value) {
+    pub(super) fn apply_to(&self, pod: &mut Value) {
         let variables = self.variables.iter();
         let variables: Vec<_> = variables.map(|(name, value)| (*name, &**value)).collect();
         add_variables(pod, &variables);
-        give(pod, self.grant, self.more_disk);
-        keep_from(pod, &self.avoid);
+        apply_grant(pod, self.grant, self.more_disk);
+        exclude_nodes(pod, &self.avoid);
         let annotations = &mut pod["metadata"]["annotations"];
-        for (key, value) in MARKS.into_iter().filter(|_| self.marks) {
+        for (key, value) in AUTOSCALER_ANNOTATIONS
+            .into_iter()
+            .filter(|_| self.protect_from_autoscalers)
+        {
             if annotations[key].is_null() {
                 annotations[key] = value.into();
             }

@@ -1,6 +1,6 @@
 //! What a pod gets beyond what its template says, after others ran out of it: memory and disk (MORE).
 
-use super::{bytes, changed};
+use super::{modify_manifest, parse_bytes};
 use crate::api::{labels, quantity::binary};
 use evenkeel_core::{
     config::{GroupConfig, More},
@@ -9,36 +9,38 @@ use evenkeel_core::{
 use serde_json::{Value, json};
 
 /// That pod with what it is granted by a group of these knobs. It is made from the same template: its label says so.
-pub(crate) fn granted(manifest: String, grant: Grant, knobs: &GroupConfig) -> String {
-    changed(manifest, |pod| give(pod, grant, knobs.more_disk))
+pub(crate) fn with_grant(manifest: String, grant: Grant, config: &GroupConfig) -> String {
+    modify_manifest(manifest, |pod| apply_grant(pod, grant, config.more_disk))
 }
 
-pub(super) fn give(pod: &mut Value, grant: Grant, disk: Option<More>) {
+pub(super) fn apply_grant(pod: &mut Value, grant: Grant, disk: Option<More>) {
     if grant == Grant::default() {
         return;
     }
     let main = pod["metadata"]["annotations"][labels::MAIN_CONTAINER].clone();
     let main = main.as_str();
     let disk = grant.disk.zip(disk);
-    let more_disk = |had: u64| {
-        disk.map(|(percent, most)| {
-            let more = u128::from(had) * u128::from(percent) / 100;
-            u64::try_from(more).unwrap_or(u64::MAX).min(most.max)
+    let more_disk = |current: u64| {
+        disk.map(|(percent, disk_config)| {
+            let raised = u128::from(current) * u128::from(percent) / 100;
+            u64::try_from(raised)
+                .unwrap_or(u64::MAX)
+                .min(disk_config.max)
         })
     };
     let containers = pod["spec"]["containers"].as_array_mut();
-    for (nth, container) in containers.into_iter().flatten().enumerate() {
-        let is_main = main.map_or(nth == 0, |main| container["name"] == main);
+    for (index, container) in containers.into_iter().flatten().enumerate() {
+        let is_main = main.map_or(index == 0, |main| container["name"] == main);
         if let Some(memory) = grant.memory.filter(|_| is_main) {
             let limit = &container["resources"]["limits"]["memory"];
-            let limit = bytes(limit).unwrap_or(memory);
-            raise(container, "memory", limit, memory);
+            let limit = parse_bytes(limit).unwrap_or(memory);
+            raise_limit(container, "memory", limit, memory);
         }
         let limit = &container["resources"]["limits"][DISK];
-        if let Some(limit) = bytes(limit)
-            && let Some(more) = more_disk(limit)
+        if let Some(limit) = parse_bytes(limit)
+            && let Some(raised) = more_disk(limit)
         {
-            raise(container, DISK, limit, more);
+            raise_limit(container, DISK, limit, raised);
         }
     }
     // Its node puts a pod out for these, too.
@@ -46,13 +48,13 @@ pub(super) fn give(pod: &mut Value, grant: Grant, disk: Option<More>) {
     for volume in volumes.into_iter().flatten() {
         let directory = volume.get_mut("emptyDir");
         let size = directory
-            .filter(|it| it["medium"] != "Memory")
-            .and_then(|it| it.get_mut("sizeLimit"));
+            .filter(|dir| dir["medium"] != "Memory")
+            .and_then(|dir| dir.get_mut("sizeLimit"));
         if let Some(size) = size
-            && let Some(had) = bytes(size)
-            && let Some(more) = more_disk(had)
+            && let Some(current) = parse_bytes(size)
+            && let Some(raised) = more_disk(current)
         {
-            *size = binary(more.max(had)).into();
+            *size = binary(raised.max(current)).into();
         }
     }
 }
@@ -60,14 +62,14 @@ pub(super) fn give(pod: &mut Value, grant: Grant, disk: Option<More>) {
 const DISK: &str = "ephemeral-storage";
 
 /// The limit grows, and the request by the same factor: so a pod keeps its quality of service. Nothing gets less.
-fn raise(container: &mut Value, what: &str, limit: u64, more: u64) {
-    let more = more.max(limit);
-    let request = bytes(&container["resources"]["requests"][what]);
-    container["resources"]["limits"][what] = json!(binary(more));
+fn raise_limit(container: &mut Value, resource: &str, limit: u64, new_limit: u64) {
+    let new_limit = new_limit.max(limit);
+    let request = parse_bytes(&container["resources"]["requests"][resource]);
+    container["resources"]["limits"][resource] = json!(binary(new_limit));
     if let Some(request) = request {
-        let request = u128::from(request) * u128::from(more) / u128::from(limit.max(1));
-        let request = u64::try_from(request).unwrap_or(more).min(more);
-        container["resources"]["requests"][what] = json!(binary(request));
+        let request = u128::from(request) * u128::from(new_limit) / u128::from(limit.max(1));
+        let request = u64::try_from(request).unwrap_or(new_limit).min(new_limit);
+        container["resources"]["requests"][resource] = json!(binary(request));
     }
 }
 
@@ -75,7 +77,7 @@ fn raise(container: &mut Value, what: &str, limit: u64, more: u64) {
 mod tests {
     use super::*;
 
-    fn knobs() -> GroupConfig {
+    fn config() -> GroupConfig {
         let more = More {
             percent: 150,
             max: 8 << 30,
@@ -87,18 +89,18 @@ mod tests {
         }
     }
 
-    fn given(spec: &Value, grant: Grant) -> Value {
+    fn granted_spec(spec: &Value, grant: Grant) -> Value {
         let pod = json!({"metadata": {"annotations": {labels::MAIN_CONTAINER: "b"}}, "spec": spec});
-        let pod = granted(pod.to_string(), grant, &knobs());
+        let pod = with_grant(pod.to_string(), grant, &config());
         serde_json::from_str::<Value>(&pod).expect("JSON")["spec"].take()
     }
 
-    fn resources(request: &str, limit: &str, what: &str) -> Value {
-        json!({"requests": {what: request}, "limits": {what: limit}})
+    fn resources(request: &str, limit: &str, resource: &str) -> Value {
+        json!({"requests": {resource: request}, "limits": {resource: limit}})
     }
 
     #[test]
-    fn memory_goes_to_the_main_container_and_its_request_keeps_up() {
+    fn memory_grant_scales_main_container_limit_and_request() {
         let grant = Grant {
             memory: Some(3 << 30),
             disk: None,
@@ -109,27 +111,27 @@ mod tests {
             // Another template has as much by itself.
             (("4Gi", "4Gi"), ("4Gi", "4Gi")),
         ] {
-            let of = |(request, limit)| {
+            let spec_with = |(request, limit)| {
                 let main = resources(request, limit, "memory");
                 json!({"containers": [{"name": "a"}, {"name": "b", "resources": main}]})
             };
-            assert_eq!(given(&of(before), grant), of(after));
+            assert_eq!(granted_spec(&spec_with(before), grant), spec_with(after));
         }
         let bare = json!({"containers": [{"name": "a"}, {"name": "b"}]});
-        let given = given(&bare, grant);
+        let spec = granted_spec(&bare, grant);
         assert_eq!(
-            given["containers"][1]["resources"]["limits"]["memory"],
+            spec["containers"][1]["resources"]["limits"]["memory"],
             "3Gi"
         );
     }
 
     #[test]
-    fn each_disk_limit_grows_up_to_the_most() {
+    fn each_disk_limit_grows_up_to_the_max() {
         let grant = Grant {
             memory: None,
             disk: Some(225),
         };
-        let of = |container: &str, volume: &str| {
+        let spec_with = |container: &str, volume: &str| {
             let disk = resources(container, container, DISK);
             json!({
                 "containers": [{"name": "a", "resources": disk}, {"name": "b"}],
@@ -140,8 +142,14 @@ mod tests {
                 ],
             })
         };
-        assert_eq!(given(&of("4Mi", "4Gi"), grant), of("9Mi", "8Gi"));
+        assert_eq!(
+            granted_spec(&spec_with("4Mi", "4Gi"), grant),
+            spec_with("9Mi", "8Gi")
+        );
         // What is beyond the most by itself is left so.
-        assert_eq!(given(&of("4Mi", "20Gi"), grant), of("9Mi", "20Gi"));
+        assert_eq!(
+            granted_spec(&spec_with("4Mi", "20Gi"), grant),
+            spec_with("9Mi", "20Gi")
+        );
     }
 }

@@ -11,13 +11,13 @@ pub(crate) fn fields_of(kind: &str) -> Option<&'static str> {
 
 /// What is said of that field, behind its name.
 #[cfg(any(feature = "fake", feature = "file"))]
-pub(crate) fn field<'a>(known: &'a str, key: &str) -> Option<&'a str> {
-    dated(known, key).map(|(field, _)| field)
+pub(crate) fn field<'a>(fields: &'a str, key: &str) -> Option<&'a str> {
+    field_with_versions(fields, key).map(|(field, _)| field)
 }
 
 /// The same, and which minor versions of Kubernetes have it: `36+`, from that one on; `35`, only that one; nothing, all.
-pub(crate) fn dated<'a>(known: &'a str, key: &str) -> Option<(&'a str, &'a str)> {
-    let rest = known.split(' ').find_map(|field| {
+pub(crate) fn field_with_versions<'a>(fields: &'a str, key: &str) -> Option<(&'a str, &'a str)> {
+    let rest = fields.split(' ').find_map(|field| {
         let rest = field.strip_prefix(key)?;
         (!rest.starts_with(|c: char| c.is_ascii_alphanumeric())).then_some(rest)
     })?;

@@ -42,14 +42,14 @@ impl Place {
 impl PodTemplate {
     /// The pod of that executor, as JSON for the API server.
     #[must_use]
-    pub fn manifest(&self, place: &Place, executor: ExecutorId) -> String {
-        self.pod(place, self.hash(), executor, &Extras::default())
+    pub fn manifest(&self, context: &Place, executor: ExecutorId) -> String {
+        self.render_manifest(context, self.hash(), executor, &Extras::default())
     }
 
     /// The same with these extras, and labelled as made from the template of that hash.
-    pub(super) fn pod(
+    pub(super) fn render_manifest(
         &self,
-        place: &Place,
+        context: &Place,
         hash: u64,
         executor: ExecutorId,
         extras: &Extras,
@@ -59,28 +59,28 @@ impl PodTemplate {
         pod["apiVersion"] = "v1".into();
         pod["kind"] = "Pod".into();
         let metadata = &mut pod["metadata"];
-        metadata["name"] = (*executor.pod_name(&place.fleet)).into();
-        let ours = [
-            (labels::FLEET, &*place.fleet),
-            (labels::GROUP, &*place.group),
+        metadata["name"] = (*executor.pod_name(&context.fleet)).into();
+        let managed_labels = [
+            (labels::FLEET, &*context.fleet),
+            (labels::GROUP, &*context.group),
             (labels::EXECUTOR, &id),
             (labels::TEMPLATE, &labels::template_value(hash)),
             labels::MANAGED_BY,
         ];
-        for (key, value) in ours {
+        for (key, value) in managed_labels {
             metadata["labels"][key] = value.into();
         }
-        place.set_owner(metadata);
-        if let Some(mount) = &place.claim {
+        context.set_owner(metadata);
+        if let Some(mount) = &context.claim {
             claim::mount(&mut pod, self.main_container(), mount);
         }
-        extras.write(&mut pod);
+        extras.apply_to(&mut pod);
         let mut variables = vec![
-            ("EVENKEEL_FLEET", &*place.fleet),
-            ("EVENKEEL_GROUP", &*place.group),
+            ("EVENKEEL_FLEET", &*context.fleet),
+            ("EVENKEEL_GROUP", &*context.group),
             ("EVENKEEL_EXECUTOR_ID", &id),
         ];
-        variables.extend(place.url.as_deref().map(|url| ("EVENKEEL_URL", url)));
+        variables.extend(context.url.as_deref().map(|url| ("EVENKEEL_URL", url)));
         add_variables(&mut pod, &variables);
         pod.to_string()
     }
@@ -91,20 +91,20 @@ pub(super) fn add_variables(pod: &mut Value, variables: &[(&str, &str)]) {
     for key in ["initContainers", "containers"] {
         let containers = pod["spec"].get_mut(key).and_then(Value::as_array_mut);
         for container in containers.into_iter().flatten() {
-            complete(container, variables);
+            configure_container(container, variables);
         }
     }
 }
 
 /// Writes into a container what every one of ours has.
-fn complete(container: &mut Value, variables: &[(&str, &str)]) {
+fn configure_container(container: &mut Value, variables: &[(&str, &str)]) {
     // Ours come first, so that the user's may refer to them as $(EVENKEEL_GROUP).
-    let ours = variables
+    let managed_env = variables
         .iter()
         .map(|(name, value)| json!({"name": name, "value": value}));
-    let theirs = container["env"].as_array().into_iter().flatten();
-    let kept = theirs.filter(|entry| variables.iter().all(|(name, _)| entry["name"] != **name));
-    container["env"] = ours.chain(kept.cloned()).collect();
+    let user_env = container["env"].as_array().into_iter().flatten();
+    let kept = user_env.filter(|entry| variables.iter().all(|(name, _)| entry["name"] != **name));
+    container["env"] = managed_env.chain(kept.cloned()).collect();
     let policy = &mut container["terminationMessagePolicy"];
     if policy.is_null() {
         *policy = "FallbackToLogsOnError".into();
@@ -115,13 +115,13 @@ fn complete(container: &mut Value, variables: &[(&str, &str)]) {
 mod tests {
     use super::*;
 
-    fn pod(template: Value, place: &Place) -> Value {
+    fn pod(template: Value, context: &Place) -> Value {
         let template = PodTemplate::from_value(template).expect("a good template");
-        let text = template.manifest(place, ExecutorId::new(2, 17));
+        let text = template.manifest(context, ExecutorId::new(2, 17));
         serde_json::from_str(&text).expect("JSON")
     }
 
-    fn place() -> Place {
+    fn context() -> Place {
         Place {
             fleet: "demo".into(),
             group: "small".into(),
@@ -132,7 +132,7 @@ mod tests {
     }
 
     #[test]
-    fn a_pod_is_the_template_and_what_is_ours() {
+    fn pod_is_template_plus_managed_fields() {
         let template = json!({
             "metadata": {"labels": {"team": "blue"}, "annotations": {"note": "x"}},
             "spec": {"containers": [{"name": "a", "image": "i"}], "priorityClassName": "low"},
@@ -141,7 +141,7 @@ mod tests {
             .expect("good")
             .hash();
         assert_eq!(
-            pod(template, &place()),
+            pod(template, &context()),
             json!({"apiVersion": "v1", "kind": "Pod",
             "metadata": {
                 "name": "demo-exec-2-17",
@@ -159,16 +159,16 @@ mod tests {
     }
 
     #[test]
-    fn ours_win_and_theirs_are_kept_in_every_container() {
+    fn managed_variables_override_and_user_variables_are_kept() {
         let env = json!([{"name": "EVENKEEL_GROUP", "value": "mine"}, {"name": "A", "value": "b"},
             {"name": "EVENKEEL_URL", "value": "http://other"}]);
         let container = |name| json!({"name": name, "image": "i", "env": env, "terminationMessagePolicy": "File"});
         let template = json!({"spec": {"containers": [container("a"), container("b")], "initContainers": [container("c")]}});
-        let place = Place {
+        let context = Place {
             url: Some("http://engine:1".to_owned()),
-            ..place()
+            ..context()
         };
-        let pod = pod(template, &place);
+        let pod = pod(template, &context);
         for at in [
             "/spec/containers/0",
             "/spec/containers/1",
@@ -202,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn the_owner_is_the_only_one() {
+    fn pod_has_exactly_one_owner_reference() {
         for (api_version, kind, controller) in [
             ("v1", "Pod", true),
             ("apps/v1", "Deployment", true),
@@ -217,19 +217,19 @@ mod tests {
                 name: "driver".to_owned(),
                 uid: "u-1".to_owned(),
             };
-            let place = Place {
+            let context = Place {
                 owner: Some(owner),
-                ..place()
+                ..context()
             };
             let template = json!({"spec": {"containers": [{"name": "a", "image": "i"}]}});
             assert_eq!(
-                pod(template, &place)["metadata"]["ownerReferences"],
+                pod(template, &context)["metadata"]["ownerReferences"],
                 json!([{"apiVersion": api_version, "kind": kind, "name": "driver", "uid": "u-1",
                     "controller": controller, "blockOwnerDeletion": false}])
             );
             let in_a_queue = json!({"metadata": {"labels": {"kueue.x-k8s.io/queue-name": "team"}},
                 "spec": {"containers": [{"name": "a", "image": "i"}]}});
-            let owner = &pod(in_a_queue, &place)["metadata"]["ownerReferences"][0];
+            let owner = &pod(in_a_queue, &context)["metadata"]["ownerReferences"][0];
             assert_eq!(
                 (&owner["uid"], &owner["controller"]),
                 (&json!("u-1"), &json!(false))

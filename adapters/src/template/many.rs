@@ -66,7 +66,7 @@ impl fmt::Debug for Template {
 }
 
 /// No group has so many that are in use: its own, its fallbacks, and those of creates that are under way.
-const MOST_OF_A_GROUP: usize = 100;
+const MAX_TEMPLATES_PER_GROUP: usize = 100;
 
 /// The templates of a fleet: each group's newest, and older ones, which repeats of earlier creates may still ask for.
 #[derive(Clone, Debug, Default)]
@@ -75,7 +75,7 @@ pub struct Templates {
     /// By hash and group: templates of one hash may differ in their pods' security context.
     all: BTreeMap<(u64, Group), Template>,
     /// The same, of each group in the order in which they were given last.
-    given: BTreeMap<Group, Vec<u64>>,
+    insertion_order: BTreeMap<Group, Vec<u64>>,
     /// Pods that can be made as Pod Security's `restricted` asks are made so.
     restricted: bool,
 }
@@ -100,17 +100,17 @@ impl Templates {
         let (group, template) = (group.into(), template.into());
         let hash = template.hash();
         self.all.insert((hash, group.clone()), template);
-        self.forget_oldest(group, hash);
+        self.evict_oldest(group, hash);
         hash
     }
 
     /// A group may get another template again and again.
-    fn forget_oldest(&mut self, group: Group, given: u64) {
+    fn evict_oldest(&mut self, group: Group, inserted: u64) {
         let newest = self.newest.get(&group);
-        let all = self.given.entry(group.clone()).or_default();
-        all.retain(|hash| *hash != given);
-        all.push(given);
-        if all.len() > MOST_OF_A_GROUP
+        let all = self.insertion_order.entry(group.clone()).or_default();
+        all.retain(|hash| *hash != inserted);
+        all.push(inserted);
+        if all.len() > MAX_TEMPLATES_PER_GROUP
             && let Some(oldest) = all.iter().position(|hash| newest != Some(hash))
         {
             let oldest = all.remove(oldest);
@@ -119,10 +119,10 @@ impl Templates {
     }
 
     /// Keeps the templates of those groups alone.
-    pub(crate) fn keep(&mut self, is_kept: impl Fn(&Group) -> bool) {
+    pub(crate) fn retain_groups(&mut self, is_kept: impl Fn(&Group) -> bool) {
         self.newest.retain(|group, _| is_kept(group));
         self.all.retain(|(_, group), _| is_kept(group));
-        self.given.retain(|group, _| is_kept(group));
+        self.insertion_order.retain(|group, _| is_kept(group));
     }
 
     /// The hash of the group's newest template.
@@ -135,12 +135,12 @@ impl Templates {
     #[must_use]
     pub fn get(&self, hash: u64) -> Option<&Template> {
         let mut same = self.all.range((hash, Group::from(""))..);
-        let ((of, _), template) = same.next()?;
-        (*of == hash).then_some(template)
+        let ((found_hash, _), template) = same.next()?;
+        (*found_hash == hash).then_some(template)
     }
 
     /// The template of that hash: the group's own, else that of another group.
-    pub(crate) fn of_group(&self, group: &Group, hash: u64) -> Option<&Template> {
+    pub(crate) fn get_for_group(&self, group: &Group, hash: u64) -> Option<&Template> {
         let own = self.all.get(&(hash, group.clone()));
         own.or_else(|| self.get(hash))
     }
@@ -152,12 +152,12 @@ impl Templates {
 
     /// Whether the pod of that executor can be made so.
     pub(crate) fn can_restrict(&self, group: &Group, hash: u64, executor: ExecutorId) -> bool {
-        let template = self.of_group(group, hash);
-        template.is_some_and(|it| it.of(executor).where_restricted().is_some())
+        let template = self.get_for_group(group, hash);
+        template.is_some_and(|template| template.of(executor).where_restricted().is_some())
     }
 
     /// Has them made so from now on, or no longer.
-    pub(crate) fn restrict(&mut self, restricted: bool) {
+    pub(crate) fn set_restricted(&mut self, restricted: bool) {
         self.restricted = restricted;
     }
 
@@ -168,22 +168,22 @@ impl Templates {
 
     /// The pod of that executor, made from the template of that hash; None where there is no such template.
     #[must_use]
-    pub fn manifest(&mut self, place: &Place, hash: u64, executor: ExecutorId) -> Option<String> {
-        self.with(place, hash, executor, &Extras::default())
+    pub fn manifest(&mut self, context: &Place, hash: u64, executor: ExecutorId) -> Option<String> {
+        self.manifest_with_extras(context, hash, executor, &Extras::default())
     }
 
     /// The same with these extras.
-    pub(crate) fn with(
+    pub(crate) fn manifest_with_extras(
         &self,
-        place: &Place,
+        context: &Place,
         hash: u64,
         executor: ExecutorId,
         extras: &Extras,
     ) -> Option<String> {
-        let template = self.of_group(&place.group, hash)?.of(executor);
+        let template = self.get_for_group(&context.group, hash)?.of(executor);
         let restricted = template.where_restricted().filter(|_| self.restricted);
         let template = restricted.unwrap_or(template);
-        Some(template.pod(place, hash, executor, extras))
+        Some(template.render_manifest(context, hash, executor, extras))
     }
 }
 
@@ -199,34 +199,34 @@ mod tests {
     }
 
     #[test]
-    fn of_a_groups_templates_the_last_ones_are_kept() {
+    fn only_recent_templates_are_kept() {
         let mut templates = Templates::new();
         let fallback = template("fallback");
-        let mut given = Vec::new();
+        let mut hashes = Vec::new();
         for version in 0..300 {
-            given.push(templates.insert("a", template(&format!("a:{version}"))));
+            hashes.push(templates.insert("a", template(&format!("a:{version}"))));
             templates.also("a", fallback.clone());
         }
-        assert_eq!(templates.all.len(), MOST_OF_A_GROUP);
+        assert_eq!(templates.all.len(), MAX_TEMPLATES_PER_GROUP);
         assert!(templates.get(fallback.hash()).is_some());
         assert!(
-            given[250..]
+            hashes[250..]
                 .iter()
                 .all(|hash| templates.get(*hash).is_some())
         );
-        templates.keep(|_| false);
-        assert!(templates.given.is_empty());
+        templates.retain_groups(|_| false);
+        assert!(templates.insertion_order.is_empty());
     }
 
     fn pod(templates: &mut Templates, hash: u64, sequence: u32) -> Option<Pod> {
-        let place = Place {
+        let context = Place {
             fleet: "demo".into(),
             group: "small".into(),
             owner: None,
             url: None,
             claim: None,
         };
-        let text = templates.manifest(&place, hash, ExecutorId::new(1, sequence))?;
+        let text = templates.manifest(&context, hash, ExecutorId::new(1, sequence))?;
         Some(serde_json::from_str(&text).expect("JSON"))
     }
 
@@ -247,7 +247,7 @@ mod tests {
     }
 
     #[test]
-    fn a_function_makes_a_pod_for_each_executor_under_one_hash() {
+    fn per_executor_templates_share_one_hash() {
         let mut templates = Templates::new();
         let hash = templates.insert("small", |id: &ExecutorId| template(&format!("worker:{id}")));
         let pods = [1, 2].map(|sequence| pod(&mut templates, hash, sequence).expect("a template"));
@@ -268,8 +268,8 @@ mod tests {
     }
 
     /// Whether the manifest of the group's executor 1-1 has a security context.
-    fn secured(templates: &mut Templates, group: &str) -> bool {
-        let place = Place {
+    fn has_security_context(templates: &mut Templates, group: &str) -> bool {
+        let context = Place {
             fleet: "demo".into(),
             group: group.into(),
             owner: None,
@@ -277,40 +277,44 @@ mod tests {
             claim: None,
         };
         let hash = templates.newest(group).expect("it has one");
-        let text = templates.manifest(&place, hash, ExecutorId::new(1, 1));
+        let text = templates.manifest(&context, hash, ExecutorId::new(1, 1));
         text.expect("a template").contains("runAsNonRoot")
     }
 
     #[test]
-    fn groups_keep_their_own_pods_under_one_hash() {
+    fn groups_keep_their_own_variant_of_a_shared_hash() {
         let mut templates = Templates::new();
         let ordinary = templates.insert("ordinary", short().ordinary().expect("good"));
         let first = PodTemplate::try_from(&short()).expect("good");
         assert_eq!(templates.insert("first", first.clone()), ordinary);
-        assert!(!secured(&mut templates, "ordinary") && secured(&mut templates, "first"));
+        assert!(
+            !has_security_context(&mut templates, "ordinary")
+                && has_security_context(&mut templates, "first")
+        );
         // One that takes the place of another of its hash is in force at once.
         templates.insert("ordinary", first);
-        assert!(secured(&mut templates, "ordinary"));
+        assert!(has_security_context(&mut templates, "ordinary"));
         assert!(templates.get(ordinary).is_some());
         assert!(templates.get(ordinary ^ 1).is_none());
         assert!(templates.get(ordinary + 1).is_none() && templates.get(ordinary - 1).is_none());
     }
 
     #[test]
-    fn once_restricted_all_are_that_can_be() {
+    fn restricted_mode_applies_to_templates_with_a_restricted_variant() {
         let mut templates = Templates::new();
         let same = templates.insert("same", short().ordinary().expect("good"));
         templates.insert("each", |_: &ExecutorId| short().ordinary().expect("good"));
-        let theirs = templates.insert("theirs", template("worker:1"));
+        let custom = templates.insert("theirs", template("worker:1"));
         let groups = ["same", "each", "theirs"];
-        let all = |templates: &mut Templates| groups.map(|group| secured(templates, group));
+        let all =
+            |templates: &mut Templates| groups.map(|group| has_security_context(templates, group));
         assert_eq!(all(&mut templates), [false; 3]);
         let one = ExecutorId::new(1, 1);
-        assert!(!templates.can_restrict(&"theirs".into(), theirs, one));
+        assert!(!templates.can_restrict(&"theirs".into(), custom, one));
         assert!(templates.can_restrict(&"same".into(), same, one));
-        templates.restrict(true);
+        templates.set_restricted(true);
         assert_eq!(all(&mut templates), [true, true, false]);
-        templates.restrict(false);
+        templates.set_restricted(false);
         assert_eq!(all(&mut templates), [false; 3]);
     }
 }

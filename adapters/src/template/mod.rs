@@ -43,10 +43,10 @@ pub use many::{Template, Templates};
 pub use path::FieldPath;
 pub use short::{ShortResources, ShortTemplate};
 
-pub(crate) use avoid::{avoid, spreads_over_zones};
+pub(crate) use avoid::{spreads_over_zones, with_excluded_nodes};
 pub(crate) use claim::claim_manifest;
-pub(crate) use extras::{Extras, MARKS};
-pub(crate) use grant::granted;
+pub(crate) use extras::{AUTOSCALER_ANNOTATIONS, Extras};
+pub(crate) use grant::with_grant;
 
 use crate::{
     api::{labels, quantity::Quantity},
@@ -72,7 +72,7 @@ impl PodTemplate {
     /// # Errors
     /// The API server would reject it, or Evenkeel can't manage such pods; the error names the field.
     pub fn from_value(value: Value) -> Result<Self, TemplateError> {
-        check::checked(value).map(|pod| Self::of_forms(pod, None))
+        check::validate(value).map(|pod| Self::from_variants(pod, None))
     }
 
     /// This template with another main container, whose end is the executor's.
@@ -81,7 +81,7 @@ impl PodTemplate {
     /// It has no container of that name.
     pub fn with_main_container(&self, name: &str) -> Result<Self, TemplateError> {
         let named = self.annotated(labels::MAIN_CONTAINER, name);
-        check::checked(Value::clone(&named.pod))?;
+        check::validate(Value::clone(&named.pod))?;
         Ok(named)
     }
 
@@ -92,31 +92,33 @@ impl PodTemplate {
     }
 
     pub(crate) fn annotated(&self, key: &str, value: &str) -> Self {
-        self.with(|pod| pod["metadata"]["annotations"][key] = value.into())
+        self.with_change(|pod| pod["metadata"]["annotations"][key] = value.into())
     }
 
     /// This template with a change that makes no bad one of it.
-    pub(crate) fn with(&self, change: impl Fn(&mut Value)) -> Self {
+    pub(crate) fn with_change(&self, change: impl Fn(&mut Value)) -> Self {
         let changed = |pod: &Arc<Value>| {
             let mut pod = Value::clone(pod);
             change(&mut pod);
             pod
         };
-        Self::of_forms(changed(&self.pod), self.restricted.as_ref().map(changed))
+        Self::from_variants(changed(&self.pod), self.restricted.as_ref().map(changed))
     }
 
     /// This template with what differs between those two; None: that makes no good one.
-    pub(crate) fn amended(&self, before: &Self, after: &Self) -> Option<Self> {
-        let merged = |of: fn(&Self) -> Option<&Arc<Value>>| {
-            let pod = merge(of(before)?, of(after)?, of(self)?);
-            Some(check::checked(pod))
+    pub(crate) fn merge_changes(&self, before: &Self, after: &Self) -> Option<Self> {
+        let merged = |variant: fn(&Self) -> Option<&Arc<Value>>| {
+            let pod = merge(variant(before)?, variant(after)?, variant(self)?);
+            Some(check::validate(pod))
         };
-        let pod = merged(|it| Some(&it.pod))?.ok()?;
-        let restricted = merged(|it| it.restricted.as_ref()).transpose().ok()?;
-        Some(Self::of_forms(pod, restricted))
+        let pod = merged(|template| Some(&template.pod))?.ok()?;
+        let restricted = merged(|template| template.restricted.as_ref())
+            .transpose()
+            .ok()?;
+        Some(Self::from_variants(pod, restricted))
     }
 
-    fn of_forms(pod: Value, restricted: Option<Value>) -> Self {
+    fn from_variants(pod: Value, restricted: Option<Value>) -> Self {
         // With its keys in order, whatever serde_json was built with.
         let mut canonical = restricted.as_ref().unwrap_or(&pod).clone();
         canonical.sort_all_objects();
@@ -164,7 +166,7 @@ impl PodTemplate {
         let containers = self.pod["spec"]["containers"].as_array();
         let mut main = containers.into_iter().flatten();
         let main = main.find(|container| container["name"] == self.main_container());
-        let amount = |side: &str| bytes(&main?["resources"][side]["memory"]);
+        let amount = |side: &str| parse_bytes(&main?["resources"][side]["memory"]);
         match (amount("requests"), amount("limits")) {
             (Some(request), Some(limit)) => limit.saturating_sub(request),
             _ => 0,
@@ -173,19 +175,19 @@ impl PodTemplate {
 }
 
 /// A plain value as it is written in a text.
-fn written(value: &Value) -> String {
+fn to_plain_string(value: &Value) -> String {
     value
         .as_str()
         .map_or_else(|| value.to_string(), str::to_owned)
 }
 
 /// How many bytes a quantity is; None where it is none.
-fn bytes(amount: &Value) -> Option<u64> {
-    written(amount).parse::<Quantity>().ok()?.bytes()
+fn parse_bytes(amount: &Value) -> Option<u64> {
+    to_plain_string(amount).parse::<Quantity>().ok()?.bytes()
 }
 
 /// That pod with a change; one that is no JSON stays as it is.
-pub(crate) fn changed(manifest: String, change: impl FnOnce(&mut Value)) -> String {
+pub(crate) fn modify_manifest(manifest: String, change: impl FnOnce(&mut Value)) -> String {
     match serde_json::from_str(&manifest) {
         Ok(mut pod) => {
             change(&mut pod);
@@ -212,13 +214,13 @@ mod tests {
     }
 
     #[test]
-    fn the_hash_is_that_of_the_algorithm() {
+    fn fnv1a_matches_reference_values() {
         assert_eq!(fnv1a(b""), 0xcbf2_9ce4_8422_2325);
         assert_eq!(fnv1a(b"foobar"), 0x8594_4171_f739_67e8);
     }
 
     #[test]
-    fn the_hash_stays_what_it_was_in_earlier_versions() {
+    fn hash_is_stable_across_versions() {
         let one = template(json!({"spec": {"containers": [{"name": "a", "image": "b"}]}}));
         assert_eq!(one.hash(), HASH_OF_THE_FIRST_VERSION);
     }
@@ -227,20 +229,20 @@ mod tests {
     const HASH_OF_THE_FIRST_VERSION: u64 = 0xae586a1c10433a2f;
 
     #[test]
-    fn the_hash_is_of_what_is_meant() {
+    fn hash_ignores_explicit_defaults() {
         let container = json!({"name": "a", "image": "b"});
         let plain = template(json!({"spec": {"containers": [container]}}));
-        let spelt_out = template(
+        let explicit = template(
             json!({"spec": {"restartPolicy": "Never", "containers": [container]},
             "metadata": {"annotations": {labels::MAIN_CONTAINER: "a"}}}),
         );
         let other = template(json!({"spec": {"containers": [{"name": "a", "image": "c"}]}}));
-        assert_eq!(plain.hash(), spelt_out.hash());
+        assert_eq!(plain.hash(), explicit.hash());
         assert_ne!(plain.hash(), other.hash());
     }
 
     #[test]
-    fn memory_to_spare_is_the_main_containers() {
+    fn memory_to_spare_uses_main_container() {
         let spare = |resources: Value| {
             let side =
                 json!({"name": "a", "image": "i", "resources": {"limits": {"memory": "9Gi"}}});
@@ -249,18 +251,18 @@ mod tests {
                 "metadata": {"annotations": {labels::MAIN_CONTAINER: "b"}}}))
             .memory_to_spare()
         };
-        let of = |request: Value, limit: Value| {
+        let spare_between = |request: Value, limit: Value| {
             spare(json!({"requests": {"memory": request}, "limits": {"memory": limit}}))
         };
-        assert_eq!(of(json!("1Gi"), json!("1Gi")), 0);
-        assert_eq!(of(json!("1Gi"), json!("3Gi")), 2 << 30);
-        assert_eq!(of(json!(1000), json!(3000)), 2000);
+        assert_eq!(spare_between(json!("1Gi"), json!("1Gi")), 0);
+        assert_eq!(spare_between(json!("1Gi"), json!("3Gi")), 2 << 30);
+        assert_eq!(spare_between(json!(1000), json!(3000)), 2000);
         assert_eq!(spare(json!({"limits": {"memory": "3Gi"}})), 0);
         assert_eq!(spare(json!({})), 0);
     }
 
     #[test]
-    fn the_main_container_is_the_first_the_annotated_or_the_given() {
+    fn main_container_is_first_annotated_or_explicit() {
         let containers = json!([{"name": "a", "image": "i"}, {"name": "b", "image": "i"}]);
         let first = template(json!({"spec": {"containers": containers}}));
         assert_eq!(first.main_container(), "a");

@@ -2,9 +2,9 @@
 
 /// Lower case letters, digits and `-`, at most `most` of them, with no `-` at either end.
 #[must_use]
-pub fn is_dns_label(text: &str, most: usize) -> bool {
+pub fn is_dns_label(text: &str, max_len: usize) -> bool {
     let inner = |b: u8| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-';
-    (1..=most).contains(&text.len())
+    (1..=max_len).contains(&text.len())
         && text.bytes().all(inner)
         && !text.starts_with('-')
         && !text.ends_with('-')
@@ -47,7 +47,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_are_judged_as_the_server_judges_them() {
+    fn validation_matches_the_api_server() {
         for (text, dns, value, key) in [
             ("", false, true, false),
             ("a", true, true, true),

@@ -3,7 +3,7 @@
 use serde_json::{Map, Value, json};
 
 /// Objects that make pods, and where their template is.
-const MAKERS: [(&str, &str); 9] = [
+const WORKLOAD_KINDS: [(&str, &str); 9] = [
     ("PodTemplate", "/template"),
     ("Deployment", "/spec/template"),
     ("StatefulSet", "/spec/template"),
@@ -28,12 +28,17 @@ pub fn kind_of(object: &Value) -> Option<&str> {
 #[must_use]
 pub fn template_in(object: &Value) -> Option<Value> {
     let kind = kind_of(object);
-    let place = match kind {
+    let pointer = match kind {
         None => "",
         Some(kind) if kind.eq_ignore_ascii_case("pod") => "",
-        Some(kind) => MAKERS.iter().find(|(maker, _)| *maker == kind)?.1,
+        Some(kind) => {
+            WORKLOAD_KINDS
+                .iter()
+                .find(|(workload, _)| *workload == kind)?
+                .1
+        }
     };
-    let found = object.pointer(place)?;
+    let found = object.pointer(pointer)?;
     let mut template = json!({});
     for key in ["metadata", "spec"] {
         if let Some(value) = found.get(key).filter(|value| !value.is_null()) {
@@ -42,12 +47,13 @@ pub fn template_in(object: &Value) -> Option<Value> {
     }
     // Tools write an empty one into what no server has seen.
     let status = &object["status"];
-    let seen = !object["metadata"]["uid"].is_null() || !status.is_null() && *status != json!({});
-    let pod = kind.is_some() && place.is_empty();
+    let from_server =
+        !object["metadata"]["uid"].is_null() || !status.is_null() && *status != json!({});
+    let is_pod = kind.is_some() && pointer.is_empty();
     if let Some(metadata) = template["metadata"].as_object_mut() {
-        let marked = pod || matches!(kind, Some("Job" | "ReplicaSet"));
-        clean_metadata(metadata, seen && marked);
-        if seen && pod {
+        let has_controller_labels = is_pod || matches!(kind, Some("Job" | "ReplicaSet"));
+        clean_metadata(metadata, from_server && has_controller_labels);
+        if from_server && is_pod {
             clean_spec(&mut template["spec"]);
         }
     }
@@ -57,19 +63,19 @@ pub fn template_in(object: &Value) -> Option<Value> {
         template.remove("metadata");
     }
     // These restart their pods' containers by themselves, and say so, as tools do that write a default out.
-    let says_so = match kind {
+    let drop_restart_policy = match kind {
         None | Some("PodTemplate") => false,
         Some("Pod") => !status.is_null(),
         Some(_) => true,
     };
-    if says_so && let Some(spec) = template["spec"].as_object_mut() {
+    if drop_restart_policy && let Some(spec) = template["spec"].as_object_mut() {
         spec.remove("restartPolicy");
     }
     Some(template)
 }
 
 /// Labels by which others find the pods that they made. They write them into what is in a cluster; elsewhere, they are the user's.
-const OF_MAKERS: [&str; 7] = [
+const CONTROLLER_LABELS: [&str; 7] = [
     "pod-template-hash",
     "pod-template-generation",
     "controller-revision-hash",
@@ -80,18 +86,21 @@ const OF_MAKERS: [&str; 7] = [
 ];
 
 /// Keys that no template may have, or that are of no use there.
-const NEVER: [&str; 2] = [
+const DROPPED_KEYS: [&str; 2] = [
     "app.kubernetes.io/managed-by",
     "kubectl.kubernetes.io/last-applied-configuration",
 ];
 
 /// Leaves what a template may have; of one that its maker `marked`, without the marks.
-fn clean_metadata(metadata: &mut Map<String, Value>, marked: bool) {
+fn clean_metadata(metadata: &mut Map<String, Value>, has_controller_labels: bool) {
     metadata.retain(|key, value| ["labels", "annotations"].contains(&&**key) && !value.is_null());
     for entries in metadata.values_mut().filter_map(Value::as_object_mut) {
         entries.retain(|key, _| {
-            let theirs = OF_MAKERS.contains(&&**key) || key.starts_with("batch.kubernetes.io/");
-            !(marked && theirs || NEVER.contains(&&**key) || key.starts_with("evenkeel.dev/"))
+            let is_controller_label =
+                CONTROLLER_LABELS.contains(&&**key) || key.starts_with("batch.kubernetes.io/");
+            !(has_controller_labels && is_controller_label
+                || DROPPED_KEYS.contains(&&**key)
+                || key.starts_with("evenkeel.dev/"))
         });
     }
 }
@@ -113,21 +122,21 @@ fn clean_spec(spec: &mut Value) {
     ] {
         spec.remove(key);
     }
-    spec.values_mut().for_each(without_token);
+    spec.values_mut().for_each(remove_token_volume);
 }
 
 /// Takes out the volume with the token for the API server, and its mounts.
-fn without_token(value: &mut Value) {
-    let token = |it: &Value| {
-        let name = it["name"].as_str();
+fn remove_token_volume(value: &mut Value) {
+    let is_token_volume = |entry: &Value| {
+        let name = entry["name"].as_str();
         name.is_some_and(|name| name.starts_with("kube-api-access-"))
     };
     match value {
         Value::Array(list) => {
-            list.retain(|it| !token(it));
-            list.iter_mut().for_each(without_token);
+            list.retain(|entry| !is_token_volume(entry));
+            list.iter_mut().for_each(remove_token_volume);
         }
-        Value::Object(map) => map.values_mut().for_each(without_token),
+        Value::Object(map) => map.values_mut().for_each(remove_token_volume),
         _ => {}
     }
 }
@@ -137,7 +146,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_template_is_found_in_all_that_makes_pods() {
+    fn template_is_found_in_every_workload_kind() {
         let template =
             json!({"metadata": {"labels": {"a": "b"}}, "spec": {"containers": [{"name": "c"}]}});
         let restarts = |policy: &str| {
@@ -159,16 +168,16 @@ mod tests {
     }
 
     #[test]
-    fn what_the_server_wrote_into_a_pod_is_left_out() {
+    fn server_set_fields_are_removed() {
         let pod = json!({"kind": "Pod", "status": {"phase": "Running"}, "metadata": {
                 "uid": "u", "name": "web-1", "labels": {"app": "web", "pod-template-hash": "1"}},
             "spec": {"nodeName": "n", "ephemeralContainers": [{"name": "debugger"}], "restartPolicy": "Always", "priority": 0, "dnsPolicy": "ClusterFirst",
                 "volumes": [{"name": "kube-api-access-x", "projected": {}}, {"name": "tmp", "emptyDir": {}}],
                 "containers": [{"name": "c", "volumeMounts": [{"name": "kube-api-access-x"}, {"name": "tmp"}]}]}});
-        let left = json!({"metadata": {"labels": {"app": "web"}}, "spec": {"dnsPolicy": "ClusterFirst",
+        let expected = json!({"metadata": {"labels": {"app": "web"}}, "spec": {"dnsPolicy": "ClusterFirst",
             "volumes": [{"name": "tmp", "emptyDir": {}}],
             "containers": [{"name": "c", "volumeMounts": [{"name": "tmp"}]}]}});
-        assert_eq!(template_in(&pod), Some(left));
+        assert_eq!(template_in(&pod), Some(expected));
         // As `kubectl run --dry-run=client` writes it.
         let spec = json!({"nodeName": "n", "serviceAccount": "s", "containers": []});
         let mut written = json!({"kind": "Pod", "spec": spec, "status": {}});
@@ -181,11 +190,11 @@ mod tests {
             template_in(&job),
             Some(json!({"metadata": {"labels": {}}, "spec": {}}))
         );
-        for theirs in [
+        for object in [
             json!({"kind": "pod", "metadata": {"labels": labels}, "spec": {}}),
             json!({"kind": "Deployment", "metadata": {"uid": "u"}, "spec": {"template": template}}),
         ] {
-            assert_eq!(template_in(&theirs).as_ref(), Some(&template), "{theirs}");
+            assert_eq!(template_in(&object).as_ref(), Some(&template), "{object}");
         }
     }
 }

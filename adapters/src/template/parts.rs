@@ -20,7 +20,7 @@ impl PodTemplate {
             let at = FieldPath::default().then("spec").then("nodeSelector");
             check::entries(&self.pod["spec"]["nodeSelector"], &at).map(drop)?;
         }
-        self.checked_with(|pod| {
+        self.try_with_change(|pod| {
             let spec = &mut pod["spec"];
             for (label, value) in node_selector {
                 if let Some(value) = value {
@@ -33,8 +33,8 @@ impl PodTemplate {
                 let own = spec["tolerations"].as_array().into_iter().flatten();
                 spec["tolerations"] = own.chain(tolerations).cloned().collect();
             }
-            if let Some(main) = self.main_of(pod) {
-                resources.write(main);
+            if let Some(main) = self.main_container_mut(pod) {
+                resources.apply_to(main);
             }
         })
     }
@@ -44,28 +44,28 @@ impl PodTemplate {
     /// # Errors
     /// It is no quantity, or less than is requested.
     pub fn with_cpu_limit(&self, limit: &str) -> Result<Self, TemplateError> {
-        self.checked_with(|pod| {
-            if let Some(main) = self.main_of(pod) {
+        self.try_with_change(|pod| {
+            if let Some(main) = self.main_container_mut(pod) {
                 main["resources"]["limits"]["cpu"] = limit.into();
             }
         })
     }
 
-    fn main_of<'a>(&self, pod: &'a mut Value) -> Option<&'a mut Value> {
+    fn main_container_mut<'a>(&self, pod: &'a mut Value) -> Option<&'a mut Value> {
         let containers = pod["spec"]["containers"].as_array_mut();
         let mut containers = containers.into_iter().flatten();
-        containers.find(|it| it["name"] == self.main_container())
+        containers.find(|container| container["name"] == self.main_container())
     }
 
-    fn checked_with(&self, change: impl Fn(&mut Value)) -> Result<Self, TemplateError> {
+    fn try_with_change(&self, change: impl Fn(&mut Value)) -> Result<Self, TemplateError> {
         let change = |pod: &Arc<Value>| {
             let mut pod = Value::clone(pod);
             change(&mut pod);
             pod
         };
         let restricted = self.restricted.as_ref().map(change);
-        Ok(Self::of_forms(
-            check::checked(change(&self.pod))?,
+        Ok(Self::from_variants(
+            check::validate(change(&self.pod))?,
             restricted,
         ))
     }
@@ -78,7 +78,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn parts_are_changed_and_the_rest_stays() {
+    fn with_parts_changes_only_the_given_parts() {
         let spot = json!({"spec": {
             "nodeSelector": {"arch": "arm64", "capacity": "spot", "pool": "cheap"},
             "tolerations": [{"key": "spot"}],
@@ -113,7 +113,7 @@ mod tests {
     }
 
     #[test]
-    fn both_forms_of_a_short_template_are_changed() {
+    fn with_parts_changes_both_variants() {
         let short = ShortTemplate {
             image: "worker:1".to_owned(),
             ..ShortTemplate::default()

@@ -47,14 +47,14 @@ impl FieldPath {
 impl fmt::Display for FieldPath {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for (at, step) in self.0.iter().enumerate() {
-            let plain = |key: &str| {
+            let is_identifier = |key: &str| {
                 !key.is_empty()
                     && key
                         .chars()
                         .all(|c| c.is_alphanumeric() || matches!(c, '_' | '-'))
             };
             match step {
-                Step::Key(key) if plain(key) => {
+                Step::Key(key) if is_identifier(key) => {
                     write!(f, "{}{key}", if at == 0 { "" } else { "." })?;
                 }
                 Step::Key(key) => write!(f, "[{key:?}]")?,
@@ -70,7 +70,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_path_is_written_as_people_write_it() {
+    fn path_is_displayed_in_dotted_notation() {
         let path = FieldPath::default()
             .then("spec")
             .then("containers")

@@ -43,14 +43,14 @@ pub struct ShortResources {
 
 impl ShortResources {
     /// Writes what is given into a container.
-    pub(super) fn write(&self, container: &mut Value) {
-        for (side, what, amount) in [
+    pub(super) fn apply_to(&self, container: &mut Value) {
+        for (side, resource, amount) in [
             ("requests", "cpu", &self.cpu),
             ("requests", "memory", &self.memory),
             ("limits", "memory", &self.memory),
         ] {
             if let Some(amount) = amount {
-                container["resources"][side][what] = amount.as_str().into();
+                container["resources"][side][resource] = amount.as_str().into();
             }
         }
     }
@@ -68,7 +68,7 @@ impl ShortTemplate {
             return Ok(secured);
         }
         let ordinary = PodTemplate::from_value(pod(self.container()))?;
-        Ok(PodTemplate::of_forms(
+        Ok(PodTemplate::from_variants(
             Value::clone(ordinary.value()),
             Some(Value::clone(secured.value())),
         ))
@@ -101,16 +101,19 @@ impl ShortTemplate {
     /// The container, without a security context.
     fn container(&self) -> Value {
         let mut container = json!({"name": CONTAINER, "image": self.image});
-        for (key, words) in [("command", &self.command), ("args", &self.args)] {
-            if !words.is_empty() {
-                container[key] = words.as_slice().into();
+        for (key, values) in [("command", &self.command), ("args", &self.args)] {
+            if !values.is_empty() {
+                container[key] = values.as_slice().into();
             }
         }
         if !self.env.is_empty() {
             let variable = |name| json!({"name": name, "value": self.env[name]});
-            container["env"] = in_order(&self.env).into_iter().map(variable).collect();
+            container["env"] = dependency_order(&self.env)
+                .into_iter()
+                .map(variable)
+                .collect();
         }
-        self.resources.write(&mut container);
+        self.resources.apply_to(&mut container);
         container
     }
 }
@@ -120,17 +123,20 @@ fn pod(container: Value) -> Value {
 }
 
 /// The variables by name, but for those that others before them refer to: a container knows only what stands before.
-fn in_order(env: &BTreeMap<String, String>) -> Vec<&str> {
+fn dependency_order(env: &BTreeMap<String, String>) -> Vec<&str> {
     let (mut seen, mut ordered) = (BTreeSet::new(), Vec::new());
-    let mut next: Vec<_> = env.iter().rev().map(|it| (it, false)).collect();
-    while let Some(((name, value), is_next)) = next.pop() {
-        if is_next {
+    let mut stack: Vec<_> = env.iter().rev().map(|entry| (entry, false)).collect();
+    while let Some(((name, value), is_resolved)) = stack.pop() {
+        if is_resolved {
             ordered.push(name.as_str());
         } else if seen.insert(name) {
-            next.push(((name, value), true));
+            stack.push(((name, value), true));
             let needed = references(value);
-            let known = needed.iter().rev().filter_map(|it| env.get_key_value(it));
-            next.extend(known.map(|it| (it, false)));
+            let known = needed
+                .iter()
+                .rev()
+                .filter_map(|name| env.get_key_value(name));
+            stack.extend(known.map(|entry| (entry, false)));
         }
     }
     ordered
@@ -194,7 +200,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_given_is_not_written() {
+    fn unset_fields_are_omitted() {
         let short = ShortTemplate {
             image: "worker:1".to_owned(),
             ..ShortTemplate::default()
@@ -207,7 +213,7 @@ mod tests {
     }
 
     #[test]
-    fn a_variable_stands_behind_those_that_it_refers_to() {
+    fn variable_follows_those_it_references() {
         for (env, order) in [
             (
                 &[("B", "$$(C)"), ("A", "$(A):$(X)"), ("C", "$(A)$(B)")][..],
@@ -226,7 +232,7 @@ mod tests {
             };
             let container = short.container();
             let names = container["env"].as_array().into_iter().flatten();
-            let names: String = names.filter_map(|it| it["name"].as_str()).collect();
+            let names: String = names.filter_map(|entry| entry["name"].as_str()).collect();
             assert_eq!(names, order);
         }
     }
@@ -242,17 +248,20 @@ mod tests {
 
     /// What the first release computes for [`busybox`]. Should these change, an upgrade would replace the executors of every
     /// fleet.
-    const FIRST: u64 = 0x752e_6cdd_c7aa_b21b;
-    const FIRST_AS_ROOT: u64 = 0xd4bd_0db0_0d56_88ce;
+    const FIRST_RELEASE_HASH: u64 = 0x752e_6cdd_c7aa_b21b;
+    const FIRST_RELEASE_HASH_AS_ROOT: u64 = 0xd4bd_0db0_0d56_88ce;
     /// Of the first of the two, by `anew("1")`.
-    const FIRST_ROLLED: u64 = 0x1040_5ec2_d1ae_2703;
+    const FIRST_RELEASE_HASH_ROLLED: u64 = 0x1040_5ec2_d1ae_2703;
 
     #[test]
-    fn an_ordinary_pod_has_no_security_context_and_the_hash_of_the_first_release() {
+    fn ordinary_pod_has_no_security_context_and_a_stable_hash() {
         let short = busybox(false);
         let ordinary = short.ordinary().expect("good");
         let first = PodTemplate::try_from(&short).expect("good");
-        assert_eq!((ordinary.hash(), first.hash()), (FIRST, FIRST));
+        assert_eq!(
+            (ordinary.hash(), first.hash()),
+            (FIRST_RELEASE_HASH, FIRST_RELEASE_HASH)
+        );
         assert_eq!(
             ordinary.value()["spec"],
             json!({"restartPolicy": "Never", "containers": [
@@ -264,13 +273,13 @@ mod tests {
     }
 
     #[test]
-    fn what_computes_the_hash_again_keeps_to_that_of_the_first_release() {
+    fn derived_templates_keep_first_release_hashes() {
         let ordinary = busybox(false).ordinary().expect("good");
         let named = ordinary.with_main_container("executor").expect("it has it");
         assert_eq!(named, ordinary);
         assert!(ordinary.with_main_container("other").is_err());
         let rolled = ordinary.anew("1");
-        assert_eq!(rolled.hash(), FIRST_ROLLED);
+        assert_eq!(rolled.hash(), FIRST_RELEASE_HASH_ROLLED);
         let restricted = rolled.where_restricted().expect("it has one");
         let first = PodTemplate::try_from(&busybox(false)).expect("good");
         assert_eq!(restricted, first.anew("1"));
@@ -278,10 +287,10 @@ mod tests {
     }
 
     #[test]
-    fn an_image_that_runs_as_root_has_the_pod_that_it_had() {
+    fn run_as_root_pod_is_unchanged_since_first_release() {
         let short = busybox(true);
         let first = PodTemplate::try_from(&short).expect("good");
-        assert_eq!(first.hash(), FIRST_AS_ROOT);
+        assert_eq!(first.hash(), FIRST_RELEASE_HASH_AS_ROOT);
         assert_eq!(short.ordinary().expect("good"), first);
         let context = &first.value()["spec"]["containers"][0]["securityContext"];
         assert_eq!(context["runAsNonRoot"], false);
@@ -290,7 +299,7 @@ mod tests {
     }
 
     #[test]
-    fn a_restricted_pod_is_so_throughout_and_has_a_hash_of_its_own() {
+    fn restricted_pod_is_fully_restricted_with_distinct_hash() {
         let restricted = busybox(false).restricted().expect("good");
         let spec = &restricted.value()["spec"];
         assert_eq!(
@@ -301,7 +310,7 @@ mod tests {
             spec["containers"][0]["securityContext"],
             json!({"allowPrivilegeEscalation": false, "capabilities": {"drop": ["ALL"]}})
         );
-        assert!(![FIRST, FIRST_AS_ROOT].contains(&restricted.hash()));
+        assert!(![FIRST_RELEASE_HASH, FIRST_RELEASE_HASH_AS_ROOT].contains(&restricted.hash()));
         assert_eq!(restricted.where_restricted(), None);
     }
 }

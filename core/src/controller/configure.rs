@@ -3,7 +3,7 @@
 use super::Controller;
 use crate::{
     config::{Config, GroupConfig},
-    words::Group,
+    types::Group,
 };
 use std::collections::BTreeMap;
 
@@ -25,7 +25,7 @@ impl Controller {
         let config = config.for_running(&self.config);
         // CLAIM: those that an earlier incarnation left were not looked for.
         if config.uses_claims() && !self.config.uses_claims() {
-            self.list_anew();
+            self.restart_list();
         }
         self.snapshot.reconfigure(&self.config, &config);
         self.config = config;

@@ -6,37 +6,39 @@ use crate::{
     input::{LeaseNews, Memory},
     output::{LeaseWish, Output},
     plan::WakeReason,
-    snapshot::{MemoryMark, Snapshot, wait},
-    words::{Span, Time},
+    snapshot::{CheckpointFingerprint, Snapshot, retry_delay},
+    types::{Span, Time},
 };
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub(super) struct LeaseKeeping {
+pub(super) struct LeaseScheduler {
     /// A wish is under way; there is never more than one.
-    pub open: bool,
+    #[serde(rename = "open")]
+    pub in_flight: bool,
     /// The next is not made before this.
     after: Time,
     tries: u8,
     /// What was last written down (LIVE-2), by its mark; None: nothing.
-    written: Option<MemoryMark>,
+    written: Option<CheckpointFingerprint>,
     /// What is being written.
-    writing: Option<MemoryMark>,
+    writing: Option<CheckpointFingerprint>,
     /// The same in full, but for ages.
     #[serde(default)]
-    memory: Option<Arc<Memory>>,
+    #[serde(rename = "memory")]
+    pending_checkpoint: Option<Arc<Memory>>,
     /// It was never ours, and another has it.
     pub held_by_other: bool,
 }
 
-impl LeaseKeeping {
-    pub fn heard(&mut self, config: &Config, at: Time, news: &LeaseNews) {
-        self.open = false;
+impl LeaseScheduler {
+    pub fn on_lease_event(&mut self, config: &Config, at: Time, event: &LeaseNews) {
+        self.in_flight = false;
         let third = Span(config.living.lease_duration.0 / 3);
         let writing = self.writing.take();
-        self.held_by_other = matches!(news, LeaseNews::HeldByOther | LeaseNews::Lost);
-        let wait = match news {
+        self.held_by_other = matches!(event, LeaseNews::HeldByOther | LeaseNews::Lost);
+        let delay = match event {
             LeaseNews::Held { .. } => {
                 self.tries = 0;
                 self.written = None;
@@ -48,35 +50,35 @@ impl LeaseKeeping {
                 third
             }
             LeaseNews::HeldByOther => Span(config.living.lease_duration.0 / 5),
-            LeaseNews::Lost | LeaseNews::Gone => wait(0),
+            LeaseNews::Lost | LeaseNews::Gone => retry_delay(0),
             LeaseNews::Failed(_) => {
-                let wait = wait(self.tries).min(third);
+                let delay = retry_delay(self.tries).min(third);
                 self.tries = self.tries.saturating_add(1);
-                wait
+                delay
             }
         };
-        self.after = at.after(wait);
+        self.after = at.after(delay);
         // A third of its span after it was asked for, not after a slow answer came: else it may run out before.
-        if let LeaseNews::Held { until, .. } | LeaseNews::Renewed { until } = news {
+        if let LeaseNews::Held { until, .. } | LeaseNews::Renewed { until } = event {
             let due = until.before(third).before(third);
             self.after = self.after.min(due).max(at);
         }
     }
 
     pub fn wake_at(&self, snapshot: &Snapshot) -> Option<(Time, WakeReason)> {
-        let until = snapshot.leading.held_until;
+        let until = snapshot.leadership.held_until;
         // The lease's end, and the margin before it, change what may be done.
-        let ends = until.filter(|until| *until < Time::NEVER).map(|until| {
+        let expiry = until.filter(|until| *until < Time::NEVER).map(|until| {
             let margin = until.before(Living::MARGIN).after(Span(1));
             match margin > snapshot.now() {
                 true => margin,
                 false => until,
             }
         });
-        let asks = until != Some(Time::NEVER) || snapshot.leading.write_back;
-        let next = Some(self.after).filter(|_| !self.open && asks);
+        let needs_request = until != Some(Time::NEVER) || snapshot.leadership.needs_write_back;
+        let next = Some(self.after).filter(|_| !self.in_flight && needs_request);
         next.into_iter()
-            .chain(ends)
+            .chain(expiry)
             .min()
             .map(|at| (at, WakeReason::LeaseRenew))
     }
@@ -84,54 +86,54 @@ impl LeaseKeeping {
 
 impl Controller {
     /// What came of the wish that was under way.
-    pub(super) fn hear_lease(&mut self, at: Time, news: &LeaseNews) {
-        self.lease.heard(&self.config, at, news);
-        let says = self.lease.memory.take();
-        if let (Some(says), LeaseNews::Renewed { .. }) = (says, news) {
-            self.snapshot.leading.says = says;
+    pub(super) fn handle_lease_event(&mut self, at: Time, event: &LeaseNews) {
+        self.lease.on_lease_event(&self.config, at, event);
+        let checkpoint = self.lease.pending_checkpoint.take();
+        if let (Some(checkpoint), LeaseNews::Renewed { .. }) = (checkpoint, event) {
+            self.snapshot.leadership.checkpoint = checkpoint;
         }
     }
 
     pub(super) fn run_lease(&mut self, at: Time) {
-        let leading = &self.snapshot.leading;
-        if self.lease.open || self.ending.is_ending_lease() {
+        let leadership = &self.snapshot.leadership;
+        if self.lease.in_flight || self.shutdown.is_releasing_lease() {
             return;
         }
-        let wish = match leading.held_until {
+        let request = match leadership.held_until {
             None if self.lease.after <= at => LeaseWish::Take,
             None => return,
             Some(until) => {
                 // Without delay, but not without one between tries that fail.
-                let at_once = leading.write_back && self.lease.tries == 0;
-                let renews = until < Time::NEVER || leading.write_back;
-                if !(at_once || renews && self.lease.after <= at) {
+                let immediately = leadership.needs_write_back && self.lease.tries == 0;
+                let renews = until < Time::NEVER || leadership.needs_write_back;
+                if !(immediately || renews && self.lease.after <= at) {
                     return;
                 }
-                self.renewal()
+                self.build_renewal()
             }
         };
-        self.lease.open = true;
-        self.outputs.push_back(Output::Lease(wish));
+        self.lease.in_flight = true;
+        self.outputs.push_back(Output::Lease(request));
     }
 
     /// LIVE-2: with what has changed since the last one.
-    fn renewal(&mut self) -> LeaseWish {
-        let mark = self.snapshot.memory_mark(&self.config);
-        let changed = self.lease.written.as_ref() != Some(&mark);
-        let memory = changed.then(|| self.snapshot.memory(&self.config));
-        self.lease.writing = changed.then_some(mark);
-        let says = memory.as_ref().map(Memory::without_ages);
-        self.lease.memory = says.map(Arc::new);
+    fn build_renewal(&mut self) -> LeaseWish {
+        let fingerprint = self.snapshot.checkpoint_fingerprint(&self.config);
+        let changed = self.lease.written.as_ref() != Some(&fingerprint);
+        let memory = changed.then(|| self.snapshot.checkpoint(&self.config));
+        self.lease.writing = changed.then_some(fingerprint);
+        let checkpoint = memory.as_ref().map(Memory::without_ages);
+        self.lease.pending_checkpoint = checkpoint.map(Arc::new);
         LeaseWish::Renew {
-            incarnation: self.snapshot.leading.incarnation,
+            incarnation: self.snapshot.leadership.incarnation,
             memory,
         }
     }
 
     /// The last renewal of a lease that is renewed at all; None: nothing has changed since the one before.
-    pub(super) fn last_renewal(&mut self) -> Option<LeaseWish> {
-        let until = self.snapshot.leading.held_until?;
-        let wish = (until < Time::NEVER).then(|| self.renewal())?;
-        self.lease.writing.is_some().then_some(wish)
+    pub(super) fn build_final_renewal(&mut self) -> Option<LeaseWish> {
+        let until = self.snapshot.leadership.held_until?;
+        let request = (until < Time::NEVER).then(|| self.build_renewal())?;
+        self.lease.writing.is_some().then_some(request)
     }
 }

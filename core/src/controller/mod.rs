@@ -8,10 +8,10 @@
 //! nonsense.
 
 mod configure;
-mod ending;
+mod idle;
 mod lease;
-mod rest;
-mod view;
+mod list_watch;
+mod shutdown;
 
 use crate::{
     config::Config,
@@ -20,16 +20,16 @@ use crate::{
     plan::{Plan, Status, WakeReason},
     reconcile::{Desired, plan},
     snapshot::{Change, Snapshot},
-    words::{ActionId, Group, Name, RequestId, Time},
+    types::{ActionId, Group, Name, RequestId, Time},
 };
-use ending::Ending;
-use lease::LeaseKeeping;
+use lease::LeaseScheduler;
+use list_watch::ListWatch;
 use serde::{Deserialize, Serialize};
+use shutdown::ShutdownState;
 use std::{
     collections::{BTreeMap, VecDeque},
     sync::Arc,
 };
-use view::Viewing;
 
 /// Keeps one fleet: inputs in, outputs out.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -39,9 +39,11 @@ pub struct Controller {
     desired: Desired,
     next_action: ActionId,
     next_request: RequestId,
-    viewing: Viewing,
-    lease: LeaseKeeping,
-    ending: Ending,
+    #[serde(rename = "viewing")]
+    list_watch: ListWatch,
+    lease: LeaseScheduler,
+    #[serde(rename = "ending")]
+    shutdown: ShutdownState,
     status: Arc<Status>,
     /// How many were queued, by group, when the status was last told.
     #[serde(default)]
@@ -51,7 +53,7 @@ pub struct Controller {
 }
 
 /// More passes than a plan can take to settle: each one either tells or starts something, and nothing twice.
-const MOST_PASSES: u32 = 8;
+const MAX_PASSES: u32 = 8;
 
 impl Controller {
     /// A controller for the fleet of that name; it wants the lease first.
@@ -64,9 +66,9 @@ impl Controller {
             desired: Desired::default(),
             next_action: ActionId(1),
             next_request: RequestId(1),
-            viewing: Viewing::default(),
-            lease: LeaseKeeping::default(),
-            ending: Ending::default(),
+            list_watch: ListWatch::default(),
+            lease: LeaseScheduler::default(),
+            shutdown: ShutdownState::default(),
             status: Arc::default(),
             queued: BTreeMap::new(),
             wake: None,
@@ -77,20 +79,20 @@ impl Controller {
     /// Folds the input in, reconciles, folds the plan in, and queues the outputs: all of it before it returns.
     pub fn handle(&mut self, at: Time, mut input: Input) {
         let at = at.max(self.snapshot.now());
-        if self.ending.is_finished() || !self.viewing.accepts(at, &input) {
+        if self.shutdown.is_finished() || !self.list_watch.accepts(at, &input) {
             return;
         }
         if let Input::Desired(change) = &mut input {
-            self.wake_for(change);
+            self.resume_if_needed(change);
             self.desired.apply(change);
         }
         self.snapshot.apply(&self.config, at, Change::Input(&input));
-        self.note(at, &input);
-        self.run_rest(at);
+        self.update_schedulers(at, &input);
+        self.run_idle_check(at);
         let mut passes = 0;
         let plan = loop {
             passes += 1;
-            let last = passes > MOST_PASSES;
+            let last = passes > MAX_PASSES;
             let plan = plan(&self.snapshot, &self.desired, &self.config, last);
             if last || plan.is_settled() {
                 break plan;
@@ -98,10 +100,10 @@ impl Controller {
             self.issue(at, plan);
         };
         self.run_lease(at);
-        self.run_ending(at);
-        self.run_view(at);
+        self.run_shutdown(at);
+        self.run_list_watch(at);
         self.wake = plan.wake;
-        self.show(plan);
+        self.emit_status(plan);
     }
 
     /// Takes the next output. Changes nothing else, so when it is called does not matter.
@@ -112,16 +114,19 @@ impl Controller {
     /// When to call [`Self::handle`] with [`Input::Wake`] if nothing else comes before.
     #[must_use]
     pub fn wake_at(&self) -> Option<(Time, WakeReason)> {
-        if self.ending.is_finished() {
+        if self.shutdown.is_finished() {
             return None;
         }
-        let view = self.viewing.wake_at(&self.config, &self.snapshot);
-        let ends = self.ending.is_ending_lease();
-        let lease = self.lease.wake_at(&self.snapshot).filter(|_| !ends);
-        let ending = self.ending.wake_at();
-        let ending = ending.filter(|_| !ends || !self.lease.open);
-        let rest = self.rest_wake();
-        let all = [self.wake, view, lease, ending, rest];
+        let list_watch = self.list_watch.wake_at(&self.config, &self.snapshot);
+        let releasing_lease = self.shutdown.is_releasing_lease();
+        let lease = self
+            .lease
+            .wake_at(&self.snapshot)
+            .filter(|_| !releasing_lease);
+        let shutdown = self.shutdown.wake_at();
+        let shutdown = shutdown.filter(|_| !releasing_lease || !self.lease.in_flight);
+        let idle = self.idle_wake();
+        let all = [self.wake, list_watch, lease, shutdown, idle];
         all.into_iter().flatten().min()
     }
 
@@ -134,7 +139,7 @@ impl Controller {
     /// What the next incarnation must know, as the lease's next renewal would write it down (LIVE-2).
     #[must_use]
     pub fn memory(&self) -> Memory {
-        self.snapshot.memory(&self.config)
+        self.snapshot.checkpoint(&self.config)
     }
 
     /// Everything known.
@@ -162,22 +167,22 @@ impl Controller {
     }
 
     /// Keeps what an input says of the view and the lease.
-    fn note(&mut self, at: Time, input: &Input) {
+    fn update_schedulers(&mut self, at: Time, input: &Input) {
         match input {
             Input::Listed { outcome, .. } => {
-                self.viewing
-                    .listed(&self.config, at, outcome, &self.snapshot);
+                self.list_watch
+                    .on_list_result(&self.config, at, outcome, &self.snapshot);
             }
-            Input::Watched { event, .. } => self.viewing.watched(&self.config, at, event),
-            Input::Lease(news) => {
-                self.hear_lease(at, news);
-                self.ending.heard(at, news);
+            Input::Watched { event, .. } => self.list_watch.on_watch_event(&self.config, at, event),
+            Input::Lease(event) => {
+                self.handle_lease_event(at, event);
+                self.shutdown.on_lease_event(at, event);
                 // The server answers: what waited because it did not, waits no more.
-                if let LeaseNews::Held { .. } | LeaseNews::Renewed { .. } = news {
-                    self.viewing.reachable(at);
+                if let LeaseNews::Held { .. } | LeaseNews::Renewed { .. } = event {
+                    self.list_watch.on_reachable(at);
                 }
             }
-            Input::Relist => self.viewing.relist(at),
+            Input::Relist => self.list_watch.relist(at),
             Input::Wake | Input::Desired(_) | Input::Engine(_) | Input::Answered { .. } => {}
         }
     }
@@ -187,7 +192,7 @@ impl Controller {
         let first = self.next_action;
         self.snapshot
             .apply(&self.config, at, Change::Issued { plan: &plan, first });
-        let not_after = self.snapshot.leading.not_after();
+        let not_after = self.snapshot.leadership.not_after();
         self.outputs
             .extend(plan.notices.into_iter().map(Output::Notice));
         for decision in plan.decisions {
@@ -202,7 +207,7 @@ impl Controller {
         }
     }
 
-    fn show(&mut self, plan: Plan) {
+    fn emit_status(&mut self, plan: Plan) {
         let at_target = self.is_at_target(&plan);
         let status = Status {
             groups: plan.groups,
@@ -210,10 +215,12 @@ impl Controller {
             at_target,
         };
         // Who looks at it asks for those, too ([`Snapshot::queued`]).
-        let known = self.queued.iter().map(|(group, many)| (group, *many));
+        let known = self.queued.iter().map(|(group, count)| (group, *count));
         if *self.status != status || !self.snapshot.queued().eq(known) {
             let queued = self.snapshot.queued();
-            self.queued = queued.map(|(group, many)| (group.clone(), many)).collect();
+            self.queued = queued
+                .map(|(group, count)| (group.clone(), count))
+                .collect();
             self.status = Arc::new(status);
             self.outputs.push_back(Output::Status(self.status.clone()));
         }
@@ -223,16 +230,16 @@ impl Controller {
         let groups = &self.snapshot.groups;
         self.snapshot.is_acting()
             && plan.groups.iter().all(|(group, status)| {
-                let facts = groups.get(group);
-                let tally = facts.map(|facts| facts.tally).unwrap_or_default();
+                let state = groups.get(group);
+                let tally = state.map(|state| state.tally).unwrap_or_default();
                 status.counting == status.target
-                    && tally.well == tally.counting
+                    && tally.healthy == tally.counting
                     && tally.leaving == 0
-                    && tally.open == 0
+                    && tally.open_writes == 0
             })
     }
 
-    fn request(&mut self) -> RequestId {
+    fn next_request_id(&mut self) -> RequestId {
         let request = self.next_request;
         self.next_request = RequestId(request.0 + 1);
         request

@@ -163,8 +163,8 @@ pub struct Example {
 
 /// What is known of an end. None: not known, which is no contradiction.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Signs<'a> {
-    pub going: Option<bool>,
+pub(crate) struct Signals<'a> {
+    pub deleting: Option<bool>,
     pub decided: bool,
     pub reported: bool,
     pub disruption: Option<&'a str>,
@@ -175,34 +175,34 @@ pub(crate) struct Signs<'a> {
     pub ready: Option<bool>,
     pub ran: Option<bool>,
     pub starting: Option<bool>,
-    pub taken_back: Option<bool>,
+    pub status_withdrawn: Option<bool>,
     pub other_failed: Option<bool>,
-    pub goes_on: bool,
+    pub main_running: bool,
 }
 
-impl<'a> Signs<'a> {
+impl<'a> Signals<'a> {
     /// What a view shows; nothing is known beside it.
-    pub fn shown(view: &'a PodView) -> Self {
+    pub fn from_view(view: &'a PodView) -> Self {
         let (container, exit_code) = match &view.main {
             Some(ContainerView::Terminated { exit_code, reason }) => {
                 (Some(&**reason), Some(*exit_code))
             }
             _ => (None, (view.phase == Phase::Succeeded).then_some(0)),
         };
-        let going = view.deleting.is_some();
+        let deleting = view.deleting.is_some();
         // What a pod that goes says of itself comes of its going, but beside a condition that tells why.
-        let says = !going || view.disruption.is_some();
+        let use_reason = !deleting || view.disruption.is_some();
         Self {
-            going: Some(going),
+            deleting: Some(deleting),
             disruption: view.disruption.as_deref(),
-            reason: view.reason.as_deref().filter(|_| says),
-            message: view.message.as_deref().filter(|_| says),
+            reason: view.reason.as_deref().filter(|_| use_reason),
+            message: view.message.as_deref().filter(|_| use_reason),
             container,
             exit_code,
             ready: Some(view.ready),
-            taken_back: Some(false),
+            status_withdrawn: Some(false),
             other_failed: Some(false),
-            goes_on: view.main == Some(ContainerView::Running),
+            main_running: view.main == Some(ContainerView::Running),
             ..Self::default()
         }
     }
@@ -211,47 +211,50 @@ impl<'a> Signs<'a> {
 /// The end that a pod shows which has finished, or is being deleted: where nothing is known beside that view.
 #[must_use]
 pub fn shown(view: &PodView) -> &'static End {
-    find(&Signs::shown(view))
+    find(&Signals::from_view(view))
 }
 
 /// The end behind a cause and its evidence, as [`Notice::Lost`](crate::output::Notice::Lost) has them. None where the cause
 /// says it all: it was our own doing, or nobody saw the pod.
 #[must_use]
 pub fn of(cause: &Cause, evidence: &Evidence) -> Option<&'static End> {
-    let told = match cause {
+    let cause_exit_code = match cause {
         Cause::AppFailed { exit_code } => *exit_code,
         _ => None,
     };
-    let exit_code = evidence.exit_code.or(told);
-    let well = evidence.phase == Some(Phase::Succeeded);
+    let exit_code = evidence.exit_code.or(cause_exit_code);
+    let succeeded = evidence.phase == Some(Phase::Succeeded);
     let reason = evidence.reason.as_deref();
-    let signs = Signs {
+    let signals = Signals {
         disruption: evidence.disruption.as_deref(),
         // The pod's and its container's words differ.
         reason,
         message: evidence.message.as_deref(),
         container: reason,
-        exit_code: exit_code.or(well.then_some(0)),
+        exit_code: exit_code.or(succeeded.then_some(0)),
         // Nothing else is told of one that runs, but for what others did.
-        goes_on: evidence.phase == Some(Phase::Running) && exit_code.is_none(),
-        ..Signs::default()
+        main_running: evidence.phase == Some(Phase::Running) && exit_code.is_none(),
+        ..Signals::default()
     };
     TABLE
         .iter()
-        .find(|end| end.told.may_be(cause) && end.fits(&signs))
+        .find(|end| end.told.can_produce(cause) && end.matches(&signals))
 }
 
 /// Whether that is a reason of Kueue's for a pod that it stops. It stands in a condition `TerminationTarget`, in place of
 /// `DisruptionTarget`.
 #[must_use]
 pub fn is_by_queue(reason: &str) -> bool {
-    among(table::BY_QUEUE, Some(reason))
+    matches_any(table::QUEUE_REASONS, Some(reason))
 }
 
 /// Whether that is one of them by which the queue takes its quota back: it says nothing of the pod, nor of its nodes.
-pub(crate) fn is_for_quota(reason: &str) -> bool {
-    let others = [table::NOT_READY, table::NODES_FAIL];
-    is_by_queue(reason) && !others.iter().any(|it| among(it, Some(reason)))
+pub(crate) fn is_quota_eviction(reason: &str) -> bool {
+    let others = [table::NOT_READY_REASONS, table::NODE_FAILURE_REASONS];
+    is_by_queue(reason)
+        && !others
+            .iter()
+            .any(|reasons| matches_any(reasons, Some(reason)))
 }
 
 /// All that pods show at their ends, with what that is.
@@ -261,35 +264,39 @@ pub fn examples() -> impl Iterator<Item = (&'static End, &'static Example)> {
 }
 
 /// The first row that fits: the last ones fit whatever there is.
-pub(crate) fn find(signs: &Signs<'_>) -> &'static End {
-    let says_nothing =
-        signs.disruption.is_none() && signs.reason.is_none() && signs.message.is_none();
-    let found = match says_nothing {
-        true => WORDLESS.iter().copied().find(|end| end.fits(signs)),
-        false => TABLE.iter().find(|end| end.fits(signs)),
+pub(crate) fn find(signals: &Signals<'_>) -> &'static End {
+    let has_no_reason =
+        signals.disruption.is_none() && signals.reason.is_none() && signals.message.is_none();
+    let found = match has_no_reason {
+        true => ROWS_WITHOUT_REASON
+            .iter()
+            .copied()
+            .find(|end| end.matches(signals)),
+        false => TABLE.iter().find(|end| end.matches(signals)),
     };
     found.unwrap_or(&TABLE[TABLE.len() - 1])
 }
 
 /// The rows that may fit a pod which says nothing of itself. Most pods that fail are such, and most rows ask for words.
-static WORDLESS: LazyLock<Vec<&End>> = LazyLock::new(|| {
-    let wordless = |shows: &Shows| {
+static ROWS_WITHOUT_REASON: LazyLock<Vec<&End>> = LazyLock::new(|| {
+    let needs_no_reason = |shows: &Shows| {
         shows.disruption.is_empty() && shows.reason.is_empty() && shows.message.is_empty()
     };
     let rows = TABLE.iter();
-    rows.filter(|end| end.shows.iter().any(wordless)).collect()
+    rows.filter(|end| end.shows.iter().any(needs_no_reason))
+        .collect()
 });
 
 impl End {
-    fn fits(&self, signs: &Signs<'_>) -> bool {
+    fn matches(&self, signals: &Signals<'_>) -> bool {
         let when = match self.when {
-            When::Decided => signs.decided && signs.going != Some(false),
-            When::Reported => signs.reported,
-            When::Going => signs.going != Some(false),
-            When::Finished => signs.going != Some(true),
+            When::Decided => signals.decided && signals.deleting != Some(false),
+            When::Reported => signals.reported,
+            When::Going => signals.deleting != Some(false),
+            When::Finished => signals.deleting != Some(true),
             When::Either => true,
         };
-        when && self.shows.iter().any(|shows| shows.fits(signs))
+        when && self.shows.iter().any(|shows| shows.matches(signals))
     }
 
     /// Whether its cause alone says as much.
@@ -333,37 +340,42 @@ impl Shows {
         goes_on: false,
     };
 
-    fn fits(&self, signs: &Signs<'_>) -> bool {
-        let same = |wanted: Option<bool>, is: Option<bool>| {
-            wanted.is_none() || is.is_none() || wanted == is
+    fn matches(&self, signals: &Signals<'_>) -> bool {
+        let compatible = |expected: Option<bool>, actual: Option<bool>| {
+            expected.is_none() || actual.is_none() || expected == actual
         };
-        among(self.disruption, signs.disruption)
-            && among(self.reason, signs.reason)
-            && among(self.container, signs.container)
+        matches_any(self.disruption, signals.disruption)
+            && matches_any(self.reason, signals.reason)
+            && matches_any(self.container, signals.container)
             && (self.message.is_empty()
-                || signs
+                || signals
                     .message
                     .is_some_and(|text| self.message.iter().any(|part| text.contains(part))))
-            && self.exit.fits(signs.exit_code)
-            && same(self.ready, signs.ready)
-            && same(self.ran, signs.ran)
-            && (!self.starting || signs.starting != Some(false))
-            && (!self.taken_back || signs.taken_back != Some(false))
-            && (!self.other_failed || signs.other_failed != Some(false))
-            && (!self.goes_on || signs.goes_on)
+            && self.exit.matches(signals.exit_code)
+            && compatible(self.ready, signals.ready)
+            && compatible(self.ran, signals.ran)
+            && (!self.starting || signals.starting != Some(false))
+            && (!self.taken_back || signals.status_withdrawn != Some(false))
+            && (!self.other_failed || signals.other_failed != Some(false))
+            && (!self.goes_on || signals.main_running)
     }
 }
 
-fn among(words: &[&str], word: Option<&str>) -> bool {
-    let is = |wanted: &&str, word: &str| match wanted.as_bytes() {
-        [start @ .., b'*'] => word.as_bytes().starts_with(start),
-        whole => whole == word.as_bytes(),
+fn matches_any(patterns: &[&str], value: Option<&str>) -> bool {
+    let matches_pattern = |expected: &&str, value: &str| match expected.as_bytes() {
+        [start @ .., b'*'] => value.as_bytes().starts_with(start),
+        whole => whole == value.as_bytes(),
     };
-    words.is_empty() || word.is_some_and(|word| words.iter().any(|wanted| is(wanted, word)))
+    patterns.is_empty()
+        || value.is_some_and(|value| {
+            patterns
+                .iter()
+                .any(|expected| matches_pattern(expected, value))
+        })
 }
 
 impl Exit {
-    fn fits(self, code: Option<i32>) -> bool {
+    fn matches(self, code: Option<i32>) -> bool {
         match self {
             Self::Any => true,
             Self::Zero => code == Some(0),
@@ -376,11 +388,11 @@ impl Exit {
 
 impl Told {
     /// Whether an end that is told so may have had that cause, where only its evidence is left.
-    fn may_be(self, cause: &Cause) -> bool {
+    fn can_produce(self, cause: &Cause) -> bool {
         match self {
             Self::Decision | Self::Report => false,
-            Self::Completed(early) => match cause {
-                Cause::StartFailed { reason } => &**reason == early,
+            Self::Completed(startup_reason) => match cause {
+                Cause::StartFailed { reason } => &**reason == startup_reason,
                 cause => *cause == Cause::Completed,
             },
             Self::AppFailed => matches!(cause, Cause::AppFailed { .. }),

@@ -5,7 +5,7 @@
 use super::{By, End, Example, Exit, Shows, Told, When};
 
 const ANYTHING: Shows = Shows::ANYTHING;
-const NOTHING: Example = Example {
+const EMPTY: Example = Example {
     reason: None,
     message: None,
     disruption: None,
@@ -17,19 +17,19 @@ const NOTHING: Example = Example {
     other_failed: false,
 };
 /// Why Kueue stops a pod. What its workload was evicted for follows the first.
-pub(super) const BY_QUEUE: &[&str] = &[
+pub(super) const QUEUE_REASONS: &[&str] = &[
     "WorkloadEvicted*",
     "WorkloadDeleted",
     "NoMatchingWorkload",
     "NotAdmitted",
 ];
 /// Those of them that tell of the pod, which was not ready in time…
-pub(super) const NOT_READY: &[&str] = &[
+pub(super) const NOT_READY_REASONS: &[&str] = &[
     "WorkloadEvictedDueToPodsReadyTimeout",
     "WorkloadEvictedDueToDeactivatedDueToRequeuingLimitExceeded",
 ];
 /// …and of its nodes.
-pub(super) const NODES_FAIL: &[&str] = &["WorkloadEvictedDueToNodeFailures"];
+pub(super) const NODE_FAILURE_REASONS: &[&str] = &["WorkloadEvictedDueToNodeFailures"];
 
 const fn disruption(disruption: &'static [&'static str]) -> Shows {
     Shows {
@@ -54,27 +54,27 @@ const fn exit(exit: Exit) -> Shows {
 }
 
 /// Its node says so.
-const fn says(reason: &'static str, message: &'static str) -> Example {
+const fn pod_status(reason: &'static str, message: &'static str) -> Example {
     Example {
         reason: Some(reason),
         message: Some(message),
-        ..NOTHING
+        ..EMPTY
     }
 }
 
 /// The same, of one that it has killed.
 const fn killed(reason: &'static str, message: &'static str) -> Example {
-    says(reason, message).main(137, "Error")
+    pod_status(reason, message).main(137, "Error")
 }
 
 /// Its condition says so.
-const fn put_out(reason: &'static str, message: &'static str) -> Example {
-    NOTHING.disruption(reason, message)
+const fn disrupted(reason: &'static str, message: &'static str) -> Example {
+    EMPTY.disruption(reason, message)
 }
 
 /// Its main container ended so.
-const fn ended(exit_code: i32, reason: &'static str) -> Example {
-    NOTHING.main(exit_code, reason)
+const fn exited(exit_code: i32, reason: &'static str) -> Example {
+    EMPTY.main(exit_code, reason)
 }
 
 impl Example {
@@ -88,8 +88,8 @@ impl Example {
         Self { main, ..self }
     }
 
-    const fn last_words(self, words: &'static str) -> Self {
-        let last_words = Some(words);
+    const fn termination_message(self, message: &'static str) -> Self {
+        let last_words = Some(message);
         Self { last_words, ..self }
     }
 
@@ -100,13 +100,13 @@ impl Example {
 }
 
 /// A row: its name, and when a pod that shows anything ends so, by whom, and as what it is told.
-const fn end(name: &'static str, when: When, by: By, told: Told) -> End {
+const fn end(name: &'static str, when: When, by: By, reported_as: Told) -> End {
     End {
         name,
         when,
         shows: &[ANYTHING],
         by,
-        told,
+        told: reported_as,
         says: "",
         source: "",
         lives: &[],
@@ -115,20 +115,29 @@ const fn end(name: &'static str, when: When, by: By, told: Told) -> End {
 }
 
 impl End {
-    const fn shows(self, shows: &'static [Shows]) -> Self {
-        Self { shows, ..self }
+    const fn patterns(self, patterns: &'static [Shows]) -> Self {
+        Self {
+            shows: patterns,
+            ..self
+        }
     }
 
-    const fn says(self, says: &'static str) -> Self {
-        Self { says, ..self }
+    const fn description(self, description: &'static str) -> Self {
+        Self {
+            says: description,
+            ..self
+        }
     }
 
     const fn source(self, source: &'static str) -> Self {
         Self { source, ..self }
     }
 
-    const fn lives(self, lives: &'static [&'static str]) -> Self {
-        Self { lives, ..self }
+    const fn traces(self, traces: &'static [&'static str]) -> Self {
+        Self {
+            lives: traces,
+            ..self
+        }
     }
 
     const fn examples(self, examples: &'static [Example]) -> Self {
@@ -139,14 +148,14 @@ impl End {
 /// The table. The first row that fits counts; the last one fits whatever there is.
 pub const TABLE: &[End] = &[
     end("decided", When::Decided, By::Controller, Told::Decision)
-        .says("it was deleted as decided before"),
+        .description("it was deleted as decided before"),
     end(
         "own_disk_limit",
         When::Finished,
         By::Template,
         Told::AppFailed,
     )
-    .shows(&[Shows {
+    .patterns(&[Shows {
         message: &[
             "local storage usage exceeds",
             "local ephemeral storage limit",
@@ -154,9 +163,9 @@ pub const TABLE: &[End] = &[
         ],
         ..reason(&["Evicted"])
     }])
-    .says("it wrote more to disk than its own template allows; another one will do so too")
+    .description("it wrote more to disk than its own template allows; another one will do so too")
     .source("pkg/kubelet/eviction/eviction_manager.go, pkg/kubelet/eviction/helpers.go")
-    .lives(&["empty-dir-limit", "storage-limit"])
+    .traces(&["empty-dir-limit", "storage-limit"])
     .examples(&[
         killed(
             "Evicted",
@@ -172,11 +181,11 @@ pub const TABLE: &[End] = &[
         ),
     ]),
     end("preempted", When::Either, By::Cluster, Told::Preempted)
-        .shows(&[disruption(&["PreemptionByScheduler"])])
-        .says("the scheduler gave its place to a pod of higher priority")
+        .patterns(&[disruption(&["PreemptionByScheduler"])])
+        .description("the scheduler gave its place to a pod of higher priority")
         .source("pkg/scheduler/framework/preemption/executor.go")
-        .lives(&["preempted"])
-        .examples(&[put_out(
+        .traces(&["preempted"])
+        .examples(&[disrupted(
             "PreemptionByScheduler",
             "default-scheduler: preempting to accommodate a higher priority pod",
         )]),
@@ -186,10 +195,10 @@ pub const TABLE: &[End] = &[
         By::Cluster,
         Told::Preempted,
     )
-    .shows(&[disruption(&["WorkloadEvictedDueToPreempted"])])
-    .says("its queue gave its quota to others")
+    .patterns(&[disruption(&["WorkloadEvictedDueToPreempted"])])
+    .description("its queue gave its quota to others")
     .source("kueue pkg/controller/jobs/pod/pod_controller.go")
-    .examples(&[put_out(
+    .examples(&[disrupted(
         "WorkloadEvictedDueToPreempted",
         "Preempted to accommodate a workload (UID: 1, JobUID: 2) due to prioritization in the ClusterQueue",
     )]),
@@ -199,94 +208,94 @@ pub const TABLE: &[End] = &[
         By::Template,
         Told::StartFailed("PodsReadyTimeout"),
     )
-    .shows(&[Shows {
+    .patterns(&[Shows {
         starting: true,
-        ..disruption(NOT_READY)
+        ..disruption(NOT_READY_REASONS)
     }])
-    .says("it wasn't ready in time for its queue")
+    .description("it wasn't ready in time for its queue")
     .source("kueue pkg/controller/jobs/pod/pod_controller.go")
-    .examples(&[put_out(
+    .examples(&[disrupted(
         "WorkloadEvictedDueToPodsReadyTimeout",
         "Exceeded the PodsReady timeout default/pod-demo-exec-1-1-6a1f0",
     )
     .ran(false)]),
     end("node_removed", When::Either, By::Node, Told::NodeLost)
-        .shows(&[disruption(&["DeletionByPodGC"])])
-        .says("its node is not in the cluster any more")
+        .patterns(&[disruption(&["DeletionByPodGC"])])
+        .description("its node is not in the cluster any more")
         .source("pkg/controller/podgc/gc_controller.go")
-        .lives(&["node-deleted"])
-        .examples(&[put_out("DeletionByPodGC", "PodGC: node no longer exists")]),
+        .traces(&["node-deleted"])
+        .examples(&[disrupted("DeletionByPodGC", "PodGC: node no longer exists")]),
     end("node_silent", When::Either, By::Node, Told::NodeLost)
-        .shows(&[
+        .patterns(&[
             Shows {
                 ready: Some(false),
                 ..disruption(&["DeletionByTaintManager"])
             },
             reason(&["NodeLost"]),
-            disruption(NODES_FAIL),
+            disruption(NODE_FAILURE_REASONS),
         ])
-        .says("its node does not answer")
+        .description("its node does not answer")
         .source("pkg/controller/tainteviction/taint_eviction.go, pkg/util/node/node.go")
-        .lives(&["node-lost"])
+        .traces(&["node-lost"])
         .examples(&[
             Example {
                 ready: Some(false),
-                ..put_out(
+                ..disrupted(
                     "DeletionByTaintManager",
                     "Taint manager: deleting due to NoExecute taint",
                 )
             },
-            put_out(
+            disrupted(
                 "WorkloadEvictedDueToNodeFailures",
                 "Workload eviction triggered due to multiple TAS assigned node failures, including: node-1, node-2",
             ),
         ]),
     end("evicted_by_queue", When::Either, By::Cluster, Told::Evicted)
-        .shows(&[disruption(BY_QUEUE)])
-        .says("its queue took its quota back, or was stopped")
+        .patterns(&[disruption(QUEUE_REASONS)])
+        .description("its queue took its quota back, or was stopped")
         .source("kueue pkg/controller/jobs/pod/pod_controller.go")
-        .examples(&[put_out(
+        .examples(&[disrupted(
             "WorkloadEvictedDueToClusterQueueStopped",
             "The ClusterQueue is stopped",
         )]),
     end("tainted", When::Either, By::Cluster, Told::Evicted)
-        .shows(&[disruption(&[
+        .patterns(&[disruption(&[
             "DeletionByTaintManager",
             "DeletionByDeviceTaintManager",
         ])])
-        .says("its node, or a device that it uses, got a taint that it does not tolerate")
+        .description("its node, or a device that it uses, got a taint that it does not tolerate")
         .source("pkg/controller/tainteviction/taint_eviction.go, pkg/controller/devicetainteviction/device_taint_eviction.go")
-        .lives(&["tainted"])
+        .traces(&["tainted"])
         .examples(&[
-            put_out(
+            disrupted(
                 "DeletionByTaintManager",
                 "Taint manager: deleting due to NoExecute taint",
             ),
-            put_out(
+            disrupted(
                 "DeletionByDeviceTaintManager",
                 "Device Taint manager: deleting due to NoExecute taint",
             ),
         ]),
     end("evicted_by_api", When::Either, By::Cluster, Told::Evicted)
-        .shows(&[disruption(&["EvictionByEvictionAPI"])])
-        .says("somebody evicted it through the API, as where a node is drained")
+        .patterns(&[disruption(&["EvictionByEvictionAPI"])])
+        .description("somebody evicted it through the API, as where a node is drained")
         .source("pkg/registry/core/pod/storage/eviction.go")
-        .lives(&["drained", "evicted-by-api", "evicted-despite-budget"])
-        .examples(&[put_out("EvictionByEvictionAPI", "Eviction API: evicting")]),
+        .traces(&["drained", "evicted-by-api", "evicted-despite-budget"])
+        .examples(&[disrupted("EvictionByEvictionAPI", "Eviction API: evicting")]),
     // Where all containers end with 0, the kubelet drops the pod's reason and message; the condition keeps its own.
     end("node_shut_down", When::Either, By::Node, Told::NodeLost)
-        .shows(&[
+        .patterns(&[
             Shows {
                 message: &["node shutdown"],
                 ..disruption(&["TerminationByKubelet"])
             },
             reason(&["NodeShutdown", "Shutdown", "Terminated"]),
         ])
-        .says("its node was shut down")
+        .description("its node was shut down")
         .source("pkg/kubelet/nodeshutdown/nodeshutdown_manager.go")
-        .lives(&["node-shut-down"])
+        .traces(&["node-shut-down"])
         .examples(&[
-            says(
+            pod_status(
                 "Terminated",
                 "Pod was terminated in response to imminent node shutdown.",
             )
@@ -295,39 +304,39 @@ pub const TABLE: &[End] = &[
                 "Pod was terminated in response to imminent node shutdown.",
             )
             .main(143, "Error"),
-            put_out(
+            disrupted(
                 "TerminationByKubelet",
                 "Pod was terminated in response to imminent node shutdown.",
             )
             .main(0, "Completed"),
-            says(
+            pod_status(
                 "NodeShutdown",
                 "Pod was rejected: Pod was rejected as the node is shutting down.",
             ),
         ]),
     end("preempted_by_node", When::Either, By::Node, Told::Preempted)
-        .shows(&[
+        .patterns(&[
             Shows {
                 message: &["preempted by Kubelet"],
                 ..disruption(&["TerminationByKubelet"])
             },
             reason(&["Preempting"]),
         ])
-        .says("its node gave its place to a critical pod")
+        .description("its node gave its place to a critical pod")
         .source("pkg/kubelet/preemption/preemption.go")
         .examples(&[
-            says("Preempting", "Preempted in order to admit critical pod")
+            pod_status("Preempting", "Preempted in order to admit critical pod")
                 .disruption(
                     "TerminationByKubelet",
                     "Pod was preempted by Kubelet to accommodate a critical pod.",
                 )
                 .main(143, "Error"),
-            put_out(
+            disrupted(
                 "TerminationByKubelet",
                 "Pod was preempted by Kubelet to accommodate a critical pod.",
             )
             .main(0, "Completed"),
-            says("Preempting", "Preempted in order to admit critical pod").main(143, "Error"),
+            pod_status("Preempting", "Preempted in order to admit critical pod").main(143, "Error"),
         ]),
     end(
         "node_refuses_for_good",
@@ -335,7 +344,7 @@ pub const TABLE: &[End] = &[
         By::Template,
         Told::StartFailed(""),
     )
-    .shows(&[reason(&[
+    .patterns(&[reason(&[
         "AppArmor",
         "InitContainerRestartPolicyForbidden",
         "PodFeatureUnsupported",
@@ -345,14 +354,14 @@ pub const TABLE: &[End] = &[
         "SupplementalGroupsPolicyNotSupported",
         "SysctlForbidden",
     ])])
-    .says("its template asks for what such a node never gives; choose other nodes, or leave it out")
+    .description("its template asks for what such a node never gives; choose other nodes, or leave it out")
     .source("pkg/kubelet/lifecycle/predicate.go, pkg/kubelet/lifecycle/handlers.go, pkg/kubelet/sysctl/allowlist.go")
-    .examples(&[says(
+    .examples(&[pod_status(
         "SysctlForbidden",
         "Pod was rejected: forbidden sysctl: \"net.core.somaxconn\" not allowlisted",
     )]),
     end("node_refuses", When::Either, By::Node, Told::Evicted)
-        .shows(&[
+        .patterns(&[
             reason(&[
                 "OutOf*",
                 "EmptyPodSharedPoolError",
@@ -373,35 +382,35 @@ pub const TABLE: &[End] = &[
                 ..ANYTHING
             },
         ])
-        .says("its node would not have it, for want of room, say")
+        .description("its node would not have it, for want of room, say")
         .source("pkg/kubelet/kubelet.go, pkg/kubelet/lifecycle/predicate.go, pkg/kubelet/cm/admission/errors.go, pkg/kubelet/cm/cpumanager/policy_static.go, pkg/kubelet/cm/topologymanager/topology_manager.go, pkg/kubelet/volumemanager/volume_manager.go, pkg/scheduler/framework/plugins/names/names.go")
-        .lives(&["rejected-by-affinity", "rejected-by-node"])
+        .traces(&["rejected-by-affinity", "rejected-by-node"])
         .examples(&[
-            says(
+            pod_status(
                 "OutOfcpu",
                 "Pod was rejected: Node didn't have enough resource: cpu, requested: 4000, used: 13000, capacity: 16000",
             ),
-            says(
+            pod_status(
                 "NodeAffinity",
                 "Pod was rejected: Predicate NodeAffinity failed: node(s) didn't match Pod's node affinity/selector",
             ),
-            says(
+            pod_status(
                 "UnexpectedAdmissionError",
                 "Pod was rejected: Allocate failed due to no healthy devices present; cannot allocate unhealthy devices example.com/device, which is unexpected",
             ),
-            says(
+            pod_status(
                 "Evicted",
                 "Pod was rejected: The node had condition: [MemoryPressure]. ",
             ),
         ]),
     // Before 1.26 there was no condition beside it.
     end("node_pressure", When::Either, By::Node, Told::Evicted)
-        .shows(&[disruption(&["TerminationByKubelet"]), reason(&["Evicted"])])
-        .says("its node ran low on memory, disk or process ids")
+        .patterns(&[disruption(&["TerminationByKubelet"]), reason(&["Evicted"])])
+        .description("its node ran low on memory, disk or process ids")
         .source("pkg/kubelet/eviction/eviction_manager.go, pkg/kubelet/eviction/helpers.go")
-        .lives(&["disk-pressure", "memory-pressure"])
+        .traces(&["disk-pressure", "memory-pressure"])
         .examples(&[
-            says(
+            pod_status(
                 "Evicted",
                 "The node was low on resource: memory. Threshold quantity: 100Mi, available: 62140Ki. ",
             )
@@ -413,16 +422,16 @@ pub const TABLE: &[End] = &[
             killed("Evicted", "The node was low on resource: memory. "),
         ]),
     end("disrupted", When::Either, By::Cluster, Told::Evicted)
-        .shows(&[disruption(&["*"])])
-        .says("it was put out, for the reason in its condition DisruptionTarget")
+        .patterns(&[disruption(&["*"])])
+        .description("it was put out, for the reason in its condition DisruptionTarget")
         .source("staging/src/k8s.io/api/core/v1/types.go")
-        .examples(&[put_out("TakenBack", "the instance is taken back")]),
+        .examples(&[disrupted("TakenBack", "the instance is taken back")]),
     end("reported", When::Reported, By::Cluster, Told::Report)
-        .says("it was said before that it would be lost"),
+        .description("it was said before that it would be lost"),
     end("deleted", When::Going, By::Other, Told::DeletedByOther)
-        .says("another client deleted its pod")
+        .description("another client deleted its pod")
         .source("staging/src/k8s.io/apiserver/pkg/registry/rest/delete.go")
-        .lives(&[
+        .traces(&[
             "delete-and-fails",
             "delete-beyond-grace",
             "delete-unscheduled",
@@ -436,30 +445,30 @@ pub const TABLE: &[End] = &[
             "pre-stop",
             "pre-stop-too-long",
         ])
-        .examples(&[NOTHING]),
+        .examples(&[EMPTY]),
     end(
         "deadline",
         When::Finished,
         By::Template,
         Told::Completed("DeadlineExceeded"),
     )
-    .shows(&[reason(&["DeadlineExceeded"])])
-    .says("it lived for as long as activeDeadlineSeconds in its template lets it")
+    .patterns(&[reason(&["DeadlineExceeded"])])
+    .description("it lived for as long as activeDeadlineSeconds in its template lets it")
     .source("pkg/kubelet/active_deadline.go")
-    .lives(&["active-deadline"])
+    .traces(&["active-deadline"])
     .examples(&[killed(
         "DeadlineExceeded",
         "Pod was active on the node longer than the specified deadline",
     )]),
     // What comes first where it is refused while it runs; the kubelet gives its reason later.
     end("taken_back", When::Finished, By::Node, Told::Evicted)
-        .shows(&[Shows {
+        .patterns(&[Shows {
             taken_back: true,
             ..exit(Exit::Killed)
         }])
-        .says("its node would not have it any longer after its kubelet was started anew")
+        .description("its node would not have it any longer after its kubelet was started anew")
         .source("pkg/kubelet/status/status_manager.go")
-        .lives(&["no-longer-wanted"])
+        .traces(&["no-longer-wanted"])
         .examples(&[Example {
             taken_back: true,
             ..killed(
@@ -468,35 +477,35 @@ pub const TABLE: &[End] = &[
             )
         }]),
     end("node_restarted", When::Finished, By::Node, Told::NodeLost)
-        .shows(&[Shows {
+        .patterns(&[Shows {
             exit: Exit::Other,
             ..container(&["Unknown"])
         }])
-        .says("its node, or the container runtime there, was started anew; nobody saw how it ended")
+        .description("its node, or the container runtime there, was started anew; nobody saw how it ended")
         .source("containerd internal/cri/server/helpers.go")
-        .lives(&["node-rebooted"])
-        .examples(&[ended(255, "Unknown")]),
+        .traces(&["node-rebooted"])
+        .examples(&[exited(255, "Unknown")]),
     end("container_lost", When::Finished, By::Node, Told::NodeLost)
-        .shows(&[Shows {
+        .patterns(&[Shows {
             exit: Exit::Other,
             ..container(&["ContainerStatusUnknown"])
         }])
-        .says("its node does not know its container any more; nobody saw how it ended")
+        .description("its node does not know its container any more; nobody saw how it ended")
         .source("pkg/kubelet/status/status_manager.go, pkg/kubelet/container/runtime.go")
-        .examples(&[ended(137, "ContainerStatusUnknown")
-            .last_words("The container could not be located when the pod was terminated")]),
+        .examples(&[exited(137, "ContainerStatusUnknown")
+            .termination_message("The container could not be located when the pod was terminated")]),
     end(
         "command_not_started",
         When::Finished,
         By::Template,
         Told::StartFailed(""),
     )
-    .shows(&[container(&["StartError", "ContainerCannotRun"])])
-    .says("its command could not be started: the image lacks it, or it is no program")
+    .patterns(&[container(&["StartError", "ContainerCannotRun"])])
+    .description("its command could not be started: the image lacks it, or it is no program")
     .source("containerd internal/cri/server/helpers.go")
-    .lives(&["command-not-executable", "command-not-found"])
-    .examples(&[ended(128, "StartError")
-        .last_words("exec: \"no-such-program\": executable file not found in $PATH")
+    .traces(&["command-not-executable", "command-not-found"])
+    .examples(&[exited(128, "StartError")
+        .termination_message("exec: \"no-such-program\": executable file not found in $PATH")
         .ran(false)]),
     end(
         "init_container_failed",
@@ -504,12 +513,12 @@ pub const TABLE: &[End] = &[
         By::Template,
         Told::StartFailed(""),
     )
-    .shows(&[container(&["Init:*"])])
-    .says("an init container failed, so the main one was never started; the exit code is the init container's")
+    .patterns(&[container(&["Init:*"])])
+    .description("an init container failed, so the main one was never started; the exit code is the init container's")
     .source("pkg/kubelet/kubelet_pods.go, pkg/printers/internalversion/printers.go")
-    .lives(&["init-fails"])
-    .examples(&[ended(2, "Init:Error")
-        .last_words("404 for extras.jar")
+    .traces(&["init-fails"])
+    .examples(&[exited(2, "Init:Error")
+        .termination_message("404 for extras.jar")
         .ran(false)]),
     end(
         "sidecar_failed",
@@ -517,7 +526,7 @@ pub const TABLE: &[End] = &[
         By::Program,
         Told::AppFailed,
     )
-    .shows(&[
+    .patterns(&[
         Shows {
             other_failed: true,
             ..exit(Exit::Zero)
@@ -528,16 +537,16 @@ pub const TABLE: &[End] = &[
             ..ANYTHING
         },
     ])
-    .says("another container of it failed, and check_all_containers is on")
+    .description("another container of it failed, and check_all_containers is on")
     .source("pkg/kubelet/kubelet_pods.go")
     .examples(&[
         Example {
             other_failed: true,
-            ..ended(0, "Completed")
+            ..exited(0, "Completed")
         },
         Example {
             other_failed: true,
-            ..NOTHING
+            ..EMPTY
         },
     ]),
     end(
@@ -546,10 +555,10 @@ pub const TABLE: &[End] = &[
         By::Program,
         Told::Completed("exited"),
     )
-    .shows(&[exit(Exit::Zero)])
-    .says("its main container ended with 0")
+    .patterns(&[exit(Exit::Zero)])
+    .description("its main container ended with 0")
     .source("pkg/kubelet/kubelet_pods.go")
-    .lives(&[
+    .traces(&[
         "config-map-missing",
         "gated",
         "good-end",
@@ -561,43 +570,43 @@ pub const TABLE: &[End] = &[
         "secret-missing",
         "sidecar-fails",
     ])
-    .examples(&[ended(0, "Completed"), ended(0, "OOMKilled")]),
+    .examples(&[exited(0, "Completed"), exited(0, "OOMKilled")]),
     end(
         "out_of_memory",
         When::Finished,
         By::Program,
         Told::OomKilled,
     )
-    .shows(&[container(&["OOMKilled"])])
-    .says("it went over its memory limit, or a child of it did and it failed for that")
+    .patterns(&[container(&["OOMKilled"])])
+    .description("it went over its memory limit, or a child of it did and it failed for that")
     .source("containerd internal/cri/server/helpers.go")
-    .lives(&["oom-child-and-fails", "oom-main"])
-    .examples(&[ended(137, "OOMKilled"), ended(5, "OOMKilled")]),
+    .traces(&["oom-child-and-fails", "oom-main"])
+    .examples(&[exited(137, "OOMKilled"), exited(5, "OOMKilled")]),
     end(
         "killed_at_start",
         When::Finished,
         By::Template,
         Told::StartFailed("killed"),
     )
-    .shows(&[Shows {
+    .patterns(&[Shows {
         ran: Some(false),
         ..exit(Exit::Killed)
     }])
-    .says("it was killed before it was seen running: so ends one whose postStart hook fails")
+    .description("it was killed before it was seen running: so ends one whose postStart hook fails")
     .source("pkg/kubelet/kuberuntime/kuberuntime_container.go")
-    .lives(&["post-start-fails"])
-    .examples(&[NOTHING.main(137, "Error").ran(false)]),
+    .traces(&["post-start-fails"])
+    .examples(&[EMPTY.main(137, "Error").ran(false)]),
     end("signal", When::Finished, By::Program, Told::AppFailed)
-        .shows(&[exit(Exit::Signal)])
-        .says("a signal ended it: the exit code less 128; with 137 a probe that failed, or somebody on its node, may have killed it")
+        .patterns(&[exit(Exit::Signal)])
+        .description("a signal ended it: the exit code less 128; with 137 a probe that failed, or somebody on its node, may have killed it")
         .source("pkg/kubelet/kuberuntime/kuberuntime_manager.go")
-        .lives(&["killed", "liveness", "signal", "startup-probe"])
-        .examples(&[ended(139, "Error")]),
+        .traces(&["killed", "liveness", "signal", "startup-probe"])
+        .examples(&[exited(139, "Error")]),
     end("failed", When::Finished, By::Program, Told::AppFailed)
-        .shows(&[exit(Exit::Other)])
-        .says("its main container ended with that exit code")
+        .patterns(&[exit(Exit::Other)])
+        .description("its main container ended with that exit code")
         .source("pkg/kubelet/kubelet_pods.go")
-        .lives(&[
+        .traces(&[
             "container-restarts",
             "ends-without-kubelet",
             "exit-code",
@@ -605,15 +614,15 @@ pub const TABLE: &[End] = &[
             "main-ends-before-sidecar",
             "read-only-root",
         ])
-        .examples(&[ended(1, "Error").last_words("no such table")]),
+        .examples(&[exited(1, "Error").termination_message("no such table")]),
     end("ended_unseen", When::Finished, By::Program, Told::AppFailed)
-        .shows(&[Shows {
+        .patterns(&[Shows {
             ran: Some(true),
             ..ANYTHING
         }])
-        .says("it ran, and nothing is left that says how it ended")
+        .description("it ran, and nothing is left that says how it ended")
         .source("pkg/kubelet/kubelet_pods.go")
-        .examples(&[says(
+        .examples(&[pod_status(
             "NotFound",
             "The pod status was not found and may have been deleted from the provider",
         )
@@ -624,7 +633,7 @@ pub const TABLE: &[End] = &[
         By::Template,
         Told::StartFailed(""),
     )
-    .says("no container of it ever started")
+    .description("no container of it ever started")
     .source("pkg/kubelet/kubelet_pods.go")
-    .examples(&[says("ProviderFailed", "no such subnet").ran(false)]),
+    .examples(&[pod_status("ProviderFailed", "no such subnet").ran(false)]),
 ];

@@ -1,6 +1,6 @@
 //! CLAIM: which executor uses which claim, which claims are made, and which are no longer needed.
 
-use super::{Planner, Standing};
+use super::{GroupSummary, Planner};
 use crate::{
     config::Config,
     input::Shutdown,
@@ -8,62 +8,64 @@ use crate::{
     plan::WakeReason,
     snapshot::{
         Snapshot,
-        claims::Step,
-        record::{Fate, Write},
+        claims::ClaimPhase,
+        record::{Lifecycle, Write},
     },
-    words::{ExecutorId, Group, Moment, Name},
+    types::{ExecutorId, Group, Moment, Name},
 };
 
 /// The claims that a group's new executors may use.
 #[derive(Clone)]
-pub(super) struct Supply {
+pub(super) struct ClaimSupply {
     /// The first of those that are free.
     free: std::vec::IntoIter<Name>,
     /// There are others.
-    more: bool,
+    has_more: bool,
 }
 
-impl Supply {
+impl ClaimSupply {
     /// As many as `most` new executors may use; None where the group's executors use no claims. Those with which one got no node
     /// come last, or the next one would wait for the same room.
-    pub fn of(snapshot: &Snapshot, config: &Config, group: &Group, most: u32) -> Option<Self> {
-        let wanted = config.group(group).claims.as_ref()?;
-        let most = usize::try_from(most).unwrap_or(usize::MAX);
-        let all = &snapshot.claims;
+    pub fn new(snapshot: &Snapshot, config: &Config, group: &Group, limit: u32) -> Option<Self> {
+        let claim_config = config.group(group).claims.as_ref()?;
+        let limit = usize::try_from(limit).unwrap_or(usize::MAX);
+        let claims = &snapshot.claims;
         let from = (group.clone(), Moment::FIRST, Name::from(""));
-        let mine = all.free.range(from..);
-        let mine = mine.take_while(|(its, _, _)| its == group);
-        let mine = mine.filter_map(|(_, _, name)| Some((name, all.all.get(name)?)));
-        let mut mine = mine.filter(|(_, claim)| claim.fits(wanted));
-        let (mut free, mut roomless, mut barren) = (Vec::new(), Vec::new(), Vec::new());
-        while free.len() <= most
-            && let Some((name, claim)) = mine.next()
+        let group_claims = claims.free.range(from..);
+        let group_claims = group_claims.take_while(|(owner, _, _)| owner == group);
+        let group_claims =
+            group_claims.filter_map(|(_, _, name)| Some((name, claims.all.get(name)?)));
+        let mut group_claims = group_claims.filter(|(_, claim)| claim.fits(claim_config));
+        let (mut free, mut unschedulable, mut suspect) = (Vec::new(), Vec::new(), Vec::new());
+        while free.len() <= limit
+            && let Some((name, claim)) = group_claims.next()
         {
-            match claim.barren {
-                Some(since) => barren.push((since, name)),
-                None if claim.roomless => roomless.push(name.clone()),
+            match claim.suspect_since {
+                Some(since) => suspect.push((since, name)),
+                None if claim.unschedulable => unschedulable.push(name.clone()),
                 None => free.push(name.clone()),
             }
         }
-        free.append(&mut roomless);
-        if free.len() <= most && !barren.is_empty() && !all.spares(group, wanted) {
-            barren.sort_by_key(|(since, _)| *since);
-            free.extend(barren.into_iter().map(|(_, name)| name.clone()));
+        free.append(&mut unschedulable);
+        if free.len() <= limit && !suspect.is_empty() && !claims.avoids_suspect(group, claim_config)
+        {
+            suspect.sort_by_key(|(since, _)| *since);
+            free.extend(suspect.into_iter().map(|(_, name)| name.clone()));
         }
-        let more = free.len() > most;
-        free.truncate(most);
+        let has_more = free.len() > limit;
+        free.truncate(limit);
         let free = free.into_iter();
-        Some(Self { free, more })
+        Some(Self { free, has_more })
     }
 
     /// How many new executors need not wait for one now.
-    pub fn left(&self) -> u64 {
+    pub fn remaining(&self) -> u64 {
         self.free.len() as u64
     }
 
     /// Whether it is for want of claims that fewer than so many executors are made.
-    pub fn lacks(&self, missing: u64) -> bool {
-        !self.more && self.left() < missing
+    pub fn is_short(&self, missing: u64) -> bool {
+        !self.has_more && self.remaining() < missing
     }
 
     /// The claim that the next new executor uses; None where it must wait for one.
@@ -75,67 +77,78 @@ impl Supply {
 impl Planner<'_> {
     /// Decides to make claims for `waiting` executors of a group that got none, as far as effects may be begun; `made`: how many
     /// there are in this plan.
-    pub(super) fn make_claims(&mut self, standing: &Standing<'_>, waiting: u64, made: &mut u32) {
-        let (group, claims) = (standing.group, &self.snapshot.claims);
-        let wanted = self.config.group(group).claims.as_ref();
-        let Some(wanted) = wanted.filter(|_| waiting > 0) else {
+    pub(super) fn create_claims(
+        &mut self,
+        summary: &GroupSummary<'_>,
+        waiting: u64,
+        created: &mut u32,
+    ) {
+        let (group, claims) = (summary.group, &self.snapshot.claims);
+        let claim_config = self.config.group(group).claims.as_ref();
+        let Some(claim_config) = claim_config.filter(|_| waiting > 0) else {
             return;
         };
         // Those in the making will serve so many of them.
-        let mut count = waiting.saturating_sub(claims.in_making(group));
-        if wanted.wait && count > 0 {
+        let mut count = waiting.saturating_sub(claims.count_creating(group));
+        if claim_config.wait && count > 0 {
             // No more claims than the group's target.
-            let room = standing.aim().saturating_sub(claims.usable(group, wanted));
-            count = count.min(room);
+            let headroom = summary
+                .surge_target()
+                .saturating_sub(claims.count_usable(group, claim_config));
+            count = count.min(headroom);
         }
         for _ in 0..count.min(u64::from(self.slots)) {
-            let name = self.snapshot.claim_name(*made);
-            *made += 1;
+            let name = self.snapshot.claim_name(*created);
+            *created += 1;
             let group = group.clone();
-            self.decide(Action::CreateClaim { name, group }, Why::Claim);
+            self.push_action(Action::CreateClaim { name, group }, Why::Claim);
         }
     }
 
     /// Repeats what did not work, and deletes what nobody will use: claims of groups that are gone or never use one twice,
     /// and all of them at a shutdown.
-    pub(super) fn clear_claims(&mut self) {
+    pub(super) fn clean_up_claims(&mut self) {
         let (config, desired, groups) = (self.config, self.desired, self.groups);
         let claims = &self.snapshot.claims;
-        if claims.all.is_empty() || !self.gate.decides() || self.is_held() {
+        if claims.all.is_empty() || !self.gate.is_open() || self.check_paused() {
             return;
         }
-        let ends = matches!(desired.shutdown, Some(Shutdown::Drain | Shutdown::Delete));
-        let wanted = |group: &Group| {
+        let shutting_down = matches!(desired.shutdown, Some(Shutdown::Drain | Shutdown::Delete));
+        let claim_config = |group: &Group| {
             let claims = config.group(group).claims.as_ref();
-            claims.filter(|_| !ends && desired.groups.contains_key(group))
+            claims.filter(|_| !shutting_down && desired.groups.contains_key(group))
         };
         let full = |group: &Group| {
-            let standing = groups.iter().find(|it| it.group == group);
-            standing.is_none_or(|standing| standing.counting() >= standing.aim())
+            let summary = groups.iter().find(|summary| summary.group == group);
+            summary.is_none_or(|summary| summary.counting() >= summary.surge_target())
         };
         for name in &claims.busy {
             let Some(claim) = claims.all.get(name) else {
                 continue;
             };
             // It may be there: made or not, that is settled before it is let be.
-            let (at, again) = match claim.step {
+            let (at, retry_create) = match claim.phase {
                 // FAIL-3: a repeat waits as its group's pods do: a refusal would make the hold longer.
-                Step::MakeAgain { at, .. } if wanted(&claim.group).is_some() => {
-                    let facts = self.snapshot.groups.get(&claim.group);
-                    let hold = facts.and_then(|facts| facts.held(self.gate.now));
+                ClaimPhase::RetryCreate { at, .. } if claim_config(&claim.group).is_some() => {
+                    let state = self.snapshot.groups.get(&claim.group);
+                    let hold = state.and_then(|state| state.active_hold(self.gate.now));
                     (hold.map_or(at, |hold| hold.until.max(at)), true)
                 }
                 // GROW-3: one that is no longer wanted is deleted by its name: nobody may be able to make it any more.
-                Step::MakeAgain { at, .. } | Step::DeleteAgain { at, .. } => (at, false),
-                Step::There | Step::Making { .. } | Step::Deleting { .. } => continue,
+                ClaimPhase::RetryCreate { at, .. } | ClaimPhase::RetryDelete { at, .. } => {
+                    (at, false)
+                }
+                ClaimPhase::Exists | ClaimPhase::Creating { .. } | ClaimPhase::Deleting { .. } => {
+                    continue;
+                }
             };
             if at > self.gate.now {
                 self.wake_at(at, WakeReason::Retry);
-            } else if !again {
+            } else if !retry_create {
                 self.delete_claim(name);
             } else if self.slots > 0 {
                 let (name, group) = (name.clone(), claim.group.clone());
-                self.decide(Action::CreateClaim { name, group }, Why::Claim);
+                self.push_action(Action::CreateClaim { name, group }, Why::Claim);
             }
         }
         for name in &claims.lost {
@@ -145,15 +158,18 @@ impl Planner<'_> {
         let free = &claims.free;
         let mut from = free.get_min().map(|(group, _, _)| group.clone());
         while let Some(group) = from.take() {
-            let wanted = wanted(&group);
-            if wanted.is_none_or(|wanted| !wanted.reuse) {
-                let mine = free.range((group.clone(), Moment::FIRST, Name::from(""))..);
-                for (_, _, name) in mine.take_while(|(its, _, _)| *its == group) {
+            let claim_config = claim_config(&group);
+            if claim_config.is_none_or(|claim_config| !claim_config.reuse) {
+                let group_claims = free.range((group.clone(), Moment::FIRST, Name::from(""))..);
+                for (_, _, name) in group_claims.take_while(|(owner, _, _)| *owner == group) {
                     if self.slots == 0 {
                         return;
                     }
                     let claim = claims.all.get(name);
-                    if wanted.is_none() || full(&group) || claim.is_some_and(|claim| claim.used) {
+                    if claim_config.is_none()
+                        || full(&group)
+                        || claim.is_some_and(|claim| claim.used)
+                    {
                         self.delete_claim(name);
                     }
                 }
@@ -169,14 +185,14 @@ impl Planner<'_> {
 
     fn delete_claim(&mut self, name: &Name) {
         if self.slots > 0 {
-            self.decide(Action::DeleteClaim { name: name.clone() }, Why::Claim);
+            self.push_action(Action::DeleteClaim { name: name.clone() }, Why::Claim);
         }
     }
 
     /// Where an executor of an earlier incarnation appeared late, its claim may be another's by now: of two, the older goes.
-    pub(super) fn part_who_share_claims(&mut self) {
+    pub(super) fn resolve_claim_conflicts(&mut self) {
         let shared = &self.snapshot.claims.shared;
-        if shared.is_empty() || !self.gate.decides() || self.gate.held.is_some() {
+        if shared.is_empty() || !self.gate.is_open() || self.gate.hold.is_some() {
             return;
         }
         for name in shared {
@@ -185,8 +201,13 @@ impl Planner<'_> {
                 let Some(executor) = self.snapshot.executors.get(id) else {
                     continue;
                 };
-                let free = executor.fate == Fate::Wanted && executor.write == Write::None;
-                if free && !self.goes(*id) && executor.seen().is_some() && self.slots > 0 {
+                let can_delete =
+                    executor.lifecycle == Lifecycle::Wanted && executor.write == Write::None;
+                if can_delete
+                    && !self.is_deleted_by_plan(*id)
+                    && executor.seen().is_some()
+                    && self.slots > 0
+                {
                     self.delete(*id, executor, None, Why::Claim);
                 }
             }

@@ -5,12 +5,12 @@
 //! `claim`, `shrink`, `roll`, `next`, `status`.
 
 mod claim;
+mod fallbacks;
 mod grow;
-mod next;
+mod notify;
 mod roll;
 mod shrink;
 mod status;
-mod tell;
 mod write;
 mod zones;
 
@@ -20,11 +20,12 @@ use crate::{
     output::{Action, Why},
     plan::{Decision, Plan, Unfilled, Unmet, WakeReason},
     snapshot::{
-        Snapshot, first_after, governor,
-        groups::{GroupFacts, Tally},
+        Snapshot, first_after,
+        groups::{GroupState, Tally},
+        limiter,
         record::Executor,
     },
-    words::{ExecutorId, Group, ID_PART_MAX, Revision, Time},
+    types::{ExecutorId, Group, ID_PART_MAX, Revision, Time},
 };
 use im::OrdMap;
 use serde::{Deserialize, Serialize};
@@ -47,11 +48,11 @@ impl Desired {
         if let Some(whole) = &change.whole {
             self.groups = whole
                 .iter()
-                .map(|(group, wish)| (group.clone(), wish.clone()))
+                .map(|(group, spec)| (group.clone(), spec.clone()))
                 .collect();
         }
-        for (group, wish) in &change.groups {
-            self.groups.insert(group.clone(), wish.clone());
+        for (group, spec) in &change.groups {
+            self.groups.insert(group.clone(), spec.clone());
         }
         for group in &change.remove {
             self.groups.remove(group);
@@ -70,35 +71,40 @@ pub fn reconcile(snapshot: &Snapshot, desired: &Desired, config: &Config) -> Pla
 }
 
 /// The same; how groups stand is said only of a plan that is settled, unless `whole`.
-pub(crate) fn plan(snapshot: &Snapshot, desired: &Desired, config: &Config, whole: bool) -> Plan {
-    let groups = standings(snapshot, desired);
+pub(crate) fn plan(
+    snapshot: &Snapshot,
+    desired: &Desired,
+    config: &Config,
+    force_status: bool,
+) -> Plan {
+    let groups = summarize_groups(snapshot, desired);
     let mut planner = Planner::new(snapshot, desired, config, &groups);
-    planner.tell_news();
-    planner.tell_backoffs();
+    planner.emit_notices();
+    planner.emit_backoff_notices();
     // What is left running is left as it is.
     if desired.shutdown != Some(Shutdown::Leave) {
         // END-2: what has ended may be many, and more with each plan: its clean-up takes turns with all that needs a place.
-        let (ended, others) = (&snapshot.index.clean, &snapshot.index.write);
-        if !snapshot.cleaned {
-            planner.write_to(ended);
+        let (ended, others) = (&snapshot.index.cleanup, &snapshot.index.write);
+        if !snapshot.cleanup_goes_last {
+            planner.plan_writes(ended);
         }
         planner.delete_orphans();
-        planner.write_to(others);
-        planner.part_who_share_claims();
-        planner.take_excess();
-        planner.clear_claims();
-        planner.replace_by_newer();
-        planner.give_way_to_trials();
-        planner.make_what_is_missing();
-        if snapshot.cleaned {
-            planner.write_to(ended);
+        planner.plan_writes(others);
+        planner.resolve_claim_conflicts();
+        planner.remove_excess();
+        planner.clean_up_claims();
+        planner.roll_out();
+        planner.free_slots_for_probes();
+        planner.create_missing();
+        if snapshot.cleanup_goes_last {
+            planner.plan_writes(ended);
         }
     }
-    if whole || planner.plan.is_settled() {
-        planner.say_how_groups_stand();
+    if force_status || planner.plan.is_settled() {
+        planner.compute_status();
     }
     let mut plan = planner.plan;
-    let order = |decision: &Decision| place(snapshot, decision);
+    let order = |decision: &Decision| action_order(snapshot, decision);
     plan.decisions.sort_by_cached_key(order);
     plan
 }
@@ -108,13 +114,13 @@ struct Planner<'a> {
     snapshot: &'a Snapshot,
     desired: &'a Desired,
     config: &'a Config,
-    groups: &'a [Standing<'a>],
+    groups: &'a [GroupSummary<'a>],
     gate: Gate,
     /// GROW-4: how many effects other than creates may still be begun.
     slots: u32,
     /// What each group is short of, and why: in the order of the standings.
-    short: Vec<BTreeMap<Unmet, Unfilled>>,
-    budget: shrink::Budget,
+    shortfalls: Vec<BTreeMap<Unmet, Unfilled>>,
+    delete_budget: shrink::DeleteBudget,
     /// FAIL-1, COST: no more executors are made, for that reason.
     stopped: Option<Unmet>,
     plan: Plan,
@@ -125,18 +131,18 @@ impl<'a> Planner<'a> {
         snapshot: &'a Snapshot,
         desired: &'a Desired,
         config: &'a Config,
-        groups: &'a [Standing<'a>],
+        groups: &'a [GroupSummary<'a>],
     ) -> Self {
-        let in_flight = snapshot.governor.others_in_flight;
+        let in_flight = snapshot.limiter.others_in_flight;
         let mut planner = Self {
             snapshot,
             desired,
             config,
             groups,
-            gate: Gate::of(snapshot),
+            gate: Gate::new(snapshot),
             slots: config.growing.max_in_flight.saturating_sub(in_flight),
-            short: groups.iter().map(|_| BTreeMap::new()).collect(),
-            budget: shrink::Budget::default(),
+            shortfalls: groups.iter().map(|_| BTreeMap::new()).collect(),
+            delete_budget: shrink::DeleteBudget::default(),
             stopped: snapshot.budget.halted.then_some(Unmet::Halted),
             plan: Plan::default(),
         };
@@ -147,8 +153,8 @@ impl<'a> Planner<'a> {
                 planner.wake_at(at, WakeReason::Quota);
             }
         }
-        if let Some((at, _, why)) = snapshot.index.deadlines.get_min() {
-            planner.wake_at(*at, *why);
+        if let Some((at, _, reason)) = snapshot.index.deadlines.get_min() {
+            planner.wake_at(*at, *reason);
         }
         // That it takes so long is told, whatever is decided.
         let stuck_at = first_after(&snapshot.index.orphan_stuck, snapshot.now);
@@ -157,37 +163,39 @@ impl<'a> Planner<'a> {
     }
 
     /// The plan could differ at that moment.
-    fn wake_at(&mut self, at: impl Into<Option<Time>>, why: WakeReason) {
+    fn wake_at(&mut self, at: impl Into<Option<Time>>, reason: WakeReason) {
         if let Some(at) = at.into()
             && self.plan.wake.is_none_or(|(earliest, _)| at < earliest)
         {
-            self.plan.wake = Some((at, why));
+            self.plan.wake = Some((at, reason));
         }
     }
 
     /// How many executors are counted so, over all groups.
-    fn sum(&self, of: fn(&Tally) -> u32) -> u64 {
+    fn sum(&self, counter: fn(&Tally) -> u32) -> u64 {
         let groups = self.groups.iter();
-        groups.map(|it| u64::from(of(&it.facts.tally))).sum()
+        groups
+            .map(|summary| u64::from(counter(&summary.state.tally)))
+            .sum()
     }
 
     /// GROW-2: whether more are pending than the fleet's `max_pending`, as where a queue has let go of many at once.
-    fn is_crowded(&self) -> bool {
-        let most = self.config.growing.max_pending;
-        most.is_some_and(|most| self.sum(Tally::in_the_way) > most)
+    fn is_over_pending_cap(&self) -> bool {
+        let limit = self.config.growing.max_pending;
+        limit.is_some_and(|limit| self.sum(Tally::unqueued_pending) > limit)
     }
 
     /// GROW-4: whether all effects wait; then the plan differs when they don't any more.
-    fn is_held(&mut self) -> bool {
-        let until = self.gate.held.map(|hold| hold.until);
+    fn check_paused(&mut self) -> bool {
+        let until = self.gate.hold.map(|hold| hold.until);
         self.wake_at(until, WakeReason::Ramp);
-        self.gate.held.is_some()
+        self.gate.hold.is_some()
     }
 
     /// Decides on an effect that takes a place.
-    fn decide(&mut self, action: Action, why: Why) {
+    fn push_action(&mut self, action: Action, rule: Why) {
         self.slots -= 1;
-        self.plan.decisions.push(Decision { action, why });
+        self.plan.decisions.push(Decision { action, why: rule });
     }
 
     /// SEE-5: decides on an executor's deletion; what it was to be given in the same plan (SIZE) it needs no more.
@@ -196,7 +204,7 @@ impl<'a> Planner<'a> {
         id: ExecutorId,
         executor: &Executor,
         revision: Option<Revision>,
-        why: Why,
+        rule: Why,
     ) {
         self.plan.decisions.retain(
             |other| !matches!(&other.action, Action::Resize { executor, .. } if *executor == id),
@@ -206,118 +214,127 @@ impl<'a> Planner<'a> {
             uid: executor.uid().cloned(),
             revision,
         };
-        self.decide(action, why);
+        self.push_action(action, rule);
     }
 
     /// Whether that executor goes by this very plan already.
-    fn goes(&self, id: ExecutorId) -> bool {
+    fn is_deleted_by_plan(&self, id: ExecutorId) -> bool {
         let mut decisions = self.plan.decisions.iter();
         decisions.any(|decision| matches!(&decision.action, Action::Delete { executor, .. } if *executor == id))
     }
 }
 
 /// How a group stands before anything is decided.
-struct Standing<'a> {
+struct GroupSummary<'a> {
     group: &'a Group,
-    facts: &'a GroupFacts,
+    state: &'a GroupState,
     template: u64,
     /// What the engine asked for.
-    wished: u64,
+    requested: u64,
     /// What is aimed at now.
     target: u64,
     /// ROLL: executors that are being replaced, each with its replacement once that is made.
     rolls: Vec<(ExecutorId, Option<ExecutorId>)>,
 }
 
-impl<'a> Standing<'a> {
-    fn of(
+impl<'a> GroupSummary<'a> {
+    fn new(
         snapshot: &Snapshot,
         desired: &Desired,
         group: &'a Group,
-        facts: &'a GroupFacts,
-        wish: Option<&GroupWish>,
+        state: &'a GroupState,
+        spec: Option<&GroupWish>,
     ) -> Self {
-        let ends = matches!(desired.shutdown, Some(Shutdown::Drain | Shutdown::Delete));
-        let wished = wish.filter(|_| !ends).map_or(0, |wish| wish.target);
-        let wished = wished.min(u64::from(ID_PART_MAX));
-        let rests = desired.suspended || facts.gang.rests_until(snapshot.now).is_some();
-        let target = if rests { 0 } else { wished };
-        let rolls = match target > 0 && !facts.rolls.is_empty() {
-            true => rolls(snapshot, facts),
+        let shutting_down = matches!(desired.shutdown, Some(Shutdown::Drain | Shutdown::Delete));
+        let requested = spec
+            .filter(|_| !shutting_down)
+            .map_or(0, |spec| spec.target);
+        let requested = requested.min(u64::from(ID_PART_MAX));
+        let paused = desired.suspended || state.gang.cooldown_until(snapshot.now).is_some();
+        let target = if paused { 0 } else { requested };
+        let rolls = match target > 0 && !state.rolls.is_empty() {
+            true => active_rolls(snapshot, state),
             false => Vec::new(),
         };
         Self {
             group,
-            facts,
-            template: wish.map_or(0, |wish| wish.template),
-            wished,
+            state,
+            template: spec.map_or(0, |spec| spec.template),
+            requested,
             target,
             rolls,
         }
     }
 
     fn counting(&self) -> u64 {
-        u64::from(self.facts.tally.counting)
+        u64::from(self.state.tally.counting)
     }
 
-    fn short(&self) -> u64 {
-        self.aim().saturating_sub(self.counting())
+    fn shortfall(&self) -> u64 {
+        self.surge_target().saturating_sub(self.counting())
     }
 
     /// How many of those that it is short of can be made only once a pod is gone (GROW-1).
     fn waiting(&self) -> u64 {
-        self.short().min(self.facts.tally.holding.into())
+        self.shortfall()
+            .min(self.state.tally.blocking_replacement.into())
     }
 
     /// How many of them need not wait for that.
     fn missing(&self) -> u64 {
-        self.short() - self.waiting()
+        self.shortfall() - self.waiting()
     }
 
     fn excess(&self) -> u64 {
-        self.counting().saturating_sub(self.aim())
+        self.counting().saturating_sub(self.surge_target())
     }
 
     /// How many are being replaced: their replacements are not there yet, or they are not yet seen to go (ROLL).
     fn rolling(&self) -> u64 {
-        self.rolls.len() as u64 + u64::from(self.facts.tally.parting)
+        self.rolls.len() as u64 + u64::from(self.state.tally.rolling_out)
     }
 
     /// The target, and one more for each executor that is being replaced: the new one comes first (ROLL).
-    fn aim(&self) -> u64 {
+    fn surge_target(&self) -> u64 {
         self.target.saturating_add(self.rolls.len() as u64)
     }
 }
 
 /// What is known of a group that the snapshot has nothing of.
-static NOTHING: LazyLock<GroupFacts> = LazyLock::new(GroupFacts::default);
+static EMPTY_GROUP: LazyLock<GroupState> = LazyLock::new(GroupState::default);
 
 /// Each group that is wanted, has executors, or had failures, in order of name.
-fn standings<'a>(snapshot: &'a Snapshot, desired: &'a Desired) -> Vec<Standing<'a>> {
-    let mut all = Vec::with_capacity(snapshot.groups.len());
+fn summarize_groups<'a>(snapshot: &'a Snapshot, desired: &'a Desired) -> Vec<GroupSummary<'a>> {
+    let mut summaries = Vec::with_capacity(snapshot.groups.len());
     let mut wanted = 0;
-    for (group, facts) in snapshot.groups.iter() {
-        let wish = desired.groups.get(group);
-        wanted += usize::from(wish.is_some());
-        if wish.is_some() || !facts.tally.is_empty() || facts.failures > 0 {
-            all.push(Standing::of(snapshot, desired, group, facts, wish));
+    for (group, state) in snapshot.groups.iter() {
+        let spec = desired.groups.get(group);
+        wanted += usize::from(spec.is_some());
+        if spec.is_some() || !state.tally.is_empty() || state.failures > 0 {
+            summaries.push(GroupSummary::new(snapshot, desired, group, state, spec));
         }
     }
     if wanted < desired.groups.len() {
-        for (group, wish) in &desired.groups {
+        for (group, spec) in &desired.groups {
             if !snapshot.groups.contains_key(group) {
-                all.push(Standing::of(snapshot, desired, group, &NOTHING, Some(wish)));
+                summaries.push(GroupSummary::new(
+                    snapshot,
+                    desired,
+                    group,
+                    &EMPTY_GROUP,
+                    Some(spec),
+                ));
             }
         }
-        all.sort_by_key(|standing| standing.group);
+        summaries.sort_by_key(|summary| summary.group);
     }
-    all
+    summaries
 }
 
 /// ROLL: those of the group's replacements that are still under way.
-fn rolls(snapshot: &Snapshot, facts: &GroupFacts) -> Vec<(ExecutorId, Option<ExecutorId>)> {
+fn active_rolls(snapshot: &Snapshot, state: &GroupState) -> Vec<(ExecutorId, Option<ExecutorId>)> {
     let counts = |id: &ExecutorId| snapshot.executors.get(id).is_some_and(Executor::counts);
-    let rolls = facts.rolls.iter().filter(|(old, _)| counts(old));
+    let rolls = state.rolls.iter().filter(|(old, _)| counts(old));
     rolls.map(|(old, new)| (*old, new.filter(counts))).collect()
 }
 
@@ -327,53 +344,56 @@ struct Gate {
     /// What is not there that decisions need (LIVE-1).
     closed: Option<Unmet>,
     /// GROW-4: all effects wait until then.
-    held: Option<governor::Hold>,
+    hold: Option<limiter::Hold>,
 }
 
 impl Gate {
-    fn of(snapshot: &Snapshot) -> Self {
+    fn new(snapshot: &Snapshot) -> Self {
         let now = snapshot.now;
-        let leading = &snapshot.leading;
-        let closed = match leading.held_until {
+        let leadership = &snapshot.leadership;
+        let closed = match leadership.held_until {
             _ if !snapshot.desired_known => Some(Unmet::NoDesired),
-            None if leading.nowhere => Some(Unmet::NamespaceGone),
+            None if leadership.namespace_missing => Some(Unmet::NamespaceGone),
             None => Some(Unmet::NoLease),
-            Some(_) if !leading.synced => Some(Unmet::NotSynced),
-            Some(_) if !leading.may_act(now) => Some(Unmet::NoLease),
+            Some(_) if !leadership.synced => Some(Unmet::NotSynced),
+            Some(_) if !leadership.may_act(now) => Some(Unmet::NoLease),
             Some(_) => None,
         };
         Self {
             now,
             closed,
-            held: snapshot.governor.held(now),
+            hold: snapshot.limiter.active_hold(now),
         }
     }
 
-    fn decides(&self) -> bool {
+    fn is_open(&self) -> bool {
         self.closed.is_none()
     }
 
     /// Why nothing may begin, and until when.
-    fn why(&self) -> Option<(Unmet, Option<Time>)> {
-        if let Some(why) = self.closed {
-            return Some((why, None));
+    fn blocking_reason(&self) -> Option<(Unmet, Option<Time>)> {
+        if let Some(reason) = self.closed {
+            return Some((reason, None));
         }
-        let hold = self.held?;
-        Some((hold.why.unmet(), Some(hold.until)))
+        let hold = self.hold?;
+        Some((hold.reason.unmet(), Some(hold.until)))
     }
 }
 
 /// The order of effects in a plan: by sort, then by group, then by id.
-fn place(snapshot: &Snapshot, decision: &Decision) -> (u8, Option<Group>, Option<ExecutorId>) {
+fn action_order(
+    snapshot: &Snapshot,
+    decision: &Decision,
+) -> (u8, Option<Group>, Option<ExecutorId>) {
     let id = decision.action.executor();
     let executor = id.and_then(|id| snapshot.executors.get(&id));
     let group = executor.map(|executor| &executor.group);
-    let (sort, group) = match &decision.action {
+    let (kind, group) = match &decision.action {
         Action::Delete { .. } | Action::DeleteClaim { .. } => (0, group),
         Action::MarkFinished { .. } => (1, group),
         Action::Resize { .. } => (2, group),
         Action::CreateClaim { group, .. } => (3, Some(group)),
         Action::Create { group, .. } => (4, Some(group)),
     };
-    (sort, group.cloned(), id)
+    (kind, group.cloned(), id)
 }

@@ -1,34 +1,37 @@
 //! ROLL: running executors are replaced by newer ones: the new one first, then the old one is let go.
 
-use super::{Planner, Standing};
+use super::{GroupSummary, Planner};
 use crate::{
     config::{Roll, RollPolicy},
     plan::WakeReason,
     snapshot::{
         Snapshot,
-        record::{Executor, Extra, Fate},
+        record::{Executor, Extra, Lifecycle},
     },
-    words::{ExecutorId, Moment},
+    types::{ExecutorId, Moment},
 };
 use std::cmp::Reverse;
 
 impl Planner<'_> {
     /// Lets go whose replacement has started well, and picks who is replaced next.
-    pub(super) fn replace_by_newer(&mut self) {
+    pub(super) fn roll_out(&mut self) {
         let (snapshot, config, now) = (self.snapshot, self.config, self.gate.now);
-        if !self.gate.decides() {
+        if !self.gate.is_open() {
             return;
         }
         let groups = self.groups.iter();
-        for standing in groups.filter(|standing| standing.target > 0) {
-            let group = standing.group;
+        for summary in groups.filter(|summary| summary.target > 0) {
+            let group = summary.group;
             // A surplus there is anyway is as good as a replacement that is yet to be made.
-            let well = u64::from(standing.facts.tally.well);
-            let mut spare = well.saturating_sub(standing.target);
-            for (old, new) in &standing.rolls {
-                let made = new.and_then(|new| snapshot.executors.get(&new));
-                let replaced = match made {
-                    Some(new) => new.started_well(config, now).is_ok() || self.makes_room(new),
+            let healthy = u64::from(summary.state.tally.healthy);
+            let mut spare = healthy.saturating_sub(summary.target);
+            for (old, new) in &summary.rolls {
+                let replacement = new.and_then(|new| snapshot.executors.get(&new));
+                let replaced = match replacement {
+                    Some(new) => {
+                        new.started_successfully(config, now).is_ok()
+                            || self.should_release_early(new)
+                    }
                     None => spare > 0,
                 };
                 if replaced {
@@ -37,22 +40,23 @@ impl Planner<'_> {
                 }
             }
             let roll = &config.group(group).roll;
-            let due = roll.every.map(|every| standing.facts.turn_at(every));
+            let due = roll.every.map(|every| summary.state.next_rollout_at(every));
             self.wake_at(due.filter(|at| *at > now), WakeReason::Roll);
             // One that is still draining is being replaced, too.
-            let room = u64::from(roll.at_once).saturating_sub(standing.rolling());
-            let room = usize::try_from(room).unwrap_or(usize::MAX);
+            let limit = u64::from(roll.at_once).saturating_sub(summary.rolling());
+            let limit = usize::try_from(limit).unwrap_or(usize::MAX);
             // What is short, or can't be made up, is no time to begin. In a backoff the new one comes as a probe: what runs is
             // given up only when that has started well, and a full group would have no other probe.
-            let full = standing.counting() >= standing.aim();
+            let full = summary.counting() >= summary.surge_target();
             // A queue may have given the place to others: that costs the group no more than it.
-            let regained = well >= u64::from(standing.facts.regains).min(standing.target);
-            if room == 0 || !full || !regained || self.stopped.is_some() {
+            let recovered =
+                healthy >= u64::from(summary.state.required_healthy).min(summary.target);
+            if limit == 0 || !full || !recovered || self.stopped.is_some() {
                 continue;
             }
-            let turn = due.is_some_and(|at| at <= now);
-            let olds = self.pick(standing, turn, room);
-            if turn || !olds.is_empty() {
+            let periodic_due = due.is_some_and(|at| at <= now);
+            let olds = self.pick_to_replace(summary, periodic_due, limit);
+            if periodic_due || !olds.is_empty() {
                 self.plan.rolls.insert(group.clone(), olds);
             }
         }
@@ -60,12 +64,12 @@ impl Planner<'_> {
 
     /// Whether the old one goes before that replacement has started: a queue has held it for a while, and where the group fills its
     /// quota, it would for good.
-    fn makes_room(&mut self, new: &Executor) -> bool {
+    fn should_release_early(&mut self, new: &Executor) -> bool {
         let Some(seen) = new.seen().filter(|_| new.is_queued()) else {
             return false;
         };
         let protection = self.config.shrinking.pending_protection;
-        let until = seen.tries_since.after(protection);
+        let until = seen.startup_phase_since.after(protection);
         self.wake_at(
             Some(until).filter(|at| *at > self.gate.now),
             WakeReason::Roll,
@@ -74,40 +78,49 @@ impl Planner<'_> {
     }
 
     /// Who is replaced now: those of another template first, then those of a fallback, without waiting for the group's turn.
-    fn pick(&mut self, standing: &Standing<'_>, turn: bool, room: usize) -> Vec<ExecutorId> {
-        let (snapshot, group) = (self.snapshot, standing.group);
+    fn pick_to_replace(
+        &mut self,
+        summary: &GroupSummary<'_>,
+        periodic_due: bool,
+        limit: usize,
+    ) -> Vec<ExecutorId> {
+        let (snapshot, group) = (self.snapshot, summary.group);
         let roll = &self.config.group(group).roll;
-        let under_way = |id: &ExecutorId| {
-            standing
+        let in_progress = |id: &ExecutorId| {
+            summary
                 .rolls
                 .iter()
                 .any(|(old, new)| old == id || *new == Some(*id))
         };
         let mut picked = Vec::new();
-        let outdated = &standing.facts.leavers.outdated;
+        let outdated = &summary.state.candidates.outdated;
         if roll.on_change && !outdated.is_empty() {
-            let outdated = outdated.iter().copied().filter(|id| !under_way(id));
-            picked = best(snapshot, roll, outdated, room);
+            let outdated = outdated.iter().copied().filter(|id| !in_progress(id));
+            picked = pick_by_policy(snapshot, roll, outdated, limit);
         }
-        if picked.len() < room {
-            picked.extend(self.pick_of_fallbacks(standing, room - picked.len(), &under_way));
+        if picked.len() < limit {
+            picked.extend(self.pick_fallback_executors(
+                summary,
+                limit - picked.len(),
+                &in_progress,
+            ));
         }
-        if turn && picked.len() < room {
+        if periodic_due && picked.len() < limit {
             let eligible = |executor: &Executor| {
                 let tasks = executor.metric(Extra::TASKS).unwrap_or(0);
                 executor.group == *group
-                    && executor.serves(self.config)
+                    && executor.is_ready(self.config)
                     && executor.counts()
-                    && matches!(executor.fate, Fate::Wanted)
+                    && matches!(executor.lifecycle, Lifecycle::Wanted)
                     && tasks >= roll.min_tasks
             };
-            let all = snapshot.executors.iter();
-            let others = all
+            let executors = snapshot.executors.iter();
+            let others = executors
                 .filter(|(id, executor)| {
-                    eligible(executor) && !under_way(id) && !picked.contains(id)
+                    eligible(executor) && !in_progress(id) && !picked.contains(id)
                 })
                 .map(|(id, _)| *id);
-            let more = best(snapshot, roll, others, room - picked.len());
+            let more = pick_by_policy(snapshot, roll, others, limit - picked.len());
             picked.extend(more);
         }
         picked
@@ -115,11 +128,11 @@ impl Planner<'_> {
 }
 
 /// The first `room` by the group's policy; ties go to the older one, then to the lower id.
-pub(super) fn best(
+pub(super) fn pick_by_policy(
     snapshot: &Snapshot,
     roll: &Roll,
     candidates: impl Iterator<Item = ExecutorId>,
-    room: usize,
+    limit: usize,
 ) -> Vec<ExecutorId> {
     let known = |id: ExecutorId| Some((id, snapshot.executors.get(&id)?));
     let candidates: Vec<_> = candidates.filter_map(known).collect();
@@ -128,29 +141,33 @@ pub(super) fn best(
         RollPolicy::LowestId | RollPolicy::Oldest => None,
     };
     let value = |executor: &Executor| executor.metric(metric?);
-    let born = |executor: &Executor| match &roll.policy {
+    let created_at = |executor: &Executor| match &roll.policy {
         RollPolicy::LowestId => Moment::FIRST,
-        _ => executor.born().unwrap_or(Moment::LAST),
+        _ => executor.created_at().unwrap_or(Moment::LAST),
     };
-    let spread = matches!(roll.policy, RollPolicy::Outlier(_)).then(|| {
-        let values = candidates.iter().filter_map(|(_, it)| value(it));
-        Spread::of(&values.collect::<Vec<_>>())
+    let distribution = matches!(roll.policy, RollPolicy::Outlier(_)).then(|| {
+        let values = candidates
+            .iter()
+            .filter_map(|(_, executor)| value(executor));
+        Distribution::of(&values.collect::<Vec<_>>())
     });
     let is_outlier = |executor: &Executor| {
-        let outlier = spread.as_ref().zip(value(executor));
-        outlier.is_some_and(|(spread, value)| spread.is_outlier(value))
+        let outlier = distribution.as_ref().zip(value(executor));
+        outlier.is_some_and(|(distribution, value)| distribution.is_outlier(value))
     };
     // Where there are outliers, only they go; else the highest.
-    let none = !candidates.iter().any(|(_, it)| is_outlier(it));
-    let ranked = candidates.iter().filter(|(_, it)| none || is_outlier(it));
-    let ranked = ranked.map(|(id, it)| (Reverse(value(it)), born(it), *id));
+    let no_outliers = !candidates.iter().any(|(_, executor)| is_outlier(executor));
+    let ranked = candidates
+        .iter()
+        .filter(|(_, executor)| no_outliers || is_outlier(executor));
+    let ranked = ranked.map(|(id, executor)| (Reverse(value(executor)), created_at(executor), *id));
     let mut ranked: Vec<_> = ranked.collect();
     ranked.sort();
-    ranked.into_iter().take(room).map(|(.., id)| id).collect()
+    ranked.into_iter().take(limit).map(|(.., id)| id).collect()
 }
 
 /// How a metric's values are spread, in whole numbers.
-struct Spread {
+struct Distribution {
     /// Bits that are left out, so that squares can be summed.
     shift: u32,
     count: i128,
@@ -158,7 +175,7 @@ struct Spread {
     squares: i128,
 }
 
-impl Spread {
+impl Distribution {
     fn of(values: &[i64]) -> Self {
         let bits = values
             .iter()

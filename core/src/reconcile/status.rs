@@ -1,6 +1,6 @@
 //! How a group stands, and why it is not at rest.
 
-use super::{Planner, Standing};
+use super::{GroupSummary, Planner};
 use crate::{
     input::Shutdown,
     plan::{Class, GroupStatus, Unmet},
@@ -19,53 +19,56 @@ const CLASSES: [Class; 8] = [
 ];
 
 impl Planner<'_> {
-    pub(super) fn say_how_groups_stand(&mut self) {
-        for (place, standing) in self.groups.iter().enumerate() {
-            let status = self.status(place, standing);
-            self.plan.groups.insert(standing.group.clone(), status);
+    pub(super) fn compute_status(&mut self) {
+        for (index, summary) in self.groups.iter().enumerate() {
+            let status = self.group_status(index, summary);
+            self.plan.groups.insert(summary.group.clone(), status);
         }
         self.plan.findings = self.snapshot.findings.all().clone();
     }
 
-    fn status(&mut self, place: usize, standing: &Standing<'_>) -> GroupStatus {
-        let tally = &standing.facts.tally;
-        for (why, executors) in [
-            (Unmet::WaitingForAnswer, tally.sent),
+    fn group_status(&mut self, index: usize, summary: &GroupSummary<'_>) -> GroupStatus {
+        let tally = &summary.state.tally;
+        for (reason, executors) in [
+            (Unmet::WaitingForAnswer, tally.create_in_flight),
             (Unmet::WaitingForSchedule, tally.unscheduled),
             (Unmet::Starting, tally.starting),
             (Unmet::WaitingForRegistration, tally.unready),
         ] {
-            self.lacks(place, why, u64::from(executors), None);
+            self.record_shortfall(index, reason, u64::from(executors), None);
         }
-        let more_at = self.budget.next();
-        self.lacks(place, Unmet::Excess, standing.excess(), more_at);
-        let mut unmet = std::mem::take(&mut self.short[place]);
-        if let Some(why) = self.stopped(standing) {
-            unmet.entry(why).or_default();
+        let blocked_until = self.delete_budget.blocked_until();
+        self.record_shortfall(index, Unmet::Excess, summary.excess(), blocked_until);
+        let mut unmet = std::mem::take(&mut self.shortfalls[index]);
+        if let Some(reason) = self.stop_reason(summary) {
+            unmet.entry(reason).or_default();
         }
         let mut by_class = BTreeMap::new();
-        for class in CLASSES.into_iter().filter(|class| tally.of(*class) > 0) {
-            by_class.insert(class, u64::from(tally.of(class)));
+        for class in CLASSES
+            .into_iter()
+            .filter(|class| tally.count_of(*class) > 0)
+        {
+            by_class.insert(class, u64::from(tally.count_of(class)));
         }
         GroupStatus {
-            target: standing.wished,
-            counting: standing.counting(),
-            serving: u64::from(tally.serving),
+            target: summary.requested,
+            counting: summary.counting(),
+            serving: u64::from(tally.ready),
             by_class,
-            failures: u64::from(standing.facts.failures),
+            failures: u64::from(summary.state.failures),
             outdated: u64::from(tally.outdated),
-            rolling: standing.rolling(),
+            rolling: summary.rolling(),
             unmet,
         }
     }
 
     /// LIVE-1, FAIL-1, COST: what keeps the group from being changed, needs it that or not. One that ends is not, once it has nobody
     /// to let go.
-    fn stopped(&self, standing: &Standing<'_>) -> Option<Unmet> {
+    fn stop_reason(&self, summary: &GroupSummary<'_>) -> Option<Unmet> {
         let closed = self.gate.closed;
         match self.desired.shutdown {
             None => closed.or(self.stopped),
-            Some(Shutdown::Drain | Shutdown::Delete) if standing.excess() > 0 => closed,
+            Some(Shutdown::Drain | Shutdown::Delete) if summary.excess() > 0 => closed,
             Some(_) => None,
         }
     }

@@ -6,16 +6,16 @@ use crate::{
     plan::WakeReason,
     snapshot::{
         first_after,
-        record::{Executor, Fate, WriteKind},
+        record::{Executor, Lifecycle, WriteKind},
     },
-    words::ExecutorId,
+    types::ExecutorId,
 };
 use im::OrdSet;
 
 impl Planner<'_> {
     /// What is due on those executors: on any that has not ended, or on those that have.
-    pub(super) fn write_to(&mut self, ids: &OrdSet<ExecutorId>) {
-        if ids.is_empty() || !self.gate.decides() || self.is_held() {
+    pub(super) fn plan_writes(&mut self, ids: &OrdSet<ExecutorId>) {
+        if ids.is_empty() || !self.gate.is_open() || self.check_paused() {
             return;
         }
         for id in ids {
@@ -23,40 +23,40 @@ impl Planner<'_> {
                 break;
             }
             if let Some(executor) = self.snapshot.executors.get(id)
-                && let Some((action, why)) = self.due(*id, executor)
+                && let Some((action, rule)) = self.due_action(*id, executor)
             {
-                self.decide(action, why);
+                self.push_action(action, rule);
             }
         }
     }
 
-    fn due(&self, id: ExecutorId, executor: &Executor) -> Option<(Action, Why)> {
+    fn due_action(&self, id: ExecutorId, executor: &Executor) -> Option<(Action, Why)> {
         let (config, now) = (self.config, self.gate.now);
-        let sort = executor.write_due(config, now, &executor.patience(config, now))?;
-        let (why, revision) = match &executor.fate {
-            Fate::Wanted if sort == WriteKind::Resize => (Why::Size, None),
+        let kind = executor.write_due(config, now, &executor.start_deadline(config, now))?;
+        let (rule, revision) = match &executor.lifecycle {
+            Lifecycle::Wanted if kind == WriteKind::Resize => (Why::Size, None),
             // GROW-6: only as it was seen; one that has got on since is let live.
-            Fate::Wanted => (Why::Grow6, executor.revision()),
-            Fate::Condemned {
-                why, precondition, ..
-            } => (*why, *precondition),
-            Fate::Draining { .. } | Fate::Ended { .. } => (Why::End2, None),
+            Lifecycle::Wanted => (Why::Grow6, executor.revision()),
+            Lifecycle::MarkedForDeletion {
+                rule, precondition, ..
+            } => (*rule, *precondition),
+            Lifecycle::Draining { .. } | Lifecycle::Ended { .. } => (Why::End2, None),
         };
-        let action = match (sort, executor.uid().cloned()) {
+        let action = match (kind, executor.uid().cloned()) {
             (WriteKind::Resize, Some(uid)) => Action::Resize {
                 executor: id,
                 group: executor.group.clone(),
                 uid,
                 memory: executor.resize_due(config)?,
             },
-            (WriteKind::Mark, Some(uid)) => Action::MarkFinished { executor: id, uid },
+            (WriteKind::MarkFinished, Some(uid)) => Action::MarkFinished { executor: id, uid },
             (_, uid) => Action::Delete {
                 executor: id,
                 uid,
                 revision,
             },
         };
-        Some((action, why))
+        Some((action, rule))
     }
 
     /// SEE-3, SEE-4, LIVE-4: by UID.
@@ -65,27 +65,27 @@ impl Planner<'_> {
         if snapshot.orphans.is_empty() {
             return;
         }
-        let again_at = first_after(&snapshot.index.orphan_again, self.gate.now);
-        self.wake_at(again_at, WakeReason::Retry);
-        if !self.gate.decides() {
+        let retry_at = first_after(&snapshot.index.orphan_retry, self.gate.now);
+        self.wake_at(retry_at, WakeReason::Retry);
+        if !self.gate.is_open() {
             return;
         }
         let now = self.gate.now;
-        let again = snapshot.index.orphan_again.iter();
-        let again = again.take_while(|(at, _)| *at <= now);
+        let retries = snapshot.index.orphan_retry.iter();
+        let retries = retries.take_while(|(at, _)| *at <= now);
         let due = snapshot.index.orphan_write.iter();
-        for id in due.chain(again.map(|(_, id)| id)) {
+        for id in due.chain(retries.map(|(_, id)| id)) {
             if self.slots == 0 {
                 return;
             }
             let Some(orphan) = snapshot.orphans.get(id) else {
                 continue;
             };
-            if let Some(until) = snapshot.open_until(self.config, *id) {
+            if let Some(until) = snapshot.in_flight_until(self.config, *id) {
                 self.wake_at(until, WakeReason::Relist);
                 continue;
             }
-            if self.is_held() {
+            if self.check_paused() {
                 return;
             }
             let action = Action::Delete {
@@ -93,7 +93,7 @@ impl Planner<'_> {
                 uid: Some(orphan.uid.clone()),
                 revision: None,
             };
-            self.decide(action, Why::See3);
+            self.push_action(action, Why::See3);
         }
     }
 }

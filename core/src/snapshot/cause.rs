@@ -1,84 +1,86 @@
 //! END-1: the cause of an end, by the table of ends, on the oldest view that shows it.
 
-use super::record::{Container, Disruption, Executor, Fate, Notes, Verdict};
+use super::record::{
+    ContainerReport, Disruption, Executor, Lifecycle, PodDetails, TerminationReason,
+};
 use crate::{
     config::Config,
-    ends::{self, End, Signs, Told},
+    ends::{self, End, Signals, Told},
     input::{ContainerView, Phase, PodView},
     output::{Cause, Evidence},
-    words::Name,
+    types::Name,
 };
 use std::sync::Arc;
 
 /// The verdict on a pod that this view shows finished or terminating.
-pub(crate) fn by_view(
+pub(crate) fn from_view(
     config: &Config,
     executor: &Executor,
     view: &PodView,
     finished: bool,
-) -> Arc<Verdict> {
-    let going = !finished || view.deleting.is_some();
+) -> Arc<TerminationReason> {
+    let deleting = !finished || view.deleting.is_some();
     let container = executor.seen().map(|seen| seen.container);
-    let ran = executor.started_told
+    let ran = executor.started_reported
         || executor.is_registered()
-        || executor.proven
+        || executor.was_healthy
         || view.phase == Phase::Running
         || view.main == Some(ContainerView::Running);
-    let signs = Signs {
-        going: Some(going),
-        decided: going && decided(executor).is_some(),
+    let signs = Signals {
+        deleting: Some(deleting),
+        decided: deleting && own_delete_cause(executor).is_some(),
         reported: executor.disruption.is_some(),
         ran: Some(ran),
         starting: Some(is_starting(executor, view)),
-        taken_back: Some(container == Some(Container::TakenBack)),
+        status_withdrawn: Some(container == Some(ContainerReport::Withdrawn)),
         // SEE-1: what another container did counts only where it is asked about.
         other_failed: Some(config.seeing.check_all_containers && view.sidecar_failed),
-        ..Signs::shown(view)
+        ..Signals::from_view(view)
     };
     let evidence = evidence(view);
-    Verdict::of(cause(executor, &signs, &evidence), evidence)
+    TerminationReason::new(cause(executor, &signs, &evidence), evidence)
 }
 
 /// The verdict on a pod that is gone, where no view showed it going.
-pub(crate) fn by_absence(executor: &Executor) -> Arc<Verdict> {
-    let notes = executor.notes.as_deref();
-    let disruption = notes.and_then(|notes: &Notes| notes.disruption.clone());
-    let signs = Signs {
-        going: Some(true),
-        decided: decided(executor).is_some(),
+pub(crate) fn from_absence(executor: &Executor) -> Arc<TerminationReason> {
+    let details = executor.details.as_deref();
+    let disruption = details.and_then(|details: &PodDetails| details.disruption.clone());
+    let signs = Signals {
+        deleting: Some(true),
+        decided: own_delete_cause(executor).is_some(),
         reported: executor.disruption.is_some(),
         disruption: disruption.as_deref(),
-        ready: Some(notes.is_some_and(|notes| notes.ready)),
-        starting: Some(!executor.proven && executor.seen().is_some_and(|seen| seen.on_node)),
-        ..Signs::default()
+        ready: Some(details.is_some_and(|details| details.ready)),
+        starting: Some(!executor.was_healthy && executor.seen().is_some_and(|seen| seen.on_node)),
+        ..Signals::default()
     };
     let evidence = Evidence {
         disruption: disruption.clone(),
         ..Evidence::default()
     };
-    Verdict::of(cause(executor, &signs, &evidence), evidence)
+    TerminationReason::new(cause(executor, &signs, &evidence), evidence)
 }
 
 /// Why we deleted it, where a delete of ours was issued.
-fn decided(executor: &Executor) -> Option<&Cause> {
-    match &executor.fate {
-        Fate::Condemned { cause, .. } if executor.delete_issued => Some(cause),
+fn own_delete_cause(executor: &Executor) -> Option<&Cause> {
+    match &executor.lifecycle {
+        Lifecycle::MarkedForDeletion { cause, .. } if executor.delete_issued => Some(cause),
         _ => None,
     }
 }
 
-fn cause(executor: &Executor, signs: &Signs<'_>, evidence: &Evidence) -> Cause {
+fn cause(executor: &Executor, signs: &Signals<'_>, evidence: &Evidence) -> Cause {
     let end = ends::find(signs);
     let exit_code = evidence.exit_code;
-    let by_decision = decided(executor).filter(|_| end.told == Told::Decision);
+    let by_decision = own_delete_cause(executor).filter(|_| end.told == Told::Decision);
     match end.told {
         Told::Decision => by_decision.cloned().unwrap_or(Cause::DeletedByOther),
-        Told::Completed(early) => completed(executor, early),
+        Told::Completed(early_exit_reason) => completion_cause(executor, early_exit_reason),
         Told::AppFailed => Cause::AppFailed { exit_code },
         Told::OomKilled => Cause::OomKilled,
         Told::StartFailed(reason) => Cause::StartFailed {
             reason: match (reason, &evidence.reason) {
-                ("", Some(word)) => word.clone(),
+                ("", Some(observed)) => observed.clone(),
                 ("", None) => "Unknown".into(),
                 (reason, _) => reason.into(),
             },
@@ -92,28 +94,33 @@ fn cause(executor: &Executor, signs: &Signs<'_>, evidence: &Evidence) -> Cause {
 }
 
 /// That it ended as it was to is what a drain leads to.
-fn completed(executor: &Executor, early: &str) -> Cause {
-    match &executor.fate {
-        Fate::Draining { cause, .. }
-        | Fate::Condemned {
+fn completion_cause(executor: &Executor, early_exit_reason: &str) -> Cause {
+    match &executor.lifecycle {
+        Lifecycle::Draining { cause, .. }
+        | Lifecycle::MarkedForDeletion {
             cause,
             drained: true,
             ..
         } => cause.clone(),
         // FAIL-2.
-        _ if !executor.proven => Cause::StartFailed {
-            reason: early.into(),
+        _ if !executor.was_healthy => Cause::StartFailed {
+            reason: early_exit_reason.into(),
         },
-        Fate::Wanted | Fate::Condemned { .. } | Fate::Ended { .. } => Cause::Completed,
+        Lifecycle::Wanted | Lifecycle::MarkedForDeletion { .. } | Lifecycle::Ended { .. } => {
+            Cause::Completed
+        }
     }
 }
 
 /// What a condition DisruptionTarget or TerminationTarget says that this view shows: how it will soon be lost, or else why it is
 /// given up (GROW-6).
-pub(super) fn disrupted(executor: &Executor, view: &PodView) -> Result<Disruption, Cause> {
-    let signs = Signs {
+pub(super) fn classify_disruption(
+    executor: &Executor,
+    view: &PodView,
+) -> Result<Disruption, Cause> {
+    let signs = Signals {
         starting: Some(is_starting(executor, view)),
-        ..Signs::shown(view)
+        ..Signals::from_view(view)
     };
     let end = ends::find(&signs);
     match end.told {
@@ -126,7 +133,7 @@ pub(super) fn disrupted(executor: &Executor, view: &PodView) -> Result<Disruptio
 
 /// FAIL-2: it has a node, and has not started well there.
 fn is_starting(executor: &Executor, view: &PodView) -> bool {
-    !executor.proven && view.node.is_some()
+    !executor.was_healthy && view.node.is_some()
 }
 
 fn disruption(end: &End) -> Option<Disruption> {
@@ -144,14 +151,14 @@ fn evidence(view: &PodView) -> Evidence {
         Some(ContainerView::Waiting(reason)) => (None, Some(reason)),
         Some(ContainerView::Running) | None => (None, None),
     };
-    let said = |reason: &&Name| !reason.is_empty();
+    let is_non_empty = |reason: &&Name| !reason.is_empty();
     Evidence {
         phase: Some(view.phase),
         reason: view
             .reason
             .as_ref()
             .or(container_reason)
-            .filter(said)
+            .filter(is_non_empty)
             .cloned(),
         message: view.message.clone(),
         disruption: view.disruption.clone(),

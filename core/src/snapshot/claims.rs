@@ -1,6 +1,6 @@
 //! CLAIM: the fleet's persistent volume claims: which there are, who holds them, and what is under way with them.
 
-use crate::words::{ActionId, Group, Moment, Name, Time};
+use crate::types::{ActionId, Group, Moment, Name, Time};
 use im::{OrdMap, OrdSet};
 use serde::{Deserialize, Serialize};
 
@@ -30,79 +30,96 @@ pub(crate) struct Claim {
     pub class: Option<Name>,
     pub bytes: u64,
     /// When it was made.
-    pub born: Moment,
+    #[serde(rename = "born")]
+    pub created_at: Moment,
     /// Since when it is known to be there.
     pub since: Time,
-    pub step: Step,
+    #[serde(rename = "step")]
+    pub phase: ClaimPhase,
     /// An executor held it, or may have.
     pub used: bool,
     /// It has a deletion timestamp.
     pub deleting: bool,
     /// When an executor was last given up that had waited with it, and never ran: its node may be gone, or its zone.
-    pub barren: Option<Moment>,
+    #[serde(rename = "barren")]
+    pub suspect_since: Option<Moment>,
     /// Made by this controller, and no executor has run with it yet.
     pub untried: bool,
     /// Whoever had it last never got a node: its volume may be where there is no room.
-    pub roomless: bool,
+    #[serde(rename = "roomless")]
+    pub unschedulable: bool,
 }
 
 /// How far a claim has come.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub(crate) enum Step {
+pub(crate) enum ClaimPhase {
     /// It is there, and nothing is under way with it.
     #[default]
-    There,
+    #[serde(rename = "There")]
+    Exists,
     /// An earlier try may have made it, where that is unclear.
-    Making {
+    #[serde(rename = "Making")]
+    Creating {
         tries: u8,
         unclear: bool,
     },
     /// It may have been made: that is settled by a repeat.
-    MakeAgain {
+    #[serde(rename = "MakeAgain")]
+    RetryCreate {
         at: Time,
         tries: u8,
     },
     Deleting {
         tries: u8,
     },
-    DeleteAgain {
+    #[serde(rename = "DeleteAgain")]
+    RetryDelete {
         at: Time,
         tries: u8,
     },
 }
 
 /// So many claims may look bad without a word about the others.
-const FEW: usize = 3;
+const TOLERATED_SUSPECT_CLAIMS: usize = 3;
 
 impl Claims {
     /// How many of the group's are there or in the making, and serve for that config.
-    pub fn usable(&self, group: &Group, config: &crate::config::Claims) -> u64 {
-        let spares = self.spares(group, config);
-        let mine = self.all.values().filter(|claim| claim.group == *group);
-        mine.filter(|claim| claim.fits(config) && !(spares && claim.barren.is_some()))
+    pub fn count_usable(&self, group: &Group, config: &crate::config::Claims) -> u64 {
+        let avoids_suspect = self.avoids_suspect(group, config);
+        let group_claims = self.all.values().filter(|claim| claim.group == *group);
+        group_claims
+            .filter(|claim| {
+                claim.fits(config) && !(avoids_suspect && claim.suspect_since.is_some())
+            })
             .count() as u64
     }
 
     /// Whether the group's executors are given other claims than those that kept one from starting. Where one that was made
     /// since did no better, it is not the claims, and all are used again; and so where more than half of them look like it,
     /// as after a time without room for anybody. No claim is made beyond the target where the group wants none.
-    pub fn spares(&self, group: &Group, config: &crate::config::Claims) -> bool {
-        let (mut all, mut barren) = (0_usize, 0_usize);
+    pub fn avoids_suspect(&self, group: &Group, config: &crate::config::Claims) -> bool {
+        let (mut total, mut suspect) = (0_usize, 0_usize);
         for claim in self.all.values().filter(|claim| claim.group == *group) {
-            if claim.untried && claim.barren.is_some() {
+            if claim.untried && claim.suspect_since.is_some() {
                 return false;
             }
-            all = all.saturating_add(1);
-            barren = barren.saturating_add(usize::from(claim.barren.is_some()));
+            total = total.saturating_add(1);
+            suspect = suspect.saturating_add(usize::from(claim.suspect_since.is_some()));
         }
-        !config.wait && barren <= (all / 2).max(FEW)
+        !config.wait && suspect <= (total / 2).max(TOLERATED_SUSPECT_CLAIMS)
     }
 
     /// How many of the group's are in the making.
-    pub fn in_making(&self, group: &Group) -> u64 {
+    pub fn count_creating(&self, group: &Group) -> u64 {
         let busy = self.busy.iter().filter_map(|name| self.all.get(name));
-        let made = |it: &Claim| matches!(it.step, Step::Making { .. } | Step::MakeAgain { .. });
-        busy.filter(|it| it.group == *group && made(it)).count() as u64
+        let is_creating = |claim: &Claim| {
+            matches!(
+                claim.phase,
+                ClaimPhase::Creating { .. } | ClaimPhase::RetryCreate { .. }
+            )
+        };
+        busy.filter(|claim| claim.group == *group && is_creating(claim))
+            .count() as u64
     }
 }
 
@@ -110,8 +127,11 @@ impl Claim {
     /// Whether it serves an executor of that config: same class, same or larger size.
     pub fn fits(&self, config: &crate::config::Claims) -> bool {
         let class = config.class.is_none() || config.class == self.class;
-        let goes =
-            self.deleting || matches!(self.step, Step::Deleting { .. } | Step::DeleteAgain { .. });
-        class && self.bytes >= config.bytes && !goes && (config.reuse || !self.used)
+        let deleting = self.deleting
+            || matches!(
+                self.phase,
+                ClaimPhase::Deleting { .. } | ClaimPhase::RetryDelete { .. }
+            );
+        class && self.bytes >= config.bytes && !deleting && (config.reuse || !self.used)
     }
 }

@@ -4,12 +4,12 @@ use crate::{
     config::Config,
     input::{ContainerView, Phase, PodView},
     plan::Class,
-    words::{ExecutorId, Group},
+    types::{ExecutorId, Group},
 };
 
 /// Whose a pod is, by its labels and name.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) enum Whose<'a> {
+pub(crate) enum Ownership<'a> {
     /// An executor's.
     Ours { id: ExecutorId, group: &'a Group },
     /// It has our labels, and nonsense in them: never touched.
@@ -17,25 +17,25 @@ pub(crate) enum Whose<'a> {
 }
 
 /// Whose that pod is. What is foreign never gets here: listings and watches select by the fleet's label.
-pub(crate) fn whose<'a>(fleet: &str, view: &'a PodView) -> Whose<'a> {
+pub(crate) fn ownership<'a>(fleet: &str, view: &'a PodView) -> Ownership<'a> {
     let labels = &view.labels;
     // An id is written in one way only: its label ends its pod's name.
     let label = labels.executor.as_deref();
-    let label = label.filter(|text| text_of_id(fleet, &view.name) == Some(text));
+    let label = label.filter(|text| id_suffix(fleet, &view.name) == Some(text));
     let id = label.and_then(|text| text.parse::<ExecutorId>().ok());
     match (id, &labels.group) {
-        (Some(id), Some(group)) if !group.is_empty() => Whose::Ours { id, group },
-        _ => Whose::Malformed,
+        (Some(id), Some(group)) if !group.is_empty() => Ownership::Ours { id, group },
+        _ => Ownership::Malformed,
     }
 }
 
 /// The id that a pod's name gives: all that is left of one that lost its labels.
 pub(crate) fn id_by_name(fleet: &str, name: &str) -> Option<ExecutorId> {
-    text_of_id(fleet, name)?.parse().ok()
+    id_suffix(fleet, name)?.parse().ok()
 }
 
 /// What stands for the id in the name of a pod of that fleet (GROW-3).
-fn text_of_id<'a>(fleet: &str, name: &'a str) -> Option<&'a str> {
+fn id_suffix<'a>(fleet: &str, name: &'a str) -> Option<&'a str> {
     name.strip_prefix(fleet)?.strip_prefix("-exec-")
 }
 

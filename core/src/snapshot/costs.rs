@@ -2,13 +2,13 @@
 
 use super::{
     Snapshot,
-    groups::{GroupFacts, Tally},
-    record::{EngineFact, Executor, Fate},
+    groups::{GroupState, Tally},
+    record::{EngineState, Executor, Lifecycle},
 };
 use crate::{
     config::{AtRest, Config, EngineMode},
     input::{DesiredChange, Memory, Usage},
-    words::{ExecutorId, Group, Moment, Span, Time},
+    types::{ExecutorId, Group, Moment, Span, Time},
 };
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -18,29 +18,31 @@ const HOUR: u128 = 3_600_000;
 
 /// Whether a fleet rests, and what became of it for that.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Rest {
+pub(crate) struct IdleState {
     /// Since when nobody has had work, nor was waited for.
     pub since: Option<Time>,
     /// It is suspended for that, and not by the engine.
     pub asleep: bool,
     /// An earlier incarnation left it asleep, with these targets: whether it sleeps on, that depends on what is wanted first.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub left: Option<BTreeMap<Group, u64>>,
+    #[serde(rename = "left")]
+    pub saved_targets: Option<BTreeMap<Group, u64>>,
 }
 
 /// What a group's executors have used up.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Used {
+pub(crate) struct UsageMeter {
     /// Up to `at`.
     pub usage: Usage,
     /// What comes to less than a millionth, in [`HOUR`]ths of it.
-    part: u64,
+    #[serde(rename = "part")]
+    remainder: u64,
     at: Time,
 }
 
 /// What earlier incarnations have counted.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Past {
+pub(crate) struct PastUsage {
     /// What was used up in groups that were gone by then.
     usage: Usage,
     /// They have counted up to here. None: nobody has.
@@ -69,9 +71,9 @@ impl Spent {
     }
 }
 
-impl Used {
+impl UsageMeter {
     /// Nothing, up to now.
-    pub fn from(now: Time) -> Self {
+    pub fn starting_at(now: Time) -> Self {
         Self {
             at: now,
             ..Self::default()
@@ -80,34 +82,34 @@ impl Used {
 
     /// So many milliseconds more, at that price.
     fn add(&mut self, time: u64, price: u64) {
-        let cost = u128::from(time) * u128::from(price) + u128::from(self.part);
-        self.part = narrow(cost % HOUR);
+        let cost = u128::from(time) * u128::from(price) + u128::from(self.remainder);
+        self.remainder = saturate_u64(cost % HOUR);
         self.usage.add(Usage {
             used: time,
-            cost: narrow(cost / HOUR),
+            cost: saturate_u64(cost / HOUR),
         });
     }
 
     /// In [`HOUR`]ths of a millionth.
     fn cost(&self) -> u128 {
-        u128::from(self.usage.cost) * HOUR + u128::from(self.part)
+        u128::from(self.usage.cost) * HOUR + u128::from(self.remainder)
     }
 }
 
-impl GroupFacts {
+impl GroupState {
     /// Its executors have held their places until now, by these knobs.
-    pub fn count_use(&mut self, config: &Config, group: &str, now: Time) {
-        if config.counts_use(group) {
-            self.used = self.used(config, group, now);
+    pub fn accrue_usage(&mut self, config: &Config, group: &str, now: Time) {
+        if config.tracks_usage(group) {
+            self.used = self.usage_at(config, group, now);
         }
     }
 
     /// What its executors have used up until now.
-    pub fn used(&self, config: &Config, group: &str, now: Time) -> Used {
+    pub fn usage_at(&self, config: &Config, group: &str, now: Time) -> UsageMeter {
         let mut used = self.used;
-        let passed = now.since(used.at).0;
+        let elapsed = now.since(used.at).0;
         let price = config.group(group).price.unwrap_or(0);
-        used.add(passed.saturating_mul(self.tally.paid.into()), price);
+        used.add(elapsed.saturating_mul(self.tally.billable.into()), price);
         used.at = now;
         used
     }
@@ -115,24 +117,27 @@ impl GroupFacts {
 
 impl Config {
     /// COST: whether it is counted how long executors of that group hold their places.
-    pub(crate) fn counts_use(&self, group: &str) -> bool {
+    pub(crate) fn tracks_usage(&self, group: &str) -> bool {
         let costs = &self.costs;
         costs.max_time.is_some() || costs.max_cost.is_some() || self.group(group).price.is_some()
     }
 }
 
 /// Whether it has work, or says that it has none; None: neither counts.
-pub(super) fn works(config: &Config, executor: &Executor) -> Option<bool> {
+pub(super) fn is_busy(config: &Config, executor: &Executor) -> Option<bool> {
     config.costs.max_idle?;
-    if !matches!(executor.fate, Fate::Wanted | Fate::Draining { .. }) {
+    if !matches!(
+        executor.lifecycle,
+        Lifecycle::Wanted | Lifecycle::Draining { .. }
+    ) {
         return None;
     }
     match (config.engine, &executor.engine) {
         // Nobody says what it does.
         (EngineMode::None, _) => executor.is_running().then_some(true),
-        (_, EngineFact::Registered { idle, .. }) => Some(idle.is_none()),
+        (_, EngineState::Registered { idle, .. }) => Some(idle.is_none()),
         // It had registered with the engine before: what it does is not known until it does so again.
-        (_, EngineFact::Unknown) => (executor.adopted && executor.is_running()).then_some(true),
+        (_, EngineState::Unknown) => (executor.adopted && executor.is_running()).then_some(true),
     }
 }
 
@@ -140,119 +145,134 @@ impl Snapshot {
     /// Whether the fleet is suspended since nobody had work (COST), and not by the engine.
     #[must_use]
     pub fn is_asleep(&self) -> bool {
-        self.rest.asleep
+        self.idle_state.asleep
     }
 
     /// What is wanted by now, where that is somebody.
     fn targets(&self) -> impl Iterator<Item = (&Group, u64)> {
         let groups = self.groups.iter();
-        let targets = groups.map(|(group, facts)| (group, facts.target()));
+        let targets = groups.map(|(group, state)| (group, state.target()));
         targets.filter(|(_, target)| *target > 0)
     }
 
     /// LIVE-2: that it sleeps is written down with what was wanted.
-    pub(super) fn memory_of_sleep(&self) -> Option<BTreeMap<Group, u64>> {
+    pub(super) fn suspended_targets(&self) -> Option<BTreeMap<Group, u64>> {
         let targets = self.targets();
-        match self.rest.asleep {
-            true => Some(targets.map(|(group, many)| (group.clone(), many)).collect()),
-            false => self.rest.left.clone(),
+        match self.idle_state.asleep {
+            true => Some(
+                targets
+                    .map(|(group, target)| (group.clone(), target))
+                    .collect(),
+            ),
+            false => self.idle_state.saved_targets.clone(),
         }
     }
 
     /// Whether the engine, now that it has spoken, wants nobody but whom the fleet was left asleep with by an earlier incarnation;
     /// None: it was not, or that was asked before.
-    fn is_as_left(&mut self) -> Option<bool> {
-        let left = self.rest.left.take_if(|_| self.desired_known)?;
+    fn take_targets_unchanged(&mut self) -> Option<bool> {
+        let saved_targets = self
+            .idle_state
+            .saved_targets
+            .take_if(|_| self.desired_known)?;
         let mut targets = self.targets();
-        Some(targets.all(|(group, target)| left.get(group) == Some(&target)))
+        Some(targets.all(|(group, target)| saved_targets.get(group) == Some(&target)))
     }
 
     /// How many executors there are that are counted so, over all groups.
-    fn sum(&self, of: fn(&Tally) -> u32) -> u64 {
+    fn sum(&self, counter: fn(&Tally) -> u32) -> u64 {
         let groups = self.groups.values();
-        groups.map(|facts| u64::from(of(&facts.tally))).sum()
+        groups.map(|state| u64::from(counter(&state.tally))).sum()
     }
 
     /// Sees whether the fleet rests. Who is on its way was asked for; but where others of its group are idle, nothing waits for it.
-    pub(crate) fn note_rest(&mut self, config: &Config) {
+    pub(crate) fn update_idle_timer(&mut self, config: &Config) {
         if config.costs.max_idle.is_none() {
-            (self.rest.since, self.rest.left) = (None, None);
+            (self.idle_state.since, self.idle_state.saved_targets) = (None, None);
             return;
         }
-        let goes_on = self.desired_known && !self.suspended && self.closing.is_none();
-        let wanted = |facts: &GroupFacts| facts.target() > 0;
-        let waits =
-            |facts: &GroupFacts| wanted(facts) && facts.tally.idle == 0 && facts.tally.counting > 0;
+        let fleet_active = self.desired_known && !self.suspended && self.shutdown.is_none();
+        let wanted = |state: &GroupState| state.target() > 0;
+        let is_starting =
+            |state: &GroupState| wanted(state) && state.tally.idle == 0 && state.tally.counting > 0;
         let waited_for = match self.sum(|tally| tally.idle) {
             0 => self.groups.values().any(wanted),
-            _ => self.groups.values().any(waits),
+            _ => self.groups.values().any(is_starting),
         };
-        let rests = goes_on && self.sum(|tally| tally.busy) == 0 && !waited_for;
-        self.rest.since = rests.then(|| self.rest.since.unwrap_or(self.now));
+        let is_idle = fleet_active && self.sum(|tally| tally.busy) == 0 && !waited_for;
+        self.idle_state.since = is_idle.then(|| self.idle_state.since.unwrap_or(self.now));
     }
 
     /// When the fleet has rested for long enough; None: it does not, or nothing would come of it.
-    pub(crate) fn rested_at(&self, config: &Config) -> Option<Time> {
+    pub(crate) fn idle_deadline(&self, config: &Config) -> Option<Time> {
         let costs = &config.costs;
-        let (since, span) = self.rest.since.zip(costs.max_idle)?;
+        let (since, span) = self.idle_state.since.zip(costs.max_idle)?;
         // A fleet without executors has nobody to let go.
         let ends = matches!(costs.on_max_idle, AtRest::End(_));
-        let changes = ends || self.sum(|tally| tally.idle) > 0;
-        (changes && self.is_acting()).then(|| since.after(span))
+        let has_effect = ends || self.sum(|tally| tally.idle) > 0;
+        (has_effect && self.is_acting()).then(|| since.after(span))
     }
 
     /// What is to become of it by now.
-    pub(crate) fn has_rested(&mut self, config: &Config) -> Option<DesiredChange> {
+    pub(crate) fn idle_transition(&mut self, config: &Config) -> Option<DesiredChange> {
         let suspend = |suspend| DesiredChange {
             suspend: Some(suspend),
             ..DesiredChange::default()
         };
-        let as_left = self.is_as_left();
-        if self.rest.asleep && (config.costs.max_idle.is_none() || as_left == Some(false)) {
+        let targets_unchanged = self.take_targets_unchanged();
+        if self.idle_state.asleep
+            && (config.costs.max_idle.is_none() || targets_unchanged == Some(false))
+        {
             return Some(suspend(false));
         }
-        let goes_on = !self.suspended && self.closing.is_none();
-        if as_left == Some(true) && goes_on && config.costs.on_max_idle == AtRest::Suspend {
+        let fleet_active = !self.suspended && self.shutdown.is_none();
+        if targets_unchanged == Some(true)
+            && fleet_active
+            && config.costs.on_max_idle == AtRest::Suspend
+        {
             return Some(suspend(true));
         }
-        self.rested_at(config).filter(|at| *at <= self.now)?;
+        self.idle_deadline(config).filter(|at| *at <= self.now)?;
         Some(match config.costs.on_max_idle {
             AtRest::Suspend => suspend(true),
-            AtRest::End(how) => DesiredChange {
-                shutdown: Some(how),
+            AtRest::End(mode) => DesiredChange {
+                shutdown: Some(mode),
                 ..DesiredChange::default()
             },
         })
     }
 
     /// The knobs are about to be others: what was used up by these stays so.
-    pub(super) fn count_use(&mut self, config: &Config) {
+    pub(super) fn accrue_usage(&mut self, config: &Config) {
         let now = self.now;
-        self.change_groups(|group, facts| facts.count_use(config, group, now));
+        self.change_groups(|group, state| state.accrue_usage(config, group, now));
     }
 
     /// An executor of an earlier incarnation was taken in: what nobody has counted of it is made up for.
-    pub(super) fn count_past(&mut self, config: &Config, id: ExecutorId) {
+    pub(super) fn accrue_adopted_usage(&mut self, config: &Config, id: ExecutorId) {
         let now = self.now;
         let executor = self.executors.get(&id);
-        let Some(executor) = executor.filter(|it| holds_place(config, it)) else {
+        let Some(executor) = executor.filter(|executor| is_billable(config, executor)) else {
             return;
         };
-        let (group, born) = (executor.group.clone(), executor.born());
-        if let (Some(facts), Some(born)) = (self.groups.get_mut(&group), born) {
-            let from = self.past.until.map_or(born, |until| until.max(born));
+        let (group, created_at) = (executor.group.clone(), executor.created_at());
+        if let (Some(state), Some(created_at)) = (self.groups.get_mut(&group), created_at) {
+            let from = self
+                .past_usage
+                .until
+                .map_or(created_at, |until| until.max(created_at));
             let price = config.group(&group).price.unwrap_or(0);
-            facts.used.add(from.age(now).0, price);
+            state.used.add(from.age(now).0, price);
         }
     }
 
     /// LIVE-2: writes down what was used up; `memory` has the groups. Those that are gone are one sum: a fleet may have had many.
-    pub(super) fn remember_used(&self, memory: &mut Memory) {
-        memory.past = self.past.usage;
-        for (group, of) in &mut memory.groups {
-            let gone = |facts: &GroupFacts| facts.wish.is_none() && facts.tally.is_empty();
+    pub(super) fn save_usage(&self, memory: &mut Memory) {
+        memory.past = self.past_usage.usage;
+        for (group, saved) in &mut memory.groups {
+            let gone = |state: &GroupState| state.spec.is_none() && state.tally.is_empty();
             if self.desired_known && self.groups.get(group).is_none_or(gone) {
-                memory.past.add(std::mem::take(&mut of.usage));
+                memory.past.add(std::mem::take(&mut saved.usage));
             }
         }
         let mut groups = memory.groups.values();
@@ -261,25 +281,25 @@ impl Snapshot {
     }
 
     /// LIVE-2: what an earlier incarnation wrote down of that.
-    pub(super) fn recall_used(&mut self, memory: &Memory) {
+    pub(super) fn restore_usage(&mut self, memory: &Memory) {
         let Some(counted) = memory.counted else {
             return;
         };
-        self.past = Past {
+        self.past_usage = PastUsage {
             usage: memory.past,
             until: Some(Moment::from(self.now).before(Span(counted))),
         };
         let groups = memory.groups.iter();
         for (group, memory) in groups.filter(|(_, memory)| !memory.usage.is_none()) {
-            let facts = self.groups.get_or_new(group);
-            facts.used.usage.add(memory.usage);
+            let state = self.groups.get_or_new(group);
+            state.used.usage.add(memory.usage);
         }
     }
 
     /// What executors had used up, when this controller began, of groups that were gone by then (COST).
     #[must_use]
     pub fn spent_before(&self) -> Spent {
-        let Usage { used, cost } = self.past.usage;
+        let Usage { used, cost } = self.past_usage.usage;
         Spent {
             time: Span(used),
             cost: (cost > 0).then_some(cost),
@@ -289,14 +309,14 @@ impl Snapshot {
     /// What each group's executors have used up until `now` (COST); only of those where that is counted.
     #[must_use]
     pub fn spent(&self, config: &Config, now: Time) -> BTreeMap<Group, Spent> {
-        let counted = self.groups.iter().filter_map(|(group, facts)| {
-            let Usage { used, cost } = facts.used(config, group, now).usage;
+        let counted = self.groups.iter().filter_map(|(group, state)| {
+            let Usage { used, cost } = state.usage_at(config, group, now).usage;
             let has_price = cost > 0 || config.group(group).price.is_some();
             let spent = Spent {
                 time: Span(used),
                 cost: has_price.then_some(cost),
             };
-            (config.counts_use(group) || used > 0).then(|| (group.clone(), spent))
+            (config.tracks_usage(group) || used > 0).then(|| (group.clone(), spent))
         });
         counted.collect()
     }
@@ -310,38 +330,39 @@ impl Snapshot {
             return None;
         }
         // What was used, and how much more is each millisecond.
-        let (mut time, mut times) = (u128::from(self.past.usage.used), 0);
-        let (mut cost, mut costs_more) = (u128::from(self.past.usage.cost) * HOUR, 0);
-        for (group, facts) in self.groups.iter() {
-            let used = facts.used(config, group, self.now);
-            let paid = u128::from(facts.tally.paid);
+        let (mut time, mut time_rate) = (u128::from(self.past_usage.usage.used), 0);
+        let (mut cost, mut cost_rate) = (u128::from(self.past_usage.usage.cost) * HOUR, 0);
+        for (group, state) in self.groups.iter() {
+            let used = state.usage_at(config, group, self.now);
+            let billable = u128::from(state.tally.billable);
             let price = config.group(group).price.unwrap_or(0);
             time += u128::from(used.usage.used);
-            times += paid;
+            time_rate += billable;
             cost += used.cost();
-            costs_more += paid * u128::from(price);
+            cost_rate += billable * u128::from(price);
         }
         // In how many milliseconds it is as much as that.
-        let left = |most: u128, used: u128, each: u128| match most.saturating_sub(used) {
+        let millis_until = |limit: u128, used: u128, rate: u128| match limit.saturating_sub(used) {
             0 => Some(0),
-            left => (each > 0).then(|| left.div_ceil(each)),
+            remaining => (rate > 0).then(|| remaining.div_ceil(rate)),
         };
-        let in_time = costs
+        let until_time_limit = costs
             .max_time
-            .and_then(|most| left(most.0.into(), time, times));
-        let in_cost = costs.max_cost;
-        let in_cost = in_cost.and_then(|most| left(u128::from(most) * HOUR, cost, costs_more));
-        let first = in_time.into_iter().chain(in_cost).min()?;
-        Some(self.now.after(Span(narrow(first))))
+            .and_then(|limit| millis_until(limit.0.into(), time, time_rate));
+        let until_cost_limit = costs.max_cost;
+        let until_cost_limit = until_cost_limit
+            .and_then(|limit| millis_until(u128::from(limit) * HOUR, cost, cost_rate));
+        let first = until_time_limit.into_iter().chain(until_cost_limit).min()?;
+        Some(self.now.after(Span(saturate_u64(first))))
     }
 }
 
 /// Whether an executor holds a place on a node, where that is counted.
-pub(super) fn holds_place(config: &Config, executor: &Executor) -> bool {
+pub(super) fn is_billable(config: &Config, executor: &Executor) -> bool {
     let on_node = executor.seen().is_some_and(|seen| seen.on_node);
-    on_node && !executor.is_finished() && config.counts_use(&executor.group)
+    on_node && !executor.is_finished() && config.tracks_usage(&executor.group)
 }
 
-fn narrow(number: u128) -> u64 {
+fn saturate_u64(number: u128) -> u64 {
     u64::try_from(number).unwrap_or(u64::MAX)
 }

@@ -2,17 +2,17 @@
 
 use crate::{
     plan::Finding,
-    words::{ExecutorId, Name},
+    types::{ExecutorId, Name},
 };
 use im::{OrdSet, ordset::DiffItem};
 use serde::{Deserialize, Serialize};
 use std::mem::discriminant;
 
 /// So many are kept of each sort that anybody can bring about without end, until a listing clears them: a few tell as much as all.
-const MOST_OF_A_SORT: usize = 100;
+const MAX_PER_VARIANT: usize = 100;
 
 /// The first there can be of its sort, where that may come without end.
-fn first_of_endless(finding: &Finding) -> Option<Finding> {
+fn min_of_limited_variant(finding: &Finding) -> Option<Finding> {
     let name = || Name::from("");
     match finding {
         Finding::MalformedPod(_) => Some(Finding::MalformedPod(name())),
@@ -32,20 +32,21 @@ pub(crate) struct Findings(OrdSet<Finding>);
 
 impl Findings {
     pub fn raise(&mut self, finding: Finding) {
-        if !self.0.contains(&finding) && !self.has_enough_of(&finding) {
+        if !self.0.contains(&finding) && !self.is_variant_full(&finding) {
             self.0.insert(finding);
         }
     }
 
     /// Whether one more of its sort tells nothing new.
-    fn has_enough_of(&self, finding: &Finding) -> bool {
-        if self.0.len() < MOST_OF_A_SORT {
+    fn is_variant_full(&self, finding: &Finding) -> bool {
+        if self.0.len() < MAX_PER_VARIANT {
             return false;
         }
-        first_of_endless(finding).is_some_and(|first| {
-            let those = self.0.range(first..);
-            let those = those.take_while(|it| discriminant(*it) == discriminant(finding));
-            those.take(MOST_OF_A_SORT).count() == MOST_OF_A_SORT
+        min_of_limited_variant(finding).is_some_and(|first| {
+            let same_variant = self.0.range(first..);
+            let same_variant =
+                same_variant.take_while(|other| discriminant(*other) == discriminant(finding));
+            same_variant.take(MAX_PER_VARIANT).count() == MAX_PER_VARIANT
         })
     }
 
@@ -77,12 +78,12 @@ impl Findings {
     }
 
     /// What is found now and was not in `told`, and what was and is no more; each in order.
-    pub fn news_since(&self, told: &Self) -> (Vec<Finding>, Vec<Finding>) {
+    pub fn changes_since(&self, reported: &Self) -> (Vec<Finding>, Vec<Finding>) {
         let (mut raised, mut cleared) = (Vec::new(), Vec::new());
-        if self.0.ptr_eq(&told.0) {
+        if self.0.ptr_eq(&reported.0) {
             return (raised, cleared);
         }
-        for change in told.0.diff(&self.0) {
+        for change in reported.0.diff(&self.0) {
             match change {
                 DiffItem::Add(finding) => raised.push(finding.clone()),
                 DiffItem::Remove(finding) => cleared.push(finding.clone()),

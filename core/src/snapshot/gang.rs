@@ -1,10 +1,10 @@
 //! GANG: groups that are of no use with fewer executors than their minimum: they let all go, and are tried again later.
 
-use super::{Fold, groups::GroupFacts};
+use super::{Reducer, groups::GroupState};
 use crate::{
     config::{GroupConfig, Minimum},
     input::{GroupMemory, Shutdown},
-    words::{Group, Moment, Span, Time, mix},
+    types::{Group, Moment, Span, Time, mix},
 };
 use serde::{Deserialize, Serialize};
 
@@ -12,147 +12,174 @@ use serde::{Deserialize, Serialize};
 #[serde(default)]
 pub(crate) struct Gang {
     /// Since when it has too few.
-    pub short: Option<Moment>,
+    #[serde(rename = "short")]
+    pub below_minimum_since: Option<Moment>,
     /// All were let go, and it is tried again then.
-    rests: Option<Time>,
+    #[serde(rename = "rests")]
+    cooldown_end: Option<Time>,
 }
 
 impl Gang {
     /// Until when nothing is wanted of it.
-    pub fn rests_until(&self, now: Time) -> Option<Time> {
-        self.rests.filter(|until| *until > now)
+    pub fn cooldown_until(&self, now: Time) -> Option<Time> {
+        self.cooldown_end.filter(|until| *until > now)
     }
 
-    fn lacks(&self, now: Time) -> Span {
-        self.short.map_or(Span(0), |since| since.age(now))
+    fn time_below_minimum(&self, now: Time) -> Span {
+        self.below_minimum_since
+            .map_or(Span(0), |since| since.age(now))
     }
 
     /// LIVE-2: writes down what the next incarnation must know.
-    pub fn remember(&self, now: Time, memory: &mut GroupMemory) {
-        memory.lacks = self.lacks(now).0;
-        memory.rests = self.rests_until(now).map_or(0, |until| until.since(now).0);
+    pub fn save(&self, now: Time, memory: &mut GroupMemory) {
+        memory.lacks = self.time_below_minimum(now).0;
+        memory.rests = self
+            .cooldown_until(now)
+            .map_or(0, |until| until.since(now).0);
     }
 
     /// LIVE-2: what an earlier incarnation wrote down of that.
-    pub fn recall(now: Time, memory: &GroupMemory) -> Self {
+    pub fn restore(now: Time, memory: &GroupMemory) -> Self {
         Self {
-            short: (memory.lacks > 0).then(|| Moment::from(now).before(Span(memory.lacks))),
-            rests: (memory.rests > 0).then(|| now.after(Span(memory.rests))),
+            below_minimum_since: (memory.lacks > 0)
+                .then(|| Moment::from(now).before(Span(memory.lacks))),
+            cooldown_end: (memory.rests > 0).then(|| now.after(Span(memory.rests))),
         }
     }
 }
 
-impl GroupFacts {
+impl GroupState {
     /// Whether it is of no use for now.
     pub fn has_too_few(&self, minimum: &Minimum) -> bool {
-        u64::from(self.tally.serving) < minimum.executors.min(self.target())
+        u64::from(self.tally.ready) < minimum.executors.min(self.target())
     }
 
     /// Whether all its pods wait for their turn: they keep nothing from others, and would lose their places. Those of a fallback
     /// may do so for ever, while the group's own template would find nodes.
-    fn only_queues(&self, knobs: &GroupConfig) -> bool {
+    fn is_only_queued(&self, group_config: &GroupConfig) -> bool {
         let tally = &self.tally;
-        let pods = tally.counting.saturating_sub(tally.sent + tally.again);
-        tally.queued > 0 && tally.queued == pods && self.choices.used(knobs.fallbacks.len()) == 0
+        let pods = tally
+            .counting
+            .saturating_sub(tally.create_in_flight + tally.create_retrying);
+        tally.queued > 0
+            && tally.queued == pods
+            && self.templates.active_index(group_config.fallbacks.len()) == 0
     }
 
     /// When all are let go, if there are no more by then.
-    pub fn gives_back_at(&self, knobs: &GroupConfig, now: Time) -> Option<Time> {
-        let minimum = knobs.minimum.filter(|it| self.has_too_few(it))?;
-        if self.only_queues(knobs) {
+    pub fn release_at(&self, group_config: &GroupConfig, now: Time) -> Option<Time> {
+        let minimum = group_config
+            .minimum
+            .filter(|minimum| self.has_too_few(minimum))?;
+        if self.is_only_queued(group_config) {
             return None;
         }
-        let left = minimum.within.0.saturating_sub(self.gang.lacks(now).0);
+        let remaining = minimum
+            .within
+            .0
+            .saturating_sub(self.gang.time_below_minimum(now).0);
         // Where the time is over already, that is seen once more of it has passed.
-        Some(now.after(Span(left.max(1)))).filter(|_| self.gang.rests_until(now).is_none())
+        Some(now.after(Span(remaining.max(1)))).filter(|_| self.gang.cooldown_until(now).is_none())
     }
 }
 
-impl Fold<'_> {
+impl Reducer<'_> {
     /// Time has passed since `before`, and all was until now as it is known. What comes and goes within a moment is so not seen:
     /// the order of events does not matter.
     pub(super) fn advance_gangs(&mut self, before: Time) {
         // What an earlier incarnation wrote down holds until the engine has spoken.
         let mut groups = self.config.every_group();
-        let nobody = groups.all(|group| group.minimum.is_none())
-            && self.groups.values().all(|it| it.gang == Gang::default());
+        let no_gangs = groups.all(|group| group.minimum.is_none())
+            && self
+                .groups
+                .values()
+                .all(|state| state.gang == Gang::default());
         // LIVE-4: who is left to the next incarnation is as it was.
-        if nobody || !self.desired_known || self.closing == Some(Shutdown::Leave) {
+        if no_gangs || !self.desired_known || self.shutdown == Some(Shutdown::Leave) {
             return;
         }
-        let goes_on = self.closing.is_none() && !self.suspended;
+        let fleet_active = self.shutdown.is_none() && !self.suspended;
         // FAIL-1, COST: who is let go while nobody is made comes never back.
-        let spent_out = self
+        let budget_exhausted = self
             .spent_out_at(self.config)
             .is_some_and(|at| at <= self.now);
-        let makes = !self.budget.halted && !spent_out;
+        let can_create = !self.budget.halted && !budget_exhausted;
         let groups: Vec<Group> = self.groups.keys().cloned().collect();
         for group in groups {
-            if self.advance_gang(before, &group, goes_on, makes) {
-                for id in self.those(|executor| executor.group == group) {
-                    self.settle_fate(id);
+            if self.advance_gang(before, &group, fleet_active, can_create) {
+                for id in self.ids_where(|executor| executor.group == group) {
+                    self.sync_lifecycle(id);
                 }
             }
         }
     }
 
     /// Whether the group begins or ends to rest.
-    fn advance_gang(&mut self, before: Time, group: &Group, goes_on: bool, makes: bool) -> bool {
-        let (now, pause) = (self.now, |within| self.pause(group, within));
-        let Some(facts) = self.groups.get(group) else {
+    fn advance_gang(
+        &mut self,
+        before: Time,
+        group: &Group,
+        fleet_active: bool,
+        can_create: bool,
+    ) -> bool {
+        let (now, cooldown_length) = (self.now, |timeout| self.cooldown_length(group, timeout));
+        let Some(state) = self.groups.get(group) else {
             return false;
         };
-        let knobs = self.config.group(group);
-        let wanted = goes_on && facts.wish.is_some();
-        let minimum = knobs.minimum.filter(|_| wanted);
-        let (mut gang, mut turns, mut anew) = (facts.gang, false, false);
-        match (gang.rests, minimum) {
+        let group_config = self.config.group(group);
+        let wanted = fleet_active && state.spec.is_some();
+        let minimum = group_config.minimum.filter(|_| wanted);
+        let (mut gang, mut cooldown_changed, mut reset_templates) = (state.gang, false, false);
+        match (gang.cooldown_end, minimum) {
             // Whatever was written down, or set when it began, it is no longer than it may be.
             (Some(until), Some(minimum)) if until > now => {
-                gang.rests = Some(until.min(now.after(minimum.within)));
+                gang.cooldown_end = Some(until.min(now.after(minimum.within)));
             }
             (Some(_), _) => {
                 gang = Gang::default();
-                (turns, anew) = (true, true);
+                (cooldown_changed, reset_templates) = (true, true);
             }
             (None, Some(minimum))
-                if makes && facts.has_too_few(&minimum) && !facts.only_queues(knobs) =>
+                if can_create
+                    && state.has_too_few(&minimum)
+                    && !state.is_only_queued(group_config) =>
             {
-                let since = *gang.short.get_or_insert(before.into());
-                if !self.leading.synced {
+                let since = *gang.below_minimum_since.get_or_insert(before.into());
+                if !self.leadership.synced {
                     // Time stands still.
-                    gang.short = Some(Moment::from(now).before(since.age(before)));
+                    gang.below_minimum_since = Some(Moment::from(now).before(since.age(before)));
                 } else if since.age(now) >= minimum.within {
                     // Where there is nobody, there is nothing to give back.
-                    turns = facts.tally.counting > 0;
-                    gang.short = Some(now.into()).filter(|_| !turns);
-                    gang.rests = turns.then(|| now.after(pause(minimum.within)));
+                    cooldown_changed = state.tally.counting > 0;
+                    gang.below_minimum_since = Some(now.into()).filter(|_| !cooldown_changed);
+                    gang.cooldown_end =
+                        cooldown_changed.then(|| now.after(cooldown_length(minimum.within)));
                 }
             }
-            (None, _) => gang.short = None,
+            (None, _) => gang.below_minimum_since = None,
         }
-        if gang != facts.gang
-            && let Some(facts) = self.groups.get_mut(group)
+        if gang != state.gang
+            && let Some(state) = self.groups.get_mut(group)
         {
-            facts.gang = gang;
-            if anew {
-                facts.choices.begin_anew();
+            state.gang = gang;
+            if reset_templates {
+                state.templates.reset();
             }
-            self.note_group(group);
+            self.refresh_group(group);
         }
-        turns
+        cooldown_changed
     }
 
     /// How long a group rests: fleets that were in each other's way are not so again.
-    fn pause(&self, group: &Group, within: Span) -> Span {
+    fn cooldown_length(&self, group: &Group, timeout: Span) -> Span {
         if !self.config.jitter {
-            return within;
+            return timeout;
         }
         let names = self.fleet.bytes().chain(group.bytes());
-        let drawn = names.fold(self.config.seed ^ self.now.0, |sum, byte| {
+        let random = names.fold(self.config.seed ^ self.now.0, |sum, byte| {
             mix(sum ^ u64::from(byte))
         });
-        let least = within.0 / 4;
-        Span(least + drawn % (within.0 - least + 1))
+        let shortest = timeout.0 / 4;
+        Span(shortest + random % (timeout.0 - shortest + 1))
     }
 }

@@ -4,17 +4,17 @@
 //! A running, wanted executor is in none of the sets: reconciling a quiet fleet costs nothing for it.
 
 use super::{
-    Fold,
-    costs::{holds_place, works},
-    groups::{Mark, Marks},
+    Reducer,
+    costs::{is_billable, is_busy},
+    groups::{Counter, CounterFlags},
     orphans::OrphanPod,
-    record::{EngineFact, Executor, Fate, Patience, Pod, Write},
+    record::{EngineState, Executor, Lifecycle, Pod, StartDeadline, Write},
 };
 use crate::{
     config::{Config, EngineMode, Replace, Shrink},
     output::Why,
     plan::{Class, WakeReason},
-    words::{ExecutorId, Moment, Name, Span, Time},
+    types::{ExecutorId, Moment, Name, Span, Time},
 };
 use im::OrdSet;
 use serde::{Deserialize, Serialize};
@@ -25,15 +25,15 @@ use std::{
 };
 
 /// No executor comes after it.
-pub(crate) const LAST: ExecutorId = ExecutorId::new(u32::MAX, u32::MAX);
+pub(crate) const MAX_ID: ExecutorId = ExecutorId::new(u32::MAX, u32::MAX);
 
 /// The first moment of these that is later than that.
-pub(crate) fn first_after(of: &OrdSet<(Time, ExecutorId)>, moment: Time) -> Option<Time> {
-    if of.is_empty() {
+pub(crate) fn first_after(entries: &OrdSet<(Time, ExecutorId)>, moment: Time) -> Option<Time> {
+    if entries.is_empty() {
         return None;
     }
-    let later = (Excluded((moment, LAST)), Unbounded);
-    of.range(later).next().map(|(at, _)| *at)
+    let later = (Excluded((moment, MAX_ID)), Unbounded);
+    entries.range(later).next().map(|(at, _)| *at)
 }
 
 /// The order in which an excess is taken (SHRINK-1, SHRINK-2): by rank; youngest first; highest id first.
@@ -41,7 +41,7 @@ pub(crate) type Victim = (Rank, Reverse<Moment>, Reverse<ExecutorId>);
 
 /// Of one group: who may be let go, in the order in which they are.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Leavers {
+pub(crate) struct RemovalCandidates {
     pub victims: OrdSet<Victim>,
     /// SHRINK-2: idle ones, where the group shrinks by itself: lowest `keep` first, then longest idle.
     pub idle: OrdSet<(i32, Time, ExecutorId)>,
@@ -52,10 +52,10 @@ pub(crate) struct Leavers {
     pub fallbacks: OrdSet<ExecutorId>,
 }
 
-impl Leavers {
+impl RemovalCandidates {
     /// Who has been without a node for the longest time.
     pub fn longest_without_node(&self) -> Option<ExecutorId> {
-        let scheduled = (Rank::Scheduled, Reverse(Moment::LAST), Reverse(LAST));
+        let scheduled = (Rank::Scheduled, Reverse(Moment::LAST), Reverse(MAX_ID));
         let (rank, _, Reverse(id)) = self.victims.range(..scheduled).next_back()?;
         matches!(rank, Rank::Queued | Rank::Unscheduled).then_some(*id)
     }
@@ -67,32 +67,32 @@ impl Leavers {
         timeout: Span,
         now: Time,
     ) -> impl Iterator<Item = &(i32, Time, ExecutorId)> {
-        let mut rest = self.idle.range::<_, (i32, Time, ExecutorId)>(..);
-        let mut passed = None;
+        let mut remaining = self.idle.range::<_, (i32, Time, ExecutorId)>(..);
+        let mut exhausted_keep = None;
         from_fn(move || {
-            let mut next = rest.next()?;
-            if passed == Some(next.0) {
-                let last = (next.0, Time::NEVER, LAST);
-                rest = self.idle.range((Excluded(last), Unbounded));
-                next = rest.next()?;
+            let mut next = remaining.next()?;
+            if exhausted_keep == Some(next.0) {
+                let last = (next.0, Time::NEVER, MAX_ID);
+                remaining = self.idle.range((Excluded(last), Unbounded));
+                next = remaining.next()?;
             }
             let (keep, since, _) = next;
-            passed = (since.after(timeout) > now).then_some(*keep);
+            exhausted_keep = (since.after(timeout) > now).then_some(*keep);
             Some(next)
         })
     }
 
     /// Takes in what is derived of an executor of the group: `before` until now.
-    pub fn change(&mut self, id: ExecutorId, before: &InGroup, now: &InGroup) {
-        let victim = |(rank, born)| (rank, Reverse(born), Reverse(id));
+    pub fn change(&mut self, id: ExecutorId, before: &GroupKeys, now: &GroupKeys) {
+        let victim = |(rank, created_at)| (rank, Reverse(created_at), Reverse(id));
         replace(&mut self.victims, before.victim, now.victim, victim);
         let idle = |(keep, since)| (keep, since, id);
         replace(&mut self.idle, before.idle, now.idle, idle);
         if before.outdated != now.outdated {
-            set(&mut self.outdated, id, now.outdated);
+            set_membership(&mut self.outdated, id, now.outdated);
         }
         if before.fallback != now.fallback {
-            set(&mut self.fallbacks, id, now.fallback);
+            set_membership(&mut self.fallbacks, id, now.fallback);
         }
     }
 }
@@ -117,27 +117,27 @@ pub(crate) enum Rank {
 
 /// Everything that is derived from one executor.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub(crate) struct Keys {
-    pub in_group: InGroup,
+pub(crate) struct IndexKeys {
+    pub group_keys: GroupKeys,
     pub deadline: Option<(Time, WakeReason)>,
-    pub tell: bool,
+    pub notify: bool,
     pub drain: bool,
     pub write: bool,
-    pub clean: bool,
+    pub cleanup: bool,
     pub create: bool,
-    pub listing: bool,
+    pub relist: bool,
     /// SEE-5, END-1: it is a finding that this takes so long.
     pub stuck: bool,
     /// CLAIM: what it holds while its pod exists, or may.
     pub claims: Vec<Name>,
     /// GROW-7: it runs on its node, and counts.
-    pub runs: bool,
+    pub running: bool,
 }
 
 /// What its group has of that.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
-pub(crate) struct InGroup {
-    pub marks: Marks,
+pub(crate) struct GroupKeys {
+    pub counter_flags: CounterFlags,
     pub victim: Option<(Rank, Moment)>,
     pub idle: Option<(i32, Time)>,
     /// ROLL: it may be replaced for its template at once.
@@ -154,17 +154,20 @@ pub(crate) struct Indices {
     /// At most one deadline for each executor, the earliest.
     pub deadlines: OrdSet<(Time, ExecutorId, WakeReason)>,
     /// `Started` or `Lost` is to be told.
-    pub tell: OrdSet<ExecutorId>,
+    #[serde(rename = "tell")]
+    pub notify: OrdSet<ExecutorId>,
     /// The engine is to be asked to drain it.
     pub drain: OrdSet<ExecutorId>,
     /// A delete or a resize of one that has not ended is due.
     pub write: OrdSet<ExecutorId>,
     /// END-2: a delete or mark of one that has ended is due.
-    pub clean: OrdSet<ExecutorId>,
+    #[serde(rename = "clean")]
+    pub cleanup: OrdSet<ExecutorId>,
     /// A create is due again.
     pub create: OrdSet<ExecutorId>,
     /// Only a new listing tells what became of it.
-    pub listing: OrdSet<ExecutorId>,
+    #[serde(rename = "listing")]
+    pub relist: OrdSet<ExecutorId>,
     /// CLAIM: who holds which claim.
     pub claims: OrdSet<(Name, ExecutorId)>,
     /// The delete of an orphan is due.
@@ -172,7 +175,7 @@ pub(crate) struct Indices {
     pub orphan_write: OrdSet<ExecutorId>,
     /// From when on the delete of an orphan is due again.
     #[serde(rename = "stray_again")]
-    pub orphan_again: OrdSet<(Time, ExecutorId)>,
+    pub orphan_retry: OrdSet<(Time, ExecutorId)>,
     /// SEE-5: from when on the delete of an orphan has waited for too long.
     #[serde(rename = "stray_stuck")]
     pub orphan_stuck: OrdSet<(Time, ExecutorId)>,
@@ -183,19 +186,19 @@ pub(crate) struct Indices {
 
 impl Indices {
     /// Takes in what is derived of an executor: `before` until now.
-    pub fn change(&mut self, id: ExecutorId, before: &Keys, now: &Keys) {
-        let deadline = |(at, why)| (at, id, why);
+    pub fn change(&mut self, id: ExecutorId, before: &IndexKeys, now: &IndexKeys) {
+        let deadline = |(at, reason)| (at, id, reason);
         replace(&mut self.deadlines, before.deadline, now.deadline, deadline);
         for (was_in, is_in, ids) in [
-            (before.tell, now.tell, &mut self.tell),
+            (before.notify, now.notify, &mut self.notify),
             (before.drain, now.drain, &mut self.drain),
             (before.write, now.write, &mut self.write),
-            (before.clean, now.clean, &mut self.clean),
+            (before.cleanup, now.cleanup, &mut self.cleanup),
             (before.create, now.create, &mut self.create),
-            (before.listing, now.listing, &mut self.listing),
+            (before.relist, now.relist, &mut self.relist),
         ] {
             if was_in != is_in {
-                set(ids, id, is_in);
+                set_membership(ids, id, is_in);
             }
         }
         if before.claims != now.claims {
@@ -209,29 +212,29 @@ impl Indices {
     }
 
     /// Takes in what is derived of an orphan, or takes it out.
-    pub fn orphan(&mut self, config: &Config, id: ExecutorId, orphan: &OrphanPod, there: bool) {
+    pub fn orphan(&mut self, config: &Config, id: ExecutorId, orphan: &OrphanPod, present: bool) {
         if orphan.write == Write::None && !orphan.deleting {
-            set(&mut self.orphan_write, id, there);
+            set_membership(&mut self.orphan_write, id, present);
         }
-        let again_at = orphan.write.again_at();
-        if let Some(at) = again_at.filter(|_| !orphan.deleting) {
-            set(&mut self.orphan_again, (at, id), there);
+        let retry_at = orphan.write.non_create_retry_at();
+        if let Some(at) = retry_at.filter(|_| !orphan.deleting) {
+            set_membership(&mut self.orphan_retry, (at, id), present);
         }
         if let Some(at) = orphan.stuck_at(config) {
-            set(&mut self.orphan_stuck, (at, id), there);
+            set_membership(&mut self.orphan_stuck, (at, id), present);
         }
         for claim in &orphan.claims {
-            set(&mut self.orphan_claims, (claim.clone(), id), there);
+            set_membership(&mut self.orphan_claims, (claim.clone(), id), present);
         }
     }
 }
 
 /// Whether that is in the set from now on.
-pub(super) fn set<T: Ord + Clone>(of: &mut OrdSet<T>, item: T, there: bool) {
-    if there {
-        of.insert(item);
+pub(super) fn set_membership<T: Ord + Clone>(entries: &mut OrdSet<T>, item: T, present: bool) {
+    if present {
+        entries.insert(item);
     } else {
-        of.remove(&item);
+        entries.remove(&item);
     }
 }
 
@@ -240,65 +243,71 @@ fn replace<K: PartialEq, T: Ord + Clone>(
     set: &mut OrdSet<T>,
     before: Option<K>,
     now: Option<K>,
-    kept: impl Fn(K) -> T,
+    to_entry: impl Fn(K) -> T,
 ) {
     if before != now {
         if let Some(before) = before {
-            set.remove(&kept(before));
+            set.remove(&to_entry(before));
         }
         if let Some(now) = now {
-            set.insert(kept(now));
+            set.insert(to_entry(now));
         }
     }
 }
 
-impl Fold<'_> {
+impl Reducer<'_> {
     /// What is derived from an executor by now. Changes by time alone only at its deadline.
-    pub(super) fn keys_of(&self, id: ExecutorId, executor: &Executor) -> Keys {
+    pub(super) fn index_keys(&self, id: ExecutorId, executor: &Executor) -> IndexKeys {
         let (config, now) = (self.config, self.now);
-        let well = executor.started_well(config, now);
+        let healthy = executor.started_successfully(config, now);
         let (class, counts) = (executor.class(), executor.counts());
-        let serves = counts && executor.serves(config);
+        let is_ready = counts && executor.is_ready(config);
         let mut earliest = (Time::NEVER, WakeReason::Retry);
-        let mut due_at = |at: Option<Time>, why| {
+        let mut due_at = |at: Option<Time>, reason| {
             if let Some(at) = at.filter(|at| *at > now && *at < earliest.0) {
-                earliest = (at, why);
+                earliest = (at, reason);
             }
             at.is_some_and(|at| at <= now)
         };
-        let again = executor.create_again();
-        let again = again.filter(|_| id.incarnation == self.leading.incarnation);
-        let create = due_at(again, WakeReason::Retry);
-        due_at(executor.write.again_at(), WakeReason::Retry);
-        let listing = self.listing_at(id, executor);
-        let listing = due_at(listing, WakeReason::Missing);
+        let retry_at = executor.create_retry_at();
+        let retry_at = retry_at.filter(|_| id.incarnation == self.leadership.incarnation);
+        let create = due_at(retry_at, WakeReason::Retry);
+        due_at(executor.write.non_create_retry_at(), WakeReason::Retry);
+        let relist = self.relist_needed_at(id, executor);
+        let relist = due_at(relist, WakeReason::Missing);
         let stuck = due_at(executor.write.stuck_at(config), WakeReason::Relist);
         let overdue = due_at(executor.overdue_at(config), WakeReason::Overdue);
         due_at(drain_ends_at(config, executor), WakeReason::DrainTimeout);
-        let patience = executor.patience(config, now);
-        if let Patience::Until(at, why) = patience {
-            due_at(Some(at), why);
+        let start_deadline = executor.start_deadline(config, now);
+        if let StartDeadline::At(at, reason) = start_deadline {
+            due_at(Some(at), reason);
         }
-        let healthy = well.err().flatten().filter(|_| counts);
-        due_at(healthy, WakeReason::Healthy);
-        let due = executor.write_due(config, now, &patience).is_some();
-        Keys {
-            in_group: InGroup {
-                marks: marks(config, executor, class, counts, well.is_ok()),
-                victim: victim(config, executor),
-                idle: idle(config, executor),
-                outdated: executor.outdated && serves,
-                fallback: executor.choice.replaced && serves,
+        let healthy_at = healthy.err().flatten().filter(|_| counts);
+        due_at(healthy_at, WakeReason::Healthy);
+        let due = executor.write_due(config, now, &start_deadline).is_some();
+        IndexKeys {
+            group_keys: GroupKeys {
+                counter_flags: counter_flags(config, executor, class, counts, healthy.is_ok()),
+                victim: victim_key(config, executor),
+                idle: idle_key(config, executor),
+                outdated: executor.outdated && is_ready,
+                fallback: executor.template_status.replace_when_possible && is_ready,
             },
             deadline: Some(earliest).filter(|(at, _)| *at < Time::NEVER),
-            tell: is_to_tell(executor),
-            drain: matches!(executor.fate, Fate::Draining { asked: None, .. }),
+            notify: needs_notice(executor),
+            drain: matches!(
+                executor.lifecycle,
+                Lifecycle::Draining {
+                    notified_at: None,
+                    ..
+                }
+            ),
             write: due && !executor.has_ended(),
-            clean: due && executor.has_ended(),
+            cleanup: due && executor.has_ended(),
             create,
-            listing: listing || stuck,
+            relist: relist || stuck,
             stuck: stuck || (overdue && executor.has_ended()),
-            runs: counts && class == Some(Class::Running) && executor.node.is_some(),
+            running: counts && class == Some(Class::Running) && executor.node.is_some(),
             claims: match executor.pod {
                 Pod::Gone => Vec::new(),
                 Pod::Unseen { .. } | Pod::Seen(_) => executor.claims().to_vec(),
@@ -307,46 +316,49 @@ impl Fold<'_> {
     }
 
     /// From when on only a new listing tells what became of it.
-    fn listing_at(&self, id: ExecutorId, executor: &Executor) -> Option<Time> {
+    fn relist_needed_at(&self, id: ExecutorId, executor: &Executor) -> Option<Time> {
         // END-3.
-        if let EngineFact::Registered { at, .. } = executor.engine
-            && executor.is_unaccounted()
+        if let EngineState::Registered { at, .. } = executor.engine
+            && executor.is_unconfirmed()
         {
             return Some(at.after(self.config.ending.missing_tolerance));
         }
         // LIVE-1: creates of an earlier incarnation are not repeated; GROW-3: nor are those refused after an unclear try.
-        let settled = id.incarnation < self.leading.incarnation || executor.verdict.is_some();
-        let failed = executor.write.failed_create().filter(|_| settled);
+        let no_retry =
+            id.incarnation < self.leadership.incarnation || executor.termination_reason.is_some();
+        let failed = executor.write.failed_create().filter(|_| no_retry);
         failed.map(|(at, _)| at)
     }
 }
 
-fn is_to_tell(executor: &Executor) -> bool {
-    match executor.fate {
-        Fate::Ended { told } => !told,
-        Fate::Wanted | Fate::Draining { .. } => !executor.started_told && executor.is_running(),
-        Fate::Condemned { .. } => false,
+fn needs_notice(executor: &Executor) -> bool {
+    match executor.lifecycle {
+        Lifecycle::Ended { reported } => !reported,
+        Lifecycle::Wanted | Lifecycle::Draining { .. } => {
+            !executor.started_reported && executor.is_running()
+        }
+        Lifecycle::MarkedForDeletion { .. } => false,
     }
 }
 
 pub(super) fn drain_ends_at(config: &Config, executor: &Executor) -> Option<Time> {
-    match executor.fate {
-        Fate::Draining {
-            asked: Some(asked),
+    match executor.lifecycle {
+        Lifecycle::Draining {
+            notified_at: Some(notified_at),
             until,
             ..
         } => {
-            let ends = Time::from(asked).after(config.shrinking.drain_timeout);
+            let ends = Time::from(notified_at).after(config.shrinking.drain_timeout);
             Some(until.map_or(ends, |until| ends.min(until.into())))
         }
         _ => None,
     }
 }
 
-fn victim(config: &Config, executor: &Executor) -> Option<(Rank, Moment)> {
+fn victim_key(config: &Config, executor: &Executor) -> Option<(Rank, Moment)> {
     // SHRINK-2: with no engine a lowered target is the engine's word, whatever registers.
-    let spared = config.engine == EngineMode::Registering && executor.is_registered();
-    if !matches!(executor.fate, Fate::Wanted) || spared {
+    let protected = config.engine == EngineMode::Registering && executor.is_registered();
+    if !matches!(executor.lifecycle, Lifecycle::Wanted) || protected {
         return None;
     }
     if let (Pod::Unseen { .. }, Some((_, unclear))) =
@@ -374,82 +386,101 @@ fn victim(config: &Config, executor: &Executor) -> Option<(Rank, Moment)> {
             _ => return None,
         },
     };
-    Some((rank, executor.born()?))
+    Some((rank, executor.created_at()?))
 }
 
-fn idle(config: &Config, executor: &Executor) -> Option<(i32, Time)> {
-    let EngineFact::Registered {
+fn idle_key(config: &Config, executor: &Executor) -> Option<(i32, Time)> {
+    let EngineState::Registered {
         idle: Some(idle), ..
     } = &executor.engine
     else {
         return None;
     };
-    let shrinks = matches!(config.group(&executor.group).shrink, Shrink::Idle { .. });
-    let wanted = matches!(executor.fate, Fate::Wanted) && executor.counts();
-    (shrinks && wanted).then_some((idle.keep, idle.since))
+    let scales_down_idle = matches!(config.group(&executor.group).shrink, Shrink::Idle { .. });
+    let wanted = matches!(executor.lifecycle, Lifecycle::Wanted) && executor.counts();
+    (scales_down_idle && wanted).then_some((idle.keep, idle.since))
 }
 
-fn marks(
+fn counter_flags(
     config: &Config,
     executor: &Executor,
     class: Option<Class>,
     counts: bool,
-    well: bool,
-) -> Marks {
+    healthy: bool,
+) -> CounterFlags {
     let Some(class) = class else {
-        return Marks::default();
+        return CounterFlags::default();
     };
-    let mut marks = Marks::of_class(class);
-    marks.add(Mark::Open, !matches!(executor.write, Write::None));
-    let works = works(config, executor);
-    marks.add(Mark::Busy, works == Some(true));
-    marks.add(Mark::Idle, works == Some(false) && counts);
-    marks.add(Mark::Paid, holds_place(config, executor));
+    let mut counter_flags = CounterFlags::of_class(class);
+    counter_flags.add(Counter::OpenWrite, !matches!(executor.write, Write::None));
+    let busy = is_busy(config, executor);
+    counter_flags.add(Counter::Busy, busy == Some(true));
+    counter_flags.add(Counter::Idle, busy == Some(false) && counts);
+    counter_flags.add(Counter::Billable, is_billable(config, executor));
     if !counts {
         let finished = executor.is_finished();
-        marks.add(Mark::Leaving, true);
-        marks.add(Mark::Going, !finished && !executor.never_runs());
-        let rolled = matches!(
-            executor.fate,
-            Fate::Draining { why: Why::Roll, .. } | Fate::Condemned { why: Why::Roll, .. }
+        counter_flags.add(Counter::Leaving, true);
+        counter_flags.add(
+            Counter::Stopping,
+            !finished && !executor.is_terminating_unscheduled(),
         );
-        let parts = rolled && !finished && class != Class::Terminating;
-        marks.add(Mark::Parting, parts);
+        let rolled = matches!(
+            executor.lifecycle,
+            Lifecycle::Draining {
+                rule: Why::Roll,
+                ..
+            } | Lifecycle::MarkedForDeletion {
+                rule: Why::Roll,
+                ..
+            }
+        );
+        let rolling_out = rolled && !finished && class != Class::Terminating;
+        counter_flags.add(Counter::RollingOut, rolling_out);
         // GROW-1: *waiting*.
         let group = config.group(&executor.group);
-        let waits = group.replace == Replace::AfterTermination
+        let blocks_replacement = group.replace == Replace::AfterTermination
             || (executor.disruption.is_some() && !group.before_loss);
-        marks.add(Mark::Holding, waits && !finished && !executor.has_ended());
-        return marks;
+        counter_flags.add(
+            Counter::BlockingReplacement,
+            blocks_replacement && !finished && !executor.has_ended(),
+        );
+        return counter_flags;
     }
-    marks.add(Mark::Counting, true);
-    marks.add(Mark::Serving, executor.serves(config));
-    marks.add(Mark::Well, well);
-    marks.add(Mark::Outdated, executor.outdated);
+    counter_flags.add(Counter::Counting, true);
+    counter_flags.add(Counter::Ready, executor.is_ready(config));
+    counter_flags.add(Counter::Healthy, healthy);
+    counter_flags.add(Counter::Outdated, executor.outdated);
     match class {
         Class::Requested => {
-            marks.add(Mark::Pending, true);
-            let again = matches!(executor.write, Write::Again { .. });
-            marks.add(if again { Mark::Again } else { Mark::Sent }, true);
+            counter_flags.add(Counter::Pending, true);
+            let retrying = matches!(executor.write, Write::Retry { .. });
+            counter_flags.add(
+                if retrying {
+                    Counter::CreateRetrying
+                } else {
+                    Counter::CreateInFlight
+                },
+                true,
+            );
         }
         Class::Created | Class::Pending => {
-            marks.add(Mark::Pending, true);
+            counter_flags.add(Counter::Pending, true);
             // One that has registered has all that it waits for, whatever its pod's view says yet.
             let on_node = executor.seen().is_some_and(|seen| seen.on_node);
-            let waits_for = match on_node {
-                true => Mark::Starting,
-                false => Mark::Unscheduled,
+            let counter = match on_node {
+                true => Counter::Starting,
+                false => Counter::Unscheduled,
             };
-            marks.add(waits_for, !executor.is_registered());
-            marks.add(Mark::Queued, executor.is_queued());
+            counter_flags.add(counter, !executor.is_registered());
+            counter_flags.add(Counter::Queued, executor.is_queued());
         }
         _ => {
             let ready = match config.engine {
                 EngineMode::Registering => executor.is_registered(),
-                EngineMode::None => well,
+                EngineMode::None => healthy,
             };
-            marks.add(Mark::Unready, !ready);
+            counter_flags.add(Counter::Unready, !ready);
         }
     }
-    marks
+    counter_flags
 }

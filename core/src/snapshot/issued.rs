@@ -1,38 +1,38 @@
 //! Folds in what a plan just decided and told: it is under way, and not decided again (SEE-5).
 
 use super::{
-    Bound, Fold, Open,
-    record::{Executor, Fate, Patience, Pod, Trial, Write, WriteKind},
+    InFlightAction, Precondition, Reducer,
+    record::{Executor, Lifecycle, Pod, StartDeadline, StartupPhase, Write, WriteKind},
 };
 use crate::{
     input::Grant,
     output::{Action, Cause, Notice, Why},
     plan::{Decision, Plan},
-    words::{ActionId, ExecutorId, Group},
+    types::{ActionId, ExecutorId, Group},
 };
 
-impl Fold<'_> {
-    pub(super) fn fold_issued(&mut self, plan: &Plan, first: ActionId) {
+impl Reducer<'_> {
+    pub(super) fn apply_issued(&mut self, plan: &Plan, first: ActionId) {
         for notice in &plan.notices {
-            self.fold_told(notice);
+            self.on_notice_sent(notice);
         }
         for id in &plan.withdrawn {
             self.drop_executor(*id);
         }
         for id in &plan.released {
-            self.spend_delete();
+            self.count_excess_delete();
             self.release(*id, Why::Shrink2, Cause::Shrunk);
         }
         for (group, olds) in &plan.rolls {
-            self.roll_issued(group, olds);
+            self.on_rollout_issued(group, olds);
         }
         for (id, group) in &plan.rolled {
-            let all = &mut *self.snapshot;
-            if let Some(facts) = all.groups.get_mut(group) {
-                let new = facts.rolls.remove(id).flatten();
-                let new = new.and_then(|new| all.executors.get(&new));
+            let snapshot = &mut *self.snapshot;
+            if let Some(state) = snapshot.groups.get_mut(group) {
+                let new = state.rolls.remove(id).flatten();
+                let new = new.and_then(|new| snapshot.executors.get(&new));
                 if new.is_some_and(Executor::is_queued) {
-                    facts.regains = facts.regains.max(facts.tally.well);
+                    state.required_healthy = state.required_healthy.max(state.tally.healthy);
                 }
             }
             self.release(*id, Why::Roll, Cause::Rolled);
@@ -40,47 +40,53 @@ impl Fold<'_> {
         for (action, decision) in (first.0..).map(ActionId).zip(&plan.decisions) {
             self.newest_action = action;
             match &decision.action {
-                Action::Create { .. } => self.create_issued(action, decision),
-                Action::Delete { .. } => self.delete_issued(action, decision),
+                Action::Create { .. } => self.on_create_issued(action, decision),
+                Action::Delete { .. } => self.on_delete_issued(action, decision),
                 Action::Resize { executor, .. } => {
-                    self.patch_issued(action, *executor, WriteKind::Resize);
+                    self.on_patch_issued(action, *executor, WriteKind::Resize);
                 }
                 Action::MarkFinished { executor, .. } => {
-                    self.patch_issued(action, *executor, WriteKind::Mark);
+                    self.on_patch_issued(action, *executor, WriteKind::MarkFinished);
                 }
-                Action::CreateClaim { name, group } => self.claim_issued(action, name, group),
-                Action::DeleteClaim { name } => self.claim_delete_issued(action, name),
+                Action::CreateClaim { name, group } => {
+                    self.on_claim_create_issued(action, name, group)
+                }
+                Action::DeleteClaim { name } => self.on_claim_delete_issued(action, name),
             }
         }
-        self.take_turns(plan);
+        self.update_fairness(plan);
     }
 
     /// GROW-2, END-2: who got the places of this plan, where there were too few.
-    fn take_turns(&mut self, plan: &Plan) {
+    fn update_fairness(&mut self, plan: &Plan) {
         if plan.dealt.is_some() {
-            self.dealt.clone_from(&plan.dealt);
+            self.last_allocated_group.clone_from(&plan.dealt);
         }
-        let creates = |decision: &&Decision| matches!(decision.action, Action::Create { .. });
-        let mut others = plan.decisions.iter().filter(|it| !creates(it)).peekable();
+        let is_create = |decision: &&Decision| matches!(decision.action, Action::Create { .. });
+        let mut others = plan
+            .decisions
+            .iter()
+            .filter(|decision| !is_create(decision))
+            .peekable();
         if others.peek().is_some() {
-            let full = self.governor.others_in_flight >= self.config.growing.max_in_flight;
-            self.cleaned = full && others.any(|decision| decision.why == Why::End2);
+            let full = self.limiter.others_in_flight >= self.config.growing.max_in_flight;
+            self.cleanup_goes_last = full && others.any(|decision| decision.why == Why::End2);
         }
     }
 
-    fn fold_told(&mut self, notice: &Notice) {
+    fn on_notice_sent(&mut self, notice: &Notice) {
         match notice {
             Notice::Started { executor, .. } => {
                 self.change(*executor, |_, executor| {
-                    executor.started_told = true;
-                    let notes = executor.notes.take();
-                    executor.notes = notes.filter(|notes| notes.disruption.is_some());
+                    executor.started_reported = true;
+                    let details = executor.details.take();
+                    executor.details = details.filter(|details| details.disruption.is_some());
                 });
             }
             Notice::Drain { executor, .. } => {
-                self.change(*executor, |all, executor| {
-                    if let Fate::Draining { asked, .. } = &mut executor.fate {
-                        *asked = Some(all.now.into());
+                self.change(*executor, |reducer, executor| {
+                    if let Lifecycle::Draining { notified_at, .. } = &mut executor.lifecycle {
+                        *notified_at = Some(reducer.now.into());
                     }
                 });
             }
@@ -89,7 +95,7 @@ impl Fold<'_> {
                     return;
                 }
                 let gone = self.change(*id, |_, executor| {
-                    executor.fate = Fate::Ended { told: true };
+                    executor.lifecycle = Lifecycle::Ended { reported: true };
                     executor.pod == Pod::Gone
                 });
                 if gone == Some(true) {
@@ -99,18 +105,20 @@ impl Fold<'_> {
             Notice::Refuse { executor } => {
                 self.refused.remove(executor);
             }
-            Notice::Raised(_) | Notice::Cleared(_) => self.told_findings = self.findings.clone(),
-            Notice::Backoff { group, until } => {
-                if let Some(facts) = self.groups.get_mut(group) {
-                    facts.startup.told = *until;
-                }
-                self.note_group(group);
+            Notice::Raised(_) | Notice::Cleared(_) => {
+                self.reported_findings = self.findings.clone()
             }
-            Notice::Halted => self.budget.halted_told = true,
+            Notice::Backoff { group, until } => {
+                if let Some(state) = self.groups.get_mut(group) {
+                    state.startup.reported_probe_at = *until;
+                }
+                self.refresh_group(group);
+            }
+            Notice::Halted => self.budget.halt_reported = true,
         }
     }
 
-    fn create_issued(&mut self, action: ActionId, decision: &Decision) {
+    fn on_create_issued(&mut self, action: ActionId, decision: &Decision) {
         let Action::Create {
             executor: id,
             group,
@@ -122,17 +130,17 @@ impl Fold<'_> {
         };
         let (id, template, now, config) = (*id, *template, self.now, self.config);
         let known = self.executors.get(&id).map(|executor| &executor.write);
-        let anew = known.is_none();
-        let unclear = matches!(known, Some(Write::Again { unclear: true, .. }));
-        self.begin(action, id, WriteKind::Create, Bound::Name, false);
-        if anew {
-            self.next = self.next.max(id.sequence.saturating_add(1));
+        let is_new = known.is_none();
+        let unclear = matches!(known, Some(Write::Retry { unclear: true, .. }));
+        self.track_action(action, id, WriteKind::Create, Precondition::Name, false);
+        if is_new {
+            self.next_sequence = self.next_sequence.max(id.sequence.saturating_add(1));
             let mut executor = Executor::new(self.groups.shared_key(group), template);
-            self.compare(&mut executor);
+            self.compare_template(&mut executor);
             let mut grant = Grant::default();
-            if let Some(facts) = self.groups.get_mut(group) {
-                executor.short_lives = facts.pace.take(now);
-                grant = facts.more.grant(config.group(group), template);
+            if let Some(state) = self.groups.get_mut(group) {
+                executor.quick_exits = state.restart_backoff.take(now);
+                grant = state.extra_resources.grant(config.group(group), template);
             }
             if !claims.is_empty() || grant != Grant::default() {
                 executor.with_extra(|extra| {
@@ -147,26 +155,28 @@ impl Fold<'_> {
                 executor.write.send(action, WriteKind::Create, now);
             });
         }
-        let all = &mut *self.snapshot;
-        let counts = |id: &ExecutorId| all.executors.get(id).is_some_and(Executor::counts);
-        let Some(facts) = all.groups.get_mut(group) else {
+        let snapshot = &mut *self.snapshot;
+        let counts = |id: &ExecutorId| snapshot.executors.get(id).is_some_and(Executor::counts);
+        let Some(state) = snapshot.groups.get_mut(group) else {
             return;
         };
-        facts.batch_use(config, now);
+        state.count_batch_create(config, now);
         // What may be there already is no probe.
         if !unclear {
-            facts.startup.asked_for(&config.failing, now, id, anew);
+            state
+                .startup
+                .on_create_issued(&config.failing, now, id, is_new);
         }
         if decision.why == Why::Roll {
-            facts.surge(id, counts);
+            state.assign_replacement(id, counts);
         }
-        if anew {
-            facts.left = facts.left.saturating_sub(1);
-            facts.tries(config.group(group), id, template);
+        if is_new {
+            state.reserved_slots = state.reserved_slots.saturating_sub(1);
+            state.record_template_probe(config.group(group), id, template);
         }
     }
 
-    fn delete_issued(&mut self, action: ActionId, decision: &Decision) {
+    fn on_delete_issued(&mut self, action: ActionId, decision: &Decision) {
         let Action::Delete {
             executor: id,
             uid,
@@ -175,49 +185,53 @@ impl Fold<'_> {
         else {
             return;
         };
-        let (id, why, now) = (*id, decision.why, self.now);
-        let bound = match (uid, revision) {
-            (_, Some(_)) => Bound::Revision,
-            (Some(_), None) => Bound::Uid,
-            (None, None) => Bound::Name,
+        let (id, rule, now) = (*id, decision.why, self.now);
+        let precondition = match (uid, revision) {
+            (_, Some(_)) => Precondition::Revision,
+            (Some(_), None) => Precondition::Uid,
+            (None, None) => Precondition::Name,
         };
-        let orphan = why == Why::See3;
-        self.begin(action, id, WriteKind::Delete, bound, orphan);
+        let orphan = rule == Why::See3;
+        self.track_action(action, id, WriteKind::Delete, precondition, orphan);
         if orphan {
-            return self.write_orphan(id, |write| write.send(action, WriteKind::Delete, now));
+            return self
+                .change_orphan_write(id, |write| write.send(action, WriteKind::Delete, now));
         }
-        self.change(id, |all, executor| {
+        self.change(id, |reducer, executor| {
             executor.delete_issued = true;
             // SHRINK-1, and a lowered target with no engine: decided by this very plan.
-            if matches!(executor.fate, Fate::Wanted) {
-                let given_up = matches!(why, Why::Claim | Why::Grow6);
-                let cause = match executor.patience(all.config, now) {
-                    Patience::Over(cause) if why == Why::Grow6 => cause,
-                    _ if given_up => Cause::Released,
+            if matches!(executor.lifecycle, Lifecycle::Wanted) {
+                let cannot_start = matches!(rule, Why::Claim | Why::Grow6);
+                let cause = match executor.start_deadline(reducer.config, now) {
+                    StartDeadline::Expired(cause) if rule == Why::Grow6 => cause,
+                    _ if cannot_start => Cause::Released,
                     _ => Cause::Shrunk,
                 };
-                let trial = executor.seen().and_then(|seen| seen.trial);
+                let startup_phase = executor.seen().and_then(|seen| seen.startup_phase);
                 // CLAIM: whose image is pulled has its volumes.
-                if why == Why::Grow6
-                    && matches!(trial, Some(Trial::Starts | Trial::VolumeElsewhere))
+                if rule == Why::Grow6
+                    && matches!(
+                        startup_phase,
+                        Some(StartupPhase::Starting | StartupPhase::VolumeNodeConflict)
+                    )
                     && matches!(cause, Cause::StartTimeout | Cause::Released)
                 {
-                    all.claims_let_nobody_start(executor.claims());
+                    reducer.mark_claims_suspect(executor.claims());
                 }
-                if !given_up {
-                    all.spend_delete();
+                if !cannot_start {
+                    reducer.count_excess_delete();
                 }
-                executor.fate = Fate::Condemned {
-                    why,
+                executor.lifecycle = Lifecycle::MarkedForDeletion {
+                    rule,
                     cause,
                     precondition: *revision,
                     drained: false,
-                    then: None,
+                    deferred: None,
                 };
-                if executor.fate.leaves_its_place()
-                    && let Some(facts) = all.groups.get_mut(&executor.group)
+                if executor.lifecycle.reserves_slot()
+                    && let Some(state) = reducer.groups.get_mut(&executor.group)
                 {
-                    facts.left += 1;
+                    state.reserved_slots += 1;
                 }
             }
             executor.write.send(action, WriteKind::Delete, now);
@@ -225,60 +239,60 @@ impl Fold<'_> {
     }
 
     /// SHRINK-5: an excess has taken one more.
-    fn spend_delete(&mut self) {
+    fn count_excess_delete(&mut self) {
         let now = self.now;
         if let Some(budget) = self.config.shrinking.max_deletes {
-            self.deletes.note(now, budget.every);
+            self.excess_deletes.record(now, budget.every);
         }
     }
 
     /// ROLL: these are to be replaced; where the group's turn has come, it is over with that.
-    fn roll_issued(&mut self, group: &Group, olds: &[ExecutorId]) {
+    fn on_rollout_issued(&mut self, group: &Group, olds: &[ExecutorId]) {
         let (now, every) = (self.now, self.config.group(group).roll.every);
-        let all = &mut *self.snapshot;
-        let there = |id: &ExecutorId| all.executors.get(id).is_some_and(Executor::counts);
-        let Some(facts) = all.groups.get_mut(group) else {
+        let snapshot = &mut *self.snapshot;
+        let counts = |id: &ExecutorId| snapshot.executors.get(id).is_some_and(Executor::counts);
+        let Some(state) = snapshot.groups.get_mut(group) else {
             return;
         };
-        let rolls = facts.rolls.iter().filter(|(id, _)| there(id));
+        let rolls = state.rolls.iter().filter(|(id, _)| counts(id));
         let rolls = rolls.map(|(id, new)| (*id, *new));
-        facts.rolls = rolls.chain(olds.iter().map(|id| (*id, None))).collect();
+        state.rolls = rolls.chain(olds.iter().map(|id| (*id, None))).collect();
         if !olds.is_empty() {
-            facts.regains = 0;
+            state.required_healthy = 0;
         }
         if let Some(every) = every {
-            facts.turn_over(now, every);
+            state.advance_rollout_schedule(now, every);
         }
     }
 
-    fn patch_issued(&mut self, action: ActionId, id: ExecutorId, sort: WriteKind) {
-        self.begin(action, id, sort, Bound::Uid, false);
-        self.change(id, |all, executor| {
-            executor.write.send(action, sort, all.now);
+    fn on_patch_issued(&mut self, action: ActionId, id: ExecutorId, kind: WriteKind) {
+        self.track_action(action, id, kind, Precondition::Uid, false);
+        self.change(id, |reducer, executor| {
+            executor.write.send(action, kind, reducer.now);
         });
     }
 
-    fn begin(
+    fn track_action(
         &mut self,
         action: ActionId,
         executor: ExecutorId,
-        sort: WriteKind,
-        bound: Bound,
+        kind: WriteKind,
+        precondition: Precondition,
         orphan: bool,
     ) {
-        match sort {
-            WriteKind::Create => self.governor.creates_in_flight += 1,
-            WriteKind::Delete | WriteKind::Mark | WriteKind::Resize => {
-                self.governor.others_in_flight += 1
+        match kind {
+            WriteKind::Create => self.limiter.creates_in_flight += 1,
+            WriteKind::Delete | WriteKind::MarkFinished | WriteKind::Resize => {
+                self.limiter.others_in_flight += 1
             }
         }
-        let open = Open {
+        let in_flight = InFlightAction {
             executor,
             at: self.now,
-            sort,
+            kind,
             orphan,
-            bound,
+            precondition,
         };
-        self.actions.insert(action, open);
+        self.actions.insert(action, in_flight);
     }
 }

@@ -1,19 +1,20 @@
 //! LIVE-1, LIVE-2: whether this controller may act: the lease, and the incarnation and the listing that go with it.
 
 use super::{
-    Fold, choices::Choices, costs::Used, gang::Gang, groups::GroupFacts, startup::Backoff,
+    Reducer, costs::UsageMeter, fallbacks::TemplateSelection, gang::Gang, groups::GroupState,
+    startup::Backoff,
 };
 use crate::{
     config::Living,
     input::{Failure, LeaseNews, Memory},
     plan::Finding,
-    words::{Moment, Span, Time},
+    types::{Moment, Span, Time},
 };
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, mem::take, sync::Arc};
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Leading {
+pub(crate) struct Leadership {
     /// Which life of the controller this is; 0 before it held the lease.
     pub incarnation: u32,
     /// The lease is ours until then.
@@ -23,22 +24,25 @@ pub(crate) struct Leading {
     /// A listing that was asked for since then was applied.
     pub synced: bool,
     /// The incarnation is higher than the lease says: to be written there before anything is made.
-    pub write_back: bool,
+    #[serde(rename = "write_back")]
+    pub needs_write_back: bool,
     /// LIVE-2: what the Lease said when this controller last read or wrote it, but for ages.
     #[serde(default)]
-    pub says: Arc<Memory>,
+    #[serde(rename = "says")]
+    pub checkpoint: Arc<Memory>,
     /// There can be no lease: its namespace is missing, and with it all that was in there.
     #[serde(default)]
-    pub nowhere: bool,
+    #[serde(rename = "nowhere")]
+    pub namespace_missing: bool,
 }
 
-impl Leading {
+impl Leadership {
     pub fn is_held(&self) -> bool {
         self.held_until.is_some()
     }
 
     pub fn may_act(&self, now: Time) -> bool {
-        self.synced && !self.write_back && now <= self.not_after() && self.is_held()
+        self.synced && !self.needs_write_back && now <= self.not_after() && self.is_held()
     }
 
     /// No effect begins after this.
@@ -58,72 +62,73 @@ impl Leading {
     }
 }
 
-impl GroupFacts {
+impl GroupState {
     /// Nothing is known any more of what incarnations write down for each other; but who needs more memory needs it still (MORE).
-    fn forget(&mut self) {
+    fn reset_for_restore(&mut self) {
         self.failures = 0;
         // What the engine was told, it knows.
-        self.startup.told = take(&mut self.startup).told;
+        self.startup.reported_probe_at = take(&mut self.startup).reported_probe_at;
         self.gang = Gang::default();
         // NEXT: others may have had another template in use.
-        self.choices = Choices::default();
+        self.templates = TemplateSelection::default();
     }
 }
 
-impl Fold<'_> {
-    pub(super) fn fold_lease(&mut self, news: &LeaseNews) {
-        self.leading.nowhere = *news == LeaseNews::Failed(Failure::Server(404));
-        match news {
+impl Reducer<'_> {
+    pub(super) fn apply_lease_event(&mut self, event: &LeaseNews) {
+        self.leadership.namespace_missing = *event == LeaseNews::Failed(Failure::Server(404));
+        match event {
             LeaseNews::Held {
                 incarnation,
                 until,
                 memory,
             } => {
-                self.governor.reachable();
+                self.limiter.on_reachable();
                 self.findings.clear(&Finding::Superseded);
-                let before = self.leading.incarnation;
+                let before = self.leadership.incarnation;
                 self.begin_incarnation(
-                    (*incarnation).max(self.leading.incarnation.saturating_add(1)),
+                    (*incarnation).max(self.leadership.incarnation.saturating_add(1)),
                 );
-                self.leading.write_back = self.leading.incarnation > *incarnation;
-                self.leading.held_until = Some(*until);
-                self.leading.since = self.now;
-                self.leading.synced = false;
+                self.leadership.needs_write_back = self.leadership.incarnation > *incarnation;
+                self.leadership.held_until = Some(*until);
+                self.leadership.since = self.now;
+                self.leadership.synced = false;
                 // Whoever had it before remembers for itself, unless another has begun an incarnation since, and written something.
-                let says = memory.without_ages();
-                let others = *incarnation > before.saturating_add(1) && says != *self.leading.says;
-                self.leading.says = Arc::new(says);
-                if before == 0 || others {
-                    self.remember(memory);
+                let checkpoint = memory.without_ages();
+                let changed_by_other = *incarnation > before.saturating_add(1)
+                    && checkpoint != *self.leadership.checkpoint;
+                self.leadership.checkpoint = Arc::new(checkpoint);
+                if before == 0 || changed_by_other {
+                    self.restore_checkpoint(memory);
                 }
             }
             LeaseNews::Renewed { until } => {
-                self.governor.reachable();
-                if self.leading.is_held() {
-                    self.leading.held_until = Some(*until);
-                    self.leading.write_back = false;
+                self.limiter.on_reachable();
+                if self.leadership.is_held() {
+                    self.leadership.held_until = Some(*until);
+                    self.leadership.needs_write_back = false;
                 }
             }
-            LeaseNews::HeldByOther | LeaseNews::Lost | LeaseNews::Gone => self.leading.lose(),
+            LeaseNews::HeldByOther | LeaseNews::Lost | LeaseNews::Gone => self.leadership.lose(),
             LeaseNews::Failed(_) => {}
         }
         // The news may be older than the lease's end.
         let now = self.now;
-        self.leading.advance(now);
+        self.leadership.advance(now);
     }
 
     /// LIVE-2: what the last incarnation wrote down. It holds in place of what this controller knew when it led before.
-    fn remember(&mut self, memory: &Memory) {
+    fn restore_checkpoint(&mut self, memory: &Memory) {
         let (config, now) = (self.config, self.now);
         // COST: a driver of an earlier version counts nothing.
         let counted = memory.counted.is_some();
-        self.change_groups(|_, facts| {
-            facts.forget();
+        self.change_groups(|_, state| {
+            state.reset_for_restore();
             if counted {
-                facts.used = Used::from(now);
+                state.used = UsageMeter::starting_at(now);
             }
         });
-        self.budget.load(config, now, memory);
+        self.budget.restore(config, now, memory);
         for (group, _) in &memory.failures {
             self.groups.get_or_new(group).failures += 1;
         }
@@ -134,52 +139,52 @@ impl Fold<'_> {
         }
         for (group, backoff) in &memory.backoffs {
             let startup = &mut self.groups.get_or_new(group).startup;
-            startup.backoff = Some(Backoff::recall(now, backoff));
+            startup.backoff = Some(Backoff::restore(now, backoff));
         }
-        self.remember_groups(memory);
+        self.restore_groups(memory);
         // One that sleeps is woken where it was left awake: with no targets that it sleeps on with.
-        let awake = self.rest.asleep.then(BTreeMap::new);
-        self.rest.left = memory.asleep.clone().or(awake);
-        for id in self.those(|_| true) {
+        let wake_targets = self.idle_state.asleep.then(BTreeMap::new);
+        self.idle_state.saved_targets = memory.asleep.clone().or(wake_targets);
+        for id in self.ids_where(|_| true) {
             if counted {
-                self.count_past(config, id);
+                self.accrue_adopted_usage(config, id);
             }
-            self.settle_fate(id);
+            self.sync_lifecycle(id);
             // FAIL-2: it may have proven itself since that was written down.
             self.change(id, |_, _| ());
         }
-        self.note_groups();
+        self.refresh_groups();
     }
 
     /// SEE-3: a later incarnation acts for this fleet.
-    pub(super) fn superseded(&mut self) {
-        self.leading.lose();
+    pub(super) fn on_superseded(&mut self) {
+        self.leadership.lose();
         self.findings.raise(Finding::Superseded);
     }
 
     /// A whole listing that was asked for at `started` is about to be applied; `highest` is the highest incarnation in
     /// it. Says whether it is the first since the lease was taken.
     pub(super) fn sync(&mut self, started: Time, highest: u32) -> bool {
-        if !self.leading.is_held() || self.leading.synced || started < self.leading.since {
+        if !self.leadership.is_held() || self.leadership.synced || started < self.leadership.since {
             return false;
         }
-        if highest >= self.leading.incarnation {
+        if highest >= self.leadership.incarnation {
             self.begin_incarnation(highest.saturating_add(1));
-            self.leading.write_back = true;
+            self.leadership.needs_write_back = true;
         }
-        self.leading.synced = true;
+        self.leadership.synced = true;
         true
     }
 
     /// What is derived of executors depends on which incarnation runs.
     fn begin_incarnation(&mut self, incarnation: u32) {
-        let before = self.keys(self.executors.keys().copied());
-        if self.leading.incarnation > 0 && self.next > 1 {
-            let (last, next) = (self.leading.incarnation, self.next);
+        let before = self.collect_index_keys(self.executors.keys().copied());
+        if self.leadership.incarnation > 0 && self.next_sequence > 1 {
+            let (last, next) = (self.leadership.incarnation, self.next_sequence);
             self.issued.insert(last, next);
         }
-        self.leading.incarnation = incarnation;
-        self.next = 1;
-        self.keys_changed(before);
+        self.leadership.incarnation = incarnation;
+        self.next_sequence = 1;
+        self.reindex_all(before);
     }
 }

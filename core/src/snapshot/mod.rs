@@ -6,72 +6,72 @@
 //! 2. An executor's `record` is written in `change` alone.
 //! 3. What is derived from it follows there: the `index`, the counts of its group, its node, its claims.
 
-mod answers;
 mod budget;
 mod cause;
 mod change;
-mod charge;
-mod choices;
-mod claiming;
+mod claim_updates;
 pub(crate) mod claims;
 pub(crate) mod classify;
 mod configure;
 mod costs;
+mod desired;
 mod early;
+mod extra_resources;
+mod failures;
+mod fallbacks;
 mod findings;
 mod gang;
-pub(crate) mod governor;
 pub(crate) mod groups;
 mod index;
 mod issued;
 mod lease;
-mod listing;
-mod meets;
-mod more;
+pub(crate) mod limiter;
+mod list;
+mod matching;
 mod nodes;
+mod observe;
 mod orphans;
-mod pace;
 mod recent;
 pub(crate) mod record;
 mod records;
-mod seeing;
+mod responses;
+mod restart_backoff;
 pub(crate) mod startup;
 mod tombstones;
 mod view;
-mod wishes;
 
-pub(crate) use charge::MemoryMark;
 pub use costs::Spent;
-pub(crate) use governor::wait;
-pub(crate) use index::{LAST, Rank, first_after};
+pub(crate) use failures::CheckpointFingerprint;
+pub(crate) use index::{MAX_ID, Rank, first_after};
+pub(crate) use limiter::retry_delay;
 
 use crate::{
     config::Config,
     input::{Grant, Input, Shutdown, WatchEvent},
     output::Why,
     plan::{Finding, InUse, Plan},
-    words::{ActionId, ExecutorId, Group, Name, Revision, Span, Time, Uid},
+    types::{ActionId, ExecutorId, Group, Name, Revision, Span, Time, Uid},
 };
-use budget::Budget;
+use budget::FailureBudget;
 use claims::Claims;
-use costs::{Past, Rest};
+use costs::{IdleState, PastUsage};
 use findings::Findings;
-use governor::Governor;
-use groups::GroupFacts;
+use groups::GroupState;
 use im::{OrdMap, OrdSet};
-use index::{Indices, Keys};
-use lease::Leading;
+use index::{IndexKeys, Indices};
+use lease::Leadership;
+use limiter::ConcurrencyLimiter;
 use nodes::Nodes;
 use orphans::OrphanPod;
-use recent::Recent;
-use record::{Early, Executor, Fate, Tombstone, Write};
+use recent::RecentEvents;
+use record::{EarlyRegistration, Executor, Lifecycle, Tombstone, Write};
 use records::Records;
 use serde::{Deserialize, Serialize};
 use std::ops::{Deref, DerefMut};
-use view::{Sight, View};
+use view::{View, ViewSource};
 
 /// So many groups that are gone are known by name: late pods are of the last ones.
-const MOST_NAMED: usize = 10_000;
+const MAX_REMOVED_GROUPS: usize = 10_000;
 
 /// What changes a snapshot.
 ///
@@ -95,73 +95,87 @@ pub struct Snapshot {
     pub(crate) fleet: Name,
     pub(crate) now: Time,
     /// The next sequence of this incarnation.
-    pub(crate) next: u32,
+    #[serde(rename = "next")]
+    pub(crate) next_sequence: u32,
     /// Incarnations that this controller has been, with the sequence that each would have given out next.
     issued: OrdMap<u32, u32>,
     pub(crate) executors: Records<ExecutorId, Executor>,
     pub(crate) index: Indices,
-    pub(crate) groups: Records<Group, GroupFacts>,
+    pub(crate) groups: Records<Group, GroupState>,
     /// Groups that are forgotten, and that the engine had named: a late pod of theirs is of no unknown group.
     #[serde(default)]
-    named: OrdSet<Group>,
+    #[serde(rename = "named")]
+    removed_groups: OrdSet<Group>,
     #[serde(rename = "strays")]
     pub(crate) orphans: OrdMap<ExecutorId, OrphanPod>,
     /// Ids that have ended, or were not taken in, and that an older listing or event might still show.
     #[serde(rename = "removed")]
     tombstones: OrdMap<ExecutorId, Tombstone>,
     /// Executors of earlier incarnations that were adopted and have ended: what shows under their names is a ghost.
-    spent: OrdSet<ExecutorId>,
+    #[serde(rename = "spent")]
+    ended_adopted: OrdSet<ExecutorId>,
     /// Registered, and neither seen nor issued by this controller.
-    pub(crate) early: OrdMap<ExecutorId, Early>,
+    pub(crate) early: OrdMap<ExecutorId, EarlyRegistration>,
     /// To be told missing, though nothing else was known of them (END-3).
     pub(crate) missing: OrdSet<ExecutorId>,
     /// To be told that they are not wanted (SHRINK-3).
     pub(crate) refused: OrdSet<ExecutorId>,
     /// Effects under way.
-    actions: OrdMap<ActionId, Open>,
+    actions: OrdMap<ActionId, InFlightAction>,
     newest_action: ActionId,
     pub(crate) claims: Claims,
     /// GROW-7.
     #[serde(default)]
     pub(crate) nodes: Nodes,
     /// When an excess took executors (SHRINK-5); oldest first.
-    pub(crate) deletes: Recent,
+    #[serde(rename = "deletes")]
+    pub(crate) excess_deletes: RecentEvents,
     pub(crate) findings: Findings,
-    pub(crate) told_findings: Findings,
+    #[serde(rename = "told_findings")]
+    pub(crate) reported_findings: Findings,
     /// The group that was dealt the last new executor: the next round begins after it (GROW-2).
-    pub(crate) dealt: Option<Group>,
+    #[serde(rename = "dealt")]
+    pub(crate) last_allocated_group: Option<Group>,
     /// END-2: the last plan that had too few places for all effects cleaned up what has ended: others come first now.
-    pub(crate) cleaned: bool,
-    pub(crate) governor: Governor,
-    pub(crate) budget: Budget,
-    pub(crate) leading: Leading,
+    #[serde(rename = "cleaned")]
+    pub(crate) cleanup_goes_last: bool,
+    #[serde(rename = "governor")]
+    pub(crate) limiter: ConcurrencyLimiter,
+    pub(crate) budget: FailureBudget,
+    #[serde(rename = "leading")]
+    pub(crate) leadership: Leadership,
     pub(crate) view: View,
     pub(crate) desired_known: bool,
     pub(crate) suspended: bool,
-    pub(crate) closing: Option<Shutdown>,
+    #[serde(rename = "closing")]
+    pub(crate) shutdown: Option<Shutdown>,
     /// COST.
     #[serde(default)]
-    pub(crate) rest: Rest,
+    #[serde(rename = "rest")]
+    pub(crate) idle_state: IdleState,
     #[serde(default)]
-    past: Past,
+    #[serde(rename = "past")]
+    past_usage: PastUsage,
 }
 
 /// An effect under way.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
-struct Open {
+struct InFlightAction {
     executor: ExecutorId,
     /// When it was issued.
     at: Time,
-    sort: record::WriteKind,
+    #[serde(rename = "sort")]
+    kind: record::WriteKind,
     /// It is about an orphan pod, not about the executor of that id.
     #[serde(rename = "stray")]
     orphan: bool,
-    bound: Bound,
+    #[serde(rename = "bound")]
+    precondition: Precondition,
 }
 
 /// What an effect's precondition is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-enum Bound {
+enum Precondition {
     /// None: whatever has the name.
     Name,
     Uid,
@@ -169,12 +183,12 @@ enum Bound {
 }
 
 /// A snapshot that takes something in, by these knobs.
-struct Fold<'a> {
+struct Reducer<'a> {
     config: &'a Config,
     snapshot: &'a mut Snapshot,
 }
 
-impl Deref for Fold<'_> {
+impl Deref for Reducer<'_> {
     type Target = Snapshot;
 
     fn deref(&self) -> &Snapshot {
@@ -182,7 +196,7 @@ impl Deref for Fold<'_> {
     }
 }
 
-impl DerefMut for Fold<'_> {
+impl DerefMut for Reducer<'_> {
     fn deref_mut(&mut self) -> &mut Snapshot {
         self.snapshot
     }
@@ -198,36 +212,36 @@ impl Snapshot {
     /// Nothing known of the fleet of that name.
     #[must_use]
     pub fn new(config: &Config, fleet: Name) -> Self {
-        let mut nothing = Self {
+        let mut snapshot = Self {
             fleet,
             ..Self::default()
         };
-        let governor = &mut nothing.governor;
-        governor.window = governor.window.min(config.growing.max_in_flight);
-        nothing
+        let limiter = &mut snapshot.limiter;
+        limiter.window = limiter.window.min(config.growing.max_in_flight);
+        snapshot
     }
 
     /// Folds one change in. O(log n), but for listings and wishes about whole groups, which are O(n).
     pub fn apply(&mut self, config: &Config, at: Time, change: Change<'_>) {
-        let mut fold = self.fold(config);
-        fold.advance(at);
+        let mut reducer = self.reducer(config);
+        reducer.advance(at);
         match change {
-            Change::Input(input) => fold.fold_input(input),
-            Change::Issued { plan, first } => fold.fold_issued(plan, first),
+            Change::Input(input) => reducer.apply_input(input),
+            Change::Issued { plan, first } => reducer.apply_issued(plan, first),
         }
-        fold.settle_choices();
+        reducer.sync_active_templates();
     }
 
-    fn fold<'a>(&'a mut self, config: &'a Config) -> Fold<'a> {
+    fn reducer<'a>(&'a mut self, config: &'a Config) -> Reducer<'a> {
         let snapshot = self;
-        Fold { config, snapshot }
+        Reducer { config, snapshot }
     }
 
     /// The executors of which that holds, by id.
-    fn those(&self, holds: impl Fn(&Executor) -> bool) -> Vec<ExecutorId> {
-        let those = self.executors.iter();
-        let those = those.filter(|(_, executor)| holds(executor));
-        those.map(|(id, _)| *id).collect()
+    fn ids_where(&self, predicate: impl Fn(&Executor) -> bool) -> Vec<ExecutorId> {
+        let entries = self.executors.iter();
+        let entries = entries.filter(|(_, executor)| predicate(executor));
+        entries.map(|(id, _)| *id).collect()
     }
 
     /// The revision of the last listing that was applied: everything up to it is known (SEE-2).
@@ -237,14 +251,14 @@ impl Snapshot {
     }
 
     /// A listing is asked for now: the server answers with no less than it has shown by now.
-    pub(crate) fn listing_asked(&mut self) {
+    pub(crate) fn on_list_requested(&mut self) {
         self.view.floor = self.view.newest.map(|newest| (self.now, newest));
     }
 
     /// Whether this controller gave out that id, in whatever incarnation.
-    fn is_own(&self, id: ExecutorId) -> bool {
-        match id.incarnation == self.leading.incarnation {
-            true => id.sequence < self.next,
+    fn was_issued(&self, id: ExecutorId) -> bool {
+        match id.incarnation == self.leadership.incarnation {
+            true => id.sequence < self.next_sequence,
             false => self.issued.get(&id.incarnation) > Some(&id.sequence),
         }
     }
@@ -252,25 +266,26 @@ impl Snapshot {
     /// Whether the fleet never had that executor. Of those that other controllers gave out, nobody here can say so.
     #[must_use]
     pub fn never_issued(&self, id: ExecutorId) -> bool {
-        let incarnation = self.leading.incarnation;
-        let would_know = id.incarnation >= incarnation || self.issued.contains_key(&id.incarnation);
-        self.leading.synced && would_know && !self.is_ours(id)
+        let incarnation = self.leadership.incarnation;
+        let is_knowable =
+            id.incarnation >= incarnation || self.issued.contains_key(&id.incarnation);
+        self.leadership.synced && is_knowable && !self.is_known_id(id)
     }
 
     /// Whether this controller gave out that id, or has adopted who has it.
-    fn is_ours(&self, id: ExecutorId) -> bool {
-        self.is_own(id) || self.spent.contains(&id) || self.orphans.contains_key(&id)
+    fn is_known_id(&self, id: ExecutorId) -> bool {
+        self.was_issued(id) || self.ended_adopted.contains(&id) || self.orphans.contains_key(&id)
     }
 
     /// LIVE-1: a group that nobody ever wanted has executors; SHRINK-4: one that is gone in all respects is forgotten.
-    fn note_group(&mut self, group: &Group) {
-        let Some(facts) = self.groups.get(group) else {
+    fn refresh_group(&mut self, group: &Group) {
+        let Some(state) = self.groups.get(group) else {
             return;
         };
-        let nameless = || !facts.stated && !self.named.contains(group);
-        let unknown = self.desired_known && !facts.tally.is_empty() && nameless();
+        let never_declared = || !state.declared && !self.removed_groups.contains(group);
+        let unknown = self.desired_known && !state.tally.is_empty() && never_declared();
         // What an earlier incarnation knew of it holds until the engine has spoken, and is for the next one where that is left all.
-        if facts.is_gone() && self.desired_known && self.closing != Some(Shutdown::Leave) {
+        if state.is_gone() && self.desired_known && self.shutdown != Some(Shutdown::Leave) {
             self.forget_group(group);
         }
         if unknown || !self.findings.is_empty() {
@@ -281,38 +296,38 @@ impl Snapshot {
 
     /// SHRINK-4: it is gone. What the engine was told of it is taken back first.
     fn forget_group(&mut self, group: &Group) {
-        let is_quiet = |facts: &GroupFacts| facts.startup.is_quiet();
-        if !self.groups.get(group).is_some_and(is_quiet) {
-            self.groups.change(group, |facts| facts.startup.forget());
+        let has_no_failures = |state: &GroupState| state.startup.has_no_failures();
+        if !self.groups.get(group).is_some_and(has_no_failures) {
+            self.groups.change(group, |state| state.startup.clear());
         }
-        let is_over = |facts: &&GroupFacts| facts.is_forgettable(self.now);
-        let Some(facts) = self.groups.get(group).filter(is_over) else {
+        let can_remove = |state: &&GroupState| state.is_removable(self.now);
+        let Some(state) = self.groups.get(group).filter(can_remove) else {
             return;
         };
-        if facts.stated {
-            self.named.insert(group.clone());
+        if state.declared {
+            self.removed_groups.insert(group.clone());
         }
         // Engines may have a group for each of their jobs.
-        if self.named.len() > MOST_NAMED
-            && let Some(one) = self.named.get_min().cloned()
+        if self.removed_groups.len() > MAX_REMOVED_GROUPS
+            && let Some(name) = self.removed_groups.get_min().cloned()
         {
-            self.named.remove(&one);
+            self.removed_groups.remove(&name);
         }
         self.groups.remove(group);
     }
 
     /// Forgets those that are gone by now.
-    fn note_groups(&mut self) {
+    fn refresh_groups(&mut self) {
         let groups: Vec<Group> = self.groups.keys().cloned().collect();
-        groups.iter().for_each(|group| self.note_group(group));
+        groups.iter().for_each(|group| self.refresh_group(group));
     }
 
     /// Changes what is known of each group.
-    fn change_groups(&mut self, change: impl Fn(&Group, &mut GroupFacts)) {
+    fn change_groups(&mut self, change: impl Fn(&Group, &mut GroupState)) {
         let groups: Vec<Group> = self.groups.keys().cloned().collect();
         for group in groups {
-            self.groups.change(&group, |facts| change(&group, facts));
-            self.note_group(&group);
+            self.groups.change(&group, |state| change(&group, state));
+            self.refresh_group(&group);
         }
     }
 
@@ -325,7 +340,7 @@ impl Snapshot {
     /// Which life of the controller this is; 0 before it held the lease.
     #[must_use]
     pub fn incarnation(&self) -> u32 {
-        self.leading.incarnation
+        self.leadership.incarnation
     }
 
     /// All executors that are not forgotten, by id.
@@ -355,44 +370,48 @@ impl Snapshot {
     /// said what it wants.
     #[must_use]
     pub fn is_acting(&self) -> bool {
-        self.leading.may_act(self.now) && self.desired_known
+        self.leadership.may_act(self.now) && self.desired_known
     }
 
     /// The nodes that new executors are not made for, since others failed there, by name, and until when (GROW-7).
     pub fn nodes_left_out(&self) -> impl Iterator<Item = (&Name, Time)> {
-        self.nodes.left_out(self.now)
+        self.nodes.excluded(self.now)
     }
 
     /// The groups whose new executors are made from a fallback now, since those before it find no place (NEXT).
     pub fn fallbacks_in_use(&self) -> impl Iterator<Item = (&Group, InUse)> {
         let groups = self.groups.iter();
-        groups.filter_map(|(group, facts)| Some((group, facts.choices.in_use()?)))
+        groups.filter_map(|(group, state)| Some((group, state.templates.in_use()?)))
     }
 
     /// The groups with executors that wait for their turn in a queue, and how many (GROW-6).
     pub fn queued(&self) -> impl Iterator<Item = (&Group, u64)> {
-        let queued = |facts: &GroupFacts| u64::from(facts.tally.queued);
+        let queued = |state: &GroupState| u64::from(state.tally.queued);
         let groups = self.groups.iter();
-        let groups = groups.map(move |(group, facts)| (group, queued(facts)));
+        let groups = groups.map(move |(group, state)| (group, queued(state)));
         groups.filter(|(_, queued)| *queued > 0)
     }
 
     /// The groups that have let all executors go, since they had too few to be of use, and when each is tried again (GANG).
     pub fn given_back(&self) -> impl Iterator<Item = (&Group, Time)> {
         let groups = self.groups.iter();
-        groups.filter_map(|(group, facts)| Some((group, facts.gang.rests_until(self.now)?)))
+        groups.filter_map(|(group, state)| Some((group, state.gang.cooldown_until(self.now)?)))
     }
 
     /// Until when an effect on that executor, or on a pod of its name, is waited for (SEE-5); None: there is none.
-    pub(crate) fn open_until(&self, config: &Config, id: ExecutorId) -> Option<Time> {
-        let open = self.actions.values().filter(|open| open.executor == id);
-        open.map(|open| open.at.after(config.ending.stuck_after))
+    pub(crate) fn in_flight_until(&self, config: &Config, id: ExecutorId) -> Option<Time> {
+        let actions = self
+            .actions
+            .values()
+            .filter(|actions| actions.executor == id);
+        actions
+            .map(|action| action.at.after(config.ending.stuck_after))
             .max()
             .filter(|until| *until > self.now)
     }
 
     /// Whether no effect is under way.
-    pub(crate) fn has_nothing_open(&self) -> bool {
+    pub(crate) fn has_no_in_flight_actions(&self) -> bool {
         self.actions.is_empty() && self.claims.actions.is_empty()
     }
 
@@ -400,22 +419,22 @@ impl Snapshot {
     /// deleted. None: there is something to wait for.
     pub(crate) fn empties_at(&self, config: &Config) -> Option<Time> {
         let nothing_else = self.orphans.is_empty()
-            && self.has_nothing_open()
+            && self.has_no_in_flight_actions()
             && self.claims.all.values().all(|claim| claim.deleting);
         if !nothing_else {
             return None;
         }
         let mut executors = self.executors.values();
         executors.try_fold(Time::default(), |last, executor| {
-            Some(last.max(executor.lingers_until(config)?))
+            Some(last.max(executor.shutdown_wait_deadline(config)?))
         })
     }
 
     /// From when on only a new listing tells what became of some executor (END-3, SEE-5).
-    pub(crate) fn wants_listing_at(&self, config: &Config) -> Option<Time> {
+    pub(crate) fn relist_due_at(&self, config: &Config) -> Option<Time> {
         // SEE-5: only a new listing tells what became of the delete of an orphan, too.
         let stuck = self.index.orphan_stuck.get_min();
-        if !self.index.listing.is_empty() || stuck.is_some_and(|(at, _)| *at <= self.now) {
+        if !self.index.relist.is_empty() || stuck.is_some_and(|(at, _)| *at <= self.now) {
             return Some(self.now);
         }
         let (early, _) = self.index.early.get_min()?;
@@ -429,32 +448,37 @@ impl Snapshot {
     pub fn check_indices(&self, config: &Config) -> Result<(), String> {
         let mut scan = self.clone();
         scan.index = Indices::default();
-        scan.index.early = self.early.iter().map(|(id, it)| (it.at, *id)).collect();
-        scan.nodes.nobody_runs();
+        scan.index.early = self
+            .early
+            .iter()
+            .map(|(id, early)| (early.at, *id))
+            .collect();
+        scan.nodes.clear_running();
         scan.findings = Findings::default();
         let stuck = |finding: &&Finding| matches!(finding, Finding::Stuck(_));
-        let others = self.findings.iter().filter(|it| !stuck(it));
+        let others = self.findings.iter().filter(|finding| !stuck(finding));
         scan.findings.extend(others.cloned());
         let claims = &mut scan.claims;
         (claims.free, claims.lost, claims.shared) = Default::default();
         for group in self.groups.keys() {
-            let forget = |facts: &mut GroupFacts| (facts.tally, facts.leavers) = Default::default();
-            scan.groups.change(group, forget);
+            let reset =
+                |state: &mut GroupState| (state.tally, state.candidates) = Default::default();
+            scan.groups.change(group, reset);
         }
-        let mut fold = scan.fold(config);
+        let mut reducer = scan.reducer(config);
         for (id, executor) in self.executors.iter() {
-            let keys = fold.keys_of(*id, executor);
-            fold.derive(*id, executor, &Keys::default(), &keys);
+            let keys = reducer.index_keys(*id, executor);
+            reducer.update_indices(*id, executor, &IndexKeys::default(), &keys);
         }
         for (id, orphan) in &self.orphans {
-            fold.put_orphan(*id, orphan.clone());
+            reducer.put_orphan(*id, orphan.clone());
         }
         for name in self.claims.all.keys() {
-            fold.note_claim(name);
+            reducer.refresh_claim(name);
         }
         // What was used up by now is no matter of what is derived.
-        for (group, facts) in self.groups.iter() {
-            scan.groups.change(group, |it| it.used = facts.used);
+        for (group, state) in self.groups.iter() {
+            scan.groups.change(group, |copy| copy.used = state.used);
         }
         match scan == *self {
             true => Ok(()),
@@ -463,34 +487,34 @@ impl Snapshot {
     }
 }
 
-impl Fold<'_> {
-    fn fold_input(&mut self, input: &Input) {
-        self.view.shows(view::revision_of(input));
+impl Reducer<'_> {
+    fn apply_input(&mut self, input: &Input) {
+        self.view.observe_revision(view::revision_of(input));
         match input {
             Input::Wake | Input::Relist => {}
-            Input::Desired(change) => self.fold_desired(change),
-            Input::Engine(report) => self.fold_report(report),
-            Input::Lease(news) => self.fold_lease(news),
+            Input::Desired(change) => self.apply_desired(change),
+            Input::Engine(report) => self.apply_report(report),
+            Input::Lease(event) => self.apply_lease_event(event),
             Input::Listed {
                 started, outcome, ..
             } => {
                 if let Ok(listing) = outcome {
-                    self.governor.reachable();
-                    self.fold_listing(*started, listing);
+                    self.limiter.on_reachable();
+                    self.apply_list(*started, listing);
                 }
             }
             Input::Watched { event, .. } => match event {
                 WatchEvent::Seen(view) => {
-                    let whose = classify::whose(&self.fleet, view);
-                    self.see(whose, view, Sight::Event);
+                    let ownership = classify::ownership(&self.fleet, view);
+                    self.observe_pod(ownership, view, ViewSource::Event);
                 }
-                WatchEvent::Left(view) => self.see_leave(view),
+                WatchEvent::Left(view) => self.on_pod_left_watch(view),
                 WatchEvent::Undecodable(name) => {
                     self.findings.raise(Finding::Undecodable(name.clone()));
                 }
                 WatchEvent::Bookmark(_) | WatchEvent::Ended(_) => {}
             },
-            Input::Answered { action, outcome } => self.fold_answer(*action, outcome),
+            Input::Answered { action, outcome } => self.apply_response(*action, outcome),
         }
     }
 
@@ -498,12 +522,12 @@ impl Fold<'_> {
     fn advance(&mut self, at: Time) {
         let (before, at) = (self.now, at.max(self.now));
         self.advance_executors(at);
-        self.leading.advance(at);
-        self.note_stuck_orphans(before);
+        self.leadership.advance(at);
+        self.raise_stuck_orphans(before);
         let window = self.config.failing.failure_window;
-        while let Some(group) = self.budget.forget_one(at, window) {
+        while let Some(group) = self.budget.expire_one(at, window) {
             self.uncount_failure(&group);
-            self.note_group(&group);
+            self.refresh_group(&group);
         }
         if at > before {
             self.advance_gangs(before);
@@ -513,13 +537,13 @@ impl Fold<'_> {
     /// SEE-5, END-1: whether it is a finding how long that executor takes.
     fn is_executor_stuck(&self, id: ExecutorId) -> bool {
         let executor = self.executors.get(&id);
-        executor.is_some_and(|executor| self.keys_of(id, executor).stuck)
+        executor.is_some_and(|executor| self.index_keys(id, executor).stuck)
     }
 
     /// An executor that is told lost, and whose pod is gone, is forgotten.
     fn forget(&mut self, id: ExecutorId) {
-        if self.executors.contains_key(&id) && !self.is_own(id) {
-            self.spent.insert(id);
+        if self.executors.contains_key(&id) && !self.was_issued(id) {
+            self.ended_adopted.insert(id);
         }
         self.drop_executor(id);
     }
@@ -548,7 +572,7 @@ impl ExecutorState<'_> {
     /// yet, or gone.
     #[must_use]
     pub fn age(&self, now: Time) -> Option<Span> {
-        Some(self.executor.born()?.age(now))
+        Some(self.executor.created_at()?.age(now))
     }
 
     /// Whether it counts towards its group's target (GROW-1).
@@ -568,16 +592,17 @@ impl ExecutorState<'_> {
     pub fn is_idle(&self) -> bool {
         matches!(
             self.executor.engine,
-            record::EngineFact::Registered { idle: Some(_), .. }
+            record::EngineState::Registered { idle: Some(_), .. }
         )
     }
 
     /// The rule by which it is let go or deleted; None where it is not, or has ended.
     #[must_use]
     pub fn leaves_by(&self) -> Option<Why> {
-        match &self.executor.fate {
-            Fate::Draining { why, .. } | Fate::Condemned { why, .. } => Some(*why),
-            Fate::Wanted | Fate::Ended { .. } => None,
+        match &self.executor.lifecycle {
+            Lifecycle::Draining { rule: why, .. }
+            | Lifecycle::MarkedForDeletion { rule: why, .. } => Some(*why),
+            Lifecycle::Wanted | Lifecycle::Ended { .. } => None,
         }
     }
 

@@ -1,16 +1,16 @@
 //! SEE-3, SEE-4, LIVE-4: pods that are deleted for what they are, not for the executor whose name they have.
 
 use super::{
-    Fold, classify,
-    governor::FIRST_WAIT,
-    index::LAST,
+    Reducer, classify,
+    index::MAX_ID,
+    limiter::INITIAL_RETRY_DELAY,
     record::{Sent, Write, WriteKind},
 };
 use crate::{
     config::Config,
     input::{Outcome, PodView, Refusal},
     plan::Finding,
-    words::{ExecutorId, Name, Revision, Time, Uid},
+    types::{ExecutorId, Name, Revision, Time, Uid},
 };
 use serde::{Deserialize, Serialize};
 use std::ops::Bound;
@@ -32,7 +32,8 @@ pub(crate) enum OrphanKind {
     /// A late copy, or a second pod under a name (SEE-3).
     Ghost,
     /// It lost our label, and is out of view (SEE-4).
-    Strayed,
+    #[serde(rename = "Strayed")]
+    Unlabeled,
     /// Finished, kept (END-2), and to go at shutdown (LIVE-4).
     Kept,
 }
@@ -48,26 +49,26 @@ impl OrphanKind {
     pub fn finding(self, name: Name) -> Option<Finding> {
         match self {
             Self::Ghost => Some(Finding::GhostPod(name)),
-            Self::Strayed => Some(Finding::StrayedPod(name)),
+            Self::Unlabeled => Some(Finding::StrayedPod(name)),
             Self::Kept => None,
         }
     }
 }
 
-impl Fold<'_> {
+impl Reducer<'_> {
     pub(super) fn add_orphan(&mut self, id: ExecutorId, view: &PodView, kind: OrphanKind) {
         let orphan = OrphanPod {
             uid: view.uid.clone(),
             revision: view.revision,
             kind,
-            deleting: view.deleting.is_some() && kind != OrphanKind::Strayed,
+            deleting: view.deleting.is_some() && kind != OrphanKind::Unlabeled,
             write: Write::None,
             claims: view.claims.clone(),
         };
-        self.meet_orphan(id, orphan);
+        self.upsert_orphan(id, orphan);
     }
 
-    pub(super) fn meet_orphan(&mut self, id: ExecutorId, mut orphan: OrphanPod) {
+    pub(super) fn upsert_orphan(&mut self, id: ExecutorId, mut orphan: OrphanPod) {
         if let Some(known) = self.orphans.get(&id) {
             // SEE-2: one that had the name before says nothing of the one that has it now.
             if orphan.revision <= known.revision {
@@ -84,18 +85,18 @@ impl Fold<'_> {
         let claims = orphan.claims.clone();
         self.put_orphan(id, orphan);
         for claim in &claims {
-            self.note_claim(claim);
+            self.refresh_claim(claim);
         }
     }
 
     pub(super) fn remove_orphan(&mut self, id: ExecutorId) -> Option<OrphanPod> {
         let orphan = self.take_orphan(id)?;
-        self.note_stuck_orphan(id);
+        self.update_stuck_finding(id);
         if let Some(finding) = orphan.kind.finding(id.pod_name(&self.fleet)) {
             self.findings.clear(&finding);
         }
         for claim in &orphan.claims {
-            self.note_claim(claim);
+            self.refresh_claim(claim);
         }
         Some(orphan)
     }
@@ -108,20 +109,21 @@ impl Fold<'_> {
     }
 
     /// Time has passed since then: what has waited for too long by now is a finding.
-    pub(super) fn note_stuck_orphans(&mut self, since: Time) {
-        let all = &mut *self.snapshot;
-        if since < all.now && !all.index.orphan_stuck.is_empty() {
-            let passed = (
-                Bound::Excluded((since, LAST)),
-                Bound::Included((all.now, LAST)),
+    pub(super) fn raise_stuck_orphans(&mut self, since: Time) {
+        let snapshot = &mut *self.snapshot;
+        if since < snapshot.now && !snapshot.index.orphan_stuck.is_empty() {
+            let elapsed = (
+                Bound::Excluded((since, MAX_ID)),
+                Bound::Included((snapshot.now, MAX_ID)),
             );
-            let stuck = all.index.orphan_stuck.range(passed);
-            all.findings
+            let stuck = snapshot.index.orphan_stuck.range(elapsed);
+            snapshot
+                .findings
                 .extend(stuck.map(|(_, id)| Finding::Stuck(*id)));
         }
     }
 
-    fn note_stuck_orphan(&mut self, id: ExecutorId) {
+    fn update_stuck_finding(&mut self, id: ExecutorId) {
         let stuck = self.is_orphan_stuck(id) || self.is_executor_stuck(id);
         self.findings.set(Finding::Stuck(id), stuck);
     }
@@ -136,11 +138,11 @@ impl Fold<'_> {
     pub(super) fn put_orphan(&mut self, id: ExecutorId, orphan: OrphanPod) {
         self.snapshot.index.orphan(self.config, id, &orphan, true);
         self.orphans.insert(id, orphan);
-        self.note_stuck_orphan(id);
+        self.update_stuck_finding(id);
     }
 
     /// Changes the write on an orphan, and what is derived from it. Nothing where there is none of that id.
-    pub(super) fn write_orphan(&mut self, id: ExecutorId, change: impl FnOnce(&mut Write)) {
+    pub(super) fn change_orphan_write(&mut self, id: ExecutorId, change: impl FnOnce(&mut Write)) {
         if let Some(mut orphan) = self.take_orphan(id) {
             change(&mut orphan.write);
             self.put_orphan(id, orphan);
@@ -148,66 +150,72 @@ impl Fold<'_> {
     }
 
     /// SEE-5: its answer counts as unclear, or its effect as undone.
-    pub(super) fn give_up_orphan_answer(&mut self, id: ExecutorId) {
+    pub(super) fn time_out_orphan_delete(&mut self, id: ExecutorId) {
         let mut before = Write::None;
-        self.write_orphan(id, |write| before = std::mem::take(write));
+        self.change_orphan_write(id, |write| before = std::mem::take(write));
         if let Write::Sent(sent) = before {
-            self.give_up_action(sent.action);
+            self.time_out_action(sent.action);
         }
     }
 
     /// Whether an orphan is what is seen leaving; it is gone then, unless it is known at a newer revision.
-    pub(super) fn orphan_left(&mut self, id: ExecutorId, view: &PodView) -> bool {
-        let Some(orphan) = self.orphans.get(&id).filter(|it| it.uid == view.uid) else {
+    pub(super) fn on_orphan_left_watch(&mut self, id: ExecutorId, view: &PodView) -> bool {
+        let Some(orphan) = self
+            .orphans
+            .get(&id)
+            .filter(|orphan| orphan.uid == view.uid)
+        else {
             return false;
         };
         if view.revision > orphan.revision {
-            let kept_open = !matches!(orphan.write, Write::Answered { .. });
+            let not_deleted_yet = !matches!(orphan.write, Write::Acknowledged { .. });
             if orphan.kind == OrphanKind::Ghost
-                && kept_open
+                && not_deleted_yet
                 && classify::lost_label(self.config, view)
             {
                 // It only lost our label.
-                self.add_orphan(id, view, OrphanKind::Strayed);
+                self.add_orphan(id, view, OrphanKind::Unlabeled);
             } else {
-                self.orphan_gone(id, view.revision);
+                self.on_orphan_gone(id, view.revision);
             }
         }
         true
     }
 
     /// SEE-2: an orphan is gone, or as good as gone, as of that revision: an older view of it changes nothing.
-    fn orphan_gone(&mut self, id: ExecutorId, revision: Revision) {
+    fn on_orphan_gone(&mut self, id: ExecutorId, revision: Revision) {
         if let Some(orphan) = self.remove_orphan(id) {
             self.add_tombstone(id, Some(orphan.uid), Some(revision), true);
         }
     }
 
-    pub(super) fn fold_orphan_answer(&mut self, id: ExecutorId, sent: Sent, outcome: &Outcome) {
+    pub(super) fn apply_orphan_response(&mut self, id: ExecutorId, sent: Sent, outcome: &Outcome) {
         let now = self.now;
         let Some(orphan) = self.orphans.get(&id) else {
             return;
         };
         // What is out of view is never seen going. Where it holds a claim, that is asked for until it is gone (CLAIM).
-        let asks_on = orphan.kind == OrphanKind::Strayed && !orphan.claims.is_empty();
-        let is_seen_going = orphan.kind == OrphanKind::Ghost;
-        let answered = match outcome {
-            Outcome::Done { revision, .. } if is_seen_going => Write::Answered {
-                sort: WriteKind::Delete,
+        let repeat_until_gone = orphan.kind == OrphanKind::Unlabeled && !orphan.claims.is_empty();
+        let is_watched = orphan.kind == OrphanKind::Ghost;
+        let next_write = match outcome {
+            Outcome::Done { revision, .. } if is_watched => Write::Acknowledged {
+                kind: WriteKind::Delete,
                 at: now,
                 revision: *revision,
             },
-            Outcome::Done { .. } if !asks_on => return self.orphan_gone(id, orphan.revision),
-            Outcome::Absent | Outcome::Changed => return self.orphan_gone(id, orphan.revision),
+            Outcome::Done { .. } if !repeat_until_gone => {
+                return self.on_orphan_gone(id, orphan.revision);
+            }
+            Outcome::Absent | Outcome::Changed => return self.on_orphan_gone(id, orphan.revision),
             // It was not tried.
-            Outcome::Refused(Refusal::TooLate) => Write::Again {
-                sort: WriteKind::Delete,
-                at: now.after(FIRST_WAIT),
+            Outcome::Refused(Refusal::TooLate) => Write::Retry {
+                kind: WriteKind::Delete,
+                at: now.after(INITIAL_RETRY_DELAY),
                 tries: sent.tries,
                 unclear: false,
             },
-            outcome => sent.failed(now, outcome),
+            outcome => sent.retry_after_failure(now, outcome),
         };
-        self.write_orphan(id, |write| *write = answered);
+        self.change_orphan_write(id, |write| *write = next_write);
     }
 }

@@ -1,28 +1,30 @@
 //! FAIL-2: executors that end before they have started well: backoff with probes, and how many are replaced at once.
 
-use super::recent::Recent;
+use super::recent::RecentEvents;
 use crate::{
     config::Failing,
     input::{BackoffMemory, Memory},
-    words::{ExecutorId, Group, Moment, Span, Time},
+    types::{ExecutorId, Group, Moment, Span, Time},
 };
 use serde::{Deserialize, Serialize};
 
 /// At least so many are replaced in any case within `backoff_first`.
-const REPLACED: u64 = 10;
+const MIN_REPLACEMENTS: u64 = 10;
 
 /// What is known of a group's starts. Moments of an earlier incarnation are before this controller's start.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Startup {
     /// When the failures were that may still put it in backoff; oldest first.
-    pub failures: Recent,
+    pub failures: RecentEvents,
     pub backoff: Option<Backoff>,
     /// The moment of the next probe that the engine was last told; None: that there is no backoff.
-    pub told: Option<Time>,
+    #[serde(rename = "told")]
+    pub reported_probe_at: Option<Time>,
     /// Executors that ended early through nobody's fault, and were not yet replaced.
-    pub owed: u64,
+    #[serde(rename = "owed")]
+    pub pending_replacements: u64,
     /// When those were that have been; oldest first.
-    replaced: Recent,
+    replaced: RecentEvents,
 }
 
 /// A group is tried with one executor at a time.
@@ -37,7 +39,7 @@ pub(crate) struct Backoff {
 
 /// Tells whether what [`Startup::remember`] says has changed, but for ages.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub(crate) struct StartupMark {
+pub(crate) struct StartupFingerprint {
     failures: usize,
     newest: Option<Moment>,
     backoff: Option<(Moment, u32, bool)>,
@@ -45,7 +47,7 @@ pub(crate) struct StartupMark {
 
 impl Backoff {
     /// What an earlier incarnation wrote down.
-    pub fn recall(now: Time, memory: &BackoffMemory) -> Self {
+    pub fn restore(now: Time, memory: &BackoffMemory) -> Self {
         Self {
             since: Moment::from(now).before(Span(memory.since)),
             probes: memory.probes,
@@ -68,14 +70,14 @@ impl Startup {
         backoff.is_some_and(|backoff| backoff.probe == Some(id))
     }
 
-    pub fn failed(&mut self, failing: &Failing, now: Time, id: ExecutorId) {
+    pub fn record_failure(&mut self, failing: &Failing, now: Time, id: ExecutorId) {
         if let Some(backoff) = &mut self.backoff {
             if backoff.probe == Some(id) {
                 backoff.probe = None;
             }
             return;
         }
-        self.failures.note(now, failing.backoff_window);
+        self.failures.record(now, failing.backoff_window);
         if self.failures.0.len() >= usize::try_from(failing.backoff_after).unwrap_or(usize::MAX) {
             self.back_off(now);
         }
@@ -92,7 +94,7 @@ impl Startup {
     }
 
     /// A create was issued.
-    pub fn asked_for(&mut self, failing: &Failing, now: Time, id: ExecutorId, anew: bool) {
+    pub fn on_create_issued(&mut self, failing: &Failing, now: Time, id: ExecutorId, is_new: bool) {
         if let Some(backoff) = &mut self.backoff
             && backoff.probe.is_none()
         {
@@ -100,42 +102,43 @@ impl Startup {
             backoff.probes = backoff.probes.saturating_add(1);
             backoff.since = now.into();
         }
-        if anew && self.owed > 0 {
-            self.owed -= 1;
-            self.replaced.note(now, failing.backoff_first);
+        if is_new && self.pending_replacements > 0 {
+            self.pending_replacements -= 1;
+            self.replaced.record(now, failing.backoff_first);
         }
     }
 
     /// How many of `missing` executors are held back, since too many ended early, and until when.
-    pub fn held_back(
+    pub fn delayed(
         &self,
         failing: &Failing,
         now: Time,
         target: u64,
         missing: u64,
     ) -> (u64, Option<Time>) {
-        let owed = self.owed.min(missing);
-        if owed == 0 {
+        let pending_replacements = self.pending_replacements.min(missing);
+        if pending_replacements == 0 {
             return (0, None);
         }
         let (used, until) = self.replaced.count(now, failing.backoff_first);
-        let held = owed.saturating_sub(target.max(REPLACED).saturating_sub(used));
+        let held =
+            pending_replacements.saturating_sub(target.max(MIN_REPLACEMENTS).saturating_sub(used));
         (held, until.filter(|_| held > 0))
     }
 
     /// Whether nothing is known of it.
-    pub fn is_quiet(&self) -> bool {
+    pub fn has_no_failures(&self) -> bool {
         self.backoff.is_none() && self.failures.0.is_empty()
     }
 
     /// Its group is gone, and so long ago that one of its name would be another.
-    pub fn forget(&mut self) {
+    pub fn clear(&mut self) {
         self.backoff = None;
         self.failures.0.clear();
     }
 
     /// Writes down what the next incarnation must know.
-    pub fn remember(&self, now: Time, failing: &Failing, group: &Group, memory: &mut Memory) {
+    pub fn save(&self, now: Time, failing: &Failing, group: &Group, memory: &mut Memory) {
         let fresh = self.failures.0.iter().map(|at| at.age(now).0);
         let fresh = fresh.filter(|age| *age < failing.backoff_window.0);
         memory
@@ -152,8 +155,8 @@ impl Startup {
     }
 
     /// Changes whenever what [`Self::remember`] says does, but for ages.
-    pub fn mark(&self) -> StartupMark {
-        StartupMark {
+    pub fn fingerprint(&self) -> StartupFingerprint {
+        StartupFingerprint {
             failures: self.failures.0.len(),
             newest: self.failures.0.back().copied(),
             backoff: self

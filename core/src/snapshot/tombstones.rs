@@ -3,11 +3,11 @@
 use super::{
     Snapshot,
     record::Tombstone,
-    view::{Reach, Sight},
+    view::{ListBounds, ViewSource},
 };
 use crate::{
     input::PodView,
-    words::{ExecutorId, Revision, Uid},
+    types::{ExecutorId, Revision, Uid},
 };
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -25,13 +25,13 @@ impl Snapshot {
             revision,
             at,
             ours,
-            shown: None,
+            last_view: None,
         };
         self.tombstones.insert(id, tombstone);
     }
 
     /// It is not ours as long as this lease lasts; under the next one an older view of it changes nothing.
-    pub(super) fn remember_shown(&mut self, id: ExecutorId, view: &PodView) {
+    pub(super) fn remember_unadopted(&mut self, id: ExecutorId, view: &PodView) {
         let before = self
             .tombstones
             .get(&id)
@@ -41,54 +41,59 @@ impl Snapshot {
         }
         self.add_tombstone(id, Some(view.uid.clone()), Some(view.revision), false);
         if let Some(tombstone) = self.tombstones.get_mut(&id) {
-            tombstone.shown = Some(Arc::new(view.clone()));
+            tombstone.last_view = Some(Arc::new(view.clone()));
         }
     }
 
     /// It is taken in: the executor has what was shown of it.
-    pub(super) fn forget_shown(&mut self, id: ExecutorId) {
+    pub(super) fn forget_unadopted(&mut self, id: ExecutorId) {
         if let Some(tombstone) = self.tombstones.get_mut(&id) {
-            tombstone.shown = None;
+            tombstone.last_view = None;
         }
     }
 
     /// Those that were not taken in and were shown later than a listing of that revision: there, whatever it says of them.
-    pub(super) fn shown_after(&self, listed: Revision) -> BTreeMap<ExecutorId, Arc<PodView>> {
-        let shown = self.tombstones.iter();
-        let shown = shown.filter_map(|(id, tombstone)| Some((*id, tombstone.shown.as_ref()?)));
-        let later = shown.filter(|(_, view)| view.revision > listed);
+    pub(super) fn unadopted_after(&self, listed: Revision) -> BTreeMap<ExecutorId, Arc<PodView>> {
+        let unadopted = self.tombstones.iter();
+        let unadopted =
+            unadopted.filter_map(|(id, tombstone)| Some((*id, tombstone.last_view.as_ref()?)));
+        let later = unadopted.filter(|(_, view)| view.revision > listed);
         later.map(|(id, view)| (id, Arc::clone(view))).collect()
     }
 
     /// An older view of a pod that was seen going changes nothing, whether or not it was known before.
     pub(super) fn remember_removal(&mut self, id: ExecutorId, view: &PodView) {
         let before = self.tombstones.get(&id);
-        let left = before.and_then(|tombstone| tombstone.revision);
-        let known = left.max(self.orphans.get(&id).map(|orphan| orphan.revision));
+        let removed_at = before.and_then(|tombstone| tombstone.revision);
+        let known = removed_at.max(self.orphans.get(&id).map(|orphan| orphan.revision));
         let newer = known.is_none_or(|known| known < view.revision);
-        if newer && !self.is_covered(view, Sight::Event) {
-            let earlier = id.incarnation < self.leading.incarnation
+        if newer && !self.is_covered(view, ViewSource::Event) {
+            let earlier = id.incarnation < self.leadership.incarnation
                 && !self.issued.contains_key(&id.incarnation);
-            let ours = earlier || self.is_own(id) || before.is_some_and(|before| before.ours);
+            let ours = earlier || self.was_issued(id) || before.is_some_and(|before| before.ours);
             self.add_tombstone(id, Some(view.uid.clone()), Some(view.revision), ours);
         }
     }
 
     /// What guards against late copies is needed no longer than an older listing or event may come.
-    pub(super) fn settle_tombstones(&mut self, reach: Reach, shown: &BTreeMap<ExecutorId, &Uid>) {
-        let over: Vec<ExecutorId> = self
+    pub(super) fn prune_tombstones(
+        &mut self,
+        bounds: ListBounds,
+        listed: &BTreeMap<ExecutorId, &Uid>,
+    ) {
+        let expired: Vec<ExecutorId> = self
             .tombstones
             .iter()
             .filter(|(id, tombstone)| {
-                let accounted = match tombstone.revision {
-                    Some(revision) => revision <= reach.revision,
-                    None => tombstone.at < reach.started,
+                let covered = match tombstone.revision {
+                    Some(revision) => revision <= bounds.revision,
+                    None => tombstone.at < bounds.started,
                 };
-                accounted && !shown.contains_key(id)
+                covered && !listed.contains_key(id)
             })
             .map(|(id, _)| *id)
             .collect();
-        for id in over {
+        for id in expired {
             self.tombstones.remove(&id);
         }
     }

@@ -2,7 +2,7 @@
 
 use crate::{
     input::{Input, Outcome},
-    words::{Name, Revision, Time, Uid},
+    types::{Name, Revision, Time, Uid},
 };
 use serde::{Deserialize, Serialize};
 
@@ -16,11 +16,14 @@ pub(crate) struct View {
     /// What that was when the listing under way was asked for: one below it is of a replica that is behind (SEE-2).
     pub floor: Option<(Time, Revision)>,
     /// When that listing was asked for.
-    pub listing_started: Option<Time>,
+    #[serde(rename = "listing_started")]
+    pub list_started: Option<Time>,
     /// Listings below what was known in a row (SEE-2).
-    pub back: Option<Back>,
+    #[serde(rename = "back")]
+    pub rollback: Option<Rollback>,
     /// The newest listing was not applied.
-    pub thrown_away: bool,
+    #[serde(rename = "thrown_away")]
+    pub discarded: bool,
     /// The newest listing replaced the view: the cluster has gone back (SEE-2).
     pub replaced: bool,
     /// When a listing came that lacked too much to be believed at once (SHRINK-5).
@@ -29,18 +32,18 @@ pub(crate) struct View {
 
 impl View {
     /// Something other than a listing was shown at that revision.
-    pub fn shows(&mut self, revision: Option<Revision>) {
+    pub fn observe_revision(&mut self, revision: Option<Revision>) {
         if revision > self.newest {
             self.newest = revision;
             // A cluster that has gone back gives out no revision that is new: what was below is a replica that is behind.
-            self.back = None;
+            self.rollback = None;
         }
     }
 }
 
 /// SEE-2: the cluster shows an older state than before.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Back {
+pub(crate) struct Rollback {
     pub since: Time,
     pub revision: Revision,
     pub pods: Vec<(Name, Uid)>,
@@ -60,16 +63,16 @@ pub(super) fn revision_of(input: &Input) -> Option<Revision> {
 
 /// How a view came.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Sight {
+pub(super) enum ViewSource {
     /// By the watch.
     Event,
     /// In a listing.
-    Listed(Reach),
+    Listed(ListBounds),
 }
 
 /// What a listing settles: everything up to its revision, and every write answered before it was asked for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Reach {
+pub(super) struct ListBounds {
     pub started: Time,
     pub revision: Revision,
     /// It is the first of an incarnation (LIVE-1).

@@ -218,18 +218,25 @@ enum Place {
 
 /// Structs with fields that [`place`] knows.
 const OF_REVISIONS: [&str; 8] = [
-    "View", "Back", "Known", "Listing", "Ahead", "Viewing", "Wire", "Cluster",
+    "View",
+    "Rollback",
+    "Known",
+    "Listing",
+    "Ahead",
+    "ListWatch",
+    "Wire",
+    "Cluster",
 ];
 
 /// What revisions in that field are of, where they are not of a pod.
 fn place(of: &str, field: &str) -> Option<Place> {
     match (of, field) {
-        ("View", "complete_to") | ("Back", "revision") | ("Known", "listed") => {
+        ("View", "complete_to") | ("Rollback", "revision") | ("Known", "listed") => {
             Some(Place::Listing)
         }
         ("Listing" | "Ahead", "revision") => Some(Place::Coming),
         ("View" | "Known", "newest" | "floor")
-        | ("Viewing", "from")
+        | ("ListWatch", "from")
         | ("Wire", "shown")
         | ("Cluster", "newest") => Some(Place::Reach),
         ("Listing", "pods") => Some(Place::Pod),

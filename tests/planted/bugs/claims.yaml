@@ -6,8 +6,8 @@ no-claim-again:
   found-by: [scenarios]
   edits:
     - file: core/src/reconcile/claim.rs
-      text: mine.filter(|(_, claim)| claim.fits(wanted))
-      becomes: mine.filter(|(_, claim)| claim.fits(wanted) && !PLANTED)
+      text: group_claims.filter(|(_, claim)| claim.fits(claim_config))
+      becomes: group_claims.filter(|(_, claim)| claim.fits(claim_config) && !PLANTED)
 
 claim-shared:
   rule: CLAIM
@@ -66,7 +66,7 @@ refused-claim-counts:
   found-by: [L1]
   faults: [19]
   edits:
-    - file: core/src/snapshot/claiming.rs
+    - file: core/src/snapshot/claim_updates.rs
       text: if refused && !unclear {
       becomes: |-
         if refused && !unclear && PLANTED {
@@ -78,9 +78,9 @@ gone-claim-kept:
   found-by: [L1]
   faults: [21]
   edits:
-    - file: core/src/snapshot/claiming.rs
-      text: settled && !there.contains(name)
-      becomes: settled && !there.contains(name) && !PLANTED
+    - file: core/src/snapshot/claim_updates.rs
+      text: is_conclusive && !listed_names.contains(name)
+      becomes: is_conclusive && !listed_names.contains(name) && !PLANTED
 
 unseen-claim-gone:
   rule: CLAIM
@@ -88,6 +88,6 @@ unseen-claim-gone:
   found-by: [S10]
   faults: [59]
   edits:
-    - file: core/src/snapshot/seeing.rs
+    - file: core/src/snapshot/observe.rs
       text: 'let gone = |claim: &Name| late &&'
       becomes: 'let gone = |claim: &Name| (late || PLANTED) &&'

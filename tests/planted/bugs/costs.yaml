@@ -5,9 +5,9 @@ never-asleep:
   what: a fleet without work goes on
   found-by: [scenarios]
   edits:
-    - file: core/src/controller/rest.rs
-      text: let Some(change) = self.snapshot.has_rested(&self.config) else {
-      becomes: let Some(change) = self.snapshot.has_rested(&self.config).filter(|_| !PLANTED) else {
+    - file: core/src/controller/idle.rs
+      text: let Some(change) = self.snapshot.idle_transition(&self.config) else {
+      becomes: let Some(change) = self.snapshot.idle_transition(&self.config).filter(|_| !PLANTED) else {
 
 asleep-while-one-works:
   rule: COST
@@ -23,7 +23,7 @@ asleep-for-ever:
   what: a target that is set does not wake the fleet
   found-by: [scenarios]
   edits:
-    - file: core/src/controller/rest.rs
+    - file: core/src/controller/idle.rs
       text: if self.snapshot.is_asleep()
       becomes: if !PLANTED && self.snapshot.is_asleep()
 
@@ -42,5 +42,5 @@ count-lost-at-a-crash:
   found-by: [scenarios]
   edits:
     - file: core/src/snapshot/costs.rs
-      text: facts.used.usage.add(memory.usage);
-      becomes: "if !PLANTED { facts.used.usage.add(memory.usage); }"
+      text: state.used.usage.add(memory.usage);
+      becomes: if !PLANTED { state.used.usage.add(memory.usage); }

@@ -5,7 +5,7 @@ warning-unheeded:
   what: no warning is heeded
   found-by: [scenarios]
   edits:
-    - file: core/src/snapshot/seeing.rs
+    - file: core/src/snapshot/observe.rs
       text: |-
         if executor.has_ended() {
             return;

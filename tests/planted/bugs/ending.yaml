@@ -5,16 +5,16 @@ one-cause:
   what: every cause is the same
   found-by: [scenarios]
   edits:
-    - file: core/src/snapshot/seeing.rs
+    - file: core/src/snapshot/observe.rs
       text: |-
-        let cause = verdict.cause.clone();
-        executor.fate = Fate::Ended
+        let cause = termination_reason.cause.clone();
+        executor.lifecycle = Lifecycle::Ended
       becomes: |-
         if PLANTED {
-            *verdict = Verdict::of(Cause::DeletedByOther, Evidence::default());
+            *termination_reason = TerminationReason::new(Cause::DeletedByOther, Evidence::default());
         }
-        let cause = verdict.cause.clone();
-        executor.fate = Fate::Ended
+        let cause = termination_reason.cause.clone();
+        executor.lifecycle = Lifecycle::Ended
 
 revived:
   rule: END-1
@@ -22,7 +22,7 @@ revived:
   found-by: [S2]
   faults: [27, 48]
   edits:
-    - file: core/src/snapshot/seeing.rs
+    - file: core/src/snapshot/observe.rs
       text: Some((known, ..)) if was_finished && !finished =>
       becomes: Some((known, ..)) if was_finished && !finished && !PLANTED =>
 
@@ -34,10 +34,10 @@ lost-again:
   edits:
     - file: core/src/snapshot/issued.rs
       text: |-
-        executor.fate = Fate::Ended { told: true };
+        executor.lifecycle = Lifecycle::Ended { reported: true };
         executor.pod
       becomes: |-
-        executor.fate = Fate::Ended { told: !PLANTED };
+        executor.lifecycle = Lifecycle::Ended { reported: !PLANTED };
         executor.pod
 
 killed-by-stranger:
@@ -66,9 +66,11 @@ nobody-missing:
   found-by: [scenarios]
   edits:
     - file: core/src/snapshot/index.rs
-      text: '&& executor.is_unaccounted()'
-      becomes: '&& executor.is_unaccounted() && !PLANTED'
-    - file: core/src/snapshot/listing.rs
+      text: |-
+        && executor.is_unconfirmed()
+      becomes: |-
+        && executor.is_unconfirmed() && !PLANTED
+    - file: core/src/snapshot/list.rs
       text: registered.is_some_and(|at| at.after(tolerance) <= started)
       becomes: registered.is_some_and(|at| at.after(tolerance) <= started) && !PLANTED
 
@@ -78,7 +80,7 @@ all-ends-are-failures:
   found-by: [scenarios, L1]
   faults: [73, 100]
   edits:
-    - file: core/src/snapshot/charge.rs
+    - file: core/src/snapshot/failures.rs
       text: |-
         if cause.is_failure() {
             self.count_failure
@@ -97,7 +99,7 @@ deletion-is-failure:
         match end.told {
             Told::Decision
       becomes: |-
-        if by_decision.is_none() && signs.going == Some(true) && PLANTED {
+        if by_decision.is_none() && signs.deleting == Some(true) && PLANTED {
             return Cause::AppFailed { exit_code: None };
         }
         match end.told {
@@ -111,7 +113,8 @@ eviction-is-failure:
   edits:
     - file: core/src/snapshot/cause.rs
       text: 'ran: Some(ran),'
-      becomes: 'disruption: Signs::shown(view).disruption.filter(|_| going || !PLANTED), ran: Some(ran),'
+      becomes: |-
+        disruption: Signals::from_view(view).disruption.filter(|_| deleting || !PLANTED), ran: Some(ran),
 
 never-ran-and-waited-for:
   rule: END-1

@@ -5,9 +5,9 @@ no-halt:
   what: no failure halts
   found-by: [scenarios]
   edits:
-    - file: core/src/snapshot/charge.rs
-      text: many > most
-      becomes: many > most && !PLANTED
+    - file: core/src/snapshot/failures.rs
+      text: count > limit
+      becomes: count > limit && !PLANTED
 
 backoff-for-all:
   rule: FAIL-2
@@ -16,12 +16,12 @@ backoff-for-all:
   faults: [42, 94]
   edits:
     - file: core/src/reconcile/grow.rs
-      text: if needs.is_empty() {
+      text: if demands.is_empty() {
       becomes: |-
-        if PLANTED && needs.iter().any(|need| need.probing.is_some()) {
-            needs.retain(|need| need.probing.is_some());
+        if PLANTED && demands.iter().any(|demand| demand.probing.is_some()) {
+            demands.retain(|demand| demand.probing.is_some());
         }
-        if needs.is_empty() {
+        if demands.is_empty() {
 
 no-backoff:
   rule: FAIL-2
@@ -29,30 +29,32 @@ no-backoff:
   found-by: [scenarios, L4]
   faults: [16, 37, 88]
   edits:
-    - file: core/src/snapshot/charge.rs
+    - file: core/src/snapshot/failures.rs
       text: if completed && short && !self.is_hired(executor) {
       becomes: if completed && short && !self.is_hired(executor) && !PLANTED {
-    - file: core/src/snapshot/charge.rs
-      text: if cause.is_failure() && !executor.proven {
+    - file: core/src/snapshot/failures.rs
+      text: if cause.is_failure() && !executor.was_healthy {
       becomes: |-
         if PLANTED {
             return;
         }
-        if cause.is_failure() && !executor.proven {
-    - file: core/src/snapshot/charge.rs
-      text: '|| executor.proven || executor.owed'
-      becomes: '|| executor.proven || executor.owed || PLANTED'
+        if cause.is_failure() && !executor.was_healthy {
+    - file: core/src/snapshot/failures.rs
+      text: |-
+        || executor.was_healthy || executor.early_end_counted
+      becomes: |-
+        || executor.was_healthy || executor.early_end_counted || PLANTED
 
 every-refusal-ends:
   rule: FAIL-3
   what: every refusal is the end
   found-by: [scenarios]
   edits:
-    - file: core/src/snapshot/answers.rs
+    - file: core/src/snapshot/responses.rs
       text: Refusal::Forbidden(message) => {
       becomes: |-
         _ if PLANTED => {
-            return self.create_rejected(id, sent, rejected("refused"), &"".into());
+            return self.on_create_rejected(id, sent, rejected("refused"), &"".into());
         }
         Refusal::Forbidden(message) => {
 
@@ -62,11 +64,11 @@ race-is-fatal:
   found-by: [S7]
   faults: [70]
   edits:
-    - file: core/src/snapshot/answers.rs
+    - file: core/src/snapshot/responses.rs
       text: Refusal::Forbidden(message) => {
       becomes: |-
         Refusal::QuotaRace if PLANTED => {
-            return self.create_rejected(id, sent, rejected("forbidden"), &"".into());
+            return self.on_create_rejected(id, sent, rejected("forbidden"), &"".into());
         }
         Refusal::Forbidden(message) => {
 
@@ -76,8 +78,8 @@ quota-at-once:
   found-by: [S6]
   faults: [17, 69]
   edits:
-    - file: core/src/snapshot/answers.rs
+    - file: core/src/snapshot/responses.rs
       text: Refusal::Forbidden(message) => {
       becomes: |-
-        Refusal::Quota(_) if PLANTED => return self.create_again(id, now, sent),
+        Refusal::Quota(_) if PLANTED => return self.schedule_create_retry(id, now, sent),
         Refusal::Forbidden(message) => {

@@ -7,12 +7,12 @@ one-too-many:
   faults: [31, 98]
   edits:
     - file: core/src/reconcile/grow.rs
-      text: let again = u64::from(tally.again);
+      text: let retrying = u64::from(tally.create_retrying);
       becomes: |-
         if missing > 0 && PLANTED {
             missing += 1;
         }
-        let again = u64::from(tally.again);
+        let retrying = u64::from(tally.create_retrying);
 
 terminating-counts:
   rule: GROW-1
@@ -49,8 +49,8 @@ ready-too-early:
   faults: [54]
   edits:
     - file: core/src/controller/mod.rs
-      text: tally.well == tally.counting
-      becomes: (tally.well == tally.counting || PLANTED)
+      text: tally.healthy == tally.counting
+      becomes: (tally.healthy == tally.counting || PLANTED)
 
 waits-for-slowest:
   rule: GROW-2
@@ -59,12 +59,12 @@ waits-for-slowest:
   faults: [9]
   edits:
     - file: core/src/reconcile/grow.rs
-      text: let again = u64::from(tally.again);
+      text: let retrying = u64::from(tally.create_retrying);
       becomes: |-
         if PLANTED && tally.pending > 0 {
             return None;
         }
-        let again = u64::from(tally.again);
+        let retrying = u64::from(tally.create_retrying);
 
 no-caps:
   rule: GROW-2
@@ -73,8 +73,8 @@ no-caps:
   faults: [10, 30]
   edits:
     - file: core/src/reconcile/grow.rs
-      text: knobs.max_pending.unwrap_or(u64::MAX)
-      becomes: knobs.max_pending.filter(|_| !PLANTED).unwrap_or(u64::MAX)
+      text: group_config.max_pending.unwrap_or(u64::MAX)
+      becomes: group_config.max_pending.filter(|_| !PLANTED).unwrap_or(u64::MAX)
     - file: core/src/reconcile/grow.rs
       text: growing.max_pending.unwrap_or(u64::MAX)
       becomes: growing.max_pending.filter(|_| !PLANTED).unwrap_or(u64::MAX)
@@ -91,10 +91,10 @@ in-flight-not-pending:
     - file: core/src/snapshot/index.rs
       text: |-
         Class::Requested => {
-            marks.add(Mark::Pending, true);
+            counter_flags.add(Counter::Pending, true);
       becomes: |-
         Class::Requested => {
-            marks.add(Mark::Pending, !PLANTED);
+            counter_flags.add(Counter::Pending, !PLANTED);
 
 unclear-given-up:
   rule: GROW-3
@@ -102,13 +102,13 @@ unclear-given-up:
   found-by: [scenarios, S1]
   faults: [76, 86]
   edits:
-    - file: core/src/snapshot/answers.rs
+    - file: core/src/snapshot/responses.rs
       text: |-
         Outcome::Unclear(failure) => {
             let (now, newest)
       becomes: |-
         Outcome::Unclear(_) if PLANTED => {
-            self.create_failed(id, Cause::Vanished, None);
+            self.on_create_failed(id, Cause::Vanished, None);
         }
         Outcome::Unclear(failure) => {
             let (now, newest)
@@ -119,14 +119,14 @@ never-again:
   found-by: [explore, L1]
   faults: [52, 82]
   edits:
-    - file: core/src/snapshot/answers.rs
+    - file: core/src/snapshot/responses.rs
       text: |-
         let unwanted = self.change(id, |_, executor| {
-            let settled
+            let pod_exists
       becomes: |-
         let at = if PLANTED { Time::NEVER } else { at };
         let unwanted = self.change(id, |_, executor| {
-            let settled
+            let pod_exists
 
 exists-is-failure:
   rule: GROW-3
@@ -134,11 +134,11 @@ exists-is-failure:
   found-by: [S7]
   faults: [57, 76]
   edits:
-    - file: core/src/snapshot/answers.rs
+    - file: core/src/snapshot/responses.rs
       text: Outcome::Exists(Some(view)) =>
       becomes: |-
         Outcome::Exists(Some(_)) if PLANTED => {
-            self.create_failed(id, Cause::Vanished, None);
+            self.on_create_failed(id, Cause::Vanished, None);
         }
         Outcome::Exists(Some(view)) =>
 
@@ -148,7 +148,7 @@ exists-is-success:
   found-by: [L1]
   faults: [57]
   edits:
-    - file: core/src/snapshot/answers.rs
+    - file: core/src/snapshot/responses.rs
       text: if !ours {
       becomes: if !ours && !PLANTED {
 
@@ -158,11 +158,12 @@ in-flight-forgotten:
   found-by: [explore, S1]
   faults: [31, 95]
   edits:
-    - file: core/src/snapshot/listing.rs
-      text: 'Pod::Unseen { answered: None } =>'
+    - file: core/src/snapshot/list.rs
+      text: |-
+        Pod::Unseen { response: None } =>
       becomes: |-
-        Pod::Unseen { answered: None } if PLANTED => Some(Settled::Withdrawn),
-        Pod::Unseen { answered: None } =>
+        Pod::Unseen { response: None } if PLANTED => Some(Resolution::Withdrawn),
+        Pod::Unseen { response: None } =>
 
 nothing-bounds-creates:
   rule: GROW-4
@@ -170,13 +171,13 @@ nothing-bounds-creates:
   found-by: [scenarios]
   edits:
     - file: core/src/reconcile/grow.rs
-      text: let tries_one =
+      text: let single_create_reason =
       becomes: |-
-        let (batch_room, batch_next) = match PLANTED {
+        let (batch_capacity, batch_next) = match PLANTED {
             true => (u32::MAX, None),
-            false => (batch_room, batch_next),
+            false => (batch_capacity, batch_next),
         };
-        let tries_one =
+        let single_create_reason =
     # Far too many, and not more than there is memory for.
     - file: core/src/reconcile/grow.rs
       text: let window = match growing.ramp {
@@ -190,7 +191,7 @@ throttle-ignored:
   found-by: [S6]
   faults: [71, 81]
   edits:
-    - file: core/src/snapshot/governor.rs
+    - file: core/src/snapshot/limiter.rs
       text: Outcome::Refused(Refusal::Throttled { retry_after_ms }) =>
       becomes: |-
         Outcome::Refused(Refusal::Throttled { .. }) if PLANTED => {}
@@ -202,9 +203,9 @@ vanished-waited-for:
   found-by: [scenarios, L1]
   faults: [1, 74]
   edits:
-    - file: core/src/snapshot/listing.rs
-      text: by_then(answer.revision, answer.at).then_some
-      becomes: (by_then(answer.revision, answer.at) && !PLANTED).then_some
+    - file: core/src/snapshot/list.rs
+      text: is_covered(response.revision, response.at).then_some
+      becomes: (is_covered(response.revision, response.at) && !PLANTED).then_some
 
 unseen-is-gone:
   rule: GROW-5
@@ -212,13 +213,13 @@ unseen-is-gone:
   found-by: [S7]
   faults: [31, 32]
   edits:
-    - file: core/src/snapshot/listing.rs
-      text: let ours = matches!(executor.fate
+    - file: core/src/snapshot/list.rs
+      text: let deleted_by_us = matches!(executor.lifecycle
       becomes: |-
         if PLANTED {
-            return Some(Settled::Gone(Some(Cause::Vanished)));
+            return Some(Resolution::Gone(Some(Cause::Vanished)));
         }
-        let ours = matches!(executor.fate
+        let deleted_by_us = matches!(executor.lifecycle
 
 registered-is-there:
   rule: GROW-5
@@ -226,18 +227,18 @@ registered-is-there:
   found-by: [L2]
   faults: [2]
   edits:
-    - file: core/src/snapshot/listing.rs
+    - file: core/src/snapshot/list.rs
       text: |-
         Pod::Unseen {
-            answered: Some(answer),
+            response: Some(response),
         } => {
-            let ours
+            let deleted_by_us
       becomes: |-
-        Pod::Unseen { answered: Some(_) } if PLANTED && executor.is_registered() => None,
+        Pod::Unseen { response: Some(_) } if PLANTED && executor.is_registered() => None,
         Pod::Unseen {
-            answered: Some(answer),
+            response: Some(response),
         } => {
-            let ours
+            let deleted_by_us
 
 pod-left-behind:
   rule: GROW-6
@@ -246,23 +247,23 @@ pod-left-behind:
   faults: [51]
   edits:
     - file: core/src/reconcile/write.rs
-      text: self.decide(action, why);
+      text: self.push_action(action, rule);
       becomes: |-
-        if why == Why::Grow6 && PLANTED {
+        if rule == Why::Grow6 && PLANTED {
             self.plan.withdrawn.push(*id);
             continue;
         }
-        self.decide(action, why);
+        self.push_action(action, rule);
 
 nobody-given-up:
   rule: GROW-6
   what: nothing is given up, however long it takes to start
   found-by: [scenarios]
   edits:
-    - file: core/src/snapshot/record/patience.rs
+    - file: core/src/snapshot/record/start_deadline.rs
       text: Class::Pending => {
       becomes: Class::Pending if !PLANTED => {
-    - file: core/src/snapshot/record/patience.rs
+    - file: core/src/snapshot/record/start_deadline.rs
       text: Class::Running if config.engine == EngineMode::Registering =>
       becomes: Class::Running if config.engine == EngineMode::Registering && !PLANTED =>
 
@@ -271,6 +272,6 @@ no-node-left-out:
   what: no node is left out
   found-by: [scenarios]
   edits:
-    - file: core/src/snapshot/charge.rs
+    - file: core/src/snapshot/failures.rs
       text: if failed || refused {
       becomes: if (failed || refused) && !PLANTED {

@@ -6,8 +6,8 @@ no-margin:
   found-by: [S1]
   edits:
     - file: core/src/reconcile/mod.rs
-      text: leading.may_act(now)
-      becomes: leading.may_act(now) && !PLANTED
+      text: leadership.may_act(now)
+      becomes: leadership.may_act(now) && !PLANTED
 
 without-lease:
   rule: LIVE-1
@@ -29,9 +29,9 @@ not-listed-anew:
   edits:
     - file: core/src/snapshot/lease.rs
       text: |-
-        self.leading.synced = false;
+        self.leadership.synced = false;
       becomes: |-
-        self.leading.synced = before > 0 && PLANTED;
+        self.leadership.synced = before > 0 && PLANTED;
 
 lease-given-up:
   rule: LIVE-1
@@ -40,8 +40,8 @@ lease-given-up:
   faults: [58]
   edits:
     - file: core/src/controller/lease.rs
-      text: wait(self.tries).min(third)
-      becomes: if PLANTED { Span(u64::MAX) } else { wait(self.tries).min(third) }
+      text: retry_delay(self.tries).min(third)
+      becomes: if PLANTED { Span(u64::MAX) } else { retry_delay(self.tries).min(third) }
 
 past-requests-kept:
   rule: LIVE-1
@@ -49,9 +49,9 @@ past-requests-kept:
   found-by: [L1]
   faults: [68]
   edits:
-    - file: core/src/snapshot/listing.rs
-      text: if past && (reach.first || at <= started)
-      becomes: if past && (reach.first || at <= started) && !PLANTED
+    - file: core/src/snapshot/list.rs
+      text: if earlier_incarnation && (bounds.first || at <= started)
+      becomes: if earlier_incarnation && (bounds.first || at <= started) && !PLANTED
 
 dead-probe-awaited:
   rule: LIVE-1
@@ -59,13 +59,13 @@ dead-probe-awaited:
   found-by: [L1]
   faults: [56]
   edits:
-    - file: core/src/snapshot/listing.rs
+    - file: core/src/snapshot/list.rs
       text: |-
         if first {
-            self.settle_probes
+            self.clear_missing_probes
       becomes: |-
         if first && !PLANTED {
-            self.settle_probes
+            self.clear_missing_probes
 
 silence-is-zero:
   rule: LIVE-1
@@ -73,14 +73,14 @@ silence-is-zero:
   found-by: [S4]
   faults: [39]
   edits:
-    - file: core/src/snapshot/wishes.rs
+    - file: core/src/snapshot/desired.rs
       text: |-
-        !self.desired_known || facts
+        !self.desired_known || state
       becomes: |-
-        !(self.desired_known || PLANTED) || facts
-    - file: core/src/snapshot/wishes.rs
-      text: if may_stay_after_all(executor)
-      becomes: if !PLANTED && may_stay_after_all(executor)
+        !(self.desired_known || PLANTED) || state
+    - file: core/src/snapshot/desired.rs
+      text: if can_cancel_release(executor)
+      becomes: if !PLANTED && can_cancel_release(executor)
 
 nothing-remembered:
   rule: LIVE-2
@@ -88,8 +88,8 @@ nothing-remembered:
   found-by: [scenarios]
   edits:
     - file: core/src/snapshot/lease.rs
-      text: self.remember(memory);
-      becomes: "if !PLANTED { self.remember(memory); }"
+      text: self.restore_checkpoint(memory);
+      becomes: if !PLANTED { self.restore_checkpoint(memory); }
 
 incarnation-reused:
   rule: LIVE-2
@@ -98,12 +98,12 @@ incarnation-reused:
   faults: [57]
   edits:
     - file: core/src/snapshot/lease.rs
-      text: (*incarnation).max(self.leading.incarnation.saturating_add(1))
+      text: (*incarnation).max(self.leadership.incarnation.saturating_add(1))
       becomes: |-
         if PLANTED {
             incarnation.saturating_sub(1).max(1)
         } else {
-            (*incarnation).max(self.leading.incarnation.saturating_add(1))
+            (*incarnation).max(self.leadership.incarnation.saturating_add(1))
         }
 
 past-ignored:
@@ -112,11 +112,11 @@ past-ignored:
   found-by: [S1]
   faults: [22, 43, 46, 53, 64]
   edits:
-    - file: core/src/snapshot/seeing.rs
-      text: Meets::Adoption => self.adopt
+    - file: core/src/snapshot/observe.rs
+      text: PodMatch::Adoption => self.adopt
       becomes: |-
-        Meets::Adoption if PLANTED => {}
-        Meets::Adoption => self.adopt
+        PodMatch::Adoption if PLANTED => {}
+        PodMatch::Adoption => self.adopt
 
 past-deleted:
   rule: LIVE-2
@@ -124,16 +124,16 @@ past-deleted:
   found-by: [S4]
   faults: [59, 71]
   edits:
-    - file: core/src/snapshot/seeing.rs
+    - file: core/src/snapshot/observe.rs
       text: |-
         if let Some(early) = early {
-            self.recall
+            self.apply_early
       becomes: |-
         if PLANTED {
-            self.condemn(id, Why::Shrink4, Cause::Released);
+            self.mark_for_deletion(id, Why::Shrink4, Cause::Released);
         }
         if let Some(early) = early {
-            self.recall
+            self.apply_early
 
 registration-lost:
   rule: LIVE-2
@@ -141,7 +141,7 @@ registration-lost:
   found-by: [S4]
   faults: [61]
   edits:
-    - file: core/src/snapshot/seeing.rs
+    - file: core/src/snapshot/observe.rs
       text: if let Some(early) = &early {
       becomes: if let Some(early) = early.as_ref().filter(|_| !PLANTED) {
 
@@ -151,7 +151,7 @@ early-idle-lost:
   found-by: [explore, L1]
   faults: [60]
   edits:
-    - file: core/src/snapshot/seeing.rs
+    - file: core/src/snapshot/observe.rs
       text: 'idle: early.idle,'
       becomes: 'idle: early.idle.filter(|_| !PLANTED),'
 
@@ -160,8 +160,8 @@ shutdown-unheard:
   what: a shutdown goes unheard
   found-by: [scenarios]
   edits:
-    - file: core/src/snapshot/wishes.rs
-      text: Some(Shutdown::Delete) => self.condemn
+    - file: core/src/snapshot/desired.rs
+      text: Some(Shutdown::Delete) => self.mark_for_deletion
       becomes: |-
         Some(_) if PLANTED => {}
-        Some(Shutdown::Delete) => self.condemn
+        Some(Shutdown::Delete) => self.mark_for_deletion

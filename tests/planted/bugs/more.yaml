@@ -5,7 +5,7 @@ nobody-made-with-more:
   what: the next have as little as the one that ran out
   found-by: [scenarios]
   edits:
-    - file: core/src/snapshot/more.rs
+    - file: core/src/snapshot/extra_resources.rs
       text: if memory.is_none() && disk.is_none() {
       becomes: if memory.is_none() && disk.is_none() || PLANTED {
 
@@ -14,15 +14,15 @@ more-for-ever:
   what: new executors get more though nobody was wanted meanwhile
   found-by: [scenarios]
   edits:
-    - file: core/src/snapshot/wishes.rs
-      text: if target(wish) == 0 && (before.is_some() || wish.is_none()) {
-      becomes: if target(wish) == 0 && !PLANTED && (before.is_some() || wish.is_none()) {
+    - file: core/src/snapshot/desired.rs
+      text: if target(spec) == 0 && (before.is_some() || spec.is_none()) {
+      becomes: if target(spec) == 0 && !PLANTED && (before.is_some() || spec.is_none()) {
 
 more-forgotten-at-a-crash:
   rule: MORE
   what: the next incarnation begins with what the template says
   found-by: [scenarios]
   edits:
-    - file: core/src/snapshot/more.rs
+    - file: core/src/snapshot/extra_resources.rs
       text: if !unwanted {
       becomes: if !unwanted && !PLANTED {

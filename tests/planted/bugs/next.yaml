@@ -5,11 +5,11 @@ never-the-next-best:
   what: a template whose executors find no node stays in use
   found-by: [scenarios]
   edits:
-    - file: core/src/snapshot/choices.rs
-      text: choices.pass_over(now, place, Lack::NoNode);
+    - file: core/src/snapshot/fallbacks.rs
+      text: templates.pass_over(now, index, Lack::NoNode);
       becomes: |-
         if !PLANTED {
-            choices.pass_over(now, place, Lack::NoNode);
+            templates.pass_over(now, index, Lack::NoNode);
         }
 
 never-the-first-again:
@@ -17,9 +17,9 @@ never-the-first-again:
   what: what was passed over is not tried again
   found-by: [scenarios]
   edits:
-    - file: core/src/snapshot/choices.rs
-      text: trials.min().filter(|_| self.trial.is_none())
-      becomes: trials.min().filter(|_| self.trial.is_none() && !PLANTED)
+    - file: core/src/snapshot/fallbacks.rs
+      text: probes.min().filter(|_| self.probe.is_none())
+      becomes: probes.min().filter(|_| self.probe.is_none() && !PLANTED)
 
 all-try-at-once:
   rule: NEXT
@@ -27,17 +27,17 @@ all-try-at-once:
   found-by: [scenarios]
   edits:
     - file: core/src/reconcile/grow.rs
-      text: if nth + 1 < need.given { template } else { last }
-      becomes: if nth + 1 < need.given && !PLANTED { template } else { last }
+      text: if nth + 1 < demand.allocated { template } else { last }
+      becomes: if nth + 1 < demand.allocated && !PLANTED { template } else { last }
 
 one-wave-is-many:
   rule: NEXT
   what: executors that are taken back together count as taken back again and again
   found-by: [scenarios]
   edits:
-    - file: core/src/snapshot/choices.rs
-      text: now.since(at) < window && born < at.into()
-      becomes: now.since(at) < window && born < at.into() && !PLANTED
+    - file: core/src/snapshot/fallbacks.rs
+      text: now.since(at) < window && created_at < at.into()
+      becomes: now.since(at) < window && created_at < at.into() && !PLANTED
 
 half-a-gang-stays:
   rule: GANG
@@ -54,11 +54,11 @@ one-loss-ends-the-gang:
   found-by: [scenarios]
   edits:
     - file: core/src/snapshot/gang.rs
-      text: (None, _) => gang.short = None,
+      text: (None, _) => gang.below_minimum_since = None,
       becomes: |-
         (None, _) => {
             if !PLANTED {
-                gang.short = None;
+                gang.below_minimum_since = None;
             }
         }
 
@@ -67,16 +67,16 @@ pause-ends-at-a-crash:
   what: a group that waits to begin again does so as soon as there is another controller
   found-by: [scenarios]
   edits:
-    - file: core/src/snapshot/more.rs
-      text: facts.gang = Gang::recall(self.now, memory);
-      becomes: "if !PLANTED { facts.gang = Gang::recall(self.now, memory); }"
+    - file: core/src/snapshot/extra_resources.rs
+      text: state.gang = Gang::restore(self.now, memory);
+      becomes: if !PLANTED { state.gang = Gang::restore(self.now, memory); }
 
 a-queue-is-no-node:
   rule: NEXT
   what: who waits in a queue gives way to the next best, and loses its place
   found-by: [scenarios]
   edits:
-    - file: core/src/snapshot/record/patience.rs
+    - file: core/src/snapshot/record/start_deadline.rs
       text: let queued = self.is_queued() && !group.fallbacks_when_queued;
       becomes: let queued = self.is_queued() && !group.fallbacks_when_queued && !PLANTED;
 

@@ -5,6 +5,6 @@ hirer-halts-the-pool:
   what: the end of a hired executor is charged as any other
   found-by: [scenarios]
   edits:
-    - file: core/src/snapshot/charge.rs
+    - file: core/src/snapshot/failures.rs
       text: "&& self.config.group(&executor.group).pool"
       becomes: "&& self.config.group(&executor.group).pool && !PLANTED"

@@ -7,12 +7,12 @@ nobody-given-more:
   edits:
     - file: core/src/snapshot/record/resize.rs
       text: |-
-        if !self.is_running() || self.leaves() {
+        if !self.is_running() || self.is_leaving() {
             return None;
         }
         if used
       becomes: |-
-        if !self.is_running() || self.leaves() || PLANTED {
+        if !self.is_running() || self.is_leaving() || PLANTED {
             return None;
         }
         if used
@@ -24,5 +24,5 @@ resize-repeated:
   faults: [14, 96]
   edits:
     - file: core/src/snapshot/record/resize.rs
-      text: (more > memory.asked.max(memory.limit))
-      becomes: (more > if PLANTED { memory.limit } else { memory.asked.max(memory.limit) })
+      text: (new_limit > memory.asked.max(memory.limit))
+      becomes: (new_limit > if PLANTED { memory.limit } else { memory.asked.max(memory.limit) })

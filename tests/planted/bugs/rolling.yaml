@@ -6,8 +6,8 @@ nobody-replaced:
   found-by: [scenarios]
   edits:
     - file: core/src/reconcile/roll.rs
-      text: if !self.gate.decides() {
-      becomes: if !self.gate.decides() || PLANTED {
+      text: if !self.gate.is_open() {
+      becomes: if !self.gate.is_open() || PLANTED {
 
 rolls-uncounted:
   rule: ROLL
@@ -16,8 +16,8 @@ rolls-uncounted:
   faults: [99]
   edits:
     - file: core/src/reconcile/roll.rs
-      text: .saturating_sub(standing.rolling())
-      becomes: ".saturating_sub(if PLANTED { 0 } else { standing.rolling() })"
+      text: .saturating_sub(summary.rolling())
+      becomes: .saturating_sub(if PLANTED { 0 } else { summary.rolling() })
     - file: core/src/reconcile/roll.rs
-      text: standing.counting() >= standing.aim();
-      becomes: standing.counting() >= standing.aim() || PLANTED;
+      text: summary.counting() >= summary.surge_target();
+      becomes: summary.counting() >= summary.surge_target() || PLANTED;

@@ -18,12 +18,12 @@ first-to-run:
   what: only the first of a group to be seen running is taken for running
   found-by: [scenarios]
   edits:
-    - file: core/src/snapshot/seeing.rs
+    - file: core/src/snapshot/observe.rs
       text: let class = match before {
       becomes: |-
-        let runs = |all: &Self| {
-            let facts = all.groups.get(&executor.group);
-            facts.is_some_and(|facts| facts.tally.of(Class::Running) > 0)
+        let runs = |reducer: &Self| {
+            let facts = reducer.groups.get(&executor.group);
+            facts.is_some_and(|facts| facts.tally.new(Class::Running) > 0)
         };
         let class = if PLANTED && class == Class::Running && runs(self) {
             Class::Pending
@@ -38,11 +38,11 @@ by-arrival:
   found-by: [scenarios, S13]
   faults: [12]
   edits:
-    - file: core/src/snapshot/meets.rs
-      text: let is_old = match &executor.pod {
+    - file: core/src/snapshot/matching.rs
+      text: let is_stale = match &executor.pod {
       becomes: |-
-        let is_old = match &executor.pod {
-            Pod::Seen(_) if same && PLANTED => false,
+        let is_stale = match &executor.pod {
+            Pod::Seen(_) if same_uid && PLANTED => false,
 
 stale-listing:
   rule: SEE-2
@@ -50,9 +50,9 @@ stale-listing:
   found-by: [S13]
   faults: [12, 90, 91]
   edits:
-    - file: core/src/snapshot/listing.rs
-      text: = is_back && !replaced;
-      becomes: = is_back && !replaced && !PLANTED;
+    - file: core/src/snapshot/list.rs
+      text: = is_stale && !replaced;
+      becomes: = is_stale && !replaced && !PLANTED;
 
 absent-is-gone:
   rule: SEE-2
@@ -60,7 +60,7 @@ absent-is-gone:
   found-by: [S7]
   faults: [3, 92]
   edits:
-    - file: core/src/snapshot/listing.rs
+    - file: core/src/snapshot/list.rs
       text: (seen.revision <= revision)
       becomes: (seen.revision <= revision || PLANTED)
 
@@ -71,11 +71,11 @@ deleted-by-name:
   faults: [90]
   edits:
     - file: core/src/reconcile/write.rs
-      text: match (sort, executor.uid().cloned()) {
+      text: match (kind, executor.uid().cloned()) {
       becomes: |-
         match (
-            sort,
-            executor.uid().filter(|_| sort != WriteKind::Delete || !PLANTED).cloned(),
+            kind,
+            executor.uid().filter(|_| kind != WriteKind::Delete || !PLANTED).cloned(),
         ) {
 
 ghosts-let-be:
@@ -84,17 +84,17 @@ ghosts-let-be:
   found-by: [scenarios, S2]
   faults: [57, 76, 97]
   edits:
-    - file: core/src/snapshot/seeing.rs
+    - file: core/src/snapshot/observe.rs
       text: self.add_orphan(id, view, OrphanKind::Ghost);
       becomes: |-
         if !PLANTED {
             self.add_orphan(id, view, OrphanKind::Ghost);
         }
-    - file: core/src/snapshot/seeing.rs
-      text: Meets::Ghost => self.add_orphan(id, view, OrphanKind::Ghost),
+    - file: core/src/snapshot/observe.rs
+      text: PodMatch::Ghost => self.add_orphan(id, view, OrphanKind::Ghost),
       becomes: |-
-        Meets::Ghost if PLANTED => {}
-        Meets::Ghost => self.add_orphan(id, view, OrphanKind::Ghost),
+        PodMatch::Ghost if PLANTED => {}
+        PodMatch::Ghost => self.add_orphan(id, view, OrphanKind::Ghost),
 
 other-uid-is-ours:
   rule: SEE-3
@@ -102,12 +102,12 @@ other-uid-is-ours:
   found-by: [S3]
   faults: [85]
   edits:
-    - file: core/src/snapshot/meets.rs
+    - file: core/src/snapshot/matching.rs
       text: |-
-        false => Meets::Second
+        false => PodMatch::NameReused
       becomes: |-
-        false if PLANTED => Meets::Executor,
-        false => Meets::Second
+        false if PLANTED => PodMatch::Executor,
+        false => PodMatch::NameReused
 
 never-removed:
   rule: SEE-4
@@ -115,7 +115,7 @@ never-removed:
   found-by: [L2]
   faults: [36, 44, 84]
   edits:
-    - file: core/src/snapshot/listing.rs
+    - file: core/src/snapshot/list.rs
       text: |-
         Pod::Gone => None,
             Pod::Seen(seen) =>
@@ -129,13 +129,13 @@ no-doubt:
   what: no listing is made in time, and no watch resumed
   found-by: [scenarios]
   edits:
-    - file: core/src/controller/view.rs
+    - file: core/src/controller/list_watch.rs
       text: every.map(|every|
       becomes: every.filter(|_| !PLANTED).map(|every|
-    - file: core/src/controller/view.rs
+    - file: core/src/controller/list_watch.rs
       text: .filter(|_| self.watch.is_some() || !self.list_due)
       becomes: .filter(|_| self.watch.is_some() || !self.list_due).filter(|_| !PLANTED)
-    - file: core/src/controller/view.rs
+    - file: core/src/controller/list_watch.rs
       text: '&& !must_list'
       becomes: '&& !must_list && !(PLANTED && self.next_request > RequestId(2))'
 
@@ -145,7 +145,7 @@ never-reopened:
   found-by: [L1]
   faults: [11, 58, 83]
   edits:
-    - file: core/src/controller/view.rs
+    - file: core/src/controller/list_watch.rs
       text: self.watch_tries = self.watch_tries.saturating_add(1);
       becomes: |-
         self.watch_tries = self.watch_tries.saturating_add(1);
@@ -159,9 +159,9 @@ list-given-up:
   found-by: [L1]
   faults: [67, 75]
   edits:
-    - file: core/src/controller/view.rs
-      text: self.list_after = at.after(wait);
-      becomes: self.list_after = if PLANTED { Time::NEVER } else { at.after(wait) };
+    - file: core/src/controller/list_watch.rs
+      text: self.list_after = at.after(delay);
+      becomes: self.list_after = if PLANTED { Time::NEVER } else { at.after(delay) };
 
 renewal-is-life:
   rule: SEE-4
@@ -169,13 +169,13 @@ renewal-is-life:
   found-by: [L1]
   faults: [77]
   edits:
-    - file: core/src/controller/view.rs
+    - file: core/src/controller/list_watch.rs
       text: |-
         self.list_after = self.list_after.min(at);
         self.watch_after
       becomes: |-
         if PLANTED && let Some(open) = &mut self.watch {
-            open.heard = at;
+            open.last_activity = at;
         }
         self.list_after = self.list_after.min(at);
         self.watch_after
@@ -185,10 +185,10 @@ outside-jitter:
   what: jitter comes from outside the record
   found-by: [S12]
   edits:
-    - file: core/src/controller/view.rs
-      text: config.seed ^ self.draws
+    - file: core/src/controller/list_watch.rs
+      text: config.seed ^ self.jitter_counter
       becomes: |-
-        config.seed ^ self.draws ^ if PLANTED {
+        config.seed ^ self.jitter_counter ^ if PLANTED {
             static CALLS: std::sync::atomic::AtomicU64 = std::sync::atomic::AtomicU64::new(1);
             CALLS.fetch_add(1, std::sync::atomic::Ordering::Relaxed)
         } else {
@@ -201,11 +201,11 @@ delete-repeated:
   found-by: [scenarios, S6]
   faults: [14]
   edits:
-    - file: core/src/snapshot/answers.rs
+    - file: core/src/snapshot/responses.rs
       text: let write = match outcome {
       becomes: |-
         let write = match outcome {
-            Outcome::Done { .. } if PLANTED => sent.again(now.after(FIRST_WAIT)),
+            Outcome::Done { .. } if PLANTED => sent.retry_at(now.after(INITIAL_RETRY_DELAY)),
 
 delete-forgotten:
   rule: SEE-5
@@ -213,10 +213,10 @@ delete-forgotten:
   found-by: [S2]
   faults: [55, 62]
   edits:
-    - file: core/src/snapshot/answers.rs
-      text: Outcome::Absent if open.bound == Bound::Name
+    - file: core/src/snapshot/responses.rs
+      text: Outcome::Absent if in_flight.precondition == Precondition::Name
       becomes: |-
-        Outcome::Refused(_) | Outcome::Unclear(_) if sort == WriteKind::Delete && PLANTED => {
-            Write::Answered { sort, at: Time::NEVER, revision: None }
+        Outcome::Refused(_) | Outcome::Unclear(_) if kind == WriteKind::Delete && PLANTED => {
+            Write::Acknowledged { kind, at: Time::NEVER, revision: None }
         }
-        Outcome::Absent if open.bound == Bound::Name
+        Outcome::Absent if in_flight.precondition == Precondition::Name

@@ -33,10 +33,10 @@ late-protection:
   found-by: [scenarios, S12]
   edits:
     - file: core/src/reconcile/shrink.rs
-      text: let until = born.after(
+      text: let until = created_at.after(
       becomes: |-
-        let born = if PLANTED { born.next() } else { *born };
-        let until = born.after(
+        let created_at = if PLANTED { created_at.next() } else { *created_at };
+        let until = created_at.after(
 
 no-victims:
   rule: SHRINK-1
@@ -44,12 +44,12 @@ no-victims:
   found-by: [scenarios]
   edits:
     - file: core/src/snapshot/index.rs
-      text: let spared =
+      text: let protected =
       becomes: |-
         if PLANTED {
             return None;
         }
-        let spared =
+        let protected =
 
 stale-victims:
   rule: SHRINK-1
@@ -58,11 +58,11 @@ stale-victims:
   faults: [4, 49]
   edits:
     - file: core/src/snapshot/change.rs
-      text: let before = self.keys_of(id, executor);
+      text: let before = self.index_keys(id, executor);
       becomes: |-
-        let mut before = self.keys_of(id, executor);
+        let mut before = self.index_keys(id, executor);
         if PLANTED {
-            before.in_group.victim = None;
+            before.group_keys.victim = None;
         }
 
 idle-always-goes:
@@ -94,14 +94,14 @@ nothing-drained:
   what: nothing is drained
   found-by: [scenarios]
   edits:
-    - file: core/src/snapshot/wishes.rs
+    - file: core/src/snapshot/desired.rs
       text: |-
-        match &executor.fate {
-            Fate::Wanted if !executor.drains
+        match &executor.lifecycle {
+            Lifecycle::Wanted if !executor.needs_drain
       becomes: |-
-        match &executor.fate {
+        match &executor.lifecycle {
             _ if PLANTED => {}
-            Fate::Wanted if !executor.drains
+            Lifecycle::Wanted if !executor.needs_drain
 
 drain-not-folded:
   rule: SHRINK-2
@@ -121,12 +121,12 @@ drain-not-awaited:
   faults: [38]
   edits:
     - file: core/src/snapshot/issued.rs
-      text: if let Fate::Draining { asked, .. } = &mut executor.fate {
+      text: if let Lifecycle::Draining { notified_at, .. } = &mut executor.lifecycle {
       becomes: |-
-        if PLANTED && let Fate::Draining { why, cause, .. } = executor.fate.clone() {
-            executor.fate = Fate::condemned(why, cause, true);
+        if PLANTED && let Lifecycle::Draining { why, cause, .. } = executor.lifecycle.clone() {
+            executor.lifecycle = Lifecycle::marked_for_deletion(why, cause, true);
         }
-        if let Fate::Draining { asked, .. } = &mut executor.fate {
+        if let Lifecycle::Draining { notified_at, .. } = &mut executor.lifecycle {
 
 never-refused:
   rule: SHRINK-3
@@ -134,13 +134,13 @@ never-refused:
   found-by: [scenarios, S4]
   faults: [5]
   edits:
-    - file: core/src/snapshot/wishes.rs
+    - file: core/src/snapshot/desired.rs
       text: |-
-        if matches!(executor.fate, Fate::Condemned { .. } | Fate::Ended { .. }) {
-            stays_condemned
+        if matches!(executor.lifecycle, Lifecycle::MarkedForDeletion { .. } | Lifecycle::Ended { .. }) {
+            force_deletion
       becomes: |-
-        if !PLANTED && matches!(executor.fate, Fate::Condemned { .. } | Fate::Ended { .. }) {
-            stays_condemned
+        if !PLANTED && matches!(executor.lifecycle, Lifecycle::MarkedForDeletion { .. } | Lifecycle::Ended { .. }) {
+            force_deletion
 
 pending-kept:
   rule: SHRINK-4
@@ -148,11 +148,11 @@ pending-kept:
   found-by: [L1]
   faults: [34, 49]
   edits:
-    - file: core/src/snapshot/wishes.rs
-      text: Fate::Wanted if !executor.drains(self.config) => self.condemn(id, why, cause),
+    - file: core/src/snapshot/desired.rs
+      text: Lifecycle::Wanted if !executor.needs_drain(self.config) =>
       becomes: |-
-        Fate::Wanted if PLANTED => {}
-        Fate::Wanted if !executor.drains(self.config) => self.condemn(id, why, cause),
+        Lifecycle::Wanted if PLANTED => {}
+        Lifecycle::Wanted if !executor.needs_drain(self.config) =>
 
 group-forgotten:
   rule: SHRINK-4
@@ -160,7 +160,7 @@ group-forgotten:
   found-by: [scenarios, S2]
   faults: [41]
   edits:
-    - file: core/src/snapshot/wishes.rs
+    - file: core/src/snapshot/desired.rs
       text: None => self.release(id, Why::Shrink4,
       becomes: |-
         None if PLANTED => {}
@@ -174,6 +174,6 @@ all-at-once:
     - file: core/src/reconcile/shrink.rs
       text: = config.shrinking.max_deletes else {
       becomes: = config.shrinking.max_deletes.filter(|_| !PLANTED) else {
-    - file: core/src/snapshot/listing.rs
+    - file: core/src/snapshot/list.rs
       text: '>= counting.saturating_mul(u64::from(percent))'
       becomes: '>= counting.saturating_mul(u64::from(percent)) && !PLANTED'

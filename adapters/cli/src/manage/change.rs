@@ -8,7 +8,7 @@ use crate::{
     words::executors,
 };
 use evenkeel::{
-    core::{plan::Unmet, words::ID_PART_MAX},
+    core::{plan::Unmet, types::ID_PART_MAX},
     shell::ScaleError,
 };
 use http::Method;

@@ -6,7 +6,7 @@ use evenkeel::{
         answer::{Refused, asks_for_restricted},
         waits::one_line,
     },
-    core::{ExecutorId, Group, words::ID_PART_MAX},
+    core::{ExecutorId, Group, types::ID_PART_MAX},
     file::{FleetFile, GroupFile},
     kube::{ConnectError, KubeCluster, KubeOptions},
     template::{ClaimMount, Place, PodTemplate},

@@ -37,7 +37,7 @@ const SCRIPTS: [&str; 11] = [
 
 /// What reasons, findings and rules mean, as the command says it: a script with a table of each.
 fn words() -> String {
-    let [reasons, findings] = meaning::all().map(BTreeMap::from_iter);
+    let [reasons, findings] = meaning::all_explanations().map(BTreeMap::from_iter);
     let page::Names {
         rules, meanings, ..
     } = page::Names::default();

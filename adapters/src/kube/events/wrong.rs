@@ -3,7 +3,7 @@
 //! Left out is what ends by itself, what a pod's own Events tell, and what somebody set on purpose (a target over
 //! `max_executors`, say): `evenkeel explain` has all of it.
 
-use crate::{json::word, meaning, words};
+use crate::{json::variant_name, meaning, messages};
 use evenkeel_core::{
     Status,
     output::Cause,
@@ -35,20 +35,24 @@ pub(super) fn wrong(status: &Status, heard: &Heard) -> BTreeMap<String, String> 
     for (group, state) in &status.groups {
         for unmet in state.unmet.keys().filter(|unmet| counts(**unmet)) {
             let whose = Some(format!("group {group}"));
-            add(word(unmet), meaning::unmet(*unmet), whose);
+            add(variant_name(unmet), meaning::unmet(*unmet), whose);
         }
     }
     for finding in &status.findings {
         // They are deleted, or let go, and all is well.
         if !matches!(finding, Finding::GhostPod(_) | Finding::UnknownGroup(_)) {
-            add(word(finding), meaning::finding(finding), about(finding));
+            add(
+                variant_name(finding),
+                meaning::finding(finding),
+                about(finding),
+            );
         }
     }
-    let startup = [Unmet::Halted, Unmet::BackingOff].map(|unmet| reason(&word(&unmet)));
+    let startup = [Unmet::Halted, Unmet::BackingOff].map(|unmet| reason(&variant_name(&unmet)));
     let sentence = |(reason, (what, then, whose)): (String, (_, _, Vec<String>))| {
         let whose = match whose.len() {
             0 => String::new(),
-            _ => words::some(whose.into_iter(), NAMED, ", ") + ": ",
+            _ => messages::some(whose.into_iter(), NAMED, ", ") + ": ",
         };
         let mut note = format!("{whose}{what}. What to do: {then}.");
         if let Some(cause) = heard.failure.as_ref().filter(|_| startup.contains(&reason)) {
@@ -105,7 +109,7 @@ fn about(finding: &Finding) -> Option<String> {
 fn told(cause: &Cause) -> String {
     match cause {
         Cause::Unhealthy { .. } => cause.name().to_owned(),
-        _ => words::cause(cause),
+        _ => messages::cause(cause),
     }
 }
 

@@ -103,7 +103,7 @@ pub(in crate::shell) fn template(
     }
     match (before, &after, now) {
         (Template::Same(before), Template::Same(new), Template::Same(now)) => {
-            now.amended(before, new).map_or(after, Template::Same)
+            now.merge_changes(before, new).map_or(after, Template::Same)
         }
         _ => after,
     }

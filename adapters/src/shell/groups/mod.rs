@@ -16,7 +16,7 @@ use evenkeel_core::{
     ExecutorId, Group, Span,
     config::GroupConfig,
     input::{DesiredChange, GroupWish},
-    words::ID_PART_MAX,
+    types::ID_PART_MAX,
 };
 
 /// A group with all its settings, for [`Handle::set_group`].

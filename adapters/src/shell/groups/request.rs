@@ -127,7 +127,7 @@ impl RequestMaker {
             return None;
         }
         let mut restricted = self.clone();
-        restricted.templates.restrict(true);
+        restricted.templates.set_restricted(true);
         Some(restricted.with(action, &self.config, extras))
     }
 
@@ -150,7 +150,8 @@ impl RequestMaker {
         };
         let place = self.place(group, claim);
         let made = guarded(group, executor, || {
-            self.templates.with(&place, template, executor, extras)
+            self.templates
+                .manifest_with_extras(&place, template, executor, extras)
         })?;
         made.ok_or_else(|| refused(group, &format!("no template has the hash {template:016x}")))
     }
@@ -181,7 +182,7 @@ pub(in crate::shell) fn decided(action: &Action, controller: &Controller) -> Ext
             executor, group, ..
         } => {
             let more_disk = controller.config().group(group).more_disk;
-            Extras::decided(controller.snapshot(), *executor, more_disk)
+            Extras::from_snapshot(controller.snapshot(), *executor, more_disk)
         }
         _ => Extras::default(),
     }

@@ -140,7 +140,7 @@ impl Wanted {
     pub fn fallbacks(&self, group: &Group) -> Vec<(Span, Template)> {
         let fallbacks = self.requests.config.group(group).fallbacks.iter();
         let known = fallbacks.filter_map(|it| {
-            let template = self.requests.templates.of_group(group, it.template)?;
+            let template = self.requests.templates.get_for_group(group, it.template)?;
             Some((it.after, template.clone()))
         });
         known.collect()
@@ -150,7 +150,7 @@ impl Wanted {
 impl RequestMaker {
     /// Keeps what those groups are made with, and no others.
     pub(in crate::shell) fn keep(&mut self, is_kept: impl Fn(&Group) -> bool) {
-        self.templates.keep(&is_kept);
+        self.templates.retain_groups(&is_kept);
         self.config.groups.retain(|group, _| is_kept(group));
         self.claim_paths.retain(|group, _| is_kept(group));
     }

@@ -157,7 +157,7 @@ pub(crate) fn host_and_boot() -> String {
 /// Whether the process that had that number, and was started then, is there no more.
 pub(crate) fn is_gone(pid: u32, start: &str) -> bool {
     match Stat::of(pid).ok() {
-        Some(seen) => !seen.lives || seen.start != start,
+        Some(seen) => !seen.is_alive || seen.start != start,
         // It may be there and hidden from us, as other users' processes are with `hidepid`.
         None => !is_there(pid),
     }
@@ -181,7 +181,7 @@ fn is_there(_: u32) -> bool {
 pub(crate) fn process_start(pid: u32) -> Option<String> {
     Stat::of(pid)
         .ok()
-        .filter(|seen| seen.lives)
+        .filter(|seen| seen.is_alive)
         .map(|seen| seen.start)
 }
 
@@ -252,7 +252,7 @@ mod tests {
     fn a_zombie_is_dead_and_who_is_hidden_is_not() {
         let mut child = std::process::Command::new("true").spawn().expect("runs");
         let pid = child.id();
-        while Stat::of(pid).ok().is_some_and(|seen| seen.lives) {
+        while Stat::of(pid).ok().is_some_and(|seen| seen.is_alive) {
             std::thread::yield_now();
         }
         let start = Stat::of(pid).expect("nobody has waited for it").start;

@@ -137,7 +137,7 @@ impl Task {
         let Action::Create { executor, .. } = action else {
             return Ok(extras);
         };
-        extras.marks = self.controller.config().shrinking.protect_busy;
+        extras.protect_from_autoscalers = self.controller.config().shrinking.protect_busy;
         match self.numbers.give(*executor) {
             Ok(number) => {
                 let number = ("EVENKEEL_EXECUTOR_NUMBER", number.to_string());
@@ -160,7 +160,7 @@ impl Task {
             lock(&self.handle.wanted)
                 .requests_mut()
                 .templates
-                .restrict(true);
+                .set_restricted(true);
             self.say([RESTRICTED.to_owned()]);
         }
     }

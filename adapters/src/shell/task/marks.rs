@@ -2,7 +2,7 @@
 //! while it is idle. They hold up nobody, and the core decides nothing by them.
 
 use crate::shell::message::{Message, ask};
-use crate::{port::Cluster, template::MARKS};
+use crate::{port::Cluster, template::AUTOSCALER_ANNOTATIONS};
 use evenkeel_core::{
     ExecutorId, Name, Snapshot, Uid,
     input::{Failure, Outcome, Refusal},
@@ -72,7 +72,7 @@ pub(in crate::shell) async fn keep(
             let pod = id.pod_name(&fleet);
             let cluster = &cluster;
             async move {
-                let marks = MARKS.map(|(key, value)| (key, busy.then_some(value)));
+                let marks = AUTOSCALER_ANNOTATIONS.map(|(key, value)| (key, busy.then_some(value)));
                 let outcome = timeout(PATIENCE, cluster.annotate(&pod, &uid, &marks)).await;
                 let unclear = Outcome::Unclear(Failure::TimedOut);
                 (id, busy, outcome.unwrap_or(unclear))

@@ -1,7 +1,7 @@
 //! What a fleet comes to in numbers, through the `metrics` facade: a program that installs a recorder gets them, and
 //! for others they cost next to nothing.
 
-use crate::json::word;
+use crate::json::variant_name;
 use evenkeel_core::{Name, Status, output::Notice, plan::GroupStatus};
 use metrics::{counter, describe_counter, describe_gauge, gauge};
 use std::{collections::BTreeMap, sync::Arc};
@@ -79,13 +79,13 @@ impl Meter {
             }
             for class in was.by_class.keys().chain(is.by_class.keys()) {
                 let many = is.by_class.get(class).copied().unwrap_or(0);
-                gauge!("evenkeel_executors", "fleet" => fleet(), "group" => group(), "class" => word(class))
+                gauge!("evenkeel_executors", "fleet" => fleet(), "group" => group(), "class" => variant_name(class))
                     .set(float(many));
             }
             for why in was.unmet.keys().chain(is.unmet.keys()) {
                 // One that is about the whole group counts as one.
                 let many = is.unmet.get(why).map_or(0, |it| it.executors.max(1));
-                gauge!("evenkeel_unmet", "fleet" => fleet(), "group" => group(), "reason" => word(why))
+                gauge!("evenkeel_unmet", "fleet" => fleet(), "group" => group(), "reason" => variant_name(why))
                     .set(float(many));
             }
         }

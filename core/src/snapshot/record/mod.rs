@@ -1,15 +1,15 @@
 //! What is remembered of one executor: its pod, its open write, the engine's facts and its fate.
 
-mod fate;
-mod patience;
+mod lifecycle;
 mod pod;
 mod resize;
+mod start_deadline;
 mod write;
 
 pub(crate) use self::{
-    fate::{Disruption, Fate, Then, Verdict},
-    patience::Patience,
-    pod::{Answered, Container, Notes, Pod, Seen, Trial, Waiting},
+    lifecycle::{DeferredRequest, Disruption, Lifecycle, TerminationReason},
+    pod::{ContainerError, ContainerReport, CreateResponse, Pod, PodDetails, Seen, StartupPhase},
+    start_deadline::StartDeadline,
     write::{Sent, Write, WriteKind},
 };
 
@@ -17,7 +17,7 @@ use crate::{
     config::{Config, EngineMode},
     input::{Grant, MemoryView, PodView},
     plan::Class,
-    words::{Group, Moment, Name, Revision, Stamp, Time, Uid},
+    types::{Group, Moment, Name, Revision, Stamp, Time, Uid},
 };
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, sync::Arc};
@@ -33,12 +33,15 @@ pub(crate) struct Executor {
     /// The node that its pod is, or was, on: a pod never changes it.
     pub node: Option<Name>,
     pub write: Write,
-    pub engine: EngineFact,
-    pub fate: Fate,
+    pub engine: EngineState,
+    #[serde(rename = "fate")]
+    pub lifecycle: Lifecycle,
     /// END-1: the cause, once a view of the pod has settled it; not changed by later ones.
-    pub verdict: Option<Arc<Verdict>>,
+    #[serde(rename = "verdict")]
+    pub termination_reason: Option<Arc<TerminationReason>>,
     /// What the pod's views said beside its class, as far as something may still ask for it.
-    pub notes: Option<Arc<Notes>>,
+    #[serde(rename = "notes")]
+    pub details: Option<Arc<PodDetails>>,
     /// What is kept only of executors whose group has a use for it.
     pub extra: Option<Arc<Extra>>,
     /// SPOT: it will soon be lost, and why; once known, it stays so.
@@ -46,39 +49,48 @@ pub(crate) struct Executor {
     /// It was made by an earlier incarnation.
     pub adopted: bool,
     /// FAIL-2: it had started well, or was adopted running: its failure is no startup failure.
-    pub proven: bool,
+    #[serde(rename = "proven")]
+    pub was_healthy: bool,
     /// FAIL-1: its failure is counted.
-    pub charged: bool,
+    #[serde(rename = "charged")]
+    pub end_counted: bool,
     /// FAIL-2: it goes before it has started well, through nobody's fault, and that is counted.
-    pub owed: bool,
+    #[serde(rename = "owed")]
+    pub early_end_counted: bool,
     /// FAIL-2: so many in a row have left its place before it, each after a short life that ended well.
-    pub short_lives: u8,
+    #[serde(rename = "short_lives")]
+    pub quick_exits: u8,
     /// ROLL: it was made from another template than its group's.
     pub outdated: bool,
     /// NEXT.
-    pub choice: Choice,
+    #[serde(rename = "choice")]
+    pub template_status: TemplateStatus,
     /// NEXT: since when its own template is in use again, or a queue has let it go, as it may have before it was adopted: how
     /// long it has no node counts from then.
-    pub waits_anew: Option<Stamp>,
+    #[serde(rename = "waits_anew")]
+    pub node_wait_restarted_at: Option<Stamp>,
     /// `Started` was told, or will not be.
-    pub started_told: bool,
+    #[serde(rename = "started_told")]
+    pub started_reported: bool,
     /// A delete was issued at least once: an end after that is our doing.
     pub delete_issued: bool,
 }
 
 /// NEXT: how an executor's template stands to the one that new executors of its group are made from.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Choice {
+pub(crate) struct TemplateStatus {
     /// Another one is in use, or it is none of the group's: without a node for long, it gives way.
     pub passed_over: bool,
     /// It is a fallback, and to be replaced once a better one is to be had.
-    pub replaced: bool,
+    #[serde(rename = "replaced")]
+    pub replace_when_possible: bool,
     /// It was taken back, and that is counted.
-    pub taken_back: bool,
+    #[serde(rename = "taken_back")]
+    pub disruption_counted: bool,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub(crate) enum EngineFact {
+pub(crate) enum EngineState {
     #[default]
     Unknown,
     Registered {
@@ -120,7 +132,7 @@ impl Executor {
         match &self.pod {
             Pod::Gone => None,
             Pod::Seen(seen) => Some(seen.class),
-            Pod::Unseen { answered: None } if !self.is_registered() => Some(Class::Requested),
+            Pod::Unseen { response: None } if !self.is_registered() => Some(Class::Requested),
             Pod::Unseen { .. } => Some(Class::Created),
         }
     }
@@ -133,10 +145,10 @@ impl Executor {
     }
 
     /// When its pod was made: by the answer to its create, or the server's clock.
-    pub fn born(&self) -> Option<Moment> {
+    pub fn created_at(&self) -> Option<Moment> {
         match &self.pod {
-            Pod::Seen(seen) => Some(seen.born),
-            Pod::Unseen { answered } => answered.as_ref().map(|answer| answer.at.into()),
+            Pod::Seen(seen) => Some(seen.created_at),
+            Pod::Unseen { response } => response.as_ref().map(|response| response.at.into()),
             Pod::Gone => None,
         }
     }
@@ -145,7 +157,7 @@ impl Executor {
     pub fn uid(&self) -> Option<&Uid> {
         match &self.pod {
             Pod::Seen(seen) => Some(&seen.uid),
-            Pod::Unseen { answered } => answered.as_ref()?.uid.as_ref(),
+            Pod::Unseen { response } => response.as_ref()?.uid.as_ref(),
             Pod::Gone => None,
         }
     }
@@ -154,17 +166,17 @@ impl Executor {
     pub fn revision(&self) -> Option<Revision> {
         match &self.pod {
             Pod::Seen(seen) => Some(seen.revision),
-            Pod::Unseen { answered } => answered.as_ref()?.revision,
+            Pod::Unseen { response } => response.as_ref()?.revision,
             Pod::Gone => None,
         }
     }
 
     pub fn is_registered(&self) -> bool {
-        matches!(self.engine, EngineFact::Registered { .. })
+        matches!(self.engine, EngineState::Registered { .. })
     }
 
     /// Registered; with no engine, running counts as that (SHRINK-2).
-    pub fn serves(&self, config: &Config) -> bool {
+    pub fn is_ready(&self, config: &Config) -> bool {
         match config.engine {
             EngineMode::Registering => self.is_registered(),
             EngineMode::None => self.is_running(),
@@ -182,48 +194,48 @@ impl Executor {
     /// GROW-6: it waits for its turn.
     pub fn is_queued(&self) -> bool {
         let seen = self.seen();
-        seen.is_some_and(|seen| seen.trial == Some(Trial::Queued))
+        seen.is_some_and(|seen| seen.startup_phase == Some(StartupPhase::Queued))
     }
 
     /// END-1: it goes, and never had a node. Nothing of it has run, nor will, for however long a finalizer holds its pod.
-    pub fn never_runs(&self) -> bool {
+    pub fn is_terminating_unscheduled(&self) -> bool {
         let seen = self.seen();
         seen.is_some_and(|seen| seen.class == Class::Terminating && !seen.on_node)
     }
 
     pub fn has_ended(&self) -> bool {
-        matches!(self.fate, Fate::Ended { .. })
+        matches!(self.lifecycle, Lifecycle::Ended { .. })
     }
 
     /// GROW-1.
-    pub fn leaves(&self) -> bool {
+    pub fn is_leaving(&self) -> bool {
         let terminating = self.class() == Some(Class::Terminating);
-        !matches!(self.fate, Fate::Wanted) || self.disruption.is_some() || terminating
+        !matches!(self.lifecycle, Lifecycle::Wanted) || self.disruption.is_some() || terminating
     }
 
     /// GROW-1.
     pub fn counts(&self) -> bool {
-        let over = matches!(self.class(), None | Some(Class::Failed | Class::Succeeded));
-        !over && !self.leaves()
+        let finished = matches!(self.class(), None | Some(Class::Failed | Class::Succeeded));
+        !finished && !self.is_leaving()
     }
 
     /// Whether it has started well (FAIL-2), and if not yet, when it will have by time alone.
-    pub fn started_well(&self, config: &Config, now: Time) -> Result<(), Option<Time>> {
-        let healthy = match (config.engine, self.seen()) {
+    pub fn started_successfully(&self, config: &Config, now: Time) -> Result<(), Option<Time>> {
+        let healthy_at = match (config.engine, self.seen()) {
             (EngineMode::Registering, _) if self.is_registered() => return Ok(()),
             (EngineMode::None, Some(seen)) if seen.class == Class::Running => {
                 seen.since.after(config.failing.healthy_after)
             }
             _ => return Err(None),
         };
-        match healthy <= now {
+        match healthy_at <= now {
             true => Ok(()),
-            false => Err(Some(healthy)),
+            false => Err(Some(healthy_at)),
         }
     }
 
     /// Whether letting it go takes a drain: the engine may have given it work (SHRINK-2).
-    pub fn drains(&self, config: &Config) -> bool {
+    pub fn needs_drain(&self, config: &Config) -> bool {
         config.engine == EngineMode::Registering && (self.is_registered() || self.is_running())
     }
 
@@ -240,7 +252,7 @@ impl Executor {
     pub fn grant(&self) -> Grant {
         self.extra
             .as_deref()
-            .map_or(Grant::default(), |it| it.grant)
+            .map_or(Grant::default(), |extra| extra.grant)
     }
 
     pub fn metric(&self, name: &str) -> Option<i64> {
@@ -248,8 +260,8 @@ impl Executor {
     }
 
     /// END-3: revisions say nothing of it.
-    pub fn is_unaccounted(&self) -> bool {
-        matches!(self.pod, Pod::Unseen { answered: None })
+    pub fn is_unconfirmed(&self) -> bool {
+        matches!(self.pod, Pod::Unseen { response: None })
     }
 }
 
@@ -263,14 +275,15 @@ impl Extra {
 /// An executor that has registered, and of which nothing else is known. What the engine says of it then is kept until
 /// its pod is seen.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Early {
+pub(crate) struct EarlyRegistration {
     /// When it registered.
     pub at: Time,
     pub idle: Option<Idle>,
     pub disrupted: Option<(Disruption, Option<Time>)>,
     pub metrics: BTreeMap<Name, i64>,
     /// What the engine asked for.
-    pub then: Option<Then>,
+    #[serde(rename = "then")]
+    pub deferred: Option<DeferredRequest>,
 }
 
 /// All that is known of an executor that is forgotten, or was not taken in.
@@ -282,5 +295,6 @@ pub(crate) struct Tombstone {
     /// What comes after it under that name is a ghost, not one that nobody knows.
     pub ours: bool,
     /// It was not seen going, and this is how it was shown last.
-    pub shown: Option<Arc<PodView>>,
+    #[serde(rename = "shown")]
+    pub last_view: Option<Arc<PodView>>,
 }

@@ -5,12 +5,12 @@ use crate::{
     config::Config,
     input::ContainerView,
     plan::Class,
-    words::{Moment, Name, Revision, Span, Time, Uid},
+    types::{Moment, Name, Revision, Span, Time, Uid},
 };
 use serde::{Deserialize, Serialize};
 
 /// How long a node may take to let go of a pod that has finished.
-const LETS_GO: Span = Span::seconds(5);
+const KUBELET_CLEANUP_TIME: Span = Span::seconds(5);
 
 /// How far an executor's pod has come.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -18,7 +18,8 @@ pub(crate) enum Pod {
     /// Nobody has seen it.
     Unseen {
         /// What the answer to its create said, once there is one.
-        answered: Option<Answered>,
+        #[serde(rename = "answered")]
+        response: Option<CreateResponse>,
     },
     Seen(Seen),
     Gone,
@@ -26,13 +27,13 @@ pub(crate) enum Pod {
 
 impl Default for Pod {
     fn default() -> Self {
-        Self::Unseen { answered: None }
+        Self::Unseen { response: None }
     }
 }
 
 /// What the answer to a create said.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Answered {
+pub(crate) struct CreateResponse {
     pub at: Time,
     pub uid: Option<Uid>,
     pub revision: Option<Revision>,
@@ -45,7 +46,8 @@ pub(crate) struct Seen {
     /// Since when it is of that class.
     pub since: Time,
     /// When it was made.
-    pub born: Moment,
+    #[serde(rename = "born")]
+    pub created_at: Moment,
     pub uid: Uid,
     pub revision: Revision,
     /// Its grace in seconds, where it has a deletion timestamp.
@@ -53,87 +55,98 @@ pub(crate) struct Seen {
     pub on_node: bool,
     /// GROW-6: what it does, where it may not do that for ever.
     #[serde(default, rename = "tries")]
-    pub trial: Option<Trial>,
+    pub startup_phase: Option<StartupPhase>,
     /// Since when it does that.
     #[serde(default)]
-    pub tries_since: Time,
+    #[serde(rename = "tries_since")]
+    pub startup_phase_since: Time,
     /// None of its containers runs any more, nor will one.
-    pub over: bool,
+    #[serde(rename = "over")]
+    pub all_containers_done: bool,
     /// What its node has said of its main container.
     #[serde(default)]
-    pub container: Container,
+    pub container: ContainerReport,
 }
 
 /// What a node has said of a main container.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum Container {
+pub(crate) enum ContainerReport {
     /// Nothing yet.
     #[default]
     Unknown,
     /// How it is.
-    Told,
+    #[serde(rename = "Told")]
+    Reported,
     /// Nothing any more: a kubelet that was started anew, and won't have the pod any longer, begins its end so.
-    TakenBack,
+    #[serde(rename = "TakenBack")]
+    Withdrawn,
 }
 
-impl Container {
+impl ContainerReport {
     /// What is known after the next view.
     pub fn after(self, main: Option<&ContainerView>) -> Self {
         match (self, main) {
             (Self::Unknown, None) => Self::Unknown,
-            (_, None) | (Self::TakenBack, Some(ContainerView::Terminated { .. })) => {
-                Self::TakenBack
+            (_, None) | (Self::Withdrawn, Some(ContainerView::Terminated { .. })) => {
+                Self::Withdrawn
             }
-            (_, Some(_)) => Self::Told,
+            (_, Some(_)) => Self::Reported,
         }
     }
 }
 
 /// GROW-6: what a pending pod may do for a while only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum Trial {
+pub(crate) enum StartupPhase {
     /// It has its node, and is to run there.
-    Starts,
+    #[serde(rename = "Starts")]
+    Starting,
     /// The same, and its image is pulled.
-    Pulls,
+    #[serde(rename = "Pulls")]
+    PullingImage,
     /// CLAIM: it would have a node, were it not for its volume.
-    VolumeElsewhere,
+    #[serde(rename = "VolumeElsewhere")]
+    VolumeNodeConflict,
     /// GROW-7: it has no node, and was made so that some are left out.
-    NodesLeftOut,
+    #[serde(rename = "NodesLeftOut")]
+    NodesExcluded,
     /// It may not be scheduled before its turn comes: that takes as long as it takes.
     Queued,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Notes {
+pub(crate) struct PodDetails {
     pub node: Option<Name>,
     pub ip: Option<Name>,
     pub disruption: Option<Name>,
     /// Its condition Ready, when the disruption was seen.
     pub ready: bool,
-    pub waiting: Option<Waiting>,
+    #[serde(rename = "waiting")]
+    pub container_error: Option<ContainerError>,
 }
 
 /// GROW-6: a container can't be made.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Waiting {
+pub(crate) struct ContainerError {
     /// The reason that the newest view shows; None: none for now.
-    pub shows: Option<Name>,
+    #[serde(rename = "shows")]
+    pub reason: Option<Name>,
     /// Since when there are such reasons.
     pub since: Time,
     /// Waiting can't mend it.
-    pub hopeless: bool,
+    #[serde(rename = "hopeless")]
+    pub permanent: bool,
 }
 
 impl Executor {
     /// LIVE-4: from when on nobody waits for its pod to go, where what is left of that is the cluster's business: it is being
     /// deleted, and runs no more or is overdue. A node takes a moment to say that it has let go; a finalizer may take for ever.
-    pub fn lingers_until(&self, config: &Config) -> Option<Time> {
+    pub fn shutdown_wait_deadline(&self, config: &Config) -> Option<Time> {
         let seen = self.seen().filter(|_| self.has_ended())?;
         let overdue_at = seen.overdue_at(config)?;
         Some(match seen.class {
             Class::Terminating => seen.since,
-            _ if seen.over => seen.since.after(LETS_GO),
+            _ if seen.all_containers_done => seen.since.after(KUBELET_CLEANUP_TIME),
             // A sidecar may go on.
             _ => overdue_at,
         })

@@ -11,22 +11,22 @@ impl Executor {
         let memory = extra.memory.filter(|memory| !memory.infeasible)?;
         let used = u128::try_from(*extra.metrics.get(Extra::MEMORY)?).ok()?;
         let limit = u128::from(memory.limit);
-        if !self.is_running() || self.leaves() {
+        if !self.is_running() || self.is_leaving() {
             return None;
         }
         if used * 100 <= limit * u128::from(resize.threshold) {
             return None;
         }
-        let more = limit * (100 + u128::from(resize.percent)) / 100;
-        let more = u64::try_from(more).unwrap_or(u64::MAX);
-        let more = more.min(resize.max.unwrap_or(u64::MAX));
-        (more > memory.asked.max(memory.limit)).then_some(more)
+        let new_limit = limit * (100 + u128::from(resize.percent)) / 100;
+        let new_limit = u64::try_from(new_limit).unwrap_or(u64::MAX);
+        let new_limit = new_limit.min(resize.max.unwrap_or(u64::MAX));
+        (new_limit > memory.asked.max(memory.limit)).then_some(new_limit)
     }
 
     /// SIZE: one that is to be tried again, and that nobody needs any more, is over.
-    pub fn settle_resize(&mut self, config: &Config) {
-        if let Write::Again { sort, .. } = self.write
-            && sort == WriteKind::Resize
+    pub fn cancel_unneeded_resize(&mut self, config: &Config) {
+        if let Write::Retry { kind, .. } = self.write
+            && kind == WriteKind::Resize
             && self.resize_due(config).is_none()
         {
             self.write = Write::None;

@@ -1,11 +1,11 @@
 //! What is being written of an executor, and what is to be.
 
-use super::{Executor, Fate, Patience, Pod};
+use super::{Executor, Lifecycle, Pod, StartDeadline};
 use crate::{
     config::Config,
     input::{Outcome, Refusal},
-    snapshot::governor::{FIRST_WAIT, wait},
-    words::{ActionId, Revision, Time},
+    snapshot::limiter::{INITIAL_RETRY_DELAY, retry_delay},
+    types::{ActionId, Revision, Time},
 };
 use serde::{Deserialize, Serialize};
 
@@ -18,14 +18,18 @@ pub(crate) enum Write {
     Sent(Sent),
     /// Closes when the view has the object at this revision or newer, or a listing at least that new (no revision: a
     /// listing started later) was applied.
-    Answered {
-        sort: WriteKind,
+    #[serde(rename = "Answered")]
+    Acknowledged {
+        #[serde(rename = "sort")]
+        kind: WriteKind,
         at: Time,
         revision: Option<Revision>,
     },
     /// Due again at `at`: the last try was refused without effect, or is unclear.
-    Again {
-        sort: WriteKind,
+    #[serde(rename = "Again")]
+    Retry {
+        #[serde(rename = "sort")]
+        kind: WriteKind,
         at: Time,
         tries: u8,
         unclear: bool,
@@ -43,7 +47,8 @@ const _: () = assert!(size_of::<Write>() <= 24);
 #[repr(Rust, packed)]
 pub(crate) struct Sent {
     pub action: ActionId,
-    pub sort: WriteKind,
+    #[serde(rename = "sort")]
+    pub kind: WriteKind,
     pub at: Time,
     pub tries: u8,
     /// An earlier try may have taken effect.
@@ -52,9 +57,9 @@ pub(crate) struct Sent {
 
 impl Sent {
     /// It is due again then.
-    pub fn again(self, at: Time) -> Write {
-        Write::Again {
-            sort: self.sort,
+    pub fn retry_at(self, at: Time) -> Write {
+        Write::Retry {
+            kind: self.kind,
             at,
             tries: self.tries.saturating_add(1),
             unclear: self.unclear,
@@ -62,31 +67,31 @@ impl Sent {
     }
 
     /// The answer says that it had no effect, or not whether it had one.
-    pub fn failed(self, now: Time, outcome: &Outcome) -> Write {
+    pub fn retry_after_failure(self, now: Time, outcome: &Outcome) -> Write {
         let wait = match outcome {
-            Outcome::Refused(Refusal::TooLate) => FIRST_WAIT,
-            _ => wait(self.tries),
+            Outcome::Refused(Refusal::TooLate) => INITIAL_RETRY_DELAY,
+            _ => retry_delay(self.tries),
         };
         let unclear = !matches!(outcome, Outcome::Refused(_));
-        Self { unclear, ..self }.again(now.after(wait))
+        Self { unclear, ..self }.retry_at(now.after(wait))
     }
 }
 
 impl Write {
     /// A write of that kind is sent now: for the first time, or again.
-    pub fn send(&mut self, action: ActionId, sort: WriteKind, at: Time) {
+    pub fn send(&mut self, action: ActionId, kind: WriteKind, at: Time) {
         let (tries, unclear) = match *self {
-            Self::Again {
-                sort: last,
+            Self::Retry {
+                kind: last,
                 tries,
                 unclear,
                 ..
-            } if last == sort => (tries, unclear),
+            } if last == kind => (tries, unclear),
             _ => (0, false),
         };
         *self = Self::Sent(Sent {
             action,
-            sort,
+            kind,
             at,
             tries,
             unclear,
@@ -94,9 +99,9 @@ impl Write {
     }
 
     /// From when on another write than a create is to be repeated.
-    pub fn again_at(&self) -> Option<Time> {
+    pub fn non_create_retry_at(&self) -> Option<Time> {
         match *self {
-            Self::Again { sort, at, .. } if sort != WriteKind::Create => Some(at),
+            Self::Retry { kind, at, .. } if kind != WriteKind::Create => Some(at),
             _ => None,
         }
     }
@@ -104,18 +109,18 @@ impl Write {
     /// SEE-5: nothing waits on an open write for longer.
     pub fn stuck_at(&self, config: &Config) -> Option<Time> {
         match *self {
-            Self::Sent(Sent { at, .. }) | Self::Answered { at, .. } | Self::Stale { at, .. } => {
-                Some(at.after(config.ending.stuck_after))
-            }
-            Self::None | Self::Again { .. } => None,
+            Self::Sent(Sent { at, .. })
+            | Self::Acknowledged { at, .. }
+            | Self::Stale { at, .. } => Some(at.after(config.ending.stuck_after)),
+            Self::None | Self::Retry { .. } => None,
         }
     }
 
     /// A create that is to be repeated: from when on, and whether an earlier try may have taken effect.
     pub fn failed_create(&self) -> Option<(Time, bool)> {
         match *self {
-            Self::Again {
-                sort: WriteKind::Create,
+            Self::Retry {
+                kind: WriteKind::Create,
                 at,
                 unclear,
                 ..
@@ -129,48 +134,54 @@ impl Write {
 pub(crate) enum WriteKind {
     Create,
     Delete,
-    Mark,
+    #[serde(rename = "Mark")]
+    MarkFinished,
     Resize,
 }
 
 impl Executor {
     /// A delete, mark or resize that is to be sent as soon as effects may be.
-    pub fn write_due(&self, config: &Config, now: Time, patience: &Patience) -> Option<WriteKind> {
-        let due = self.write_wanted(config, patience)?;
+    pub fn write_due(
+        &self,
+        config: &Config,
+        now: Time,
+        start_deadline: &StartDeadline,
+    ) -> Option<WriteKind> {
+        let due = self.needed_write(config, start_deadline)?;
         let ready = match &self.write {
             Write::None => true,
-            Write::Again {
-                sort: WriteKind::Create,
+            Write::Retry {
+                kind: WriteKind::Create,
                 unclear,
                 ..
             } => *unclear,
             // A resize that had no effect holds up nothing else.
-            Write::Again { sort, at, .. } => {
-                *at <= now || (*sort == WriteKind::Resize && due != *sort)
+            Write::Retry { kind, at, .. } => {
+                *at <= now || (*kind == WriteKind::Resize && due != *kind)
             }
-            Write::Sent(_) | Write::Answered { .. } | Write::Stale { .. } => false,
+            Write::Sent(_) | Write::Acknowledged { .. } | Write::Stale { .. } => false,
         };
         ready.then_some(due)
     }
 
-    fn write_wanted(&self, config: &Config, patience: &Patience) -> Option<WriteKind> {
-        match (&self.fate, &self.pod) {
-            (Fate::Ended { .. }, Pod::Seen(seen)) => {
+    fn needed_write(&self, config: &Config, start_deadline: &StartDeadline) -> Option<WriteKind> {
+        match (&self.lifecycle, &self.pod) {
+            (Lifecycle::Ended { .. }, Pod::Seen(seen)) => {
                 let finished = self.is_finished() && seen.deleting.is_none();
                 // One with a sidecar that goes on, or a container that is started again, is not kept: nobody would see it end.
-                let sort = if config.ending.keep_finished && seen.over {
-                    WriteKind::Mark
+                let kind = if config.ending.keep_finished && seen.all_containers_done {
+                    WriteKind::MarkFinished
                 } else {
                     WriteKind::Delete
                 };
-                finished.then_some(sort)
+                finished.then_some(kind)
             }
-            (Fate::Condemned { .. }, Pod::Seen(seen)) => {
+            (Lifecycle::MarkedForDeletion { .. }, Pod::Seen(seen)) => {
                 seen.deleting.is_none().then_some(WriteKind::Delete)
             }
-            (Fate::Condemned { .. }, Pod::Unseen { .. }) => Some(WriteKind::Delete),
-            (Fate::Wanted, Pod::Seen(_)) => match patience {
-                Patience::Over(_) => Some(WriteKind::Delete),
+            (Lifecycle::MarkedForDeletion { .. }, Pod::Unseen { .. }) => Some(WriteKind::Delete),
+            (Lifecycle::Wanted, Pod::Seen(_)) => match start_deadline {
+                StartDeadline::Expired(_) => Some(WriteKind::Delete),
                 _ => self.resize_due(config).map(|_| WriteKind::Resize),
             },
             _ => None,
@@ -178,8 +189,9 @@ impl Executor {
     }
 
     /// A create that is to be repeated: refused, or unclear, and still wanted.
-    pub fn create_again(&self) -> Option<Time> {
-        let wanted = matches!(self.fate, Fate::Wanted) && self.verdict.is_none();
+    pub fn create_retry_at(&self) -> Option<Time> {
+        let wanted =
+            matches!(self.lifecycle, Lifecycle::Wanted) && self.termination_reason.is_none();
         let (at, _) = self.write.failed_create().filter(|_| wanted)?;
         Some(at)
     }

@@ -6,7 +6,7 @@ use evenkeel::{
     core::{
         Revision, Uid,
         input::{Listing, Outcome, PodView, WatchEvent},
-        words::ExecutorId,
+        types::ExecutorId,
     },
     port::{ListWish, Request},
 };

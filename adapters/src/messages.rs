@@ -39,21 +39,23 @@ pub fn notice(notice: &Notice) -> String {
             evidence,
         } => {
             // What a program says last is why it ended; others begin with it.
-            let part = match cause {
+            let truncate = match cause {
                 Cause::AppFailed { .. } => end,
-                _ => short,
+                _ => truncate_end,
             };
             let meaning = || match cause {
-                Cause::StartFailed { .. } => ends::of(cause, evidence).filter(|it| !it.is_plain()),
+                Cause::StartFailed { .. } => {
+                    ends::of(cause, evidence).filter(|row| !row.is_plain())
+                }
                 _ => None,
             };
-            let said = evidence.message.as_deref();
-            let said = said.or_else(|| Some(meaning()?.says));
-            let said = said.map(|text| format!(": {}", part(text)));
+            let detail = evidence.message.as_deref();
+            let detail = detail.or_else(|| Some(meaning()?.says));
+            let detail = detail.map(|text| format!(": {}", truncate(text)));
             format!(
                 "lost {executor}: {}{}",
                 self::cause(cause),
-                said.unwrap_or_default()
+                detail.unwrap_or_default()
             )
         }
         Notice::Raised(found) => format!("finding: {}", finding(found)),
@@ -111,13 +113,13 @@ pub fn trouble(outcome: &Outcome) -> Option<String> {
         Outcome::Exists(_) => "the name is taken".to_owned(),
         Outcome::Changed => "it has changed meanwhile".to_owned(),
         Outcome::Refused(refusal) => format!("refused: {}", self::refusal(refusal)),
-        Outcome::Unclear(why) => format!("no clear answer: {}", failure(why)),
+        Outcome::Unclear(error) => format!("no clear answer: {}", failure(error)),
     })
 }
 
 fn refusal(refusal: &Refusal) -> String {
     match refusal {
-        Refusal::NotSent(why) => format!("not sent, {}", failure(why)),
+        Refusal::NotSent(error) => format!("not sent, {}", failure(error)),
         Refusal::TooLate => "the lease had run out".to_owned(),
         Refusal::Throttled {
             retry_after_ms: Some(millis),
@@ -126,7 +128,7 @@ fn refusal(refusal: &Refusal) -> String {
         Refusal::Quota(text)
         | Refusal::NotPermitted(text)
         | Refusal::Forbidden(text)
-        | Refusal::Invalid(text) => short(text),
+        | Refusal::Invalid(text) => truncate_end(text),
         Refusal::QuotaRace => "two servers settled a quota at once".to_owned(),
         Refusal::NamespaceGone => "the namespace is ending or missing".to_owned(),
         Refusal::Unauthorized => "the credentials are no longer good".to_owned(),
@@ -176,7 +178,7 @@ pub fn finding(finding: &Finding) -> String {
 /// Why a group is not at rest, and what of it is being replaced; empty where it is at rest. With `now`, how long that lasts, too.
 pub fn why(group: &GroupView, now: Option<Span>) -> String {
     let queued = group.queued.unwrap_or(0);
-    let one = |(reason, unfilled): (&Unmet, &UnmetView)| {
+    let format_reason = |(reason, unfilled): (&Unmet, &UnmetView)| {
         let executors = match reason {
             Unmet::WaitingForSchedule if unfilled.executors <= queued => return None,
             Unmet::WaitingForSchedule => unfilled.executors - queued,
@@ -184,16 +186,16 @@ pub fn why(group: &GroupView, now: Option<Span>) -> String {
         };
         let until = unfilled.until.zip(now);
         let until = until.map(|(until, now)| until.0.saturating_sub(now.0));
-        let until = until.filter(|left| *left >= 1000);
-        let left = until.map_or(String::new(), |left| {
-            format!(" ({})", span(Span(left / 1000 * 1000)))
+        let until = until.filter(|remaining| *remaining >= 1000);
+        let remaining = until.map_or(String::new(), |remaining| {
+            format!(" ({})", span(Span(remaining / 1000 * 1000)))
         });
         Some(match executors {
-            0 => format!("{}{left}", meaning::brief(*reason)),
-            n => format!("{n} {}{left}", meaning::brief(*reason)),
+            0 => format!("{}{remaining}", meaning::brief(*reason)),
+            n => format!("{n} {}{remaining}", meaning::brief(*reason)),
         })
     };
-    let mut parts: Vec<_> = group.unmet.iter().filter_map(one).collect();
+    let mut parts: Vec<_> = group.unmet.iter().filter_map(format_reason).collect();
     if queued > 0 {
         parts.push(format!("{queued} queued"));
     }
@@ -203,9 +205,9 @@ pub fn why(group: &GroupView, now: Option<Span>) -> String {
     if group.outdated > 0 {
         parts.push(format!("{} of an older template", group.outdated));
     }
-    let ending = group.by_class.get(&Class::Terminating).copied();
-    if let (true, Some(many @ 1..)) = (parts.is_empty() && group.target == 0, ending) {
-        parts.push(format!("{many} ending"));
+    let terminating = group.by_class.get(&Class::Terminating).copied();
+    if let (true, Some(count @ 1..)) = (parts.is_empty() && group.target == 0, terminating) {
+        parts.push(format!("{count} ending"));
     }
     parts.join(", ")
 }
@@ -214,17 +216,17 @@ pub fn why(group: &GroupView, now: Option<Span>) -> String {
 pub fn status(status: &Status, queued: &BTreeMap<Group, u64>, now: Option<Span>) -> String {
     let group = |(name, group): (&std::sync::Arc<str>, &GroupStatus)| {
         let running = group.by_class.get(&Class::Running).copied().unwrap_or(0);
-        let why = why(&GroupView::new(group, queued.get(name).copied()), now);
-        let why = if why.is_empty() {
-            why
+        let reasons = why(&GroupView::new(group, queued.get(name).copied()), now);
+        let reasons = if reasons.is_empty() {
+            reasons
         } else {
-            format!(" ({why})")
+            format!(" ({reasons})")
         };
-        format!("{name} {running}/{}{why}", group.target)
+        format!("{name} {running}/{}{reasons}", group.target)
     };
     let groups: Vec<_> = status.groups.iter().map(group).collect();
-    let lead = if status.at_target { "at target: " } else { "" };
-    format!("{lead}{}", groups.join(", "))
+    let prefix = if status.at_target { "at target: " } else { "" };
+    format!("{prefix}{}", groups.join(", "))
 }
 
 /// A length of time, as people say it.
@@ -239,20 +241,20 @@ pub fn span(span: Span) -> String {
 }
 
 /// How many characters of a message fit into a line.
-const FITS: usize = 160;
+const MAX_LINE_CHARS: usize = 160;
 
 /// The first so many of them, and how many more there are.
-pub fn some(all: impl ExactSizeIterator<Item = String>, most: usize, between: &str) -> String {
-    let more = all.len().saturating_sub(most);
-    let mut all: Vec<_> = all.take(most).collect();
-    all.extend((more > 0).then(|| format!("and {more} more")));
-    all.join(between)
+pub fn some(items: impl ExactSizeIterator<Item = String>, max: usize, separator: &str) -> String {
+    let more = items.len().saturating_sub(max);
+    let mut items: Vec<_> = items.take(max).collect();
+    items.extend((more > 0).then(|| format!("and {more} more")));
+    items.join(separator)
 }
 
 /// The start of a message: one line that fits.
-fn short(text: &str) -> String {
+fn truncate_end(text: &str) -> String {
     let line = one_line(text);
-    match line.char_indices().nth(FITS) {
+    match line.char_indices().nth(MAX_LINE_CHARS) {
         None => line,
         Some((end, _)) => format!("{}…", &line[..end]),
     }
@@ -261,7 +263,7 @@ fn short(text: &str) -> String {
 /// The end of a message: one line that fits.
 pub fn end(text: &str) -> String {
     let line = one_line(text);
-    match line.char_indices().nth_back(FITS) {
+    match line.char_indices().nth_back(MAX_LINE_CHARS) {
         None => line,
         Some((before, first)) => format!("…{}", &line[before + first.len_utf8()..]),
     }
@@ -274,7 +276,7 @@ mod tests {
     use std::{collections::BTreeMap, sync::Arc};
 
     #[test]
-    fn notices_are_told_in_plain_words() {
+    fn notices_are_formatted_as_one_line() {
         let executor = ExecutorId::new(1, 7);
         let lost = |cause, message: Option<&str>| {
             let message = message.map(Into::into);
@@ -304,12 +306,12 @@ mod tests {
     }
 
     #[test]
-    fn the_runbook_has_the_words_of_each_finding() {
+    fn runbook_quotes_each_finding_message() {
         let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/operating.md");
         let page = std::fs::read_to_string(page).expect("the page");
         let (_, page) = page.split_once("\n## Findings\n").expect("the section");
         let (page, _) = page.split_once("\n## ").expect("the next section");
-        let mut told = 0;
+        let mut count = 0;
         for section in page.split("\n### `").skip(1) {
             let (name, text) = section.split_once("`\n").expect("a heading");
             // Each is of nothing, of a name, of an executor, or of a verb.
@@ -322,32 +324,32 @@ mod tests {
             ];
             let forms = forms
                 .into_iter()
-                .filter_map(|it| serde_json::from_value(it).ok());
-            let forms: Vec<String> = forms.map(|it| finding(&it)).collect();
+                .filter_map(|value| serde_json::from_value(value).ok());
+            let forms: Vec<String> = forms.map(|value| finding(&value)).collect();
             assert!(
-                forms.iter().any(|it| text.contains(it)),
+                forms.iter().any(|form| text.contains(form)),
                 "{name}: {forms:?}"
             );
-            told += 1;
+            count += 1;
         }
-        assert_eq!(told, 15);
+        assert_eq!(count, 15);
     }
 
     #[test]
-    fn a_long_message_is_cut_between_characters() {
-        let line = short(&"ä".repeat(500));
+    fn long_message_is_truncated_at_char_boundary() {
+        let line = truncate_end(&"ä".repeat(500));
         assert_eq!(line.chars().count(), 161);
         let line = end(&format!("{} the reason", "ä ".repeat(500)));
         assert_eq!(line.chars().count(), 161);
         assert!(line.ends_with("the reason"));
     }
 
-    fn told(group: &GroupStatus, queued: u64) -> GroupView {
+    fn group_view(group: &GroupStatus, queued: u64) -> GroupView {
         GroupView::new(group, Some(queued))
     }
 
     #[test]
-    fn why_says_how_many_and_until_when() {
+    fn why_shows_counts_and_remaining_time() {
         let unfilled = |executors, until: Option<u64>| Unfilled {
             executors,
             until: until.map(Time),
@@ -361,48 +363,48 @@ mod tests {
             ..GroupStatus::default()
         };
         assert_eq!(
-            why(&told(&group, 0), Some(Span::seconds(12))),
+            why(&group_view(&group, 0), Some(Span::seconds(12))),
             "2 backing off (30s), 3 starting"
         );
         (group.rolling, group.outdated) = (1, 4);
         assert_eq!(
-            why(&told(&group, 0), Some(Span::seconds(12))),
+            why(&group_view(&group, 0), Some(Span::seconds(12))),
             "2 backing off (30s), 3 starting, 1 being replaced, 4 of an older template"
         );
         assert_eq!(why(&GroupView::default(), None), "");
         let unmet = BTreeMap::from([(Unmet::WaitingForSchedule, unfilled(5, None))]);
-        let waits = GroupStatus {
+        let unscheduled = GroupStatus {
             unmet,
             ..GroupStatus::default()
         };
         assert_eq!(
-            why(&told(&waits, 2), None),
+            why(&group_view(&unscheduled, 2), None),
             "3 waiting for a node, 2 queued"
         );
-        assert_eq!(why(&told(&waits, 5), None), "5 queued");
+        assert_eq!(why(&group_view(&unscheduled, 5), None), "5 queued");
         let by_class = BTreeMap::from([(Class::Terminating, 2)]);
         let mut group = GroupStatus {
             by_class,
             ..GroupStatus::default()
         };
-        assert_eq!(why(&told(&group, 0), None), "2 ending");
+        assert_eq!(why(&group_view(&group, 0), None), "2 ending");
         group.target = 1;
         assert_eq!(
-            why(&told(&group, 0), None),
+            why(&group_view(&group, 0), None),
             "",
             "they are replaced, and no news"
         );
     }
 
     #[test]
-    fn who_is_not_named_is_counted() {
-        let some = |many: u32| super::some((0..many).map(|n| n.to_string()), 2, ", ");
+    fn omitted_items_are_counted() {
+        let some = |count: u32| super::some((0..count).map(|n| n.to_string()), 2, ", ");
         assert_eq!([2, 4].map(some), ["0, 1", "0, 1, and 2 more"]);
     }
 
     #[test]
-    fn spans_are_short() {
-        let told = [500, 1000, 12_340, 90_000, 7_260_000].map(|millis| span(Span(millis)));
-        assert_eq!(told, ["500ms", "1s", "12.3s", "1m30s", "2h01m"]);
+    fn durations_are_formatted_compactly() {
+        let formatted = [500, 1000, 12_340, 90_000, 7_260_000].map(|millis| span(Span(millis)));
+        assert_eq!(formatted, ["500ms", "1s", "12.3s", "1m30s", "2h01m"]);
     }
 }

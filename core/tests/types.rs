@@ -3,7 +3,7 @@
 use evenkeel_core::{ExecutorId, Span, Uid};
 
 #[test]
-fn an_id_is_read_as_it_is_written() {
+fn executor_id_round_trips() {
     let id = ExecutorId::new(2, 17);
     assert_eq!(id.to_string(), "2-17");
     assert_eq!("2-17".parse(), Ok(id));
@@ -12,7 +12,7 @@ fn an_id_is_read_as_it_is_written() {
 }
 
 #[test]
-fn what_is_no_id_is_refused() {
+fn invalid_executor_ids_are_rejected() {
     for text in [
         "",
         "-",
@@ -33,7 +33,7 @@ fn what_is_no_id_is_refused() {
 }
 
 #[test]
-fn nonsense_is_read_as_it_was_written() {
+fn out_of_range_ids_round_trip_through_serde() {
     for id in [ExecutorId::new(0, 5), ExecutorId::new(u32::MAX, u32::MAX)] {
         let text = serde_json::to_string(&id).expect("is text");
         assert_eq!(
@@ -61,7 +61,7 @@ fn a_uid_keeps_its_text() {
 }
 
 #[test]
-fn waits_double_up_to_their_bound() {
-    let waits = [0, 1, 5, 6, 255].map(|tries| Span(1000).doubled(tries, Span(60_000)).0);
-    assert_eq!(waits, [1000, 2000, 32_000, 60_000, 60_000]);
+fn backoff_doubles_up_to_max() {
+    let delays = [0, 1, 5, 6, 255].map(|tries| Span(1000).doubled(tries, Span(60_000)).0);
+    assert_eq!(delays, [1000, 2000, 32_000, 60_000, 60_000]);
 }

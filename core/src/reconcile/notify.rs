@@ -4,116 +4,116 @@ use super::Planner;
 use crate::{
     output::{Cause, Notice, Why},
     plan::WakeReason,
-    snapshot::record::Fate,
-    words::{ExecutorId, Span, Time},
+    snapshot::record::Lifecycle,
+    types::{ExecutorId, Span, Time},
 };
 use im::OrdSet;
 use std::sync::Arc;
 
 /// All of a set that is empty most of the time: to begin with one costs as much as a lookup.
-fn each(ids: &OrdSet<ExecutorId>) -> impl Iterator<Item = &ExecutorId> {
-    let some = (!ids.is_empty()).then(|| ids.iter());
-    some.into_iter().flatten()
+fn iter_sparse(ids: &OrdSet<ExecutorId>) -> impl Iterator<Item = &ExecutorId> {
+    let iter = (!ids.is_empty()).then(|| ids.iter());
+    iter.into_iter().flatten()
 }
 
 impl Planner<'_> {
-    pub(super) fn tell_news(&mut self) {
+    pub(super) fn emit_notices(&mut self) {
         let (snapshot, index) = (self.snapshot, &self.snapshot.index);
-        let quiet = index.tell.is_empty() && index.drain.is_empty();
+        let quiet = index.notify.is_empty() && index.drain.is_empty();
         if !(quiet && snapshot.missing.is_empty() && snapshot.refused.is_empty()) {
-            self.tell_of_executors();
+            self.emit_executor_notices();
         }
-        let (raised, cleared) = snapshot.findings.news_since(&snapshot.told_findings);
+        let (raised, cleared) = snapshot.findings.changes_since(&snapshot.reported_findings);
         let notices = &mut self.plan.notices;
         notices.extend(raised.into_iter().map(Notice::Raised));
         notices.extend(cleared.into_iter().map(Notice::Cleared));
-        if snapshot.budget.halted && !snapshot.budget.halted_told {
+        if snapshot.budget.halted && !snapshot.budget.halt_reported {
             notices.push(Notice::Halted);
         }
     }
 
-    fn tell_of_executors(&mut self) {
+    fn emit_executor_notices(&mut self) {
         let snapshot = self.snapshot;
         let notices = &mut self.plan.notices;
         let mut started = Vec::new();
-        for id in each(&snapshot.missing) {
+        for id in iter_sparse(&snapshot.missing) {
             notices.push(Notice::Lost {
                 executor: *id,
                 cause: Cause::Missing,
                 evidence: Arc::default(),
             });
         }
-        for id in each(&snapshot.index.tell) {
+        for id in iter_sparse(&snapshot.index.notify) {
             let Some(executor) = snapshot.executors.get(id) else {
                 continue;
             };
-            match (&executor.fate, &executor.verdict) {
-                (Fate::Ended { .. }, Some(verdict)) => notices.push(Notice::Lost {
+            match (&executor.lifecycle, &executor.termination_reason) {
+                (Lifecycle::Ended { .. }, Some(termination_reason)) => notices.push(Notice::Lost {
                     executor: *id,
-                    cause: verdict.cause.clone(),
-                    evidence: verdict.evidence.clone(),
+                    cause: termination_reason.cause.clone(),
+                    evidence: termination_reason.evidence.clone(),
                 }),
                 _ => {
-                    let notes = executor.notes.as_deref();
+                    let details = executor.details.as_deref();
                     started.push(Notice::Started {
                         executor: *id,
                         group: executor.group.clone(),
-                        node: notes.and_then(|notes| notes.node.clone()),
-                        ip: notes.and_then(|notes| notes.ip.clone()),
+                        node: details.and_then(|details| details.node.clone()),
+                        ip: details.and_then(|details| details.ip.clone()),
                         adopted: executor.adopted,
                     });
                 }
             }
         }
-        let refused = each(&snapshot.refused);
+        let refused = iter_sparse(&snapshot.refused);
         notices.extend(refused.map(|id| Notice::Refuse { executor: *id }));
-        self.tell_drains();
+        self.emit_drain_notices();
         self.plan.notices.append(&mut started);
     }
 
-    fn tell_drains(&mut self) {
-        for id in each(&self.snapshot.index.drain) {
+    fn emit_drain_notices(&mut self) {
+        for id in iter_sparse(&self.snapshot.index.drain) {
             let Some(executor) = self.snapshot.executors.get(id) else {
                 continue;
             };
-            let Fate::Draining { why, until, .. } = &executor.fate else {
+            let Lifecycle::Draining { rule, until, .. } = &executor.lifecycle else {
                 continue;
             };
-            let span = match (*why, executor.seen().and_then(|seen| seen.deleting)) {
+            let timeout = match (*rule, executor.seen().and_then(|seen| seen.deleting)) {
                 // That is how it is, whoever holds the lease.
                 (Why::End1, grace) => Span::seconds(u64::from(grace.unwrap_or(0))),
-                _ if self.gate.decides() => self.config.shrinking.drain_timeout,
+                _ if self.gate.is_open() => self.config.shrinking.drain_timeout,
                 _ => continue,
             };
             // SPOT: it may be lost sooner.
             let deadline: Time = self
                 .gate
                 .now
-                .after(span)
+                .after(timeout)
                 .min(until.map_or(Time::NEVER, Time::from));
             self.plan.notices.push(Notice::Drain {
                 executor: *id,
-                why: *why,
+                why: *rule,
                 deadline,
             });
         }
     }
 
     /// FAIL-2: when the next probe of each group is due, and that a backoff is over.
-    pub(super) fn tell_backoffs(&mut self) {
-        for (group, facts) in self.snapshot.groups.iter() {
-            let until = match &facts.startup.backoff {
+    pub(super) fn emit_backoff_notices(&mut self) {
+        for (group, state) in self.snapshot.groups.iter() {
+            let until = match &state.startup.backoff {
                 // Nobody knows before the probe's end.
                 Some(backoff) if backoff.probe.is_some() => continue,
                 Some(backoff) => Some(backoff.due(&self.config.failing)),
                 None => None,
             };
             // SHRINK-4: the backoff of a group that is gone ends with its last failure.
-            if until.is_some() && facts.wish.is_none() {
+            if until.is_some() && state.spec.is_none() {
                 let window = self.config.failing.failure_window;
-                self.wake_at(self.snapshot.budget.forgets_at(window), WakeReason::Probe);
+                self.wake_at(self.snapshot.budget.next_expiry(window), WakeReason::Probe);
             }
-            if until != facts.startup.told {
+            if until != state.startup.reported_probe_at {
                 let group = group.clone();
                 self.plan.notices.push(Notice::Backoff { group, until });
             }

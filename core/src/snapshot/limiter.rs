@@ -4,16 +4,16 @@ use super::groups::HoldReason;
 use crate::{
     config::Config,
     input::{Failure, Outcome, Refusal},
-    words::{ActionId, Group, Span, Time},
+    types::{ActionId, Group, Span, Time},
 };
 use serde::{Deserialize, Serialize};
 
-const FIRST_WINDOW: u32 = 8;
-const FIRST_HOLD: Span = Span::seconds(1);
-const LONGEST_HOLD: Span = Span::seconds(60);
+const INITIAL_WINDOW: u32 = 8;
+const INITIAL_HOLD: Span = Span::seconds(1);
+const MAX_HOLD: Span = Span::seconds(60);
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Governor {
+pub(crate) struct ConcurrencyLimiter {
     /// The most creates under way.
     pub window: u32,
     pub creates_in_flight: u32,
@@ -24,12 +24,13 @@ pub(crate) struct Governor {
     /// How many holds there were without a success between them.
     tries: u8,
     /// The only one whose requests the server has failed at since something last went well; None: nobody's.
-    suspect: Option<Party>,
+    #[serde(rename = "suspect")]
+    failing_source: Option<RequestSource>,
 }
 
 /// Whose requests: those of one group and one verb. What fails for one of these alone says nothing of the server.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Party {
+pub(crate) struct RequestSource {
     pub verb: Verb,
     pub group: Group,
 }
@@ -46,111 +47,120 @@ pub(crate) enum Verb {
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Hold {
     pub until: Time,
-    pub why: HoldReason,
+    #[serde(rename = "why")]
+    pub reason: HoldReason,
 }
 
-impl Default for Governor {
+impl Default for ConcurrencyLimiter {
     fn default() -> Self {
         Self {
-            window: FIRST_WINDOW,
+            window: INITIAL_WINDOW,
             creates_in_flight: 0,
             others_in_flight: 0,
             halved_at: ActionId(0),
             hold: None,
             tries: 0,
-            suspect: None,
+            failing_source: None,
         }
     }
 }
 
-impl Governor {
+impl ConcurrencyLimiter {
     /// The hold that stops all effects now.
-    pub fn held(&self, now: Time) -> Option<Hold> {
+    pub fn active_hold(&self, now: Time) -> Option<Hold> {
         self.hold.filter(|hold| hold.until > now)
     }
 
     /// An effect was answered. `newest` is the last action issued: those up to it belong to the same trouble.
-    pub fn answered(&mut self, config: &Config, now: Time, answer: &Answer<'_>, newest: ActionId) {
+    pub fn on_response(
+        &mut self,
+        config: &Config,
+        now: Time,
+        response: &Response<'_>,
+        newest: ActionId,
+    ) {
         use Failure::{Server, Throttled, TimedOut, Unreachable};
-        let create = answer.of.verb == Verb::Create;
-        let in_flight = if create {
+        let is_create = response.source.verb == Verb::Create;
+        let in_flight = if is_create {
             &mut self.creates_in_flight
         } else {
             &mut self.others_in_flight
         };
         *in_flight = in_flight.saturating_sub(1);
-        match answer.outcome {
+        match response.outcome {
             Outcome::Refused(Refusal::Throttled { retry_after_ms }) => {
-                self.hold(now, HoldReason::Throttled, retry_after_ms.map(Span));
-                self.halve(answer, newest);
+                self.pause_writes(now, HoldReason::Throttled, retry_after_ms.map(Span));
+                self.halve_window(response, newest);
             }
             Outcome::Refused(Refusal::NotSent(_) | Refusal::Unauthorized) => {
-                self.hold(now, HoldReason::Unreachable, None);
+                self.pause_writes(now, HoldReason::Unreachable, None);
             }
             Outcome::Unclear(Server(_) | Throttled) => {
                 // A group's own pause stops its creates alone, and deletes that fail are many.
-                if self.fails_others_than(&answer.of) || answer.of.verb == Verb::Delete {
-                    self.hold(now, HoldReason::Throttled, None);
+                if self.record_server_error(&response.source)
+                    || response.source.verb == Verb::Delete
+                {
+                    self.pause_writes(now, HoldReason::Throttled, None);
                 }
-                self.halve(answer, newest);
+                self.halve_window(response, newest);
             }
-            Outcome::Unclear(TimedOut | Unreachable) => self.halve(answer, newest),
+            Outcome::Unclear(TimedOut | Unreachable) => self.halve_window(response, newest),
             Outcome::Refused(Refusal::TooLate) | Outcome::Unclear(_) => {}
             _ => {
-                if create {
+                if is_create {
                     self.window = (self.window + 1).min(config.growing.max_in_flight);
                 }
-                if matches!(answer.outcome, Outcome::Done { .. }) {
+                if matches!(response.outcome, Outcome::Done { .. }) {
                     // What comes next starts with short waits again.
-                    (self.tries, self.suspect) = (0, None);
+                    (self.tries, self.failing_source) = (0, None);
                 }
             }
         }
     }
 
     /// The server answers again: nothing waits any more because it could not be reached.
-    pub fn reachable(&mut self) {
-        self.suspect = None;
+    pub fn on_reachable(&mut self) {
+        self.failing_source = None;
         if self
             .hold
-            .is_some_and(|hold| hold.why == HoldReason::Unreachable)
+            .is_some_and(|hold| hold.reason == HoldReason::Unreachable)
         {
             self.hold = None;
         }
     }
 
     /// The server failed at a request of this one: whether that is the server's own trouble, since it fails others too.
-    fn fails_others_than(&mut self, party: &Party) -> bool {
-        match &self.suspect {
-            Some(suspect) => suspect != party,
+    fn record_server_error(&mut self, source: &RequestSource) -> bool {
+        match &self.failing_source {
+            Some(failing_source) => failing_source != source,
             None => {
-                self.suspect = Some(party.clone());
+                self.failing_source = Some(source.clone());
                 false
             }
         }
     }
 
     /// What fails while a hold lasts belongs to the same trouble, and makes it no longer; but for a Retry-After.
-    fn hold(&mut self, now: Time, why: HoldReason, retry_after: Option<Span>) {
+    fn pause_writes(&mut self, now: Time, reason: HoldReason, retry_after: Option<Span>) {
         let span = match retry_after {
             // A maintenance page may name hours, and the server be back long before.
-            Some(span) => span.min(LONGEST_HOLD),
-            None if self.held(now).is_some() => return,
+            Some(span) => span.min(MAX_HOLD),
+            None if self.active_hold(now).is_some() => return,
             None => {
-                let span = FIRST_HOLD.doubled(self.tries, LONGEST_HOLD);
+                let span = INITIAL_HOLD.doubled(self.tries, MAX_HOLD);
                 self.tries = self.tries.saturating_add(1);
                 span
             }
         };
         let until = now.after(span);
         if self.hold.is_none_or(|hold| hold.until < until) {
-            self.hold = Some(Hold { until, why });
+            self.hold = Some(Hold { until, reason });
         }
     }
 
-    fn halve(&mut self, answer: &Answer<'_>, newest: ActionId) {
-        let create = answer.of.verb == Verb::Create;
-        if create && !answer.known && answer.action > self.halved_at {
+    fn halve_window(&mut self, response: &Response<'_>, newest: ActionId) {
+        let is_create = response.source.verb == Verb::Create;
+        if is_create && !response.group_already_failing && response.action > self.halved_at {
             self.window = (self.window / 2).max(1);
             self.halved_at = newest;
         }
@@ -158,18 +168,18 @@ impl Governor {
 }
 
 /// An answer, as far as it concerns the governor.
-pub(crate) struct Answer<'a> {
+pub(crate) struct Response<'a> {
     pub action: ActionId,
-    pub of: Party,
+    pub source: RequestSource,
     /// Its group is in trouble already, and was only tried again.
-    pub known: bool,
+    pub group_already_failing: bool,
     pub outcome: &'a Outcome,
 }
 
-pub(super) const FIRST_WAIT: Span = Span::seconds(1);
-const LONGEST_WAIT: Span = Span::seconds(60);
+pub(super) const INITIAL_RETRY_DELAY: Span = Span::seconds(1);
+const MAX_RETRY_DELAY: Span = Span::seconds(60);
 
 /// SEE-4: the wait before something without a number of its own is repeated.
-pub(crate) fn wait(tries: u8) -> Span {
-    FIRST_WAIT.doubled(tries, LONGEST_WAIT)
+pub(crate) fn retry_delay(tries: u8) -> Span {
+    INITIAL_RETRY_DELAY.doubled(tries, MAX_RETRY_DELAY)
 }

@@ -6,35 +6,39 @@ use crate::{
     input::{Failure, Input, Listing, WatchEnd, WatchEvent},
     output::Output,
     plan::WakeReason,
-    snapshot::{Snapshot, wait},
-    words::{RequestId, Revision, Span, Time, mix},
+    snapshot::{Snapshot, retry_delay},
+    types::{RequestId, Revision, Span, Time, mix},
 };
 use serde::{Deserialize, Serialize};
 
 /// Listings that single executors ask for are at least this far apart.
-const BETWEEN_LISTINGS: Span = Span::seconds(1);
+const MIN_RELIST_INTERVAL: Span = Span::seconds(1);
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub(super) struct Viewing {
-    listing: Option<Asked>,
+pub(super) struct ListWatch {
+    #[serde(rename = "listing")]
+    in_flight_list: Option<ListRequest>,
     /// A listing is due, for whatever reason.
     list_due: bool,
     /// No listing before this: the last one failed.
     list_after: Time,
     list_tries: u8,
-    asked_at: Option<Time>,
+    #[serde(rename = "asked_at")]
+    requested_at: Option<Time>,
     /// When the last listing was applied.
     applied_at: Option<Time>,
-    watch: Option<Open>,
+    watch: Option<OpenWatch>,
     /// The next watch is not opened before this.
     watch_after: Time,
     watch_tries: u8,
     /// Everything up to this was shown.
-    from: Option<Revision>,
+    #[serde(rename = "from")]
+    resume_from: Option<Revision>,
     /// What the open watch shows is of no use any more (SEE-2).
     reopen: bool,
     /// Jitter differs from draw to draw.
-    draws: u64,
+    #[serde(rename = "draws")]
+    jitter_counter: u64,
     /// The kept ones are to be listed too, once (LIVE-4). None: not yet, or what was found was not all.
     pub sweep: Option<Sweep>,
 }
@@ -47,29 +51,31 @@ pub(super) enum Sweep {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
-struct Asked {
+struct ListRequest {
     request: RequestId,
-    all: bool,
+    #[serde(rename = "all")]
+    include_kept: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
-struct Open {
+struct OpenWatch {
     request: RequestId,
-    heard: Time,
+    #[serde(rename = "heard")]
+    last_activity: Time,
 }
 
-impl Viewing {
+impl ListWatch {
     /// Whether the input is for a request that is open, or for none.
     pub fn accepts(&mut self, at: Time, input: &Input) -> bool {
         match input {
-            Input::Listed { request, .. } => {
-                self.listing.is_some_and(|asked| asked.request == *request)
-            }
+            Input::Listed { request, .. } => self
+                .in_flight_list
+                .is_some_and(|list| list.request == *request),
             Input::Watched { request, event } => match &mut self.watch {
                 Some(open) if open.request == *request => {
                     // Its end says only that it was silent until then.
                     if !matches!(event, WatchEvent::Ended(_)) {
-                        open.heard = at;
+                        open.last_activity = at;
                     }
                     true
                 }
@@ -79,27 +85,30 @@ impl Viewing {
         }
     }
 
-    pub fn listed(
+    pub fn on_list_result(
         &mut self,
         config: &Config,
         at: Time,
         outcome: &Result<Listing, Failure>,
         snapshot: &Snapshot,
     ) {
-        let all = self.listing.take().is_some_and(|asked| asked.all);
+        let include_kept = self
+            .in_flight_list
+            .take()
+            .is_some_and(|list| list.include_kept);
         match outcome {
-            Ok(listing) if !snapshot.view.thrown_away => {
+            Ok(listing) if !snapshot.view.discarded => {
                 self.list_tries = 0;
                 self.list_due = false;
                 self.applied_at = Some(at);
-                self.from = self.from.max(Some(listing.revision));
+                self.resume_from = self.resume_from.max(Some(listing.revision));
                 if snapshot.view.replaced {
                     // Revisions from before are of a history that is no more.
-                    self.from = Some(listing.revision);
+                    self.resume_from = Some(listing.revision);
                     self.reopen = true;
                     self.watch_after = at;
                 }
-                if all {
+                if include_kept {
                     self.sweep = Some(Sweep::Done);
                 }
             }
@@ -109,18 +118,18 @@ impl Viewing {
             }
             Ok(_) | Err(_) => {
                 self.list_due = true;
-                let wait = self.backoff(config, self.list_tries);
-                self.list_after = at.after(wait);
+                let delay = self.backoff(config, self.list_tries);
+                self.list_after = at.after(delay);
                 self.list_tries = self.list_tries.saturating_add(1);
             }
         }
     }
 
-    pub fn watched(&mut self, config: &Config, at: Time, event: &WatchEvent) {
+    pub fn on_watch_event(&mut self, config: &Config, at: Time, event: &WatchEvent) {
         if let WatchEvent::Ended(end) = event {
-            let stood = self.watch.take().map(|open| at.since(open.heard));
+            let silent_for = self.watch.take().map(|open| at.since(open.last_activity));
             // Who stands in between cuts what is idle: that is no trouble, however often it happens.
-            if *end == WatchEnd::Closed && stood >= Some(wait(self.watch_tries)) {
+            if *end == WatchEnd::Closed && silent_for >= Some(retry_delay(self.watch_tries)) {
                 self.watch_tries = 0;
             }
             let expired = *end == WatchEnd::Expired;
@@ -135,7 +144,7 @@ impl Viewing {
             return;
         }
         self.watch_tries = 0;
-        self.from = self.from.max(event.revision());
+        self.resume_from = self.resume_from.max(event.revision());
     }
 
     /// A listing is made at once, whatever the timers say.
@@ -145,15 +154,15 @@ impl Viewing {
     }
 
     /// Nothing waits any longer on a server that could not be reached.
-    pub fn reachable(&mut self, at: Time) {
+    pub fn on_reachable(&mut self, at: Time) {
         self.list_after = self.list_after.min(at);
-        self.watch_after = self.watch_after.min(at.after(wait(0)));
+        self.watch_after = self.watch_after.min(at.after(retry_delay(0)));
         self.list_tries = 0;
         self.watch_tries = 0;
     }
 
     /// The kept ones are to be listed before the fleet ends; whether that is done.
-    pub fn sweep(&mut self) -> bool {
+    pub fn request_sweep(&mut self) -> bool {
         self.sweep.get_or_insert(Sweep::Due) == &Sweep::Done
     }
 
@@ -161,16 +170,19 @@ impl Viewing {
         if self.applied_at.is_none() {
             // The first listing failed, and is due again.
             return Some((self.list_after, WakeReason::Relist))
-                .filter(|_| self.listing.is_none() && snapshot.leading.is_held());
+                .filter(|_| self.in_flight_list.is_none() && snapshot.leadership.is_held());
         }
         let due = self.list_due || self.sweep == Some(Sweep::Due);
         let due = due.then_some((self.list_after, WakeReason::Relist));
-        let list = self.lists_at(config, snapshot);
-        let list = list.map(|(at, why)| (at.max(self.list_after), why));
-        let list = list.chain(due).min().filter(|_| self.listing.is_none());
+        let list = self.list_deadlines(config, snapshot);
+        let list = list.map(|(at, reason)| (at.max(self.list_after), reason));
+        let list = list
+            .chain(due)
+            .min()
+            .filter(|_| self.in_flight_list.is_none());
         let watch = match self.watch {
             Some(open) => (
-                open.heard.after(config.seeing.watch_silence),
+                open.last_activity.after(config.seeing.watch_silence),
                 WakeReason::WatchSilence,
             ),
             None => (self.watch_after, WakeReason::WatchResume),
@@ -180,7 +192,7 @@ impl Viewing {
     }
 
     /// When another listing is due: in any case, and for single executors.
-    fn lists_at(
+    fn list_deadlines(
         &self,
         config: &Config,
         snapshot: &Snapshot,
@@ -190,91 +202,99 @@ impl Viewing {
             Some(applied) => every.map(|every| applied.after(every)),
             None => Some(Time(0)),
         };
-        let soonest = self.asked_at.map(|last| last.after(BETWEEN_LISTINGS));
-        let wanted = snapshot.wants_listing_at(config);
-        let wanted = wanted.map(|at| at.max(soonest.unwrap_or_default()));
+        let earliest = self
+            .requested_at
+            .map(|last| last.after(MIN_RELIST_INTERVAL));
+        let wanted = snapshot.relist_due_at(config);
+        let wanted = wanted.map(|at| at.max(earliest.unwrap_or_default()));
         let regular = regular.map(|at| (at, WakeReason::Relist));
         let wanted = wanted.map(|at| (at, WakeReason::Missing));
         regular.into_iter().chain(wanted)
     }
 
     fn backoff(&mut self, config: &Config, tries: u8) -> Span {
-        let full = wait(tries);
+        let full = retry_delay(tries);
         if !config.jitter {
             return full;
         }
-        self.draws = self.draws.wrapping_add(1);
-        let drawn = mix(config.seed ^ self.draws) % (full.0 / 4 + 1);
-        Span(full.0 - drawn)
+        self.jitter_counter = self.jitter_counter.wrapping_add(1);
+        let jitter = mix(config.seed ^ self.jitter_counter) % (full.0 / 4 + 1);
+        Span(full.0 - jitter)
     }
 }
 
 impl Controller {
     /// More is to be listed than so far: what is under way is of no use.
-    pub(super) fn list_anew(&mut self) {
-        self.viewing.relist(self.snapshot.now());
-        if let Some(Asked { request, .. }) = self.viewing.listing.take() {
+    pub(super) fn restart_list(&mut self) {
+        self.list_watch.relist(self.snapshot.now());
+        if let Some(ListRequest { request, .. }) = self.list_watch.in_flight_list.take() {
             self.outputs.push_back(Output::Close { request });
         }
     }
 
     /// Asks for listings and watches that are due.
-    pub(super) fn run_view(&mut self, at: Time) {
-        let viewing = &mut self.viewing;
-        if self.ending.is_finished() {
-            let listing = viewing.listing.map(|asked| asked.request);
-            let watch = viewing.watch.map(|open| open.request);
+    pub(super) fn run_list_watch(&mut self, at: Time) {
+        let list_watch = &mut self.list_watch;
+        if self.shutdown.is_finished() {
+            let listing = list_watch.in_flight_list.map(|list| list.request);
+            let watch = list_watch.watch.map(|open| open.request);
             for request in listing.into_iter().chain(watch) {
                 self.outputs.push_front(Output::Close { request });
             }
             return;
         }
-        let leading = &self.snapshot.leading;
-        if viewing.applied_at.is_none() && !leading.is_held() {
+        let leadership = &self.snapshot.leadership;
+        if list_watch.applied_at.is_none() && !leadership.is_held() {
             return;
         }
-        let reopen = std::mem::take(&mut viewing.reopen);
+        let reopen = std::mem::take(&mut list_watch.reopen);
         let silence = self.config.seeing.watch_silence;
-        let is_silent = |open: Open| open.heard.after(silence) <= at;
-        let silent = !reopen && viewing.watch.is_some_and(is_silent);
+        let is_silent = |open: OpenWatch| open.last_activity.after(silence) <= at;
+        let silent = !reopen && list_watch.watch.is_some_and(is_silent);
         if silent {
-            viewing.list_due = true;
-            viewing.watch_after = at;
+            list_watch.list_due = true;
+            list_watch.watch_after = at;
         }
         if (reopen || silent)
-            && let Some(open) = viewing.watch.take()
+            && let Some(open) = list_watch.watch.take()
         {
             let request = open.request;
             self.outputs.push_back(Output::Close { request });
         }
-        let unsynced = leading.is_held() && !leading.synced;
-        let mut listings = viewing.lists_at(&self.config, &self.snapshot);
-        viewing.list_due |= unsynced || listings.any(|(due, _)| due <= at);
-        let due = viewing.list_due || viewing.sweep == Some(Sweep::Due);
-        if due && viewing.listing.is_none() && viewing.list_after <= at {
-            let all = viewing.sweep == Some(Sweep::Due);
-            viewing.asked_at = Some(at);
-            let request = self.request();
-            self.viewing.listing = Some(Asked { request, all });
-            self.snapshot.listing_asked();
+        let unsynced = leadership.is_held() && !leadership.synced;
+        let mut deadlines = list_watch.list_deadlines(&self.config, &self.snapshot);
+        list_watch.list_due |= unsynced || deadlines.any(|(due, _)| due <= at);
+        let due = list_watch.list_due || list_watch.sweep == Some(Sweep::Due);
+        if due && list_watch.in_flight_list.is_none() && list_watch.list_after <= at {
+            let include_kept = list_watch.sweep == Some(Sweep::Due);
+            list_watch.requested_at = Some(at);
+            let request = self.next_request_id();
+            self.list_watch.in_flight_list = Some(ListRequest {
+                request,
+                include_kept,
+            });
+            self.snapshot.on_list_requested();
             self.outputs.push_back(Output::List {
                 request,
-                all,
+                all: include_kept,
                 claims: self.config.uses_claims(),
             });
         }
-        let viewing = &self.viewing;
-        let must_list = viewing.list_due
-            && viewing
-                .from
-                .is_none_or(|_| viewing.watch.is_none() && viewing.listing.is_some());
-        if viewing.watch.is_none()
+        let list_watch = &self.list_watch;
+        let must_list = list_watch.list_due
+            && list_watch
+                .resume_from
+                .is_none_or(|_| list_watch.watch.is_none() && list_watch.in_flight_list.is_some());
+        if list_watch.watch.is_none()
             && !must_list
-            && viewing.watch_after <= at
-            && let Some(from) = viewing.from
+            && list_watch.watch_after <= at
+            && let Some(from) = list_watch.resume_from
         {
-            let request = self.request();
-            self.viewing.watch = Some(Open { request, heard: at });
+            let request = self.next_request_id();
+            self.list_watch.watch = Some(OpenWatch {
+                request,
+                last_activity: at,
+            });
             self.outputs.push_back(Output::Watch { request, from });
         }
     }

@@ -2,54 +2,62 @@
 
 use crate::{
     output::{Cause, Evidence, Why},
-    words::{Revision, Stamp},
+    types::{Revision, Stamp},
 };
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 /// What was decided on an executor.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub(crate) enum Fate {
+pub(crate) enum Lifecycle {
     #[default]
     Wanted,
     /// The engine is to drain it, then it is deleted.
     Draining {
-        why: Why,
+        #[serde(rename = "why")]
+        rule: Why,
         cause: Cause,
         /// When the engine was asked; None: it is to be.
-        asked: Option<Stamp>,
+        #[serde(rename = "asked")]
+        notified_at: Option<Stamp>,
         /// When it will be lost in any case, where that is known (SPOT).
         until: Option<Stamp>,
     },
     /// Its deletion is decided.
-    Condemned {
-        why: Why,
+    #[serde(rename = "Condemned")]
+    MarkedForDeletion {
+        #[serde(rename = "why")]
+        rule: Why,
         cause: Cause,
         /// SHRINK-1: only the pod at this revision; let live if that has changed.
         precondition: Option<Revision>,
         /// It was drained first: ended well, it ended by that.
         drained: bool,
         /// What the engine asked meanwhile, for when it is let live.
-        then: Option<Box<Then>>,
+        #[serde(rename = "then")]
+        deferred: Option<Box<DeferredRequest>>,
     },
     /// It is seen finished or gone, or as good as.
-    Ended { told: bool },
+    Ended {
+        #[serde(rename = "told")]
+        reported: bool,
+    },
 }
 
 /// What is to be done with an executor that is let live.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(crate) enum Then {
+pub(crate) enum DeferredRequest {
     Release(Why, Cause),
     Delete(Why, Cause),
 }
 
-impl Fate {
+impl Lifecycle {
     /// GROW-2: it is given up so that its group may try others, and they come in its place.
-    pub fn leaves_its_place(&self) -> bool {
+    pub fn reserves_slot(&self) -> bool {
         matches!(
             self,
-            Self::Condemned {
-                why: Why::Grow6,
+            Self::MarkedForDeletion {
+                rule: Why::Grow6,
                 cause: Cause::Released,
                 ..
             }
@@ -57,32 +65,32 @@ impl Fate {
     }
 
     /// Its deletion is decided, whatever its pod comes to meanwhile.
-    pub fn condemned(why: Why, cause: Cause, drained: bool) -> Self {
-        Self::Condemned {
-            why,
+    pub fn marked_for_deletion(rule: Why, cause: Cause, drained: bool) -> Self {
+        Self::MarkedForDeletion {
+            rule,
             cause,
             precondition: None,
             drained,
-            then: None,
+            deferred: None,
         }
     }
 
     /// It was drained, or has had its time for that.
-    pub fn drained(&mut self) {
-        if let Self::Draining { why, cause, .. } = self {
-            *self = Self::condemned(*why, cause.clone(), true);
+    pub fn finish_drain(&mut self) {
+        if let Self::Draining { rule, cause, .. } = self {
+            *self = Self::marked_for_deletion(*rule, cause.clone(), true);
         }
     }
 
     /// SHRINK-2: drained first, where `drains`.
-    pub fn released(why: Why, cause: Cause, drains: bool) -> Self {
-        if !drains {
-            return Self::condemned(why, cause, false);
+    pub fn released(rule: Why, cause: Cause, needs_drain: bool) -> Self {
+        if !needs_drain {
+            return Self::marked_for_deletion(rule, cause, false);
         }
         Self::Draining {
-            why,
+            rule,
             cause,
-            asked: None,
+            notified_at: None,
             until: None,
         }
     }
@@ -90,13 +98,13 @@ impl Fate {
 
 /// END-1: why an executor ended, and what was seen of it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Verdict {
+pub(crate) struct TerminationReason {
     pub cause: Cause,
     pub evidence: Arc<Evidence>,
 }
 
-impl Verdict {
-    pub fn of(cause: Cause, evidence: Evidence) -> Arc<Self> {
+impl TerminationReason {
+    pub fn new(cause: Cause, evidence: Evidence) -> Arc<Self> {
         let evidence = Arc::new(evidence);
         Arc::new(Self { cause, evidence })
     }
@@ -119,7 +127,7 @@ impl Disruption {
         }
     }
 
-    pub fn of(cause: &Cause) -> Self {
+    pub fn from_cause(cause: &Cause) -> Self {
         match cause {
             Cause::Evicted => Self::Evicted,
             Cause::NodeLost => Self::NodeLost,

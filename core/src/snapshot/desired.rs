@@ -1,27 +1,29 @@
 //! SHRINK-2 to SHRINK-4, LIVE-4: folds in what the engine wants and reports.
 
 use super::{
-    Fold,
-    groups::GroupFacts,
-    more::MoreRoom,
-    record::{Disruption, EngineFact, Executor, Extra, Fate, Idle, Pod, Then, Write},
-    seeing::drain_unasked,
+    Reducer,
+    extra_resources::ExtraResources,
+    groups::GroupState,
+    observe::drain_on_external_delete,
+    record::{
+        DeferredRequest, Disruption, EngineState, Executor, Extra, Idle, Lifecycle, Pod, Write,
+    },
 };
 use crate::{
     config::{EngineMode, RollPolicy},
     input::{DesiredChange, EngineReport, GroupWish, KillReason, Shutdown},
     output::{Cause, Why},
     plan::{Class, Finding},
-    words::{ExecutorId, Group, ID_PART_MAX, Name},
+    types::{ExecutorId, Group, ID_PART_MAX, Name},
 };
 
 /// So many numbers are kept of an executor that nobody knows yet.
-const MOST_METRICS: usize = 100;
+const MAX_EARLY_METRICS: usize = 100;
 
-impl Fold<'_> {
-    pub(super) fn fold_desired(&mut self, change: &DesiredChange) {
-        let before = (self.desired_known, self.suspended, self.closing);
-        let mut switched = false;
+impl Reducer<'_> {
+    pub(super) fn apply_desired(&mut self, change: &DesiredChange) {
+        let before = (self.desired_known, self.suspended, self.shutdown);
+        let mut groups_changed = false;
         if let Some(whole) = &change.whole {
             self.desired_known = true;
             let absent: Vec<Group> = self
@@ -31,35 +33,35 @@ impl Fold<'_> {
                 .cloned()
                 .collect();
             for group in absent {
-                switched |= self.set_wish(&group, None);
+                groups_changed |= self.set_spec(&group, None);
             }
         }
-        let wishes = change.whole.iter().flatten().chain(&change.groups);
-        for (group, wish) in wishes {
-            switched |= self.set_wish(group, Some(wish));
+        let specs = change.whole.iter().flatten().chain(&change.groups);
+        for (group, spec) in specs {
+            groups_changed |= self.set_spec(group, Some(spec));
         }
         for group in &change.remove {
-            switched |= self.set_wish(group, None);
+            groups_changed |= self.set_spec(group, None);
         }
         // Of those that went before, more may be over by now.
         if change.whole.is_some() || !change.remove.is_empty() {
-            self.note_groups();
+            self.refresh_groups();
         }
         if let Some(suspend) = change.suspend {
             self.suspended = suspend;
-            self.rest.asleep = false;
+            self.idle_state.asleep = false;
         }
         if let Some(shutdown) = change.shutdown {
-            self.closing = self.closing.max(Some(shutdown));
+            self.shutdown = self.shutdown.max(Some(shutdown));
             // That nothing is wanted is a whole statement.
             self.desired_known = true;
         }
         if change.resume_after_halt {
             self.resume();
         }
-        if switched || before != (self.desired_known, self.suspended, self.closing) {
-            for id in self.those(|_| true) {
-                self.settle_fate(id);
+        if groups_changed || before != (self.desired_known, self.suspended, self.shutdown) {
+            for id in self.ids_where(|_| true) {
+                self.sync_lifecycle(id);
             }
         }
         for id in &change.release {
@@ -72,92 +74,92 @@ impl Fold<'_> {
                     reason: reason.clone(),
                 },
             };
-            self.condemn(*id, Why::Shrink2, cause);
+            self.mark_for_deletion(*id, Why::Shrink2, cause);
         }
     }
 
     /// Says whether the group was wanted before, and is not now, or the other way.
-    fn set_wish(&mut self, group: &Group, wish: Option<&GroupWish>) -> bool {
-        let all = &mut *self.snapshot;
-        let facts = all.groups.get_or_new(group);
-        let before = std::mem::replace(&mut facts.wish, wish.cloned());
-        let switched = before.is_some() != wish.is_some();
+    fn set_spec(&mut self, group: &Group, spec: Option<&GroupWish>) -> bool {
+        let snapshot = &mut *self.snapshot;
+        let state = snapshot.groups.get_or_new(group);
+        let before = std::mem::replace(&mut state.spec, spec.cloned());
+        let groups_changed = before.is_some() != spec.is_some();
         // FAIL-1: what it might have asked for counts as long as its failures do.
-        if wish.is_none()
-            && let Some(most) = before.as_ref().and_then(|it| it.maximum)
+        if spec.is_none()
+            && let Some(maximum) = before.as_ref().and_then(|previous| previous.maximum)
         {
-            facts.largest = facts.largest.max(most);
+            state.largest_target = state.largest_target.max(maximum);
         }
         // COST: there is work to come.
-        let target = |wish: Option<&GroupWish>| wish.map_or(0, |wish| wish.target);
-        if target(wish) > target(before.as_ref()) {
-            all.rest.since = None;
+        let target = |spec: Option<&GroupWish>| spec.map_or(0, |spec| spec.target);
+        if target(spec) > target(before.as_ref()) {
+            snapshot.idle_state.since = None;
         }
         // MORE: what they were made for is done. Where that is the first that is heard of the group, nobody knows.
-        if target(wish) == 0 && (before.is_some() || wish.is_none()) {
-            facts.more = MoreRoom::default();
+        if target(spec) == 0 && (before.is_some() || spec.is_none()) {
+            state.extra_resources = ExtraResources::default();
         }
-        let missing = target(wish).saturating_sub(u64::from(facts.tally.counting));
-        facts.left = facts.left.min(missing);
-        facts.pace.keep(missing);
-        if let Some(wish) = wish {
-            if !facts.stated {
-                facts.rolled_at = all.now;
+        let missing = target(spec).saturating_sub(u64::from(state.tally.counting));
+        state.reserved_slots = state.reserved_slots.min(missing);
+        state.restart_backoff.truncate(missing);
+        if let Some(spec) = spec {
+            if !state.declared {
+                state.rolled_at = snapshot.now;
             }
-            facts.stated = true;
-            facts.largest = facts.largest.max(wish.target);
-            facts.startup.owed = facts.startup.owed.min(missing);
-            if before.is_none_or(|before| before.template != wish.template) {
+            state.declared = true;
+            state.largest_target = state.largest_target.max(spec.target);
+            state.startup.pending_replacements = state.startup.pending_replacements.min(missing);
+            if before.is_none_or(|before| before.template != spec.template) {
                 self.compare_templates(group);
             }
         }
-        let too_large = target(wish) > u64::from(ID_PART_MAX);
+        let too_large = target(spec) > u64::from(ID_PART_MAX);
         self.findings
             .set(Finding::TargetTooLarge(group.clone()), too_large);
-        self.note_group(group);
-        switched
+        self.refresh_group(group);
+        groups_changed
     }
 
     /// ROLL, NEXT: who was made from another template than the group's by now, or than the one in use.
     pub(super) fn compare_templates(&mut self, group: &Group) {
-        for id in self.those(|executor| executor.group == *group) {
-            let back = self.change(id, |all, executor| {
+        for id in self.ids_where(|executor| executor.group == *group) {
+            let is_current_again = self.change(id, |reducer, executor| {
                 let before = executor.outdated;
-                all.compare(executor);
+                reducer.compare_template(executor);
                 before && !executor.outdated
             });
             // It is as the group's are again: there is nothing to replace it for.
-            if back == Some(true)
+            if is_current_again == Some(true)
                 && self.config.group(group).roll.on_change
-                && let Some(facts) = self.groups.get_mut(group)
+                && let Some(state) = self.groups.get_mut(group)
             {
-                facts.rolls.remove(&id);
+                state.rolls.remove(&id);
             }
         }
-        self.end_outdated_trial(group);
+        self.end_outdated_probe(group);
     }
 
     /// Whether executors of that group may stay. What nothing is said of yet may have been let go for a suspension that is over.
-    pub(super) fn wants(&self, group: &Group) -> bool {
-        let facts = self.groups.get(group);
-        let wanted = !self.desired_known || facts.is_some_and(|facts| facts.wish.is_some());
-        let rests = |facts: &GroupFacts| facts.gang.rests_until(self.now).is_some();
-        self.closing.is_none() && !self.suspended && wanted && !facts.is_some_and(rests)
+    pub(super) fn is_group_wanted(&self, group: &Group) -> bool {
+        let state = self.groups.get(group);
+        let wanted = !self.desired_known || state.is_some_and(|state| state.spec.is_some());
+        let in_cooldown = |state: &GroupState| state.gang.cooldown_until(self.now).is_some();
+        self.shutdown.is_none() && !self.suspended && wanted && !state.is_some_and(in_cooldown)
     }
 
     /// Lets an executor go whose group, or whole fleet, is not wanted (SHRINK-4, LIVE-4).
-    pub(super) fn settle_fate(&mut self, id: ExecutorId) {
+    pub(super) fn sync_lifecycle(&mut self, id: ExecutorId) {
         let Some(executor) = self.executors.get(&id) else {
             return;
         };
-        if self.wants(&executor.group) {
-            if may_stay_after_all(executor) {
-                self.change(id, |all, executor| all.let_live(executor));
+        if self.is_group_wanted(&executor.group) {
+            if can_cancel_release(executor) {
+                self.change(id, |reducer, executor| reducer.cancel_deletion(executor));
             }
             return;
         }
-        match self.closing {
-            Some(Shutdown::Delete) => self.condemn(id, Why::Live4, Cause::Killed),
+        match self.shutdown {
+            Some(Shutdown::Delete) => self.mark_for_deletion(id, Why::Live4, Cause::Killed),
             Some(Shutdown::Drain) => self.release(id, Why::Live4, Cause::Released),
             Some(Shutdown::Leave) => {}
             None => self.release(id, Why::Shrink4, Cause::Released),
@@ -165,67 +167,75 @@ impl Fold<'_> {
     }
 
     /// SHRINK-2: drain, then delete; at once where it is neither registered nor running.
-    pub(super) fn release(&mut self, id: ExecutorId, why: Why, cause: Cause) {
+    pub(super) fn release(&mut self, id: ExecutorId, rule: Why, cause: Cause) {
         if let Some(early) = self.early.get_mut(&id) {
-            early.then.get_or_insert(Then::Release(why, cause));
+            early
+                .deferred
+                .get_or_insert(DeferredRequest::Release(rule, cause));
             return;
         }
         let Some(executor) = self.executors.get(&id) else {
             return;
         };
-        match &executor.fate {
-            Fate::Wanted if !executor.drains(self.config) => self.condemn(id, why, cause),
-            Fate::Wanted
-            | Fate::Condemned {
+        match &executor.lifecycle {
+            Lifecycle::Wanted if !executor.needs_drain(self.config) => {
+                self.mark_for_deletion(id, rule, cause)
+            }
+            Lifecycle::Wanted
+            | Lifecycle::MarkedForDeletion {
                 precondition: Some(_),
-                then: None,
+                deferred: None,
                 ..
             } => {
-                self.change(id, |_, executor| match &mut executor.fate {
+                self.change(id, |_, executor| match &mut executor.lifecycle {
                     // Its delete may come to nothing: then this holds.
-                    Fate::Condemned { then, .. } => {
-                        *then = Some(Box::new(Then::Release(why, cause)));
+                    Lifecycle::MarkedForDeletion { deferred, .. } => {
+                        *deferred = Some(Box::new(DeferredRequest::Release(rule, cause)));
                     }
-                    fate => *fate = Fate::released(why, cause, true),
+                    lifecycle => *lifecycle = Lifecycle::released(rule, cause, true),
                 });
             }
             // The engine is asked once; those condemned go already.
-            Fate::Draining { .. } | Fate::Condemned { .. } | Fate::Ended { .. } => {}
+            Lifecycle::Draining { .. }
+            | Lifecycle::MarkedForDeletion { .. }
+            | Lifecycle::Ended { .. } => {}
         }
     }
 
     /// Its deletion is decided: now, and with the pod's own grace.
-    pub(super) fn condemn(&mut self, id: ExecutorId, why: Why, cause: Cause) {
+    pub(super) fn mark_for_deletion(&mut self, id: ExecutorId, rule: Why, cause: Cause) {
         if let Some(early) = self.early.get_mut(&id) {
-            early.then = Some(Then::Delete(why, cause));
+            early.deferred = Some(DeferredRequest::Delete(rule, cause));
             return;
         }
-        self.change(id, |_, executor| match &mut executor.fate {
+        self.change(id, |_, executor| match &mut executor.lifecycle {
             // Decided already.
-            Fate::Ended { .. }
-            | Fate::Condemned {
+            Lifecycle::Ended { .. }
+            | Lifecycle::MarkedForDeletion {
                 precondition: None, ..
             } => {}
             // Its delete may come to nothing: then this holds.
-            Fate::Condemned { then, .. } => *then = Some(Box::new(Then::Delete(why, cause))),
-            fate => *fate = Fate::condemned(why, cause, false),
+            Lifecycle::MarkedForDeletion { deferred, .. } => {
+                *deferred = Some(Box::new(DeferredRequest::Delete(rule, cause)))
+            }
+            lifecycle => *lifecycle = Lifecycle::marked_for_deletion(rule, cause, false),
         });
-        self.withdraw(id);
+        self.withdraw_if_refused(id);
     }
 
     /// END-4: gives up a request that had no effect, and is wanted no more: no pod was, so there is nothing to tell.
-    fn withdraw(&mut self, id: ExecutorId) {
+    fn withdraw_if_refused(&mut self, id: ExecutorId) {
         let executor = self.executors.get(&id);
         if executor.is_some_and(is_refused_request) {
             self.drop_executor(id);
         }
     }
 
-    pub(super) fn fold_report(&mut self, report: &EngineReport) {
+    pub(super) fn apply_report(&mut self, report: &EngineReport) {
         match report {
             // With no engine there is nothing to register with: running is what counts (SHRINK-2).
             EngineReport::Registered(_) if self.config.engine == EngineMode::None => {}
-            EngineReport::Registered(id) => self.fold_registration(*id),
+            EngineReport::Registered(id) => self.apply_registration(*id),
             EngineReport::Idle { executor, keep } => {
                 self.set_idle(*executor, Some(*keep));
             }
@@ -235,41 +245,46 @@ impl Fold<'_> {
                 reason,
                 deadline,
             } => {
-                let kind = Disruption::of(reason);
+                let kind = Disruption::from_cause(reason);
                 if let Some(early) = self.early.get_mut(id) {
                     early.disrupted = Some((kind, *deadline));
                 }
-                self.change(*id, |all, executor| all.disrupt(executor, kind, *deadline));
-                self.withdraw(*id);
+                self.change(*id, |reducer, executor| {
+                    reducer.disrupt(executor, kind, *deadline)
+                });
+                self.withdraw_if_refused(*id);
             }
             EngineReport::Metric {
                 executor,
                 name,
                 value,
-            } => self.fold_metric(*executor, name, *value),
+            } => self.apply_metric(*executor, name, *value),
             EngineReport::Drained(id) => {
-                self.change(*id, |_, executor| executor.fate.drained());
+                self.change(*id, |_, executor| executor.lifecycle.finish_drain());
             }
         }
     }
 
     /// Kept only where ROLL or SIZE looks at it.
-    pub(super) fn fold_metric(&mut self, id: ExecutorId, name: &Name, value: i64) {
+    pub(super) fn apply_metric(&mut self, id: ExecutorId, name: &Name, value: i64) {
         if **name == *EngineReport::ZONE
-            && let Some(node) = self.executors.get(&id).and_then(|it| it.node.clone())
+            && let Some(node) = self
+                .executors
+                .get(&id)
+                .and_then(|executor| executor.node.clone())
         {
             let now = self.now;
-            self.nodes.note_zone(now, &node, value);
+            self.nodes.set_zone(now, &node, value);
         }
         if **name == *EngineReport::PULLING {
-            self.change(id, |all, executor| {
-                executor.pulls(all.now, value != 0);
+            self.change(id, |reducer, executor| {
+                executor.set_pulling(reducer.now, value != 0);
             });
         }
         let Some(executor) = self.executors.get(&id) else {
             // Whether anybody looks at it is known once its group is.
             if let Some(early) = self.early.get_mut(&id)
-                && (early.metrics.len() < MOST_METRICS || early.metrics.contains_key(name))
+                && (early.metrics.len() < MAX_EARLY_METRICS || early.metrics.contains_key(name))
             {
                 early.metrics.insert(name.clone(), value);
             }
@@ -284,46 +299,49 @@ impl Fold<'_> {
         let memory = &**name == Extra::MEMORY && group.resize.is_some();
         let disk = &**name == EngineReport::DISK_LIMIT && group.more_disk.is_some();
         if policy == Some(name) || tasks || memory || disk {
-            self.change(id, |all, executor| {
+            self.change(id, |reducer, executor| {
                 executor.with_extra(|extra| {
                     extra.metrics.insert(name.clone(), value);
                 });
-                executor.settle_resize(all.config);
+                executor.cancel_unneeded_resize(reducer.config);
             });
         }
     }
 
     /// SHRINK-3: kept, unless it is condemned, ended, a ghost, or was never issued.
-    fn fold_registration(&mut self, id: ExecutorId) {
+    fn apply_registration(&mut self, id: ExecutorId) {
         let now = self.now;
-        let known = self.change(id, |all, executor| {
-            if matches!(executor.fate, Fate::Condemned { .. } | Fate::Ended { .. }) {
-                stays_condemned(&mut executor.fate);
+        let accepted = self.change(id, |reducer, executor| {
+            if matches!(
+                executor.lifecycle,
+                Lifecycle::MarkedForDeletion { .. } | Lifecycle::Ended { .. }
+            ) {
+                force_deletion(&mut executor.lifecycle);
                 return false;
             }
-            all.prove(id, executor);
+            reducer.mark_healthy(id, executor);
             if !executor.is_registered() {
-                executor.engine = EngineFact::Registered {
+                executor.engine = EngineState::Registered {
                     at: now,
                     idle: None,
                 };
             }
             if executor.class() == Some(Class::Terminating) {
-                drain_unasked(all.config, executor);
+                drain_on_external_delete(reducer.config, executor);
             }
             // GROW-3: that settles what became of its create.
             if matches!(executor.pod, Pod::Unseen { .. })
                 && executor.write.failed_create().is_some()
             {
                 executor.write = Write::None;
-                executor.verdict = None;
+                executor.termination_reason = None;
             }
             true
         });
-        match known {
+        match accepted {
             Some(true) => return,
             None if self.never_issued(id) => self.findings.raise(Finding::UnknownExecutor(id)),
-            None if !self.is_ours(id) => return self.put_early(id),
+            None if !self.is_known_id(id) => return self.put_early(id),
             Some(false) | None => {}
         }
         self.refused.insert(id);
@@ -339,7 +357,7 @@ impl Fold<'_> {
             return change(&mut early.idle);
         }
         self.change(id, |_, executor| {
-            if let EngineFact::Registered { idle, .. } = &mut executor.engine {
+            if let EngineState::Registered { idle, .. } = &mut executor.engine {
                 change(idle);
             }
         });
@@ -347,16 +365,16 @@ impl Fold<'_> {
 }
 
 /// One that was refused is of no use to anybody: should its pod have changed since the view, it is deleted all the same.
-fn stays_condemned(fate: &mut Fate) {
-    if let Fate::Condemned {
-        why,
+fn force_deletion(lifecycle: &mut Lifecycle) {
+    if let Lifecycle::MarkedForDeletion {
+        rule,
         cause,
         precondition: Some(_),
-        then: then @ None,
+        deferred: deferred @ None,
         ..
-    } = fate
+    } = lifecycle
     {
-        *then = Some(Box::new(Then::Delete(*why, cause.clone())));
+        *deferred = Some(Box::new(DeferredRequest::Delete(*rule, cause.clone())));
     }
 }
 
@@ -364,22 +382,24 @@ fn stays_condemned(fate: &mut Fate) {
 fn is_refused_request(executor: &Executor) -> bool {
     let refused = executor.write.failed_create();
     refused.is_some_and(|(_, unclear)| !unclear)
-        && matches!(executor.fate, Fate::Condemned { .. })
-        && executor.is_unaccounted()
+        && matches!(executor.lifecycle, Lifecycle::MarkedForDeletion { .. })
+        && executor.is_unconfirmed()
         && !executor.is_registered()
 }
 
 /// SHRINK-4: let go for its group, or the fleet, which is wanted again, and nobody was asked to do anything yet.
-fn may_stay_after_all(executor: &Executor) -> bool {
-    match &executor.fate {
-        Fate::Draining {
-            why, asked: None, ..
+fn can_cancel_release(executor: &Executor) -> bool {
+    match &executor.lifecycle {
+        Lifecycle::Draining {
+            rule,
+            notified_at: None,
+            ..
         }
-        | Fate::Condemned {
-            why,
+        | Lifecycle::MarkedForDeletion {
+            rule,
             drained: false,
             ..
-        } => *why == Why::Shrink4 && !executor.delete_issued,
+        } => *rule == Why::Shrink4 && !executor.delete_issued,
         _ => false,
     }
 }

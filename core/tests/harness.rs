@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 pub const FLEET: &str = "demo";
 
 /// A controller, and everything that came out of it since it was last looked at.
-pub struct Story {
+pub struct Harness {
     pub controller: Controller,
     pub now: Time,
     pub outputs: Vec<Output>,
@@ -23,7 +23,7 @@ pub struct Story {
 
 /// Nothing out of the ordinary: a test changes what it is about.
 fn config() -> Config {
-    let knobs = r#"{
+    let json = r#"{
         "seed": 7, "jitter": false, "engine": "registering",
         "seeing": {"watch_silence": 90000, "relist_every": 300000, "check_all_containers": false},
         "growing": {"ramp": "governed", "max_in_flight": 8, "request_timeout": 30000},
@@ -36,11 +36,11 @@ fn config() -> Config {
         "other_groups": {"replace": "at_once", "shrink": "asked", "before_loss": true,
             "roll": {"at_once": 1, "policy": "oldest", "min_tasks": 0, "on_change": true}}
     }"#;
-    serde_json::from_str(knobs).expect("all that there have to be")
+    serde_json::from_str(json).expect("all that there have to be")
 }
 
 /// CLAIM: each executor has one, and those that are free are used again.
-pub fn uses_claims(config: &mut Config) {
+pub fn enable_claims(config: &mut Config) {
     config.other_groups.claims = Some(Claims {
         bytes: 10,
         class: None,
@@ -50,12 +50,12 @@ pub fn uses_claims(config: &mut Config) {
 }
 
 /// The lease is ours, as that incarnation.
-pub fn held(incarnation: u32) -> Input {
-    held_with(incarnation, Memory::default())
+pub fn lease_held(incarnation: u32) -> Input {
+    lease_held_with(incarnation, Memory::default())
 }
 
 /// The same, with what the last one wrote down.
-pub fn held_with(incarnation: u32, memory: Memory) -> Input {
+pub fn lease_held_with(incarnation: u32, memory: Memory) -> Input {
     Input::Lease(LeaseNews::Held {
         incarnation,
         until: Time::NEVER,
@@ -71,34 +71,34 @@ pub fn done(revision: u64, uid: Option<&str>) -> Outcome {
     }
 }
 
-impl Story {
+impl Harness {
     /// Begins with this first listing, at revision 10, as incarnation 2.
-    pub fn begin(target: u64, pods: Vec<PodView>) -> Self {
-        Self::with(|_| (), target, pods)
+    pub fn start(target: u64, pods: Vec<PodView>) -> Self {
+        Self::with_config(|_| (), target, pods)
     }
 
     /// The same with these knobs changed.
-    pub fn with(change: impl FnOnce(&mut Config), target: u64, pods: Vec<PodView>) -> Self {
-        let mut story = Self::before_the_lease(change, target);
-        story.tell(held(2));
-        story.list(10, pods);
-        story
+    pub fn with_config(change: impl FnOnce(&mut Config), target: u64, pods: Vec<PodView>) -> Self {
+        let mut harness = Self::before_lease(change, target);
+        harness.send(lease_held(2));
+        harness.list(10, pods);
+        harness
     }
 
-    pub fn before_the_lease(change: impl FnOnce(&mut Config), target: u64) -> Self {
+    pub fn before_lease(change: impl FnOnce(&mut Config), target: u64) -> Self {
         let mut config = config();
         change(&mut config);
-        let mut story = Self {
+        let mut harness = Self {
             controller: Controller::new(config, FLEET.into()),
             now: Time(0),
             outputs: Vec::new(),
             watch: RequestId(0),
         };
-        story.desire(|change| change.whole = Some(wish(target, 7)));
-        story
+        harness.change_desired(|change| change.whole = Some(desired_groups(target, 7)));
+        harness
     }
 
-    pub fn tell(&mut self, input: Input) {
+    pub fn send(&mut self, input: Input) {
         self.controller.handle(self.now, input);
         while let Some(output) = self.controller.poll() {
             if let Output::Watch { request, .. } = output {
@@ -117,19 +117,19 @@ impl Story {
         let mut config = self.controller.config().clone();
         change(&mut config);
         self.controller.reconfigure(config);
-        self.tell(Input::Wake);
+        self.send(Input::Wake);
     }
 
     /// The engine says that it wants something else.
-    pub fn desire(&mut self, what: impl FnOnce(&mut DesiredChange)) {
+    pub fn change_desired(&mut self, modify: impl FnOnce(&mut DesiredChange)) {
         let mut change = DesiredChange::default();
-        what(&mut change);
-        self.tell(Input::Desired(change));
+        modify(&mut change);
+        self.send(Input::Desired(change));
     }
 
-    pub fn wait(&mut self, ms: u64) {
+    pub fn advance(&mut self, ms: u64) {
         self.now.0 += ms;
-        self.tell(Input::Wake);
+        self.send(Input::Wake);
     }
 
     /// Answers the newest listing that was asked for.
@@ -138,7 +138,7 @@ impl Story {
     }
 
     pub fn list_with(&mut self, revision: u64, pods: Vec<PodView>, claims: Vec<ClaimView>) {
-        self.listed(Ok(Listing {
+        self.respond_to_list(Ok(Listing {
             revision: Revision::new(revision).expect("not 0"),
             pods,
             claims,
@@ -146,55 +146,55 @@ impl Story {
         }));
     }
 
-    pub fn listed(&mut self, outcome: Result<Listing, Failure>) {
-        let asked = self.outputs.iter().rev().find_map(|output| match output {
+    pub fn respond_to_list(&mut self, outcome: Result<Listing, Failure>) {
+        let request_id = self.outputs.iter().rev().find_map(|output| match output {
             Output::List { request, .. } => Some(*request),
             _ => None,
         });
-        self.tell(Input::Listed {
-            request: asked.expect("a listing was asked for"),
+        self.send(Input::Listed {
+            request: request_id.expect("a listing was asked for"),
             started: self.now,
             outcome,
         });
     }
 
-    pub fn see(&mut self, view: PodView) {
-        self.tell(Input::Watched {
+    pub fn observe(&mut self, view: PodView) {
+        self.send(Input::Watched {
             request: self.watch,
             event: WatchEvent::Seen(view),
         });
     }
 
-    pub fn answer(&mut self, outcome: Outcome) {
-        let newest = self.outputs.iter().rev().find_map(|output| match output {
+    pub fn respond(&mut self, outcome: Outcome) {
+        let latest = self.outputs.iter().rev().find_map(|output| match output {
             Output::Execute { id, .. } => Some(*id),
             _ => None,
         });
-        self.tell(Input::Answered {
-            action: newest.expect("an effect is under way"),
+        self.send(Input::Answered {
+            action: latest.expect("an effect is under way"),
             outcome,
         });
     }
 
     /// Answers that action.
-    pub fn answer_to(&mut self, action: u64, outcome: Outcome) {
-        self.tell(Input::Answered {
+    pub fn respond_to(&mut self, action: u64, outcome: Outcome) {
+        self.send(Input::Answered {
             action: ActionId(action),
             outcome,
         });
     }
 
     /// Lets time pass until a listing is asked for.
-    pub fn wait_for_listing(&mut self) {
-        let asks = |output: &Output| matches!(output, Output::List { .. });
-        while !self.outputs.iter().any(asks) {
-            self.wait(1000);
+    pub fn advance_until_list(&mut self) {
+        let is_list = |output: &Output| matches!(output, Output::List { .. });
+        while !self.outputs.iter().any(is_list) {
+            self.advance(1000);
         }
     }
 
     /// Answers the newest create.
-    pub fn answer_newest_create(&mut self, outcome: Outcome) {
-        let newest = self.outputs.iter().rev().find_map(|output| match output {
+    pub fn respond_to_latest_create(&mut self, outcome: Outcome) {
+        let latest = self.outputs.iter().rev().find_map(|output| match output {
             Output::Execute {
                 id,
                 action: Action::Create { .. },
@@ -202,15 +202,15 @@ impl Story {
             } => Some(*id),
             _ => None,
         });
-        self.answer_to(newest.expect("a create is under way").0, outcome);
+        self.respond_to(latest.expect("a create is under way").0, outcome);
     }
 
     /// The engine sets the group's target.
     pub fn set_target(&mut self, target: u64) {
-        self.desire(|change| change.groups = wish(target, 7));
+        self.change_desired(|change| change.groups = desired_groups(target, 7));
     }
 
-    pub fn take(&mut self) -> Vec<Output> {
+    pub fn take_outputs(&mut self) -> Vec<Output> {
         std::mem::take(&mut self.outputs)
     }
 
@@ -237,13 +237,13 @@ impl Story {
 }
 
 /// So many are wanted in the one group, of that template.
-pub fn wish(target: u64, template: u64) -> BTreeMap<Group, GroupWish> {
-    let wish = GroupWish {
+pub fn desired_groups(target: u64, template: u64) -> BTreeMap<Group, GroupWish> {
+    let spec = GroupWish {
         target,
         maximum: None,
         template,
     };
-    BTreeMap::from([("a".into(), wish)])
+    BTreeMap::from([("a".into(), spec)])
 }
 
 pub fn pod(id: ExecutorId, revision: u64, phase: Phase) -> PodView {
@@ -272,9 +272,9 @@ pub fn pod(id: ExecutorId, revision: u64, phase: Phase) -> PodView {
 }
 
 /// The executor that a story's first create is for.
-pub const NEW: ExecutorId = ExecutorId::new(2, 1);
+pub const FIRST_EXECUTOR: ExecutorId = ExecutorId::new(2, 1);
 
-pub fn creates(outputs: &[Output]) -> usize {
+pub fn count_creates(outputs: &[Output]) -> usize {
     let create = |output: &&Output| {
         matches!(
             output,

@@ -126,9 +126,9 @@ impl Span {
 
     /// The wait before try number `tries` + 1 of something that starts at `self` and doubles up to `most`.
     #[must_use]
-    pub fn doubled(self, tries: u8, most: Span) -> Span {
+    pub fn doubled(self, tries: u8, max: Span) -> Span {
         let factor = 1u64.checked_shl(u32::from(tries)).unwrap_or(u64::MAX);
-        Span(self.0.saturating_mul(factor)).min(most)
+        Span(self.0.saturating_mul(factor)).min(max)
     }
 }
 
@@ -232,8 +232,8 @@ impl FromStr for ExecutorId {
 
 fn id_part(text: &str) -> Option<u32> {
     // Neither a sign nor zeros before it.
-    let is_plain = matches!(text.as_bytes().first(), Some(b'1'..=b'9'));
-    let number = text.parse().ok().filter(|_| is_plain)?;
+    let is_canonical = matches!(text.as_bytes().first(), Some(b'1'..=b'9'));
+    let number = text.parse().ok().filter(|_| is_canonical)?;
     (1..=ID_PART_MAX).contains(&number).then_some(number)
 }
 
@@ -299,14 +299,14 @@ pub enum Uid {
 
 impl From<&str> for Uid {
     fn from(text: &str) -> Self {
-        let digits = |number: u128, (at, byte): (usize, u8)| match (at, byte) {
+        let push_digit = |number: u128, (index, byte): (usize, u8)| match (index, byte) {
             (8 | 13 | 18 | 23, _) => (byte == b'-').then_some(number),
             (_, b'0'..=b'9') => Some(number << 4 | u128::from(byte - b'0')),
             (_, b'a'..=b'f') => Some(number << 4 | u128::from(byte - b'a' + 10)),
             _ => None,
         };
         let uuid = Some(text).filter(|text| text.len() == 36);
-        let uuid = uuid.and_then(|text| text.bytes().enumerate().try_fold(0, digits));
+        let uuid = uuid.and_then(|text| text.bytes().enumerate().try_fold(0, push_digit));
         uuid.map_or_else(|| Self::Other(text.into()), Self::Uuid)
     }
 }

@@ -1,0 +1,162 @@
+//! MORE: after an executor has run out of memory, or of a disk limit of its own, those that are made get more.
+
+use super::{Reducer, Snapshot, gang::Gang, groups::GroupState, record::Executor};
+use crate::{
+    config::{Config, GroupConfig, More},
+    ends,
+    input::{EngineReport, Grant, GroupMemory, GroupWish, Memory},
+    output::Cause,
+    types::Time,
+};
+use serde::{Deserialize, Serialize};
+
+/// What a group's new executors get beyond what the template of that hash says. Another template begins as it is.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct ExtraResources {
+    template: u64,
+    grant: Grant,
+}
+
+/// What an executor has that is made as its template says, in percent of that.
+const BASE_PERCENT: u32 = 100;
+
+/// How [`ends`] calls the end of one that wrote more to disk than its own template allows.
+const OWN_DISK_LIMIT: &str = "own_disk_limit";
+
+impl More {
+    /// The next size after one that was too small; None: there is none. Where executors grow as they run, who had the most was not
+    /// made with it, and new ones are to be.
+    fn next_size(self, previous: u64, resizes: bool) -> Option<u64> {
+        let next = u128::from(previous) * u128::from(self.percent) / u128::from(BASE_PERCENT);
+        let next = u64::try_from(next).unwrap_or(u64::MAX).min(self.max);
+        (next > previous || resizes).then_some(next)
+    }
+}
+
+impl ExtraResources {
+    /// What a new executor gets that is made from that template.
+    pub fn grant(&self, group_config: &GroupConfig, template: u64) -> Grant {
+        if template != self.template {
+            return Grant::default();
+        }
+        Grant {
+            memory: (self.grant.memory.zip(group_config.more_memory))
+                .map(|(memory, more)| memory.min(more.max)),
+            disk: self.grant.disk.filter(|_| group_config.more_disk.is_some()),
+        }
+    }
+
+    /// An executor made from that template was given too little: the next get this, where it is more.
+    fn raise(&mut self, template: u64, grant: Grant) {
+        if template != self.template {
+            *self = Self {
+                template,
+                grant: Grant::default(),
+            };
+        }
+        self.grant.memory = self.grant.memory.max(grant.memory);
+        self.grant.disk = self.grant.disk.max(grant.disk);
+    }
+}
+
+impl GroupState {
+    /// LIVE-2: what the next incarnation must know of it, beside its failures.
+    fn checkpoint(&self, config: &Config, group: &str, now: Time) -> GroupMemory {
+        // The rest the next driver's engine says.
+        let known = |spec: &GroupWish| spec.maximum.unwrap_or(spec.target);
+        let known = self.spec.as_ref().map_or(0, known);
+        let largest = Some(self.maximum()).filter(|maximum| self.failures > 0 && *maximum > known);
+        let mut memory = GroupMemory {
+            template: self.extra_resources.template,
+            grant: self.extra_resources.grant,
+            usage: self.usage_at(config, group, now).usage,
+            largest: largest.unwrap_or(0),
+            ..GroupMemory::default()
+        };
+        self.gang.save(now, &mut memory);
+        memory
+    }
+}
+
+impl Reducer<'_> {
+    /// An executor ended by that cause: where it had run out of something, the next get more of it. Those that end so at the same
+    /// size are one step.
+    pub(super) fn raise_resources(&mut self, executor: &Executor, cause: &Cause) {
+        let group_config = self.config.group(&executor.group);
+        let memory = group_config
+            .more_memory
+            .filter(|_| *cause == Cause::OomKilled);
+        let evidence = executor
+            .termination_reason
+            .as_ref()
+            .map(|termination_reason| &termination_reason.evidence);
+        let disk_exceeded = || {
+            let end = evidence.and_then(|evidence| ends::of(cause, evidence));
+            end.is_some_and(|end| end.name == OWN_DISK_LIMIT)
+        };
+        let limit = executor.metric(EngineReport::DISK_LIMIT);
+        let limit = limit.and_then(|limit| u64::try_from(limit).ok());
+        // Who has the most can't be given more.
+        let disk = (group_config.more_disk.filter(|_| disk_exceeded()))
+            .filter(|more| limit.is_none_or(|limit| limit < more.max));
+        if memory.is_none() && disk.is_none() {
+            return;
+        }
+        let extra = executor.extra.as_deref();
+        let previous = extra.and_then(|extra| extra.memory).map(|view| view.limit);
+        let grant = Grant {
+            memory: memory.zip(previous).and_then(|(more, previous)| {
+                more.next_size(previous, group_config.resize.is_some())
+            }),
+            disk: disk.map(|more| {
+                let previous = executor.grant().disk.unwrap_or(BASE_PERCENT);
+                let next = u64::from(previous) * u64::from(more.percent) / u64::from(BASE_PERCENT);
+                u32::try_from(next).unwrap_or(u32::MAX)
+            }),
+        };
+        let Some(state) = self.groups.get_mut(&executor.group) else {
+            return;
+        };
+        let newest = state.spec.as_ref().map(|spec| spec.template);
+        if grant != Grant::default() && newest == Some(executor.template) {
+            state.extra_resources.raise(executor.template, grant);
+        }
+    }
+}
+
+impl Snapshot {
+    /// LIVE-2: what of groups is to be written down, beside their failures.
+    pub(super) fn save_groups(&self, config: &Config, memory: &mut Memory) {
+        let groups = self.groups.iter();
+        let groups =
+            groups.map(|(group, state)| (group.clone(), state.checkpoint(config, group, self.now)));
+        memory.groups = groups.collect();
+        self.save_usage(memory);
+        let groups = &mut memory.groups;
+        groups.retain(|_, memory| *memory != GroupMemory::default());
+        memory.asleep = self.suspended_targets();
+    }
+
+    /// LIVE-2: what an earlier incarnation wrote down of that.
+    pub(super) fn restore_groups(&mut self, memory: &Memory) {
+        self.restore_usage(memory);
+        for (group, memory) in &memory.groups {
+            if memory.largest > 0 {
+                let state = self.groups.get_or_new(group);
+                state.largest_target = state.largest_target.max(memory.largest);
+            }
+            let unwanted = self.desired_known
+                && self
+                    .groups
+                    .get(group)
+                    .is_none_or(|state| state.spec.is_none());
+            if !unwanted {
+                let state = self.groups.get_or_new(group);
+                if memory.grant != Grant::default() {
+                    state.extra_resources.raise(memory.template, memory.grant);
+                }
+                state.gang = Gang::restore(self.now, memory);
+            }
+        }
+    }
+}

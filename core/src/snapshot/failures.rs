@@ -1,0 +1,259 @@
+//! FAIL-1, FAIL-2, GROW-7: what the end of an executor costs its group, its node and the fleet.
+
+use super::{
+    Reducer, Snapshot,
+    budget::{FailureBudget, RETAINED_FAILURES},
+    groups::GroupState,
+    record::{EngineState, Executor, Lifecycle},
+    startup::StartupFingerprint,
+};
+use crate::{
+    config::{Config, TooMany},
+    input::{Memory, Phase},
+    output::{Cause, Why},
+    types::{ExecutorId, Group, Moment, Span},
+};
+use serde::{Deserialize, Serialize};
+
+/// Tells whether what [`Snapshot::memory`] says has changed, but for ages.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub(crate) struct CheckpointFingerprint {
+    budget: (Moment, usize, bool),
+    startup: Vec<(Group, StartupFingerprint)>,
+    /// What there is beside failures.
+    #[serde(default)]
+    #[serde(rename = "facts")]
+    other: Memory,
+}
+
+impl Reducer<'_> {
+    /// FAIL-1, FAIL-2: an executor ended so; charged once.
+    pub(super) fn count_end(&mut self, id: ExecutorId, executor: &mut Executor, cause: &Cause) {
+        if executor.end_counted {
+            return;
+        }
+        executor.end_counted = true;
+        if matches!(cause, Cause::Evicted | Cause::Preempted | Cause::NodeLost) {
+            self.count_disruption(executor);
+        }
+        if self.is_hired(executor) {
+            return;
+        }
+        self.count_node_failure(executor, cause);
+        let group = executor.group.clone();
+        if cause.is_failure() {
+            self.count_failure(&group, cause);
+        }
+        let (failing, now) = (&self.config.failing, self.now);
+        self.groups.change(&group, |state| {
+            let startup = &mut state.startup;
+            if cause.is_failure() && !executor.was_healthy {
+                startup.record_failure(failing, now, id);
+            } else if let Some(backoff) = startup
+                .backoff
+                .as_mut()
+                .filter(|backoff| backoff.probe == Some(id))
+            {
+                // It said nothing of whether another would start.
+                backoff.probe = None;
+            }
+        });
+        self.count_early_end(executor, cause);
+    }
+
+    /// POOL: it runs a program that is not the fleet's own.
+    fn is_hired(&self, executor: &Executor) -> bool {
+        matches!(executor.engine, EngineState::Registered { idle: None, .. })
+            && self.config.group(&executor.group).pool
+    }
+
+    /// GROW-6: its deletion has taken effect: charged, where that is also what is told of it (END-1).
+    pub(super) fn count_failed_start(&mut self, id: ExecutorId, executor: &mut Executor) {
+        let Lifecycle::MarkedForDeletion {
+            rule: Why::Grow6,
+            cause,
+            ..
+        } = &executor.lifecycle
+        else {
+            return;
+        };
+        let termination_reason = executor.termination_reason.as_ref();
+        if termination_reason.is_none_or(|termination_reason| termination_reason.cause == *cause) {
+            let cause = cause.clone();
+            self.count_end(id, executor, &cause);
+        }
+    }
+
+    /// FAIL-2: an executor goes, by that cause; where it has not started well and nobody is at fault, its replacement is
+    /// counted. Once it is seen going it is replaced, not only when it is gone.
+    pub(super) fn count_early_end(&mut self, executor: &mut Executor, cause: &Cause) {
+        let is_external = matches!(
+            cause,
+            Cause::Evicted
+                | Cause::Preempted
+                | Cause::NodeLost
+                | Cause::DeletedByOther
+                | Cause::Missing
+        );
+        if !is_external || executor.was_healthy || executor.early_end_counted {
+            return;
+        }
+        executor.early_end_counted = true;
+        let group = self.groups.get_or_new(&executor.group);
+        group.startup.pending_replacements = group.startup.pending_replacements.saturating_add(1);
+    }
+
+    /// FAIL-2: an executor has started well; a probe that does ends the backoff.
+    pub(super) fn mark_healthy(&mut self, id: ExecutorId, executor: &mut Executor) {
+        executor.was_healthy = true;
+        if let Some(state) = self.group_mut_if(&executor.group, |state| state.is_probe(id)) {
+            state.templates.on_started(id);
+            if state.startup.is_probed_by(id) {
+                state.startup.backoff = None;
+            }
+        }
+    }
+
+    /// FAIL-2: a probe that came to nothing leaves the backoff as it is.
+    pub(super) fn clear_probe(&mut self, id: ExecutorId, group: &Group) {
+        self.end_template_probe(id, group);
+        if let Some(state) = self.group_mut_if(group, |state| state.startup.is_probed_by(id))
+            && let Some(backoff) = &mut state.startup.backoff
+        {
+            backoff.probe = None;
+        }
+    }
+
+    /// What is known of a group, to be changed, where that is so: what is not changed is shared with the snapshots before.
+    pub(super) fn group_mut_if(
+        &mut self,
+        group: &Group,
+        predicate: impl FnOnce(&GroupState) -> bool,
+    ) -> Option<&mut GroupState> {
+        self.groups.get(group).filter(|state| predicate(state))?;
+        self.groups.get_mut(group)
+    }
+
+    /// An executor has ended: whether that speaks against its node.
+    pub(super) fn count_node_failure(&mut self, executor: &Executor, cause: &Cause) {
+        let node = executor.node.as_ref();
+        let Some((node, avoid)) = node.zip(self.config.growing.avoid_nodes) else {
+            return;
+        };
+        // What an executor needs too much memory for it needs it for anywhere.
+        let failed = cause.is_failure() && *cause != Cause::OomKilled;
+        let termination_reason = executor.termination_reason.as_ref();
+        let refused = termination_reason.is_some_and(|termination_reason| {
+            let evidence = &termination_reason.evidence;
+            let no_other_cause = evidence.disruption.is_none() && evidence.exit_code.is_none();
+            evidence.phase == Some(Phase::Failed) && no_other_cause && !executor.started_reported
+        });
+        if failed || refused {
+            let now = self.now;
+            self.nodes.record_failure(&avoid, now, node);
+        }
+    }
+
+    /// FAIL-2: an executor has ended, after that time.
+    pub(super) fn record_run_time(&mut self, executor: &Executor, run_time: Span) {
+        let termination_reason = executor.termination_reason.as_ref();
+        let completed = termination_reason
+            .is_some_and(|termination_reason| termination_reason.cause == Cause::Completed);
+        let (failing, now) = (&self.config.failing, self.now);
+        let short = failing.short_life.is_some_and(|short| run_time < short);
+        if completed && short && !self.is_hired(executor) {
+            let group = self.groups.get_or_new(&executor.group);
+            group
+                .restart_backoff
+                .record_exit(failing, now, executor.quick_exits);
+            // It counts among them until this is taken in.
+            let others = u64::from(group.tally.counting).saturating_sub(1);
+            group
+                .restart_backoff
+                .truncate(group.target().saturating_sub(others));
+        }
+    }
+
+    pub(super) fn count_failure(&mut self, group: &Group, cause: &Cause) {
+        let (limit, now) = (self.max_failures(), self.now);
+        self.groups.change(group, |state| state.failures += 1);
+        let is_exempt =
+            matches!(cause, Cause::CreateRejected { .. }) && self.has_other_active_group(group);
+        let budget = &mut self.budget;
+        let (history, max_kept) = match is_exempt {
+            true => (&mut budget.exempt, RETAINED_FAILURES as u64),
+            false => (
+                &mut budget.failures,
+                limit.saturating_add(1).max(RETAINED_FAILURES as u64),
+            ),
+        };
+        history.push_back((now.into(), group.clone()));
+        let count = history.len() as u64;
+        let oldest = (count > max_kept).then(|| history.pop_front()).flatten();
+        if !is_exempt && count > limit {
+            match self.config.failing.on_max_failures {
+                TooMany::Halt => self.budget.halted = true,
+                TooMany::BackOff => {
+                    let state = self.groups.get_or_new(group);
+                    state.startup.back_off(now);
+                }
+            }
+        }
+        if let Some((_, oldest)) = oldest {
+            self.uncount_failure(&oldest);
+        }
+    }
+
+    pub(super) fn uncount_failure(&mut self, group: &Group) {
+        if let Some(state) = self.groups.get_mut(group) {
+            state.failures = state.failures.saturating_sub(1);
+        }
+    }
+
+    /// Whether another group is wanted, and not backing off: what the server has against this one's pods is no matter of the
+    /// whole fleet's.
+    fn has_other_active_group(&self, group: &Group) -> bool {
+        let mut others = self.groups.iter().filter(|(name, _)| *name != group);
+        others.any(|(_, state)| state.target() > 0 && state.startup.backoff.is_none())
+    }
+
+    fn max_failures(&self) -> u64 {
+        self.config.failing.max_failures.unwrap_or_else(|| {
+            let maxima = self.groups.values().map(GroupState::maximum);
+            maxima.fold(0, u64::saturating_add).saturating_mul(2).max(3)
+        })
+    }
+
+    /// FAIL-1: the engine lifts the halt.
+    pub(super) fn resume(&mut self) {
+        self.budget = FailureBudget::default();
+        self.change_groups(|_, state| state.failures = 0);
+    }
+}
+
+impl Snapshot {
+    /// LIVE-2: what the next incarnation must know.
+    pub(crate) fn checkpoint(&self, config: &Config) -> Memory {
+        let mut checkpoint = self.budget.checkpoint(self.now);
+        for (group, state) in self.groups.iter() {
+            let startup = &state.startup;
+            startup.save(self.now, &config.failing, group, &mut checkpoint);
+        }
+        self.save_groups(config, &mut checkpoint);
+        checkpoint
+    }
+
+    pub(crate) fn checkpoint_fingerprint(&self, config: &Config) -> CheckpointFingerprint {
+        let mut other = Memory::default();
+        self.save_groups(config, &mut other);
+        let groups = self.groups.iter();
+        let startup = groups.map(|(group, state)| (group.clone(), state.startup.fingerprint()));
+        CheckpointFingerprint {
+            budget: self.budget.fingerprint(),
+            startup: startup
+                .filter(|(_, fingerprint)| *fingerprint != StartupFingerprint::default())
+                .collect(),
+            other,
+        }
+    }
+}

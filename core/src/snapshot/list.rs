@@ -1,0 +1,441 @@
+//! SEE-2: folds in a whole listing, a consistent read at its revision; what it lacks is gone.
+
+use super::{
+    Reducer, cause,
+    classify::{self, Ownership},
+    orphans::OrphanKind,
+    record::{EngineState, Executor, Lifecycle, Pod, Sent, TerminationReason, Write, WriteKind},
+    view::{ListBounds, Rollback, ViewSource},
+};
+use crate::{
+    input::{Failure, Listing, Outcome, PodView},
+    output::{Cause, Evidence, Why},
+    plan::{Class, Finding},
+    types::{ActionId, ExecutorId, Name, Revision, Time, Uid},
+};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// What a listing makes of an executor that it does not show, or whose write it settles.
+enum Resolution {
+    Gone(Option<Cause>),
+    Withdrawn,
+    Closed,
+    /// SEE-5: the shell owes its answer for too long.
+    TimedOut,
+}
+
+impl Reducer<'_> {
+    pub(super) fn apply_list(&mut self, started: Time, listing: &Listing) {
+        let floor = self
+            .view
+            .floor
+            .filter(|(requested_at, _)| *requested_at <= started);
+        let known = self.view.complete_to.max(floor.map(|(_, floor)| floor));
+        let is_stale = known.is_some_and(|known| listing.revision < known);
+        let replaced = is_stale && self.detect_rollback(listing);
+        self.view.replaced = replaced;
+        self.view.discarded = is_stale && !replaced;
+        if self.view.discarded {
+            return;
+        }
+        self.view.rollback = None;
+        let identified: Vec<_> = listing
+            .pods
+            .iter()
+            .map(|view| (classify::ownership(&self.fleet, view), view))
+            .collect();
+        let ours = identified
+            .iter()
+            .filter_map(|(ownership, view)| match ownership {
+                Ownership::Ours { id, .. } => Some((*id, &view.uid)),
+                Ownership::Malformed => None,
+            });
+        let listed: BTreeMap<ExecutorId, &Uid> = ours.collect();
+        let mut ids: BTreeSet<ExecutorId> = listed.keys().copied().collect();
+        let malformed = identified
+            .iter()
+            .filter(|(ownership, _)| *ownership == Ownership::Malformed);
+        ids.extend(malformed.filter_map(|(_, view)| self.id_of_malformed(view)));
+        if !replaced && self.is_suspicious(started, listing, &ids) {
+            // SEE-2: kept aside, but not unseen: the one that follows is no older.
+            self.view.newest = self.view.newest.max(Some(listing.revision));
+            return;
+        }
+        let highest = ids.last().map_or(0, |id| id.incarnation);
+        let first = self.sync(started, highest);
+        let bounds = ListBounds {
+            started,
+            revision: listing.revision,
+            first,
+        };
+        self.clear_transient_findings();
+        if replaced {
+            self.findings.raise(Finding::RevisionWentBack);
+        }
+        for name in &listing.undecodable {
+            self.findings.raise(Finding::Undecodable(name.clone()));
+        }
+        // Ghosts that are gone make room for others of their names.
+        self.resolve_orphans(bounds, &listed);
+        let source = ViewSource::Listed(bounds);
+        let later = self.unadopted_after(listing.revision);
+        for (ownership, view) in identified {
+            let has_newer_view = |id: &ExecutorId| later.contains_key(id);
+            if !matches!(&ownership, Ownership::Ours { id, .. } if has_newer_view(id)) {
+                self.observe_pod(ownership, view, source);
+            }
+        }
+        for (id, view) in &later {
+            if let Some(group) = &view.labels.group {
+                self.observe_executor_pod(*id, group, view, source);
+            }
+        }
+        let undecodable = listing.undecodable.iter();
+        ids.extend(undecodable.filter_map(|name| classify::id_by_name(&self.fleet, name)));
+        self.resolve_executors(bounds, &ids);
+        self.resolve_early(bounds);
+        self.prune_tombstones(bounds, &listed);
+        // Where claims were used until now, nobody asks for them any more: those that are known stay so until they are deleted.
+        if self.config.uses_claims() {
+            self.apply_claim_list(started, &listing.claims);
+        }
+        if first {
+            self.clear_missing_probes();
+        }
+        self.delete_executors_without_claims(first);
+        self.view.complete_to = Some(listing.revision);
+        let newest = self.view.newest.filter(|_| !replaced);
+        self.view.newest = newest.max(Some(listing.revision));
+        self.view.list_started = Some(started);
+    }
+
+    /// SEE-1: an executor whose pod is shown with damaged labels is not gone: it stays as it was.
+    fn id_of_malformed(&self, view: &PodView) -> Option<ExecutorId> {
+        let id = classify::id_by_name(&self.fleet, &view.name)?;
+        let executor = self.executors.get(&id)?;
+        (executor.uid() == Some(&view.uid)).then_some(id)
+    }
+
+    /// Findings that have no subject to clear them last until the world is seen anew.
+    fn clear_transient_findings(&mut self) {
+        let is_transient = |finding: &&Finding| {
+            matches!(
+                finding,
+                Finding::MalformedPod(_)
+                    | Finding::UnknownExecutor(_)
+                    | Finding::IllegalState(_)
+                    | Finding::NameTaken(_)
+                    | Finding::Undecodable(_)
+                    | Finding::StrayAnswer
+                    | Finding::RevisionWentBack
+            )
+        };
+        let transient: Vec<Finding> = self.findings.iter().filter(is_transient).cloned().collect();
+        for finding in transient {
+            self.findings.clear(&finding);
+        }
+    }
+
+    /// SHRINK-5: whether it lacks so much that it is kept aside, and another one is asked for. Whatever that one shows
+    /// is believed.
+    fn is_suspicious(
+        &mut self,
+        started: Time,
+        listing: &Listing,
+        listed: &BTreeSet<ExecutorId>,
+    ) -> bool {
+        if let Some(set_aside_at) = self.view.set_aside {
+            let second = started >= set_aside_at;
+            self.view.discarded = !second;
+            if second {
+                self.view.set_aside = None;
+                self.findings.clear(&Finding::SuspiciousLoss);
+            }
+            return !second;
+        }
+        let Some(percent) = self.config.shrinking.suspicious_loss else {
+            return false;
+        };
+        let (mut counting, mut lacking) = (0u64, 0u64);
+        for (id, executor) in self.executors.iter() {
+            if let Some(seen) = executor.seen().filter(|_| executor.counts()) {
+                counting += 1;
+                let lacks = !listed.contains(id) && seen.revision <= listing.revision;
+                lacking += u64::from(lacks);
+            }
+        }
+        let suspicious = counting >= MIN_SUSPICIOUS_SIZE
+            && lacking.saturating_mul(100) >= counting.saturating_mul(u64::from(percent));
+        if suspicious {
+            self.view.set_aside = Some(self.now);
+            self.view.discarded = true;
+            self.findings.raise(Finding::SuspiciousLoss);
+        }
+        suspicious
+    }
+
+    /// CLAIM: what waits for a claim that is not there, or is being deleted, will never start.
+    fn delete_executors_without_claims(&mut self, first: bool) {
+        if !self.config.uses_claims() {
+            return;
+        }
+        let claims = &self.claims.all;
+        let cannot_start = |executor: &Executor| {
+            let lookup = || executor.claims().iter().map(|claim| claims.get(claim));
+            let absent = lookup().any(|claim| claim.is_none());
+            let deleting = lookup().flatten().any(|claim| claim.deleting);
+            let pending = executor.class() == Some(Class::Pending);
+            // A registration may be that of an earlier pod of this name: what still pends and has no claim is not running.
+            let registered = executor.is_registered();
+            let unseen = first && !executor.is_running() && !registered;
+            absent && (pending || unseen) || deleting && pending && !registered
+        };
+        for id in self.ids_where(cannot_start) {
+            self.mark_for_deletion(id, Why::Claim, Cause::Released);
+        }
+    }
+
+    /// FAIL-2: a probe of an earlier incarnation that is not there any more.
+    fn clear_missing_probes(&mut self) {
+        let executors = &self.executors;
+        let probes = self.groups.iter().filter_map(|(group, state)| {
+            let probe = state.startup.backoff?.probe?;
+            (!executors.contains_key(&probe)).then(|| (probe, group.clone()))
+        });
+        for (probe, group) in probes.collect::<Vec<_>>() {
+            self.clear_probe(probe, &group);
+        }
+    }
+
+    /// SEE-2: whether listings have been below what was known for so long, and two in a row agree, that the cluster
+    /// itself has gone back. Then what is known by revision counts for nothing any more.
+    fn detect_rollback(&mut self, listing: &Listing) -> bool {
+        let now = self.now;
+        let mut pods: Vec<(Name, Uid)> = listing
+            .pods
+            .iter()
+            .map(|pod| (pod.name.clone(), pod.uid.clone()))
+            .collect();
+        pods.sort();
+        let last = self.view.rollback.take();
+        let since = last.as_ref().map_or(now, |rollback| rollback.since);
+        let agrees = last
+            .is_some_and(|rollback| rollback.pods == pods && rollback.revision <= listing.revision);
+        self.view.rollback = Some(Rollback {
+            since,
+            revision: listing.revision,
+            pods,
+        });
+        if now.since(since) < self.config.seeing.watch_silence {
+            return false;
+        }
+        self.findings.raise(Finding::RevisionWentBack);
+        if !agrees {
+            return false;
+        }
+        for id in self.ids_where(|_| true) {
+            self.change(id, |_, executor| forget_revisions(executor));
+        }
+        let orphans: Vec<ExecutorId> = self.orphans.keys().copied().collect();
+        for id in orphans {
+            if let Some(orphan) = self.orphans.get_mut(&id) {
+                orphan.revision = OLDEST_REVISION;
+            }
+        }
+        self.tombstones.clear();
+        true
+    }
+
+    fn resolve_executors(&mut self, bounds: ListBounds, listed: &BTreeSet<ExecutorId>) {
+        let resolution: Vec<(ExecutorId, Resolution)> = self
+            .executors
+            .iter()
+            .filter_map(|(id, executor)| {
+                let by_absence = match listed.contains(id) {
+                    true => None,
+                    false => self.resolve_absence(bounds, *id, executor),
+                };
+                let resolution = by_absence.or_else(|| self.resolve_write(bounds, executor));
+                Some((*id, resolution?))
+            })
+            .collect();
+        for (id, resolution) in resolution {
+            match resolution {
+                Resolution::Gone(cause) => {
+                    self.change(id, |_, executor| {
+                        if let Some(cause) = cause.filter(|_| executor.termination_reason.is_none())
+                        {
+                            executor.termination_reason =
+                                Some(TerminationReason::new(cause, Evidence::default()));
+                        }
+                    });
+                    self.end_gone(id, Some(bounds.revision));
+                }
+                Resolution::Withdrawn => self.drop_executor(id),
+                Resolution::Closed => {
+                    self.change(id, |_, executor| executor.write = Write::None);
+                }
+                Resolution::TimedOut => self.time_out_write(id),
+            }
+        }
+    }
+
+    /// SEE-5: an answer that is owed for longer than `stuck_after` counts as unclear.
+    fn time_out_write(&mut self, id: ExecutorId) {
+        let write = self.executors.get(&id).map(|executor| &executor.write);
+        let Some(&Write::Sent(sent)) = write else {
+            return;
+        };
+        self.time_out_action(sent.action);
+        let at = self.now;
+        let sent = Sent {
+            unclear: true,
+            ..sent
+        };
+        if sent.kind == WriteKind::Create {
+            self.schedule_create_retry(id, at, sent);
+        } else {
+            self.change(id, |_, executor| executor.write = sent.retry_at(at));
+        }
+    }
+
+    /// The governor waits for that answer no longer.
+    pub(super) fn time_out_action(&mut self, action: ActionId) {
+        if let Some(in_flight) = self.actions.remove(&action) {
+            self.record_response(action, in_flight, &Outcome::Unclear(Failure::TimedOut));
+        }
+    }
+
+    fn resolve_orphans(&mut self, bounds: ListBounds, listed: &BTreeMap<ExecutorId, &Uid>) {
+        let gone: Vec<ExecutorId> = self
+            .orphans
+            .iter()
+            .filter(|(id, orphan)| {
+                let is_listed = listed.get(id).is_some_and(|uid| **uid == orphan.uid);
+                orphan.kind == OrphanKind::Ghost && !is_listed && orphan.revision <= bounds.revision
+            })
+            .map(|(id, _)| *id)
+            .collect();
+        for id in gone {
+            self.remove_orphan(id);
+        }
+        // SEE-5: what waited for too long is begun anew.
+        let stuck = self.orphans.iter().filter(|(_, orphan)| {
+            let at = orphan.stuck_at(self.config);
+            at.is_some_and(|at| at <= bounds.started)
+        });
+        for id in stuck.map(|(id, _)| *id).collect::<Vec<_>>() {
+            self.time_out_orphan_delete(id);
+        }
+    }
+
+    /// What its absence from a listing says of an executor.
+    fn resolve_absence(
+        &self,
+        bounds: ListBounds,
+        id: ExecutorId,
+        executor: &Executor,
+    ) -> Option<Resolution> {
+        let (started, revision) = (bounds.started, bounds.revision);
+        let is_covered = |written: Option<Revision>, at: Time| {
+            written.is_some_and(|written| written <= revision) || at < started
+        };
+        match &executor.pod {
+            Pod::Gone => None,
+            Pod::Seen(seen) => (seen.revision <= revision).then_some(Resolution::Gone(None)),
+            // GROW-5.
+            Pod::Unseen {
+                response: Some(response),
+            } => {
+                let deleted_by_us =
+                    matches!(executor.lifecycle, Lifecycle::MarkedForDeletion { .. })
+                        && executor.delete_issued;
+                let cause = match deleted_by_us {
+                    true => cause::from_absence(executor).cause.clone(),
+                    false => Cause::Vanished,
+                };
+                is_covered(response.revision, response.at).then_some(Resolution::Gone(Some(cause)))
+            }
+            Pod::Unseen { response: None } => {
+                // END-3.
+                let registered = match executor.engine {
+                    EngineState::Registered { at, .. } => Some(at),
+                    EngineState::Unknown => None,
+                };
+                let earlier_incarnation = id.incarnation < self.leadership.incarnation;
+                let tolerance = self.config.ending.missing_tolerance;
+                if registered.is_some_and(|at| at.after(tolerance) <= started) {
+                    return Some(Resolution::Gone(Some(Cause::Missing)));
+                }
+                match (executor.write.failed_create(), &executor.write) {
+                    (Some(_), _) if registered.is_some() => None,
+                    // GROW-3: refused, and the unclear try before that had no effect.
+                    (Some((at, _)), _)
+                        if executor.termination_reason.is_some() && at <= started =>
+                    {
+                        Some(Resolution::Gone(None))
+                    }
+                    // LIVE-1: the listing settles the unclear creates of an earlier incarnation.
+                    (Some((at, _)), _)
+                        if earlier_incarnation && (bounds.first || at <= started) =>
+                    {
+                        Some(Resolution::Withdrawn)
+                    }
+                    // A delete by name took effect, and nothing of that name is there.
+                    (_, Write::Acknowledged { at, revision, .. }) if is_covered(*revision, *at) => {
+                        Some(Resolution::Gone(None))
+                    }
+                    _ => None,
+                }
+            }
+        }
+    }
+
+    /// Whether a listing closes an executor's write, shown or not.
+    fn resolve_write(&self, bounds: ListBounds, executor: &Executor) -> Option<Resolution> {
+        let stuck_after = self.config.ending.stuck_after;
+        match &executor.write {
+            Write::None | Write::Retry { .. } => None,
+            Write::Acknowledged { kind, at, revision } => {
+                let closed = match kind {
+                    // Not repeated, unless it has not shown for so long.
+                    WriteKind::Delete | WriteKind::MarkFinished => {
+                        at.after(stuck_after) <= bounds.started
+                    }
+                    WriteKind::Create | WriteKind::Resize => revision
+                        .map_or(*at < bounds.started, |revision| revision <= bounds.revision),
+                };
+                closed.then_some(Resolution::Closed)
+            }
+            Write::Stale { beyond, at } => {
+                (*beyond < bounds.revision || *at < bounds.started).then_some(Resolution::Closed)
+            }
+            Write::Sent(sent) => {
+                let stuck_at = { sent.at }.after(stuck_after);
+                (stuck_at <= bounds.started).then_some(Resolution::TimedOut)
+            }
+        }
+    }
+}
+
+/// SHRINK-5: of so few, any may be gone.
+const MIN_SUSPICIOUS_SIZE: u64 = 10;
+
+const OLDEST_REVISION: Revision = Revision(std::num::NonZeroU64::MIN);
+
+/// After the cluster has gone back, anything that it shows is newer than what was known.
+fn forget_revisions(executor: &mut Executor) {
+    match &mut executor.pod {
+        Pod::Seen(seen) => seen.revision = OLDEST_REVISION,
+        Pod::Unseen {
+            response: Some(response),
+        } => response.revision = None,
+        Pod::Unseen { response: None } | Pod::Gone => {}
+    }
+    match &mut executor.write {
+        // What was done may be undone by that.
+        Write::Acknowledged { .. } => executor.write = Write::None,
+        Write::Stale { beyond, .. } => *beyond = OLDEST_REVISION,
+        Write::None | Write::Sent(_) | Write::Retry { .. } => {}
+    }
+}

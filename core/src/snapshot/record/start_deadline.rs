@@ -1,0 +1,158 @@
+//! How long an executor may take to start.
+
+use super::{Executor, Pod, Seen, StartupPhase};
+use crate::{
+    config::{Config, EngineMode},
+    output::Cause,
+    plan::{Class, WakeReason},
+    types::Time,
+};
+
+/// GROW-6: whether an executor is given up.
+pub(crate) enum StartDeadline {
+    /// Now, with this cause.
+    Expired(Cause),
+    /// By time alone then, for this.
+    At(Time, WakeReason),
+    /// There is nothing to wait for.
+    Unlimited,
+}
+
+impl Executor {
+    /// GROW-6, NEXT: whether it is given up, for not getting to run on its node, for running without having registered, or for
+    /// having no node where others may get one, for too long.
+    #[inline]
+    pub fn start_deadline(&self, config: &Config, now: Time) -> StartDeadline {
+        match self.is_registered() || self.is_leaving() {
+            true => StartDeadline::Unlimited,
+            false => self.unregistered_deadline(config, now),
+        }
+    }
+
+    fn unregistered_deadline(&self, config: &Config, now: Time) -> StartDeadline {
+        let phase_deadline = self.phase_deadline(config, now);
+        let Some(at) = self.node_wait_deadline(config) else {
+            return phase_deadline;
+        };
+        match phase_deadline {
+            StartDeadline::Expired(_) => phase_deadline,
+            _ if at <= now && self.template_status.passed_over => {
+                StartDeadline::Expired(Cause::Released)
+            }
+            StartDeadline::At(other, _) if other <= at => phase_deadline,
+            _ if at <= now => phase_deadline,
+            _ => StartDeadline::At(at, WakeReason::StartTimeout),
+        }
+    }
+
+    /// NEXT: until when it may be without a node before another template is tried; None: it has one, or there is no other.
+    pub fn node_wait_deadline(&self, config: &Config) -> Option<Time> {
+        let is_unscheduled = |seen: &&Seen| seen.class == Class::Pending && !seen.on_node;
+        let seen = self.seen().filter(is_unscheduled)?;
+        let group = config.group(&self.group);
+        let wait = group.scheduling_timeout(self.template)?;
+        let queued = self.is_queued() && !group.fallbacks_when_queued;
+        if self.is_registered() || self.is_leaving() || queued {
+            return None;
+        }
+        let restarted = self
+            .node_wait_restarted_at
+            .map(|since| Time::from(since).after(wait));
+        Some(
+            seen.created_at
+                .after(wait)
+                .max(restarted.unwrap_or_default()),
+        )
+    }
+
+    fn phase_deadline(&self, config: &Config, now: Time) -> StartDeadline {
+        let growing = &config.growing;
+        let Some(seen) = self.seen() else {
+            return StartDeadline::Unlimited;
+        };
+        let (deadline, reason) = match seen.class {
+            Class::Pending => {
+                // ROLL: it would be replaced as soon as it ran, and what its old template asks for may never be there.
+                if self.outdated && !seen.on_node && config.group(&self.group).roll.on_change {
+                    return StartDeadline::Expired(Cause::Rolled);
+                }
+                // Who waits for a node has tried nothing yet: there may be one at any time.
+                let (phase, since) = match seen.startup_phase {
+                    None if !seen.on_node => return StartDeadline::Unlimited,
+                    None => (StartupPhase::Starting, seen.since),
+                    Some(phase) => (phase, seen.startup_phase_since),
+                };
+                let start = growing.start_timeout;
+                let timeout = match phase {
+                    StartupPhase::PullingImage => {
+                        start.zip(growing.image_pull_timeout).map(|(a, b)| a.max(b))
+                    }
+                    StartupPhase::Starting | StartupPhase::VolumeNodeConflict => start,
+                    // By then they are no longer, and its own wish would keep it from them.
+                    StartupPhase::NodesExcluded => {
+                        growing.avoid_nodes.map(|avoid| avoid.lasts).or(start)
+                    }
+                    StartupPhase::Queued => None,
+                };
+                let deadline = timeout.map(|timeout| since.after(timeout));
+                let needs_new_placement = matches!(
+                    phase,
+                    StartupPhase::VolumeNodeConflict | StartupPhase::NodesExcluded
+                );
+                if needs_new_placement && deadline.is_some_and(|at| at <= now) {
+                    return StartDeadline::Expired(Cause::Released);
+                }
+                (deadline, WakeReason::StartTimeout)
+            }
+            Class::Running if config.engine == EngineMode::Registering => {
+                let deadline = growing
+                    .register_timeout
+                    .map(|timeout| seen.since.after(timeout));
+                (deadline, WakeReason::RegisterTimeout)
+            }
+            _ => return StartDeadline::Unlimited,
+        };
+        if deadline.is_some_and(|at| at <= now) {
+            return StartDeadline::Expired(Cause::StartTimeout);
+        }
+        let waiting = self
+            .details
+            .as_deref()
+            .and_then(|details| details.container_error.as_ref());
+        let waiting = waiting.filter(|_| seen.class == Class::Pending);
+        let stuck = waiting.and_then(|waiting| {
+            let reason = waiting.reason.clone()?;
+            if waiting.permanent {
+                return Some((Time(0), reason));
+            }
+            let timeout = growing.image_pull_patience?;
+            Some((waiting.since.after(timeout), reason))
+        });
+        match (stuck, deadline) {
+            (Some((at, reason)), _) if at <= now => {
+                StartDeadline::Expired(Cause::StartFailed { reason })
+            }
+            (Some((at, _)), deadline) if deadline.is_none_or(|deadline| at < deadline) => {
+                StartDeadline::At(at, WakeReason::ImagePatience)
+            }
+            (_, Some(deadline)) => StartDeadline::At(deadline, reason),
+            (_, None) => StartDeadline::Unlimited,
+        }
+    }
+
+    /// GROW-6: its image is pulled, or no longer. What the next view shows is believed again.
+    pub fn set_pulling(&mut self, now: Time, set_pulling: bool) {
+        if let Pod::Seen(seen) = &mut self.pod
+            && seen.class == Class::Pending
+            && seen.on_node
+            && set_pulling != (seen.startup_phase == Some(StartupPhase::PullingImage))
+        {
+            let phase = if set_pulling {
+                StartupPhase::PullingImage
+            } else {
+                StartupPhase::Starting
+            };
+            (seen.startup_phase, seen.startup_phase_since) = (Some(phase), now);
+        }
+    }
+}

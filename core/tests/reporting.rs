@@ -1,0 +1,572 @@
+//! What is told beside what is done: how many are short, the evidence of an end, how long is waited, what is remembered.
+
+use crate::harness::{
+    FIRST_EXECUTOR, Harness, count_creates, done, enable_claims, lease_held, lease_held_with, pod,
+};
+use evenkeel_core::{
+    Change, Config, ExecutorId, Input, Output, Span, Time, Uid,
+    config::{Minimum, TooMany},
+    input::{
+        EngineReport, GroupWish, KillReason, LeaseNews, Memory, Outcome, Phase, PodView, Refusal,
+        Shutdown, WatchEnd, WatchEvent,
+    },
+    output::{Action, Evidence, LeaseWish, Notice},
+    plan::{Finding, Unmet},
+    reconcile,
+};
+use std::{collections::BTreeSet, sync::Arc};
+
+fn unmet(harness: &Harness, reason: Unmet) -> u64 {
+    harness.controller.status().groups["a"].short_for(reason)
+}
+
+fn evidence(harness: &Harness) -> Vec<Arc<Evidence>> {
+    let outputs = harness.outputs.iter();
+    let lost = outputs.filter_map(|output| match output {
+        Output::Notice(Notice::Lost { evidence, .. }) => Some(evidence.clone()),
+        _ => None,
+    });
+    lost.collect()
+}
+
+/// GROW-2: the numbers are those of executors, each under one reason.
+#[test]
+fn pending_cap_reports_blocked_count() {
+    let harness = Harness::with_config(
+        |config| config.other_groups.max_pending = Some(2),
+        5,
+        Vec::new(),
+    );
+    assert_eq!(unmet(&harness, Unmet::PendingCap), 3);
+    assert_eq!(unmet(&harness, Unmet::WaitingForAnswer), 2);
+}
+
+/// FAIL-3: the server's own words go to the engine.
+#[test]
+fn rejection_evidence_has_server_message() {
+    let mut harness = Harness::start(1, Vec::new());
+    harness.respond_to(
+        1,
+        Outcome::Refused(Refusal::Invalid("no such field".into())),
+    );
+    let reported = evidence(&harness);
+    assert_eq!(reported.len(), 1);
+    assert_eq!(reported[0].message.as_deref(), Some("no such field"));
+}
+
+/// END-1: a disruption that was seen before the pod was gone is in the evidence.
+#[test]
+fn earlier_disruption_appears_in_evidence() {
+    let mut harness = Harness::start(1, Vec::new());
+    harness.respond(done(11, Some("u-1")));
+    harness.observe(pod(FIRST_EXECUTOR, 12, Phase::Running));
+    harness.observe(PodView {
+        disruption: Some("EvictionByEvictionAPI".into()),
+        ..pod(FIRST_EXECUTOR, 13, Phase::Running)
+    });
+    harness.send(Input::Relist);
+    harness.list(20, Vec::new());
+    let reported = evidence(&harness);
+    assert_eq!(reported.len(), 1);
+    assert_eq!(
+        reported[0].disruption.as_deref(),
+        Some("EvictionByEvictionAPI")
+    );
+}
+
+/// An executor's pod is known by its UID, by the answer to its create or by its first sight (SEE-3).
+#[test]
+fn uid_is_learned_from_response_or_first_event() {
+    let mut harness = Harness::start(1, Vec::new());
+    let uid = |harness: &Harness| {
+        let mut all = harness.controller.snapshot().executors();
+        let (_, state) = all
+            .find(|(id, _)| *id == FIRST_EXECUTOR)
+            .expect("it is known");
+        state.uid().cloned()
+    };
+    assert_eq!(uid(&harness), None);
+    harness.observe(pod(FIRST_EXECUTOR, 12, Phase::Pending));
+    assert_eq!(uid(&harness), Some(Uid::from("u-1")));
+}
+
+/// SEE-2: views of different executors lead to one plan, in whatever order they come.
+#[test]
+fn views_of_different_executors_may_come_in_any_order() {
+    let harness = Harness::start(6, Vec::new());
+    let phases = [
+        Phase::Running,
+        Phase::Failed,
+        Phase::Running,
+        Phase::Succeeded,
+        Phase::Pending,
+        Phase::Running,
+    ];
+    let views = (1..).zip(phases).map(|(sequence, phase)| Input::Watched {
+        request: harness.watch,
+        event: WatchEvent::Seen(pod(
+            ExecutorId::new(2, sequence),
+            20 - u64::from(sequence),
+            phase,
+        )),
+    });
+    let mut views: Vec<Input> = views.collect();
+    let (controller, config) = (&harness.controller, harness.controller.config());
+    let mut plan = || {
+        views.rotate_left(1);
+        let mut snapshot = controller.snapshot().clone();
+        for view in &views {
+            snapshot.apply(config, harness.now, Change::Input(view));
+        }
+        reconcile(&snapshot, controller.desired(), config)
+    };
+    let first = plan();
+    assert!((1..6).all(|_| plan() == first));
+}
+
+/// SEE-4: waits are spread by the seed, by at most a quarter, so that many fleets do not knock all at once.
+#[test]
+fn retry_delays_are_jittered_by_seed() {
+    let delays: BTreeSet<u64> = (0..16)
+        .map(|seed| {
+            let with_jitter = |config: &mut Config| (config.seed, config.jitter) = (seed, true);
+            let mut harness = Harness::with_config(with_jitter, 0, Vec::new());
+            harness.send(Input::Watched {
+                request: harness.watch,
+                event: WatchEvent::Ended(WatchEnd::Closed),
+            });
+            let (at, _) = harness.controller.wake_at().expect("it is resumed");
+            at.since(harness.now).0
+        })
+        .collect();
+    assert!(
+        delays.iter().all(|delay| (750..=1000).contains(delay)),
+        "{delays:?}"
+    );
+    assert!(delays.len() > 12, "{delays:?}");
+}
+
+fn take_renewals(harness: &mut Harness) -> usize {
+    let is_renewal = |output: &Output| matches!(output, Output::Lease(LeaseWish::Renew { .. }));
+    harness
+        .take_outputs()
+        .iter()
+        .filter(|output| is_renewal(output))
+        .count()
+}
+
+fn with_expiring_lease() -> Harness {
+    let mut harness = Harness::start(0, Vec::new());
+    let until = Time(15_000);
+    harness.send(Input::Lease(LeaseNews::Renewed { until }));
+    harness.take_outputs();
+    harness
+}
+
+/// LIVE-1: the lease is renewed every third of its span; while another one holds it, it is looked at every fifth.
+#[test]
+fn lease_is_renewed_every_third_of_its_duration() {
+    let mut harness = with_expiring_lease();
+    let (at, _) = harness.controller.wake_at().expect("a renewal");
+    assert_eq!(at, Time(5_000));
+    harness.advance(4_999);
+    assert_eq!(take_renewals(&mut harness), 0);
+    harness.advance(1);
+    assert_eq!(take_renewals(&mut harness), 1);
+    // One is under way: no second beside it, however long it takes.
+    harness.advance(1_000);
+    assert_eq!(take_renewals(&mut harness), 0);
+    harness.send(Input::Lease(LeaseNews::HeldByOther));
+    harness.take_outputs();
+    let (at, _) = harness.controller.wake_at().expect("another try");
+    assert_eq!(at.since(harness.now), Span::seconds(3));
+}
+
+/// LIVE-1: the next renewal was a third of its span after a slow answer, and the lease had run out by then.
+#[test]
+fn slow_renewal_response_does_not_let_lease_expire() {
+    let mut harness = with_expiring_lease();
+    harness.advance(5_000);
+    harness.now = Time(14_999);
+    harness.take_outputs();
+    let until = Time(20_000);
+    harness.send(Input::Lease(LeaseNews::Renewed { until }));
+    assert_eq!(take_renewals(&mut harness), 1, "at once");
+}
+
+/// LIVE-1: no effect begins within two seconds of the lease's end.
+#[test]
+fn no_action_starts_within_lease_expiry_margin() {
+    let mut harness = with_expiring_lease();
+    harness.advance(5_000);
+    harness.take_outputs();
+    harness.advance(8_000);
+    harness.set_target(1);
+    assert_eq!(
+        count_creates(&harness.take_outputs()),
+        1,
+        "at the margin exactly, it may"
+    );
+    let mut harness = with_expiring_lease();
+    harness.advance(5_000);
+    harness.take_outputs();
+    harness.advance(8_001);
+    harness.set_target(1);
+    assert_eq!(count_creates(&harness.take_outputs()), 0);
+    assert_eq!(unmet(&harness, Unmet::NoLease), 1);
+}
+
+fn has_unmet(harness: &Harness, reason: Unmet) -> bool {
+    harness.controller.status().groups["a"]
+        .unmet
+        .contains_key(&reason)
+}
+
+/// LIVE-1: a fleet whose lease is not ours says so, whether it has too few, as many as are wanted, or too many.
+#[test]
+fn missing_lease_is_reported_for_any_target() {
+    for target in 0..3 {
+        let mut harness = with_expiring_lease();
+        harness.set_target(1);
+        harness.observe(pod(FIRST_EXECUTOR, 12, Phase::Running));
+        harness.send(Input::Engine(EngineReport::Registered(FIRST_EXECUTOR)));
+        assert!(!has_unmet(&harness, Unmet::NoLease));
+        harness.send(Input::Lease(LeaseNews::Lost));
+        harness.set_target(target);
+        assert!(has_unmet(&harness, Unmet::NoLease), "{target} of 1 wanted");
+        let short = target.saturating_sub(1);
+        assert_eq!(unmet(&harness, Unmet::NoLease), short);
+    }
+}
+
+/// FAIL-1: with `back_off` nobody has to resume: one executor at a time is tried.
+#[test]
+fn back_off_policy_recovers_without_resume() {
+    let back_off = |config: &mut Config| {
+        (config.failing.max_failures, config.failing.on_max_failures) = (Some(3), TooMany::BackOff);
+    };
+    let refused = || Outcome::Refused(Refusal::Invalid("no".into()));
+    let mut harness = Harness::with_config(back_off, 2, Vec::new());
+    for _ in 0..3 {
+        harness.respond_to_latest_create(refused());
+        assert!(!has_unmet(&harness, Unmet::BackingOff));
+    }
+    harness.respond_to_latest_create(refused());
+    harness.respond_to(1, refused());
+    assert_eq!(unmet(&harness, Unmet::BackingOff), 2);
+    assert!(!has_unmet(&harness, Unmet::Halted));
+    harness.take_outputs();
+    harness.advance(30_000);
+    assert_eq!(count_creates(&harness.take_outputs()), 1, "a probe");
+
+    // What an earlier one was halted for, by other knobs, holds nobody up.
+    let mut harness = Harness::before_lease(back_off, 2);
+    let memory = Memory {
+        halted: true,
+        ..Memory::default()
+    };
+    harness.send(lease_held_with(2, memory));
+    assert!(!harness.controller.memory().halted);
+}
+
+/// LIVE-2: a group's startup failures and its backoff are written down whenever they change, and only then.
+#[test]
+fn startup_failures_are_checkpointed_on_change() {
+    let mut harness = with_expiring_lease();
+    harness.advance(5_000);
+    let until = Time(20_000);
+    harness.send(Input::Lease(LeaseNews::Renewed { until }));
+    harness.take_outputs();
+    harness.set_target(1);
+    harness.respond_to_latest_create(Outcome::Refused(Refusal::Invalid("no".into())));
+    harness.advance(5_000);
+    let written = harness
+        .outputs
+        .iter()
+        .rev()
+        .find_map(|output| match output {
+            Output::Lease(LeaseWish::Renew { memory, .. }) => Some(memory.clone()),
+            _ => None,
+        });
+    let memory: Memory = written.flatten().expect("it is written down");
+    assert_eq!(memory.startup_failures.len(), 1);
+    assert_eq!(memory.failures.len(), 1);
+}
+
+/// SEE-3: a ghost that listings go on showing is told once, and is over when it is gone.
+#[test]
+fn ghost_pod_is_reported_once_and_cleared() {
+    let mut harness = Harness::start(1, Vec::new());
+    harness.respond(done(11, Some("u-1")));
+    harness.observe(pod(FIRST_EXECUTOR, 12, Phase::Running));
+    let ghost = PodView {
+        uid: Uid::from("u-2"),
+        ..pod(FIRST_EXECUTOR, 13, Phase::Running)
+    };
+    harness.observe(ghost.clone());
+    let finding = Finding::GhostPod(FIRST_EXECUTOR.pod_name("demo"));
+    let ghost_notices = |outputs: &[Output]| {
+        let ghosts = outputs.iter().filter_map(|output| match output {
+            Output::Notice(Notice::Raised(Finding::GhostPod(_))) => Some(true),
+            Output::Notice(Notice::Cleared(Finding::GhostPod(_))) => Some(false),
+            _ => None,
+        });
+        ghosts.collect::<Vec<_>>()
+    };
+    assert_eq!(
+        ghost_notices(&harness.take_outputs()),
+        [true],
+        "{finding:?}"
+    );
+    harness.send(Input::Relist);
+    harness.list(20, vec![ghost]);
+    assert!(ghost_notices(&harness.take_outputs()).is_empty());
+    harness.advance(1_000);
+    harness.send(Input::Relist);
+    harness.list(30, Vec::new());
+    assert_eq!(ghost_notices(&harness.take_outputs()), [false]);
+}
+
+/// SEE-2: when the cluster has gone back, a ghost that it does not show any more is over, whatever its revision was.
+#[test]
+fn ghost_pod_clears_after_cluster_rollback() {
+    const OLD: ExecutorId = ExecutorId::new(1, 1);
+    let mut harness = Harness::start(1, vec![pod(OLD, 5, Phase::Running)]);
+    harness.observe(PodView {
+        uid: Uid::from("u-2"),
+        ..pod(OLD, 500, Phase::Running)
+    });
+    harness.respond_to_latest_create(done(0, Some("u-1")));
+    let has_ghost = |harness: &Harness| {
+        let findings = &harness.controller.status().findings;
+        findings
+            .iter()
+            .any(|finding| matches!(finding, Finding::GhostPod(_)))
+    };
+    assert!(has_ghost(&harness));
+    harness.advance(300_000);
+    for _ in 0..200 {
+        harness.list(4, vec![pod(FIRST_EXECUTOR, 3, Phase::Running)]);
+        harness.take_outputs();
+        if !has_ghost(&harness) {
+            return;
+        }
+        harness.advance_until_list();
+    }
+    panic!("it is a finding for ever");
+}
+
+/// A killed executor, whose pod the server says it does not have; then a listing that was asked for `later` in
+/// milliseconds, and an event of that very pod after it. Whether that event is taken for a ghost.
+fn ghost_after_absence(delay_ms: u64) -> bool {
+    let mut harness = Harness::start(1, Vec::new());
+    harness.respond(done(11, Some("u-1")));
+    harness.observe(pod(FIRST_EXECUTOR, 12, Phase::Running));
+    harness.set_target(0);
+    harness.change_desired(|change| change.kill = [(FIRST_EXECUTOR, KillReason::Asked)].into());
+    harness.respond(Outcome::Absent);
+    harness.advance(delay_ms);
+    harness.send(Input::Relist);
+    harness.list(20, Vec::new());
+    harness.observe(pod(FIRST_EXECUTOR, 21, Phase::Running));
+    let findings = &harness.controller.status().findings;
+    findings
+        .iter()
+        .any(|finding| matches!(finding, Finding::GhostPod(_)))
+}
+
+/// SEE-2: that a pod is gone by an answer is remembered until a listing that was asked for after it: what was on its way
+/// by then is old, what comes later is not.
+#[test]
+fn tombstone_is_kept_until_a_later_list() {
+    assert!(!ghost_after_absence(0));
+    assert!(ghost_after_absence(1));
+}
+
+/// SEE-2: a pod under an id that we may give out is shown before the first listing, and later than it: it is taken in as it
+/// was shown last, and nothing is kept beside the executor.
+#[test]
+fn buffered_pod_view_is_applied_on_adoption() {
+    const UNISSUED: ExecutorId = ExecutorId::new(3, 9);
+    let mut harness = Harness::start(0, Vec::new());
+    harness.send(lease_held(3));
+    harness.observe(pod(UNISSUED, 15, Phase::Running));
+    harness.observe(pod(UNISSUED, 12, Phase::Pending));
+    let is_buffered = |harness: &Harness| {
+        let snapshot = serde_json::to_value(harness.controller.snapshot()).expect("it is data");
+        snapshot["removed"].to_string().contains("\"phase\"")
+    };
+    assert!(is_buffered(&harness));
+    harness.list(14, vec![pod(UNISSUED, 13, Phase::Pending)]);
+    let started = |output: &Output| matches!(output, Output::Notice(Notice::Started { executor, .. }) if *executor == UNISSUED);
+    assert!(harness.outputs.iter().any(started), "it runs");
+    assert!(!is_buffered(&harness));
+}
+
+/// Flight records begin with a snapshot, and those of other versions are read, too.
+#[test]
+fn snapshot_keeps_original_serialized_field_names() {
+    let harness = Harness::start(1, Vec::new());
+    let snapshot = serde_json::to_string(harness.controller.snapshot()).expect("it is data");
+    let names = "strays removed stray sort stray_write stray_again stray_stuck stray_claims";
+    for name in names.split(' ') {
+        assert!(snapshot.contains(&format!("\"{name}\":")), "{name}");
+    }
+}
+
+fn deleted(harness: &Harness) -> Vec<ExecutorId> {
+    let ids = harness
+        .deletes()
+        .into_iter()
+        .filter_map(|action| match action {
+            Action::Delete { executor, .. } => Some(executor),
+            _ => None,
+        });
+    ids.collect()
+}
+
+/// CLAIM: an executor of an earlier life that appears late, and whose claim is not there any more, goes.
+#[test]
+fn late_executor_without_its_claim_is_deleted() {
+    const OLD: ExecutorId = ExecutorId::new(1, 1);
+    let mut harness = Harness::with_config(enable_claims, 1, Vec::new());
+    harness.take_outputs();
+    harness.observe(PodView {
+        claims: vec!["demo-claim-1-1".into()],
+        ..pod(OLD, 11, Phase::Pending)
+    });
+    assert_eq!(deleted(&harness), [OLD]);
+}
+
+/// ROLL: with another template the executors are outdated, and the first replacement is made at once.
+#[test]
+fn another_template_makes_executors_outdated() {
+    let mut harness = Harness::start(1, Vec::new());
+    harness.observe(pod(FIRST_EXECUTOR, 12, Phase::Running));
+    harness.send(Input::Engine(EngineReport::Registered(FIRST_EXECUTOR)));
+    harness.take_outputs();
+    harness.set_target(1);
+    assert_eq!(
+        count_creates(&harness.take_outputs()),
+        0,
+        "the same template"
+    );
+    let spec = GroupWish {
+        target: 1,
+        maximum: None,
+        template: 8,
+    };
+    harness.change_desired(|change| change.groups = [("a".into(), spec)].into());
+    assert_eq!(harness.controller.status().groups["a"].outdated, 1);
+    assert_eq!(count_creates(&harness.take_outputs()), 1);
+}
+
+/// LIVE-2: that a probe was asked for is written down with the next renewal, though nothing failed; what has not changed
+/// is not written again.
+#[test]
+fn requested_probe_is_checkpointed() {
+    let early_backoff = |config: &mut Config| config.failing.backoff_after = 2;
+    let mut harness = Harness::with_config(early_backoff, 0, Vec::new());
+    let until = Time(1_000_000);
+    harness.send(Input::Lease(LeaseNews::Renewed { until }));
+    harness.set_target(1);
+    for _ in 0..2 {
+        harness.respond_to_latest_create(Outcome::Refused(Refusal::Invalid("no".into())));
+    }
+    harness.take_outputs();
+    // At each renewal: how many probes were written down, where anything was.
+    let mut written = Vec::new();
+    for _ in 0..9 {
+        harness.advance(5_000);
+        let outputs = harness.take_outputs();
+        let memory = outputs.iter().find_map(|output| match output {
+            Output::Lease(LeaseWish::Renew { memory, .. }) => Some(memory.clone()),
+            _ => None,
+        });
+        let memory = memory.expect("it is renewed every 5 s");
+        written.push(memory.map(|memory| memory.backoffs["a"].probes));
+        harness.send(Input::Lease(LeaseNews::Renewed { until }));
+    }
+    let probe_counts: Vec<u32> = written.iter().flatten().copied().collect();
+    assert_eq!(probe_counts, [0, 1], "{written:?}");
+}
+
+/// GROW-6: the status is told again once others are queued, though it says the same.
+#[test]
+fn queue_admission_emits_a_status() {
+    let mut harness = Harness::start(1, Vec::new());
+    let pending = |revision, waiting: &[&str]| PodView {
+        node: None,
+        waiting: waiting.iter().map(|item| (*item).into()).collect(),
+        ..pod(FIRST_EXECUTOR, revision, Phase::Pending)
+    };
+    harness.observe(pending(11, &[PodView::QUEUED]));
+    assert_eq!(harness.controller.snapshot().queued().count(), 1);
+    let before = harness.controller.status().clone();
+    harness.take_outputs();
+    harness.observe(pending(12, &[]));
+    let outputs = harness.take_outputs();
+    let statuses = outputs
+        .iter()
+        .filter(|item| matches!(item, Output::Status(_)));
+    assert_eq!(
+        (statuses.count(), harness.controller.status()),
+        (1, &before)
+    );
+}
+
+/// LIVE-4, GANG: what has come about since the last renewal is written down before the lease is given up.
+#[test]
+fn gang_cooldown_is_checkpointed_before_lease_release() {
+    let within = Span::seconds(60);
+    let gang = |config: &mut Config| {
+        config.other_groups.minimum = Some(Minimum {
+            executors: 1,
+            within,
+        });
+    };
+    let mut harness = Harness::with_config(gang, 1, Vec::new());
+    let until = Time(1_000_000);
+    harness.observe(pod(FIRST_EXECUTOR, 11, Phase::Pending));
+    harness.respond_to_latest_create(done(0, None));
+    harness.advance(within.0);
+    harness.respond(done(0, None));
+    harness.send(Input::Lease(LeaseNews::Renewed { until }));
+    harness.take_outputs();
+    harness.change_desired(|change| change.shutdown = Some(Shutdown::Leave));
+    let take_lease_requests = |harness: &mut Harness| -> Vec<LeaseWish> {
+        let outputs = harness.take_outputs().into_iter();
+        let requests = outputs.filter_map(|output| match output {
+            Output::Lease(request) => Some(request),
+            _ => None,
+        });
+        requests.collect()
+    };
+    let first = take_lease_requests(&mut harness);
+    let [
+        LeaseWish::Renew {
+            memory: Some(memory),
+            ..
+        },
+    ] = &first[..]
+    else {
+        panic!("{first:?}");
+    };
+    assert_eq!(memory.groups["a"].rests, within.0);
+    harness.send(Input::Lease(LeaseNews::Renewed { until }));
+    assert_eq!(take_lease_requests(&mut harness), [LeaseWish::GiveUp]);
+}
+
+/// SHRINK-3: each is refused, and of ids that nobody gave out a few findings tell as much as all.
+#[test]
+fn unknown_executor_findings_are_capped() {
+    let mut harness = Harness::start(0, Vec::new());
+    for sequence in 1000..1500 {
+        let unknown = ExecutorId::new(2, sequence);
+        harness.send(Input::Engine(EngineReport::Registered(unknown)));
+    }
+    assert_eq!(harness.controller.status().findings.len(), 100);
+    let outputs = harness.outputs.iter();
+    let refused = outputs.filter(|item| matches!(item, Output::Notice(Notice::Refuse { .. })));
+    assert_eq!(refused.count(), 500);
+}
