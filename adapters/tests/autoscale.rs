@@ -1,6 +1,6 @@
 //! Executors follow their tasks: the target by itself, and an engine with random work on the fake whose executors are killed.
 
-use crate::on_fake::{calm, start};
+use crate::on_fake::{healthy_cluster, start};
 use evenkeel::{
     Event, Running,
     autoscale::{Autoscaler, Load, Needed},
@@ -27,7 +27,7 @@ fn load(running: u64, waiting: u64) -> Load {
 }
 
 #[test]
-fn each_has_as_many_tasks_as_it_runs_at_a_time() {
+fn target_is_tasks_divided_by_slots() {
     let mut plain = Autoscaler::new(4);
     for (running, waiting, target) in [(0, 0, 0), (0, 1, 1), (4, 0, 1), (4, 1, 2), (0, 8, 2)] {
         assert_eq!(plain.target(Time(0), load(running, waiting)), target);
@@ -38,7 +38,7 @@ fn each_has_as_many_tasks_as_it_runs_at_a_time() {
 }
 
 #[test]
-fn none_is_started_that_would_come_too_late() {
+fn no_executor_is_added_if_tasks_finish_before_it_starts() {
     let target = |running, waiting, millis: u64| {
         let load = Load {
             done: 3,
@@ -61,29 +61,33 @@ fn none_is_started_that_would_come_too_late() {
 
 /// By its definition: the most that was needed at any time within the last `idle`.
 #[test]
-fn the_target_is_the_most_of_a_while() {
+fn target_is_peak_demand_in_idle_window() {
     for seed in 0..300 {
         let mut rng = Rng::with_seed(seed);
         let idle = Span(rng.u64(0..50));
         let mut autoscaler = Autoscaler::new(1).idle(idle);
-        let (mut now, mut looks) = (Time(0), Vec::new());
+        let (mut now, mut samples) = (Time(0), Vec::new());
         for _ in 0..200 {
             now = now.after(Span(rng.u64(0..20)));
             let needed = rng.u64(0..10);
-            looks.push((now, needed));
-            let until = looks.iter().skip(1).map(|(at, _)| *at).chain([Time::NEVER]);
-            let recent = looks.iter().zip(until);
+            samples.push((now, needed));
+            let until = samples
+                .iter()
+                .skip(1)
+                .map(|(at, _)| *at)
+                .chain([Time::NEVER]);
+            let recent = samples.iter().zip(until);
             let recent = recent.filter(|(_, until)| until.after(idle) > now);
-            let most = recent.map(|((_, needed), _)| *needed).max();
+            let peak = recent.map(|((_, needed), _)| *needed).max();
             let target = autoscaler.target(now, load(0, needed));
-            assert_eq!(Some(target), most, "seed {seed}: {looks:?}");
+            assert_eq!(Some(target), peak, "seed {seed}: {samples:?}");
         }
     }
 }
 
 const STEP: Duration = Duration::from_millis(200);
-const MOST: u64 = 6;
-const EACH: usize = 2;
+const MAX_EXECUTORS: u64 = 6;
+const TASKS_PER_EXECUTOR: usize = 2;
 
 /// Its tasks come in batches. What one of them has written is read until the batch is done.
 struct Engine {
@@ -114,8 +118,8 @@ impl Engine {
         Self {
             fleet: start(cluster, config, &[("a", 0)]),
             connections,
-            autoscaler: Autoscaler::new(EACH as u64)
-                .at_most(MOST)
+            autoscaler: Autoscaler::new(TASKS_PER_EXECUTOR as u64)
+                .at_most(MAX_EXECUTORS)
                 .idle(Span::seconds(5)),
             waiting: 0,
             executors: BTreeMap::new(),
@@ -123,7 +127,7 @@ impl Engine {
         }
     }
 
-    fn hear(&mut self, event: Event) {
+    fn on_event(&mut self, event: Event) {
         if let Event::Notice(Notice::Lost {
             executor, cause, ..
         }) = event
@@ -139,7 +143,7 @@ impl Engine {
     async fn step(&mut self, rng: &mut Rng) {
         sleep(STEP).await;
         while let Some(event) = self.fleet.events.try_recv() {
-            self.hear(event);
+            self.on_event(event);
         }
         while let Ok(executor) = self.connections.try_recv() {
             self.executors.insert(executor, Default::default());
@@ -151,19 +155,22 @@ impl Engine {
             let before = running.len();
             running.retain(|until| *until > now);
             *done += before - running.len();
-            while running.len() < EACH && self.waiting > 0 && !leaving.contains(executor) {
+            while running.len() < TASKS_PER_EXECUTOR
+                && self.waiting > 0
+                && !leaving.contains(executor)
+            {
                 running.push(now + Duration::from_millis(rng.u64(100..10_000)));
                 self.waiting -= 1;
             }
         }
-        let running: usize = self.executors.values().map(|(it, _)| it.len()).sum();
+        let running: usize = self.executors.values().map(|(tasks, _)| tasks.len()).sum();
         if running + self.waiting == 0 {
             self.executors.values_mut().for_each(|(_, done)| *done = 0);
         }
         let needed = self
             .executors
             .iter()
-            .filter(|(_, (it, done))| it.len() + done > 0);
+            .filter(|(_, (tasks, done))| tasks.len() + done > 0);
         let needed: Needed = needed.map(|(executor, _)| *executor).collect();
         let load = load(running as u64, self.waiting as u64);
         let followed = self
@@ -182,11 +189,11 @@ impl Engine {
 }
 
 #[tokio::test(start_paused = true)]
-async fn executors_come_for_tasks_and_go_when_nobody_needs_them() {
+async fn executors_scale_up_for_tasks_and_down_when_unneeded() {
     let mut killed = 0;
     for seed in 0..8 {
         let mut rng = Rng::with_seed(seed);
-        let cluster = calm();
+        let cluster = healthy_cluster();
         let mut engine = Engine::start(&cluster);
         for _ in 0..3 {
             engine.waiting += rng.usize(1..100);
@@ -195,7 +202,7 @@ async fn executors_come_for_tasks_and_go_when_nobody_needs_them() {
                 engine.step(&mut rng).await;
                 let status = engine.fleet.handle.status().borrow().clone();
                 let counting = status.groups.get("a").map_or(0, |group| group.counting);
-                assert!(counting <= MOST, "seed {seed}: {counting}");
+                assert!(counting <= MAX_EXECUTORS, "seed {seed}: {counting}");
                 if rng.u32(0..50) == 0
                     && let Some((executor, _)) = rng.choice(&engine.executors)
                 {

@@ -1,6 +1,6 @@
 //! What an engine changes of a fleet that runs: its groups and their templates. And what the fleet remembers of it.
 
-use crate::on_fake::{at_target, calm, end, no_engine, template_of};
+use crate::on_fake::{at_target, healthy_cluster, no_engine, shut_down, template_of};
 use evenkeel::{
     Fleet, PodTemplate,
     core::{ExecutorId, Span, input::Shutdown},
@@ -16,7 +16,10 @@ fn template(image: &str) -> PodTemplate {
 }
 
 fn fleet() -> (FakeCluster, FleetBuilder) {
-    (calm(), Fleet::builder("demo").config(no_engine()))
+    (
+        healthy_cluster(),
+        Fleet::builder("demo").config(no_engine()),
+    )
 }
 
 fn images(cluster: &FakeCluster) -> Vec<String> {
@@ -28,7 +31,7 @@ fn images(cluster: &FakeCluster) -> Vec<String> {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_group_is_added_while_the_fleet_runs() {
+async fn group_can_be_added_at_runtime() {
     let (cluster, builder) = fleet();
     let running = builder
         .group("a", 2, template("one"))
@@ -53,7 +56,7 @@ async fn a_group_is_added_while_the_fleet_runs() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_is_said_anew_leaves_what_was_said_since() {
+async fn amend_keeps_changes_made_in_the_meantime() {
     let spec = |main: &str, side: &str| {
         let containers = [("main", main), ("side", side)];
         let containers = containers.map(|(name, image)| json!({"name": name, "image": image}));
@@ -72,13 +75,15 @@ async fn what_is_said_anew_leaves_what_was_said_since() {
     let images = cluster.world(|world| {
         let pods = world.pods();
         let containers = pods.flat_map(|pod| pod.spec.containers.clone());
-        containers.filter_map(|it| it.image).collect::<Vec<_>>()
+        containers
+            .filter_map(|container| container.image)
+            .collect::<Vec<_>>()
     });
     assert_eq!(images, ["two", "b", "two", "b", "two", "b"]);
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_roll_replaces_all_and_never_has_fewer() {
+async fn roll_replaces_all_executors_without_losing_capacity() {
     let (cluster, builder) = fleet();
     let running = builder
         .group("a", 4, template("one"))
@@ -111,14 +116,14 @@ async fn a_roll_replaces_all_and_never_has_fewer() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_next_controller_goes_on_with_a_roll() {
-    let cluster = calm();
-    let begin = || {
+async fn next_controller_continues_a_rollout() {
+    let cluster = healthy_cluster();
+    let start_fleet = || {
         let builder = Fleet::builder("demo").config(no_engine());
         let builder = builder.group("a", 6, template("one"));
         builder.start(Arc::new(cluster.clone())).expect("starts")
     };
-    let mut first = begin();
+    let mut first = start_fleet();
     at_target(&first).await;
     let before = ids(&first.handle).await;
     first.handle.roll("a").expect("runs");
@@ -129,7 +134,7 @@ async fn the_next_controller_goes_on_with_a_roll() {
             break rolled;
         }
     };
-    end(&mut first, Shutdown::Leave).await;
+    shut_down(&mut first, Shutdown::Leave).await;
     // Who has only read the fleet's file sees the same.
     let lease = cluster.lease(LeaseRequest::Get).await.expect("answers");
     let pods = cluster.list(ListWish::default()).await.expect("answers");
@@ -145,7 +150,7 @@ async fn the_next_controller_goes_on_with_a_roll() {
         assert_eq!(is_current, !before.contains(&id), "{id}");
     }
 
-    let second = begin();
+    let second = start_fleet();
     tokio::time::sleep(std::time::Duration::from_secs(900)).await;
     let after = ids(&second.handle).await;
     assert_eq!(after.len(), 6);
@@ -156,7 +161,7 @@ async fn the_next_controller_goes_on_with_a_roll() {
     // A third finds what the second has renewed, though that has rolled nothing itself.
     drop(second);
     tokio::time::sleep(std::time::Duration::from_secs(60)).await;
-    let third = begin();
+    let third = start_fleet();
     tokio::time::sleep(std::time::Duration::from_secs(900)).await;
     assert_eq!(ids(&third.handle).await, after);
 }
@@ -170,12 +175,12 @@ async fn ids(handle: &evenkeel::Handle) -> BTreeSet<ExecutorId> {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_newest_of_the_record_is_remembered() {
-    for at_most in [40 << 10, 64 << 20] {
+async fn in_memory_record_keeps_newest_entries() {
+    for max_bytes in [40 << 10, 64 << 20] {
         let (cluster, builder) = fleet();
         let running = builder
             .group("a", 1, template("one"))
-            .record_in_memory(at_most)
+            .record_in_memory(max_bytes)
             .start(Arc::new(cluster))
             .expect("starts");
         let handle = running.handle;
@@ -186,12 +191,12 @@ async fn the_newest_of_the_record_is_remembered() {
         let flight = handle.flight().await.expect("runs").expect("it is kept");
         let mut record = Vec::new();
         flight.write_to(&mut record).expect("memory");
-        let whole = shell::open_record(&*record)
+        let is_complete = shell::open_record(&*record)
             .expect("a record")
             .0
             .start
             .is_none();
-        assert_eq!(whole, at_most == 64 << 20);
+        assert_eq!(is_complete, max_bytes == 64 << 20);
         // It comes out as it was, from wherever it begins.
         let replayed = shell::replay(&*record).expect("alike");
         assert!(replayed.steps > 10 && !replayed.truncated);
@@ -202,61 +207,66 @@ async fn the_newest_of_the_record_is_remembered() {
 }
 
 /// NEXT: whose own template finds no node: all run by its fallback, which has the same containers.
-fn stranded(main: &str, side: &str) -> (PodTemplate, GroupSpec) {
+fn unschedulable_group(main: &str, side: &str) -> (PodTemplate, GroupSpec) {
     let containers = [("main", main), ("side", side)];
     let containers = containers.map(|(name, image)| json!({"name": name, "image": image}));
     let nowhere = json!({"key": "kubernetes.io/hostname", "operator": "In", "values": ["nowhere"]});
-    let own = template_of(json!({
+    let primary = template_of(json!({
         "containers": containers,
         "affinity": {"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": {
             "nodeSelectorTerms": [{"matchExpressions": [nowhere]}],
         }}},
     }));
     let fallback = template_of(json!({ "containers": containers }));
-    let spec = GroupSpec::new(own.clone()).fallback(Span::seconds(1), fallback);
-    (own, spec)
+    let spec = GroupSpec::new(primary.clone()).fallback(Span::seconds(1), fallback);
+    (primary, spec)
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_is_changed_of_a_group_holds_for_its_fallbacks() {
-    let all = |cluster: &FakeCluster| {
+async fn group_changes_apply_to_fallbacks() {
+    let all_images = |cluster: &FakeCluster| {
         cluster.world(|world| {
             let pods = world.pods();
             let containers = pods.flat_map(|pod| pod.spec.containers.clone());
-            containers.filter_map(|it| it.image).collect::<Vec<_>>()
+            containers
+                .filter_map(|container| container.image)
+                .collect::<Vec<_>>()
         })
     };
-    let rest = || tokio::time::sleep(std::time::Duration::from_secs(900));
+    let settle = || tokio::time::sleep(std::time::Duration::from_secs(900));
     let (cluster, builder) = fleet();
     let running = builder.start(Arc::new(cluster.clone())).expect("starts");
     let handle = running.handle;
-    let said = stranded("two", "a").1.target(2);
-    handle.set_group("a", said).expect("runs");
-    rest().await;
-    assert_eq!(all(&cluster), ["two", "a", "two", "a"]);
-    let (before, after) = (stranded("one", "a").1, stranded("one", "b").1);
+    let initial = unschedulable_group("two", "a").1.target(2);
+    handle.set_group("a", initial).expect("runs");
+    settle().await;
+    assert_eq!(all_images(&cluster), ["two", "a", "two", "a"]);
+    let (before, after) = (
+        unschedulable_group("one", "a").1,
+        unschedulable_group("one", "b").1,
+    );
     handle.amend_group("a", &before, after).expect("runs");
-    rest().await;
-    assert_eq!(all(&cluster), ["two", "b", "two", "b"]);
-    let (own, spec) = stranded("three", "b");
-    handle.add_group("a", 2, own).expect("runs");
-    rest().await;
-    assert_eq!(all(&cluster), ["three", "b", "three", "b"]);
+    settle().await;
+    assert_eq!(all_images(&cluster), ["two", "b", "two", "b"]);
+    let (primary, spec) = unschedulable_group("three", "b");
+    handle.add_group("a", 2, primary).expect("runs");
+    settle().await;
+    assert_eq!(all_images(&cluster), ["three", "b", "three", "b"]);
 
     // Once rolled, it is not to be replaced for being said again, whatever else was changed between.
     let before = ids(&handle).await;
     handle.roll("a").expect("runs");
-    rest().await;
+    settle().await;
     let rolled = ids(&handle).await;
     assert!(before.is_disjoint(&rolled), "{before:?} {rolled:?}");
     let more = spec.clone().maximum(Some(9));
     handle.amend_group("a", &spec, more.clone()).expect("runs");
     handle.set_group("a", more).expect("runs");
-    rest().await;
+    settle().await;
     assert_eq!(ids(&handle).await, rolled);
     let mut config = no_engine();
     config.growing.max_in_flight = 7;
     handle.configure(config).expect("runs");
-    rest().await;
+    settle().await;
     assert_eq!(ids(&handle).await, rolled);
 }

@@ -1,6 +1,6 @@
 //! What executors get after others ran out (MORE), and a fleet without work (COST), on the fake, through the shell.
 
-use crate::on_fake::{at_target, calm, end, no_engine, template_of};
+use crate::on_fake::{at_target, healthy_cluster, no_engine, shut_down, template_of};
 use evenkeel::{
     Event, Fleet, PodTemplate, Running,
     core::{
@@ -22,7 +22,7 @@ fn template() -> PodTemplate {
     template_of(json!({"containers": [{"name": "main", "image": "i", "resources": resources}]}))
 }
 
-fn with_more(cluster: &FakeCluster) -> Running {
+fn start_with_more_memory(cluster: &FakeCluster) -> Running {
     let group = GroupConfig {
         more_memory: Some(More {
             percent: 150,
@@ -35,7 +35,7 @@ fn with_more(cluster: &FakeCluster) -> Running {
     builder.start(Arc::new(cluster.clone())).expect("starts")
 }
 
-async fn replaced(running: &Running) {
+async fn wait_for_replacement(running: &Running) {
     let gone = running.handle.wait_until(|status| !status.at_target);
     gone.await.expect("it shows");
     at_target(running).await;
@@ -50,37 +50,37 @@ fn memory(cluster: &FakeCluster, name: &str) -> [String; 2] {
 }
 
 #[tokio::test(start_paused = true)]
-async fn who_follows_one_that_ran_out_of_memory_has_more_and_the_next_controller_knows() {
-    let cluster = calm();
-    let mut running = with_more(&cluster);
+async fn oom_replacement_gets_more_memory_across_controller_restarts() {
+    let cluster = healthy_cluster();
+    let mut running = start_with_more_memory(&cluster);
     at_target(&running).await;
     cluster
         .world(|world| world.end_container("demo-exec-1-1", &Exit::out_of_memory()))
         .expect("it runs");
-    replaced(&running).await;
+    wait_for_replacement(&running).await;
     assert_eq!(memory(&cluster, "demo-exec-1-3"), ["6Gi", "6Gi"]);
     assert_eq!(memory(&cluster, "demo-exec-1-2"), ["4Gi", "4Gi"]);
-    let told = std::iter::from_fn(|| running.events.try_recv()).any(|event| {
-        matches!(event, Event::Trouble(told) if told.to_string().contains("get 6Gi of memory"))
+    let warned = std::iter::from_fn(|| running.events.try_recv()).any(|event| {
+        matches!(event, Event::Trouble(warning) if warning.to_string().contains("get 6Gi of memory"))
     });
-    assert!(told, "the engine hears of it");
+    assert!(warned, "the engine hears of it");
     let snapshot = running.handle.snapshot().await.expect("runs");
     let state = snapshot.executor("1-3".parse().expect("an id"));
     assert_eq!(state.and_then(|state| state.memory()), Some(6 << 30));
     tokio::time::sleep(Duration::from_secs(10)).await;
-    end(&mut running, Shutdown::Leave).await;
-    let running = with_more(&cluster);
+    shut_down(&mut running, Shutdown::Leave).await;
+    let running = start_with_more_memory(&cluster);
     at_target(&running).await;
     cluster
         .world(|world| world.kill_container("demo-exec-1-2", 1, None))
         .expect("it runs");
-    replaced(&running).await;
+    wait_for_replacement(&running).await;
     assert_eq!(memory(&cluster, "demo-exec-2-1"), ["6Gi", "6Gi"]);
 }
 
 #[tokio::test(start_paused = true)]
-async fn who_filled_the_most_disk_there_may_be_is_followed_by_one_with_as_much() {
-    let cluster = calm();
+async fn disk_is_not_increased_beyond_maximum() {
+    let cluster = healthy_cluster();
     let scratch = json!({"name": "scratch", "emptyDir": {"sizeLimit": "1Gi"}});
     let template =
         template_of(json!({"containers": [{"name": "main", "image": "i"}], "volumes": [scratch]}));
@@ -94,24 +94,24 @@ async fn who_filled_the_most_disk_there_may_be_is_followed_by_one_with_as_much()
     let mut running = builder.start(Arc::new(cluster.clone())).expect("starts");
     at_target(&running).await;
     let ends = examples().find(|(_, it)| it.message.is_some_and(|it| it.contains("\"scratch\"")));
-    let (_, shows) = ends.expect("an end");
-    let ended = cluster.world(|world| world.end_as("demo-exec-1-1", shows));
+    let (_, example) = ends.expect("an end");
+    let ended = cluster.world(|world| world.end_as("demo-exec-1-1", example));
     ended.expect("it runs");
-    replaced(&running).await;
+    wait_for_replacement(&running).await;
     let snapshot = running.handle.snapshot().await.expect("runs");
     let state = snapshot.executor("1-2".parse().expect("an id"));
     assert_eq!(state.map(|state| state.grant().disk), Some(None));
-    end(&mut running, Shutdown::Delete).await;
+    shut_down(&mut running, Shutdown::Delete).await;
 }
 
 /// The engine's side, until that group has so many: who starts registers, and has nothing to do; who is to drain has.
-async fn until(running: &mut Running, executors: u64) {
+async fn run_engine_until(running: &mut Running, executors: u64) {
     loop {
-        let there = running.handle.status().borrow().clone();
-        let group = there.groups.get("a");
-        let there = group.map_or(0, |group| group.by_class.values().sum());
+        let status = running.handle.status().borrow().clone();
+        let group = status.groups.get("a");
+        let count = group.map_or(0, |group| group.by_class.values().sum());
         let ready = group.is_some_and(|group| group.serving == executors);
-        if there == executors && ready {
+        if count == executors && ready {
             return;
         }
         match running.events.recv().await.expect("it runs") {
@@ -129,8 +129,8 @@ async fn until(running: &mut Running, executors: u64) {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_fleet_without_work_sleeps_until_somebody_is_wanted_and_says_what_it_has_cost() {
-    let cluster = calm();
+async fn idle_fleet_suspends_until_scaled_and_reports_cost() {
+    let cluster = healthy_cluster();
     let mut config = evenkeel::defaults::config();
     config.costs.max_idle = Some(Span::seconds(1800));
     let group = GroupConfig {
@@ -140,20 +140,20 @@ async fn a_fleet_without_work_sleeps_until_somebody_is_wanted_and_says_what_it_h
     let builder = Fleet::builder("demo").config(config);
     let builder = builder.group("a", 2, template()).group_config("a", group);
     let mut running = builder.start(Arc::new(cluster.clone())).expect("starts");
-    until(&mut running, 2).await;
-    until(&mut running, 0).await;
+    run_engine_until(&mut running, 2).await;
+    run_engine_until(&mut running, 0).await;
     assert_eq!(cluster.world(|world| world.pods().count()), 0);
     let reasons = running.handle.reasons().await.expect("runs");
-    let says = &reasons["a"][&Unmet::Suspended][0].says;
-    assert!(says.contains("max_idle"), "{says}");
+    let message = &reasons["a"][&Unmet::Suspended][0].says;
+    assert!(message.contains("max_idle"), "{message}");
     let (spent, _, until_then) = running.handle.spent().await.expect("runs");
     let (seconds, cost) = (spent["a"].time.0 / 1000, spent["a"].cost);
     assert!((3600..3700).contains(&seconds), "{seconds}");
     assert!(
-        cost.is_some_and(|it| (500_000..515_000).contains(&it)),
+        cost.is_some_and(|cost| (500_000..515_000).contains(&cost)),
         "{cost:?}"
     );
     assert_eq!(until_then, None);
     running.handle.scale("a", 3).expect("runs");
-    until(&mut running, 3).await;
+    run_engine_until(&mut running, 3).await;
 }

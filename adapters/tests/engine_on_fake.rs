@@ -14,7 +14,7 @@ use std::time::Duration;
 use tokio::time::{Instant, timeout};
 
 fn start(config: Config) -> Running {
-    on_fake::start(&on_fake::calm(), config, &[("a", 3)])
+    on_fake::start(&on_fake::healthy_cluster(), config, &[("a", 3)])
 }
 
 /// Registers what starts, and drains what is asked to; ends with the first executor that is lost, and what was asked before.
@@ -53,7 +53,7 @@ async fn at_target(fleet: &mut Running) {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_warned_executor_is_drained_at_once_and_ends_by_what_was_reported() {
+async fn disrupted_executor_drains_immediately_with_reported_cause() {
     let mut fleet = start(evenkeel::defaults::config());
     at_target(&mut fleet).await;
     let warned = ExecutorId::new(1, 2);
@@ -92,8 +92,8 @@ async fn the_executor_with_the_highest_metric_is_rolled() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn who_is_lost_to_the_engine_may_end_by_itself_or_call_in_again() {
-    let cluster = on_fake::calm();
+async fn failed_executor_may_exit_or_reregister_within_grace_period() {
+    let cluster = on_fake::healthy_cluster();
     let mut fleet = on_fake::start(&cluster, evenkeel::defaults::config(), &[("a", 3)]);
     at_target(&mut fleet).await;
     let [dies, returns, hangs] = [1, 2, 3].map(|sequence| ExecutorId::new(1, sequence));

@@ -1,6 +1,6 @@
 //! Claims and resizes on the fake, through the shell (CLAIM, SIZE).
 
-use crate::on_fake::{at_target, calm, end, no_engine, template_of};
+use crate::on_fake::{at_target, healthy_cluster, no_engine, shut_down, template_of};
 use evenkeel::{
     Event, Fleet, FleetBuilder, PodTemplate, Running,
     core::{
@@ -46,13 +46,13 @@ fn fleet(target: u64) -> FleetBuilder {
 }
 
 /// A fleet of so many executors that have claims.
-fn claiming(cluster: &FakeCluster, target: u64) -> Running {
+fn start_with_claims(cluster: &FakeCluster, target: u64) -> Running {
     let builder = fleet(target).group_config("a", with_claims());
     builder.start(Arc::new(cluster.clone())).expect("starts")
 }
 
 /// The claim of each pod, by pod.
-fn held(cluster: &FakeCluster) -> Vec<String> {
+fn mounted_claims(cluster: &FakeCluster) -> Vec<String> {
     cluster.world(|world| {
         let volumes = world.pods().flat_map(|pod| &pod.spec.volumes);
         let claims = volumes.filter_map(|volume| volume.persistent_volume_claim.as_ref());
@@ -61,15 +61,20 @@ fn held(cluster: &FakeCluster) -> Vec<String> {
 }
 
 fn claims(cluster: &FakeCluster) -> BTreeSet<String> {
-    cluster.world(|world| world.claims().map(|it| it.metadata.name.clone()).collect())
+    cluster.world(|world| {
+        world
+            .claims()
+            .map(|claim| claim.metadata.name.clone())
+            .collect()
+    })
 }
 
 #[tokio::test(start_paused = true)]
-async fn each_executor_has_a_claim_that_outlives_it_and_ends_with_the_fleet() {
-    let cluster = calm();
-    let mut running = claiming(&cluster, 5);
+async fn claims_outlive_executors_and_are_deleted_with_fleet() {
+    let cluster = healthy_cluster();
+    let mut running = start_with_claims(&cluster, 5);
     at_target(&running).await;
-    let first: BTreeSet<String> = held(&cluster).into_iter().collect();
+    let first: BTreeSet<String> = mounted_claims(&cluster).into_iter().collect();
     assert_eq!(first.len(), 5);
     assert_eq!(claims(&cluster), first);
     // Two die, and their successors find what they left.
@@ -81,20 +86,25 @@ async fn each_executor_has_a_claim_that_outlives_it_and_ends_with_the_fleet() {
     let grown = running.handle.wait_until(|status| !status.at_target);
     grown.await.expect("it shows");
     at_target(&running).await;
-    assert_eq!(held(&cluster).into_iter().collect::<BTreeSet<_>>(), first);
-    end(&mut running, Shutdown::Delete).await;
+    assert_eq!(
+        mounted_claims(&cluster)
+            .into_iter()
+            .collect::<BTreeSet<_>>(),
+        first
+    );
+    shut_down(&mut running, Shutdown::Delete).await;
     tokio::time::sleep(Duration::from_secs(1)).await;
     assert!(claims(&cluster).is_empty());
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_next_controller_uses_what_the_last_one_left() {
-    let cluster = calm();
-    let mut running = claiming(&cluster, 3);
+async fn next_controller_reuses_existing_claims() {
+    let cluster = healthy_cluster();
+    let mut running = start_with_claims(&cluster, 3);
     at_target(&running).await;
-    let left = claims(&cluster);
-    end(&mut running, Shutdown::Leave).await;
-    assert_eq!(claims(&cluster), left);
+    let retained = claims(&cluster);
+    shut_down(&mut running, Shutdown::Leave).await;
+    assert_eq!(claims(&cluster), retained);
     // All executors go while nobody looks; their claims stay.
     cluster.world(|world| {
         for sequence in 1..=3 {
@@ -103,34 +113,39 @@ async fn the_next_controller_uses_what_the_last_one_left() {
         }
     });
     tokio::time::sleep(Duration::from_secs(60)).await;
-    let running = claiming(&cluster, 3);
+    let running = start_with_claims(&cluster, 3);
     at_target(&running).await;
-    assert_eq!(claims(&cluster), left);
-    assert_eq!(held(&cluster).into_iter().collect::<BTreeSet<_>>(), left);
+    assert_eq!(claims(&cluster), retained);
+    assert_eq!(
+        mounted_claims(&cluster)
+            .into_iter()
+            .collect::<BTreeSet<_>>(),
+        retained
+    );
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_strangers_claim_is_left_alone() {
-    let cluster = calm();
-    let theirs = json!({
+async fn foreign_claim_is_left_alone() {
+    let cluster = healthy_cluster();
+    let foreign = json!({
         "metadata": {"name": "demo-claim-1-1"},
         "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}},
     });
     cluster
-        .world(|world| world.api("somebody").create_claim(&theirs.to_string()))
+        .world(|world| world.api("somebody").create_claim(&foreign.to_string()))
         .expect("made");
-    let mut running = claiming(&cluster, 2);
+    let mut running = start_with_claims(&cluster, 2);
     at_target(&running).await;
     let expected = ["demo-claim-1-2", "demo-claim-1-3"].map(str::to_owned);
-    assert_eq!(held(&cluster), expected);
-    end(&mut running, Shutdown::Delete).await;
+    assert_eq!(mounted_claims(&cluster), expected);
+    shut_down(&mut running, Shutdown::Delete).await;
     tokio::time::sleep(Duration::from_secs(1)).await;
     assert_eq!(claims(&cluster), ["demo-claim-1-1".to_owned()].into());
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_fleet_without_claims_asks_for_none() {
-    let cluster = calm();
+async fn fleet_without_claims_makes_no_claim_requests() {
+    let cluster = healthy_cluster();
     cluster.world(|world| {
         for verb in [Verb::List, Verb::Create, Verb::Get, Verb::Delete] {
             world.deny(Kind::Claims, verb);
@@ -138,17 +153,17 @@ async fn a_fleet_without_claims_asks_for_none() {
     });
     let mut running = fleet(3).start(Arc::new(cluster.clone())).expect("starts");
     at_target(&running).await;
-    end(&mut running, Shutdown::Delete).await;
-    let asked = cluster.world(|world| {
+    shut_down(&mut running, Shutdown::Delete).await;
+    let requested_claims = cluster.world(|world| {
         let mut audit = world.audit().iter();
         audit.any(|entry| entry.kind == Kind::Claims)
     });
-    assert!(!asked);
+    assert!(!requested_claims);
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_full_quota_of_claims_holds_the_group_until_there_is_room() {
-    let cluster = calm();
+async fn claim_quota_holds_group_until_raised() {
+    let cluster = healthy_cluster();
     let quota = |claims| {
         cluster.world(|world| {
             world.set_quota(Some(Quota {
@@ -159,7 +174,7 @@ async fn a_full_quota_of_claims_holds_the_group_until_there_is_room() {
         });
     };
     quota(1);
-    let running = claiming(&cluster, 3);
+    let running = start_with_claims(&cluster, 3);
     let held_up = running.handle.wait_until(|status| {
         let group = status.groups.get("a");
         group.is_some_and(|group| group.serving == 1 && group.unmet.contains_key(&Unmet::Quota))
@@ -172,10 +187,10 @@ async fn a_full_quota_of_claims_holds_the_group_until_there_is_room() {
 }
 
 #[test]
-fn a_path_that_is_no_place_is_refused_at_start() {
+fn invalid_claim_path_is_rejected_at_start() {
     let runtime = tokio::runtime::Runtime::new().expect("a runtime");
     let _inside = runtime.enter();
-    let refused = |builder: FleetBuilder| match builder.start(Arc::new(calm())) {
+    let refused = |builder: FleetBuilder| match builder.start(Arc::new(healthy_cluster())) {
         Err(StartError::Group(GroupError::ClaimPath(group, error))) if *group == *"a" => error,
         other => panic!("{other:?}"),
     };
@@ -190,23 +205,23 @@ fn a_path_that_is_no_place_is_refused_at_start() {
     let elsewhere = builder()
         .group("a", 1, template(mounts))
         .claim_path("a", "/scratch");
-    assert!(elsewhere.start(Arc::new(calm())).is_ok());
+    assert!(elsewhere.start(Arc::new(healthy_cluster())).is_ok());
     // Without claims nobody mounts one.
     assert!(
         fleet(1)
             .claim_path("a", "data")
-            .start(Arc::new(calm()))
+            .start(Arc::new(healthy_cluster()))
             .is_ok()
     );
 }
 
 /// A fleet of executors that register as they start, and grow by half at nine tenths.
-fn growing(cluster: &FakeCluster) -> Running {
-    growing_from(cluster, "4Gi")
+fn start_resizable(cluster: &FakeCluster) -> Running {
+    start_resizable_with_request(cluster, "4Gi")
 }
 
 /// The same, whose memory is limited to 4 GiB, with that request.
-fn growing_from(cluster: &FakeCluster, request: &str) -> Running {
+fn start_resizable_with_request(cluster: &FakeCluster, request: &str) -> Running {
     let requests = json!({"cpu": "1", "memory": request});
     let resources = json!({"requests": requests, "limits": {"memory": "4Gi"}});
     let mut roll = evenkeel::defaults::group().roll;
@@ -227,7 +242,7 @@ fn growing_from(cluster: &FakeCluster, request: &str) -> Running {
         .expect("starts")
 }
 
-async fn registered(running: &mut Running) {
+async fn register_both(running: &mut Running) {
     for _ in 0..2 {
         loop {
             let event = running.events.recv().await.expect("it runs");
@@ -241,12 +256,12 @@ async fn registered(running: &mut Running) {
 }
 
 /// The first executor says that it uses so much memory; a minute passes.
-async fn uses(running: &Running, bytes: u64) {
+async fn report_memory(running: &Running, bytes: u64) {
     let bytes = i64::try_from(bytes).expect("it fits");
-    let told = running
+    let result = running
         .handle
         .metric(ExecutorId::new(1, 1), "memory", bytes);
-    told.expect("runs");
+    result.expect("runs");
     tokio::time::sleep(Duration::from_secs(60)).await;
 }
 
@@ -254,17 +269,17 @@ fn limit(cluster: &FakeCluster, sequence: u32) -> String {
     let name = format!("demo-exec-1-{sequence}");
     cluster.world(|world| {
         let pod = world.pod(&name).expect("there");
-        let has = pod.status.container_statuses[0].resources.as_ref();
-        has.expect("it says").limits["memory"].clone()
+        let resources = pod.status.container_statuses[0].resources.as_ref();
+        resources.expect("it says").limits["memory"].clone()
     })
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_executor_that_runs_short_of_memory_is_grown_where_it_runs() {
-    let cluster = calm();
-    let mut running = growing(&cluster);
-    registered(&mut running).await;
-    for (used, has) in [
+async fn executor_low_on_memory_is_resized_in_place() {
+    let cluster = healthy_cluster();
+    let mut running = start_resizable(&cluster);
+    register_both(&mut running).await;
+    for (used, expected) in [
         (3 * GI, "4Gi"),
         (4 * GI, "6Gi"),
         // Reported again, it is enough.
@@ -272,8 +287,8 @@ async fn an_executor_that_runs_short_of_memory_is_grown_where_it_runs() {
         (6 * GI, "8Gi"),
         (8 * GI, "8Gi"),
     ] {
-        uses(&running, used).await;
-        assert_eq!(limit(&cluster, 1), has, "at {used}");
+        report_memory(&running, used).await;
+        assert_eq!(limit(&cluster, 1), expected, "at {used}");
     }
     assert_eq!(limit(&cluster, 2), "4Gi");
     assert_eq!(running.handle.calls()["patch"], 2);
@@ -283,25 +298,25 @@ async fn an_executor_that_runs_short_of_memory_is_grown_where_it_runs() {
 
 /// The server refuses a resize that changes a pod's quality of service.
 #[tokio::test(start_paused = true)]
-async fn an_executor_of_an_older_template_is_grown_from_its_own_memory() {
-    let cluster = calm();
-    let mut first = growing(&cluster);
-    registered(&mut first).await;
-    end(&mut first, Shutdown::Leave).await;
-    let mut running = growing_from(&cluster, "2Gi");
-    registered(&mut running).await;
-    uses(&running, 4 * GI).await;
+async fn outdated_executor_is_resized_from_its_own_resources() {
+    let cluster = healthy_cluster();
+    let mut first = start_resizable(&cluster);
+    register_both(&mut first).await;
+    shut_down(&mut first, Shutdown::Leave).await;
+    let mut running = start_resizable_with_request(&cluster, "2Gi");
+    register_both(&mut running).await;
+    report_memory(&running, 4 * GI).await;
     assert_eq!(limit(&cluster, 1), "6Gi");
 }
 
 #[tokio::test(start_paused = true)]
-async fn one_that_can_not_be_grown_is_left_alone() {
-    let cluster = calm();
+async fn forbidden_resize_is_not_retried() {
+    let cluster = healthy_cluster();
     cluster.world(|world| world.deny(Kind::PodResize, Verb::Patch));
-    let mut running = growing(&cluster);
-    registered(&mut running).await;
+    let mut running = start_resizable(&cluster);
+    register_both(&mut running).await;
     for _ in 0..5 {
-        uses(&running, 4 * GI).await;
+        report_memory(&running, 4 * GI).await;
     }
     assert_eq!(running.handle.calls()["patch"], 1);
     let mut raised = Vec::new();
@@ -319,8 +334,8 @@ async fn one_that_can_not_be_grown_is_left_alone() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_group_that_goes_takes_its_claims_along() {
-    let cluster = calm();
+async fn removing_group_deletes_its_claims() {
+    let cluster = healthy_cluster();
     let builder = fleet(2).group_config("b", with_claims());
     let template_hash = {
         let mut templates = evenkeel::template::Templates::new();

@@ -1,6 +1,6 @@
 //! Whole lives of fleets on the fake, through the shell, in virtual time.
 
-use crate::on_fake::{at_target, calm, end, no_engine, start, template};
+use crate::on_fake::{at_target, healthy_cluster, no_engine, shut_down, start, template};
 use evenkeel::{
     Event, Fleet,
     core::{ExecutorId, input::Shutdown, output::Notice},
@@ -10,37 +10,37 @@ use evenkeel::{
 };
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
-fn live(cluster: &FakeCluster) -> usize {
+fn pod_count(cluster: &FakeCluster) -> usize {
     cluster.world(|world| world.pods().count())
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_fleet_comes_up_and_goes() {
-    let cluster = calm();
+async fn fleet_starts_and_shuts_down() {
+    let cluster = healthy_cluster();
     let mut fleet = start(&cluster, no_engine(), &[("a", 30), ("b", 5)]);
     let first = fleet.handle.status().borrow().clone();
     assert_eq!((first.groups["a"].target, first.at_target), (30, false));
     let status = at_target(&fleet).await;
     assert_eq!(status.groups["a"].serving, 30);
-    assert_eq!(live(&cluster), 35);
-    end(&mut fleet, Shutdown::Delete).await;
-    assert_eq!(live(&cluster), 0);
+    assert_eq!(pod_count(&cluster), 35);
+    shut_down(&mut fleet, Shutdown::Delete).await;
+    assert_eq!(pod_count(&cluster), 0);
     let lease = cluster.lease(LeaseRequest::Get).await;
     assert_eq!(lease, Err(LeaseError::Absent), "the lease is removed");
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_end_is_told_as_often_as_it_is_asked_for() {
-    let cluster = calm();
+async fn finished_can_be_awaited_repeatedly() {
+    let cluster = healthy_cluster();
     let mut fleet = start(&cluster, no_engine(), &[("a", 1)]);
-    end(&mut fleet, Shutdown::Delete).await;
+    shut_down(&mut fleet, Shutdown::Delete).await;
     fleet.finished().await.expect("the same");
 }
 
 #[tokio::test(start_paused = true)]
-async fn events_can_be_heard_in_a_task_of_their_own() {
-    let (handle, mut events, ended) = start(&calm(), no_engine(), &[("a", 1)]).split();
-    let heard = tokio::spawn(async move {
+async fn events_can_be_received_in_a_separate_task() {
+    let (handle, mut events, ended) = start(&healthy_cluster(), no_engine(), &[("a", 1)]).split();
+    let received = tokio::spawn(async move {
         let mut all = Vec::new();
         while let Some(event) = events.recv().await {
             all.push(event);
@@ -50,12 +50,12 @@ async fn events_can_be_heard_in_a_task_of_their_own() {
     handle.wait_until_at_target().await.expect("gets there");
     handle.shutdown(Shutdown::Delete).expect("runs");
     ended.await.expect("an orderly end");
-    assert!(!heard.await.expect("no panic").is_empty());
+    assert!(!received.await.expect("no panic").is_empty());
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_fleet_that_ends_goes_whole_though_somebody_deletes_its_lease() {
-    let cluster = calm();
+async fn shutdown_completes_even_if_lease_is_deleted() {
+    let cluster = healthy_cluster();
     let mut fleet = start(&cluster, evenkeel::defaults::config(), &[("a", 3)]);
     let mut executors = Vec::new();
     while executors.len() < 3 {
@@ -74,12 +74,12 @@ async fn a_fleet_that_ends_goes_whole_though_somebody_deletes_its_lease() {
         fleet.handle.drained(executor).expect("runs");
     }
     fleet.finished().await.expect("an orderly end");
-    assert_eq!(live(&cluster), 0);
+    assert_eq!(pod_count(&cluster), 0);
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_is_deleted_by_a_stranger_is_lost_once_and_replaced() {
-    let cluster = calm();
+async fn externally_deleted_executor_is_lost_once_and_replaced() {
+    let cluster = healthy_cluster();
     let mut fleet = start(&cluster, no_engine(), &[("a", 10)]);
     at_target(&fleet).await;
     let victims: Vec<String> = cluster.world(|world| {
@@ -116,8 +116,8 @@ async fn what_is_deleted_by_a_stranger_is_lost_once_and_replaced() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_engine_registers_what_starts() {
-    let cluster = calm();
+async fn engine_registers_and_drains_executors() {
+    let cluster = healthy_cluster();
     let mut fleet = start(&cluster, evenkeel::defaults::config(), &[("a", 12)]);
     let handle = fleet.handle.clone();
     let engine = tokio::spawn(async move {
@@ -150,25 +150,31 @@ async fn an_engine_registers_what_starts() {
         .await
         .expect("ends");
     assert_eq!(drains, 12);
-    assert_eq!(live(&cluster), 0);
+    assert_eq!(pod_count(&cluster), 0);
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_is_left_is_adopted_by_the_next() {
-    let cluster = calm();
+async fn next_controller_adopts_running_executors() {
+    let cluster = healthy_cluster();
     let mut first = start(&cluster, no_engine(), &[("a", 8)]);
     at_target(&first).await;
-    end(&mut first, Shutdown::Leave).await;
-    assert_eq!(live(&cluster), 8);
+    shut_down(&mut first, Shutdown::Leave).await;
+    assert_eq!(pod_count(&cluster), 8);
     let mut second = start(&cluster, no_engine(), &[("a", 9)]);
     at_target(&second).await;
-    let of = |life: &str| {
+    let count_with_prefix = |prefix: &str| {
         cluster.world(|world| {
             let names = world.pods().map(|pod| &pod.metadata.name);
-            names.filter(|name| name.starts_with(life)).count()
+            names.filter(|name| name.starts_with(prefix)).count()
         })
     };
-    assert_eq!([of("demo-exec-1-"), of("demo-exec-2-")], [8, 1]);
+    assert_eq!(
+        [
+            count_with_prefix("demo-exec-1-"),
+            count_with_prefix("demo-exec-2-")
+        ],
+        [8, 1]
+    );
     let adopted = std::iter::from_fn(|| second.events.try_recv())
         .filter(|event| matches!(event, Event::Notice(Notice::Started { adopted: true, .. })));
     assert_eq!(adopted.count(), 8);
@@ -176,12 +182,12 @@ async fn what_is_left_is_adopted_by_the_next() {
 
 #[tokio::test(start_paused = true)]
 async fn a_dropped_handle_leaves_the_executors() {
-    let cluster = calm();
+    let cluster = healthy_cluster();
     let fleet = start(&cluster, no_engine(), &[("a", 3)]);
     at_target(&fleet).await;
     drop(fleet);
     tokio::time::sleep(Duration::from_secs(5)).await;
-    assert_eq!(live(&cluster), 3);
+    assert_eq!(pod_count(&cluster), 3);
     let lease = cluster
         .lease(LeaseRequest::Get)
         .await
@@ -191,8 +197,8 @@ async fn a_dropped_handle_leaves_the_executors() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn scaled_to_zero_nothing_is_left_but_the_lease() {
-    let cluster = calm();
+async fn scaling_to_zero_deletes_all_pods() {
+    let cluster = healthy_cluster();
     let fleet = start(&cluster, no_engine(), &[("a", 20)]);
     at_target(&fleet).await;
     fleet.handle.scale("a", 0).expect("runs");
@@ -201,11 +207,11 @@ async fn scaled_to_zero_nothing_is_left_but_the_lease() {
         Err(ScaleError::NoSuchGroup("b".to_owned()))
     );
     at_target(&fleet).await;
-    assert_eq!(live(&cluster), 0);
+    assert_eq!(pod_count(&cluster), 0);
 }
 
 #[tokio::test(start_paused = true)]
-async fn bad_weather_ends_at_target() {
+async fn fleet_reaches_target_after_random_faults() {
     let weather: Weather = serde_json::from_value(serde_json::json!({
         "seed": 11, "crash_rate": "4/min", "node_loss": "6/h", "api_errors": 5, "watch_drops": "2/min",
         "expiries": "1/min", "api_latency": "20ms",
@@ -228,7 +234,7 @@ async fn bad_weather_ends_at_target() {
     .await;
     let status = fleet.handle.status().borrow().clone();
     assert!(at_target.is_ok(), "{status:#?}");
-    assert_eq!(live(&cluster), 40);
+    assert_eq!(pod_count(&cluster), 40);
     let mut lost = BTreeMap::<_, u32>::new();
     while let Some(event) = fleet.events.try_recv() {
         if let Event::Notice(Notice::Lost { executor, .. }) = event {
@@ -241,11 +247,11 @@ async fn bad_weather_ends_at_target() {
 
 #[tokio::test(start_paused = true)]
 async fn a_template_that_panics_fails_that_executor_alone() {
-    let cluster = calm();
-    let made = template();
+    let cluster = healthy_cluster();
+    let valid = template();
     let bad = move |executor: &ExecutorId| {
         assert_ne!(executor.sequence, 2, "this one can't be made");
-        made.clone()
+        valid.clone()
     };
     let mut fleet = Fleet::builder("demo")
         .config(no_engine())
@@ -273,6 +279,6 @@ async fn a_template_that_panics_fails_that_executor_alone() {
 async fn a_cluster_of_another_fleet_is_refused() {
     let started = Fleet::builder("other")
         .group("a", 1, template())
-        .start(Arc::new(calm()));
+        .start(Arc::new(healthy_cluster()));
     assert!(matches!(started, Err(StartError::OtherFleet(fleet)) if fleet == "demo"));
 }

@@ -1,6 +1,6 @@
 //! Groups that are of no use with too few executors (GANG), on the fake.
 
-use crate::on_fake::{end, no_engine, template};
+use crate::on_fake::{no_engine, shut_down, template};
 use evenkeel::{
     Event, Fleet, Running,
     core::{
@@ -47,34 +47,34 @@ fn start(cluster: &FakeCluster, name: &str) -> Running {
 
 /// Works with all six, and ends; until it has them, its driver is another one after each `life`. When it was done, and whether it
 /// had to begin again.
-async fn work(cluster: &FakeCluster, name: &str, life: Duration) -> (Instant, bool) {
-    let (began, mut began_again) = (Instant::now(), false);
+async fn work(cluster: &FakeCluster, name: &str, driver_lifetime: Duration) -> (Instant, bool) {
+    let (began, mut started_over) = (Instant::now(), false);
     let mut fleet = start(cluster, name);
     loop {
-        let there = timeout(life, fleet.handle.wait_until_at_target()).await;
+        let reached = timeout(driver_lifetime, fleet.handle.wait_until_at_target()).await;
         while let Some(event) = fleet.events.try_recv() {
-            began_again |=
-                matches!(event, Event::Trouble(trouble) if trouble.to_string().contains("minimum"));
+            started_over |=
+                matches!(event, Event::Trouble(warning) if warning.to_string().contains("minimum"));
         }
-        if there.is_ok() {
+        if reached.is_ok() {
             break;
         }
         assert!(began.elapsed() < Duration::from_secs(7200), "{name} waits");
-        end(&mut fleet, Shutdown::Leave).await;
+        shut_down(&mut fleet, Shutdown::Leave).await;
         fleet = start(cluster, name);
     }
     sleep(WORK).await;
     assert_eq!(fleet.handle.status().borrow().groups["a"].serving, 6);
     let done = Instant::now();
-    end(&mut fleet, Shutdown::Delete).await;
-    (done, began_again)
+    shut_down(&mut fleet, Shutdown::Delete).await;
+    (done, started_over)
 }
 
-async fn one_after_the_other(life: Duration) {
+async fn assert_fleets_take_turns(driver_lifetime: Duration) {
     let cluster = small();
     let (first, second) = (
-        work(&cluster, "first", life),
-        work(&cluster, "second", life),
+        work(&cluster, "first", driver_lifetime),
+        work(&cluster, "second", driver_lifetime),
     );
     let (first, second) = tokio::join!(first, second);
     let apart = match first.0 < second.0 {
@@ -87,10 +87,10 @@ async fn one_after_the_other(life: Duration) {
 
 #[tokio::test(start_paused = true)]
 async fn two_fleets_that_need_most_of_a_cluster_work_one_after_the_other() {
-    one_after_the_other(Duration::from_secs(7200)).await;
+    assert_fleets_take_turns(Duration::from_secs(7200)).await;
 }
 
 #[tokio::test(start_paused = true)]
-async fn they_do_so_though_their_drivers_live_for_less_than_they_may_wait() {
-    one_after_the_other(Duration::from_secs(90)).await;
+async fn fleets_take_turns_even_if_drivers_restart_within_gang_timeout() {
+    assert_fleets_take_turns(Duration::from_secs(90)).await;
 }

@@ -16,27 +16,31 @@ use tokio::{
     time::timeout,
 };
 
-pub struct Stage {
+pub struct TestServer {
     pub running: Running,
     pub server: Server,
     pub cluster: FakeCluster,
-    pub at: SocketAddr,
+    pub address: SocketAddr,
 }
 
-pub async fn stage(options: Options) -> Stage {
-    stage_in(WorldConfig::default(), options).await
+pub async fn serve(options: Options) -> TestServer {
+    serve_world(WorldConfig::default(), options).await
 }
 
-async fn stage_in(world: WorldConfig, options: Options) -> Stage {
-    stage_on(FakeCluster::new(World::new(world), "demo"), options).await
+async fn serve_world(world: WorldConfig, options: Options) -> TestServer {
+    serve_on(FakeCluster::new(World::new(world), "demo"), options).await
 }
 
-pub async fn stage_on(cluster: FakeCluster, options: Options) -> Stage {
-    stage_as(Arc::new(cluster.clone()), cluster, options).await
+pub async fn serve_on(cluster: FakeCluster, options: Options) -> TestServer {
+    serve_through(Arc::new(cluster.clone()), cluster, options).await
 }
 
 /// The same, where the fleet sees the fake as something else.
-pub async fn stage_as(seen: Arc<dyn Cluster>, cluster: FakeCluster, options: Options) -> Stage {
+pub async fn serve_through(
+    seen: Arc<dyn Cluster>,
+    cluster: FakeCluster,
+    options: Options,
+) -> TestServer {
     let pod = json!({"spec": {"containers": [{"name": "worker", "image": "worker:1"}]}});
     let template = PodTemplate::from_value(pod).expect("a good template");
     let running = Fleet::builder("demo")
@@ -44,17 +48,17 @@ pub async fn stage_as(seen: Arc<dyn Cluster>, cluster: FakeCluster, options: Opt
         .record_in_memory(1 << 20);
     let running = running.start(seen).expect("it starts");
     let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
-    let at = listener.local_addr().expect("an address");
+    let address = listener.local_addr().expect("an address");
     let server = Server::start(listener, running.handle.clone(), options).expect("it serves");
-    Stage {
+    TestServer {
         running,
         server,
         cluster,
-        at,
+        address,
     }
 }
 
-impl Stage {
+impl TestServer {
     /// Passes on what happens until both executors have started.
     pub async fn started(&mut self) -> Vec<ExecutorId> {
         let mut started = Vec::new();
@@ -69,10 +73,10 @@ impl Stage {
     }
 
     async fn send(&self, request: &str, headers: &str, body: &str) -> TcpStream {
-        let mut stream = TcpStream::connect(self.at).await.expect("connected");
+        let mut stream = TcpStream::connect(self.address).await.expect("connected");
         let text = format!(
             "{request} HTTP/1.1\r\nHost: {}\r\n{headers}Content-Length: {}\r\n\r\n{body}",
-            self.at,
+            self.address,
             body.len()
         );
         stream.write_all(text.as_bytes()).await.expect("sent");
@@ -80,33 +84,40 @@ impl Stage {
     }
 
     /// The status, the head and the body of the answer.
-    pub async fn ask(&self, request: &str, headers: &str, body: &str) -> (u16, String, String) {
+    pub async fn request(&self, request: &str, headers: &str, body: &str) -> (u16, String, String) {
         let headers = format!("Connection: close\r\n{headers}");
         let mut stream = self.send(request, &headers, body).await;
-        let mut answer = String::new();
-        stream.read_to_string(&mut answer).await.expect("answered");
-        let (head, body) = answer.split_once("\r\n\r\n").expect("a head and a body");
+        let mut response = String::new();
+        stream
+            .read_to_string(&mut response)
+            .await
+            .expect("answered");
+        let (head, body) = response.split_once("\r\n\r\n").expect("a head and a body");
         let code = head[9..12].parse().expect("a status");
         (code, head.to_ascii_lowercase(), body.to_owned())
     }
 
     /// What is there, which is JSON, and as the document says.
     pub async fn get(&self, path: &str) -> Value {
-        let (code, _, body) = self.ask(&format!("GET {path}"), "", "").await;
+        let (code, _, body) = self.request(&format!("GET {path}"), "", "").await;
         assert_eq!(code, 200, "{path}: {body}");
-        let answer = serde_json::from_str(&body).expect("JSON");
-        assert_eq!(valid::differences(path, &answer), [""; 0], "{path}: {body}");
-        answer
+        let response = serde_json::from_str(&body).expect("JSON");
+        assert_eq!(
+            valid::schema_violations(path, &response),
+            [""; 0],
+            "{path}: {body}"
+        );
+        response
     }
 
     /// Says that, and it is done.
-    pub async fn does(&self, request: &str, body: &Value) {
-        assert_eq!(self.say(request, body).await, 204, "{request} {body}");
+    pub async fn send_ok(&self, request: &str, body: &Value) {
+        assert_eq!(self.send_json(request, body).await, 204, "{request} {body}");
     }
 
-    pub async fn say(&self, request: &str, body: &Value) -> u16 {
+    pub async fn send_json(&self, request: &str, body: &Value) -> u16 {
         let headers = "Content-Type: application/json\r\n";
-        let (code, _, _) = self.ask(request, headers, &body.to_string()).await;
+        let (code, _, _) = self.request(request, headers, &body.to_string()).await;
         code
     }
 
@@ -140,31 +151,31 @@ async fn event(stream: &mut Lines<BufReader<TcpStream>>) -> (u64, Value) {
 }
 
 #[tokio::test]
-async fn an_engine_says_and_hears_over_http() {
-    let mut stage = stage(Options::default()).await;
-    let mut heard = stage.listen("").await;
-    let started = stage.started().await;
-    let (first, notice) = next(&mut heard).await;
+async fn engine_reports_and_receives_notices_over_http() {
+    let mut api = serve(Options::default()).await;
+    let mut notices = api.listen("").await;
+    let started = api.started().await;
+    let (first, notice) = next(&mut notices).await;
     assert_eq!((first, &notice["notice"]), (1, &json!("started")));
     assert_eq!(notice["executor"], json!(started[0]));
-    let at = notice["at"].as_u64().expect("its moment");
-    assert!(at <= stage.running.handle.now().0);
-    assert_eq!(next(&mut heard).await.0, 2);
+    let timestamp = notice["at"].as_u64().expect("its moment");
+    assert!(timestamp <= api.running.handle.now().0);
+    assert_eq!(next(&mut notices).await.0, 2);
 
     // Who comes back goes on where it was, or begins anew. Who heard another server is told that there was more.
-    let mut other = stage.listen("Last-Event-ID: 123-1\r\n").await;
+    let mut other = api.listen("Last-Event-ID: 123-1\r\n").await;
     assert_eq!(next(&mut other).await, (0, json!({"notice": "missed"})));
     assert_eq!(next(&mut other).await.0, 1);
-    let mut anew = stage.listen("Last-Event-ID: 0\r\n").await;
-    assert_eq!(next(&mut anew).await.0, 1);
+    let mut from_start = api.listen("Last-Event-ID: 0\r\n").await;
+    assert_eq!(next(&mut from_start).await.0, 1);
 
     for executor in &started {
         let registered = format!("POST /v1/executors/{executor}/registered");
-        stage.does(&registered, &json!(null)).await;
+        api.send_ok(&registered, &json!(null)).await;
     }
-    let handle = stage.running.handle.clone();
+    let handle = api.running.handle.clone();
     handle.wait_until_at_target().await.expect("it gets there");
-    let (code, _, fleet) = stage.ask("GET /v1/fleet", "", "").await;
+    let (code, _, fleet) = api.request("GET /v1/fleet", "", "").await;
     let fleet: Value = serde_json::from_str(&fleet).expect("JSON");
     assert_eq!((code, &fleet["at_target"]), (200, &json!(true)));
     assert_eq!(fleet["groups"]["small"]["by_class"], json!({"running": 2}));
@@ -174,16 +185,16 @@ async fn an_engine_says_and_hears_over_http() {
         evenkeel::json::status(&status)["groups"],
         "as the command writes it"
     );
-    assert_eq!(stage.ask("GET /readyz", "", "").await.0, 200);
+    assert_eq!(api.request("GET /readyz", "", "").await.0, 200);
 
     let smaller = json!({"target": 1});
-    stage.does("PUT /v1/groups/small", &smaller).await;
+    api.send_ok("PUT /v1/groups/small", &smaller).await;
     let idle = format!("POST /v1/executors/{}/release", started[0]);
-    stage.does(&idle, &json!(null)).await;
+    api.send_ok(&idle, &json!(null)).await;
     loop {
-        let event = stage.running.events.recv().await.expect("it runs");
-        stage.server.tell(&event);
-        let (_, notice) = next(&mut heard).await;
+        let event = api.running.events.recv().await.expect("it runs");
+        api.server.tell(&event);
+        let (_, notice) = next(&mut notices).await;
         if notice["notice"] == "drain" {
             assert_eq!(notice["executor"], json!(started[0]));
             break;
@@ -192,25 +203,28 @@ async fn an_engine_says_and_hears_over_http() {
 
     // Those who listen hear the end.
     let shutdown = json!({"executors": "delete"});
-    stage.does("POST /v1/fleet/shutdown", &shutdown).await;
-    while let Some(event) = stage.running.events.recv().await {
-        stage.server.tell(&event);
+    api.send_ok("POST /v1/fleet/shutdown", &shutdown).await;
+    while let Some(event) = api.running.events.recv().await {
+        api.server.tell(&event);
     }
-    stage.running.finished().await.expect("it ends well");
-    assert_eq!(stage.say("POST /v1/fleet/shutdown", &shutdown).await, 410);
-    stage.server.close().await;
+    api.running.finished().await.expect("it ends well");
+    assert_eq!(
+        api.send_json("POST /v1/fleet/shutdown", &shutdown).await,
+        410
+    );
+    api.server.close().await;
     let mut last = None;
-    while let Ok(Some(line)) = heard.next_line().await {
+    while let Ok(Some(line)) = notices.next_line().await {
         last = line.strip_prefix("data: ").map(str::to_owned).or(last);
     }
     assert!(last.expect("more came").contains("lost"));
 }
 
 #[tokio::test]
-async fn who_has_heard_nothing_yet_misses_nothing_either() {
-    let mut stage = stage(Options::default()).await;
-    let mut joined = stage.listen("").await;
-    let begun = loop {
+async fn client_can_resume_before_receiving_any_notice() {
+    let mut api = serve(Options::default()).await;
+    let mut joined = api.listen("").await;
+    let resume_header = loop {
         let line = joined.next_line().await.expect("it goes on");
         let line = line.expect("a line");
         assert_ne!(line, "", "the head says where this begins");
@@ -219,13 +233,13 @@ async fn who_has_heard_nothing_yet_misses_nothing_either() {
         }
     };
     drop(joined);
-    stage.started().await;
-    let mut back = stage.listen(&begun).await;
+    api.started().await;
+    let mut back = api.listen(&resume_header).await;
     assert_eq!(next(&mut back).await.0, 1);
 }
 
 /// Requests with their header and body; the status of the answer, and what it says.
-const WRONG: &str = r#"
+const INVALID_REQUESTS: &str = r#"
 GET /v2/fleet |  |  | 404 | /openapi.json
 POST /v1/fleet |  |  | 405 | other methods
 PUT /v1/groups/none | Content-Type: application/json | {"target": 1} | 404 | no group
@@ -247,10 +261,11 @@ GET /v1/fleet | Origin: https://example.com |  | 403 | this machine
 "#;
 
 #[tokio::test]
-async fn what_is_wrong_is_told_as_a_problem() {
-    let stage = stage(Options::default()).await;
-    for row in WRONG.trim().lines() {
-        let [request, headers, body, expected, says] = row.split(" | ").collect::<Vec<_>>()[..]
+async fn invalid_requests_return_problem_details() {
+    let api = serve(Options::default()).await;
+    for row in INVALID_REQUESTS.trim().lines() {
+        let [request, headers, body, expected, expected_detail] =
+            row.split(" | ").collect::<Vec<_>>()[..]
         else {
             panic!("{row}");
         };
@@ -258,7 +273,7 @@ async fn what_is_wrong_is_told_as_a_problem() {
             "" => String::new(),
             header => format!("{header}\r\n"),
         };
-        let (code, head, body) = stage.ask(request, &headers, body).await;
+        let (code, head, body) = api.request(request, &headers, body).await;
         assert_eq!(code.to_string(), expected, "{request}: {body}");
         assert!(
             head.contains("application/problem+json"),
@@ -267,20 +282,20 @@ async fn what_is_wrong_is_told_as_a_problem() {
         let problem: Value = serde_json::from_str(&body).expect("JSON");
         assert_eq!(problem["status"], code, "{request}");
         let detail = problem["detail"].as_str().expect("a detail");
-        assert!(detail.contains(says), "{request}: {detail}");
+        assert!(detail.contains(expected_detail), "{request}: {detail}");
     }
 }
 
 #[tokio::test]
-async fn the_dashboard_comes_without_a_token_and_without_data() {
+async fn dashboard_needs_no_token_and_contains_no_data() {
     let options = Options {
         token: Some("secret".to_owned()),
         ..Options::default()
     };
-    let stage = stage(options).await;
-    assert_eq!(stage.ask("GET /v1/fleet", "", "").await.0, 401);
+    let api = serve(options).await;
+    assert_eq!(api.request("GET /v1/fleet", "", "").await.0, 401);
     for page in ["/", "/past"] {
-        let (code, head, body) = stage.ask(&format!("GET {page}"), "", "").await;
+        let (code, head, body) = api.request(&format!("GET {page}"), "", "").await;
         assert_eq!(code, 200, "{page}");
         assert!(
             head.contains("content-security-policy: default-src 'none'"),
@@ -291,7 +306,7 @@ async fn the_dashboard_comes_without_a_token_and_without_data() {
         let (mut rest, mut files) = (&*body, 0);
         while let Some((_, after)) = rest.split_once("=\"/") {
             let (file, after) = after.split_once('"').expect("the end of it");
-            let (code, _, text) = stage.ask(&format!("GET /{file}"), "", "").await;
+            let (code, _, text) = api.request(&format!("GET /{file}"), "", "").await;
             assert!(code == 200 && !text.is_empty(), "{page}: /{file}: {code}");
             (rest, files) = (after, files + 1);
         }
@@ -300,19 +315,19 @@ async fn the_dashboard_comes_without_a_token_and_without_data() {
 }
 
 #[tokio::test]
-async fn the_document_has_all_there_is() {
-    let mut stage = stage(Options::default()).await;
-    let one = stage.started().await[0].to_string();
-    let document = stage.get("/openapi.json").await;
-    assert_eq!(valid::complaints(&document), [""; 0]);
+async fn openapi_document_matches_routes() {
+    let mut api = serve(Options::default()).await;
+    let one = api.started().await[0].to_string();
+    let document = api.get("/openapi.json").await;
+    assert_eq!(valid::validation_errors(&document), [""; 0]);
     let paths = document["paths"].as_object().expect("paths");
     let routes = include_str!("../src/http/mod.rs").split(".route(").skip(1);
     let routes = routes.filter_map(|route| route.split('"').nth(1));
     let own = ["/openapi.json", "/healthz", "/readyz"];
     let served: BTreeSet<_> = routes.filter(|route| !own.contains(route)).collect();
     assert_eq!(served, paths.keys().map(String::as_str).collect());
-    let answers = &document["paths"]["/v1/fleet"]["get"]["responses"];
-    assert!(answers["200"].is_object() && answers["default"].is_object());
+    let responses = &document["paths"]["/v1/fleet"]["get"]["responses"];
+    assert!(responses["200"].is_object() && responses["default"].is_object());
     assert_eq!(document["security"], json!([{"token": []}, {}]));
     // Two types of one name would be one schema.
     let schemas = &document["components"]["schemas"];
@@ -326,7 +341,7 @@ async fn the_document_has_all_there_is() {
             }
             let path = path.replace("{group}", "small").replace("{id}", &one);
             let request = format!("{} {path}", method.to_uppercase());
-            let (code, _, body) = stage.ask(&request, "", "").await;
+            let (code, _, body) = api.request(&request, "", "").await;
             assert_ne!(code, 405, "{request}");
             assert!(!body.contains("there is nothing here"), "{request}");
         }
@@ -334,64 +349,66 @@ async fn the_document_has_all_there_is() {
 }
 
 #[tokio::test]
-async fn a_token_is_asked_for_where_there_is_one() {
+async fn configured_token_is_required() {
     let options = Options {
         token: Some("canary".to_owned()),
         metrics: Some(Arc::new(|| "some 1\n".to_owned())),
     };
     assert!(!format!("{options:?}").contains("canary"));
-    let stage = stage(options).await;
-    assert_eq!(stage.ask("GET /v1/fleet", "", "").await.0, 401);
-    assert_eq!(stage.ask("GET /healthz", "", "").await.0, 200);
+    let api = serve(options).await;
+    assert_eq!(api.request("GET /v1/fleet", "", "").await.0, 401);
+    assert_eq!(api.request("GET /healthz", "", "").await.0, 200);
     let token = "Authorization: Bearer canary\r\n";
-    assert_eq!(stage.ask("GET /v1/fleet", token, "").await.0, 200);
-    assert_eq!(stage.ask("GET /metrics", token, "").await.2, "some 1\n");
+    assert_eq!(api.request("GET /v1/fleet", token, "").await.0, 200);
+    assert_eq!(api.request("GET /metrics", token, "").await.2, "some 1\n");
 
     let listener = TcpListener::bind("0.0.0.0:0").await.expect("a port");
-    let open = Server::start(listener, stage.running.handle.clone(), Options::default());
+    let open = Server::start(listener, api.running.handle.clone(), Options::default());
     assert!(matches!(open, Err(ServeError::NoToken(_))));
 }
 
 #[tokio::test]
-async fn the_page_has_all_there_is() {
+async fn docs_page_mentions_every_route() {
     let page = include_str!("../../docs/http.md");
-    let stage = stage(Options::default()).await;
-    let document = stage.get("/openapi.json").await;
+    let api = serve(Options::default()).await;
+    let document = api.get("/openapi.json").await;
     for path in document["paths"].as_object().expect("paths").keys() {
         let word = path.rsplit('/').next().unwrap_or_default();
-        let told = page.contains(path.as_str()) || page.contains(&format!("`{word}`"));
-        assert!(told, "{path}");
+        let is_documented = page.contains(path.as_str()) || page.contains(&format!("`{word}`"));
+        assert!(is_documented, "{path}");
     }
 }
 
 #[tokio::test]
-async fn the_executors_and_their_past_are_told() {
-    let mut stage = stage(Options::default()).await;
-    let started = stage.started().await;
-    let handle = stage.running.handle.clone();
+async fn executors_and_their_history_are_served() {
+    let mut api = serve(Options::default()).await;
+    let started = api.started().await;
+    let handle = api.running.handle.clone();
     for executor in &started {
         handle.registered(*executor).expect("it runs");
     }
     handle.wait_until_at_target().await.expect("it gets there");
-    let mut there = stage.get("/v1/executors").await;
-    for executor in there["executors"].as_array_mut().expect("a list") {
+    let mut listed = api.get("/v1/executors").await;
+    for executor in listed["executors"].as_array_mut().expect("a list") {
         assert!(executor["age_ms"].take().is_u64());
     }
     let one = json!({
         "id": started[0], "number": handle.number_of(started[0]), "group": "small", "class": "running", "registered": true, "counting": true, "leaves_by": null, "age_ms": null,
     });
-    let all = there["executors"].as_array().expect("a list");
-    assert!(all.len() == 2 && all.contains(&one), "{there}");
+    let all = listed["executors"].as_array().expect("a list");
+    assert!(all.len() == 2 && all.contains(&one), "{listed}");
 
     // All are replaced, one after another; the first of them is gone then, and yet known.
-    stage.does("POST /v1/groups/small/roll", &json!(null)).await;
+    api.send_ok("POST /v1/groups/small/roll", &json!(null))
+        .await;
     assert_eq!(
-        stage.say("POST /v1/groups/other/roll", &json!(null)).await,
+        api.send_json("POST /v1/groups/other/roll", &json!(null))
+            .await,
         404
     );
     let path = format!("GET /v1/executors/{}", started[0]);
-    let life = loop {
-        let event = stage.running.events.recv().await.expect("it runs");
+    let details = loop {
+        let event = api.running.events.recv().await.expect("it runs");
         match event {
             Event::Notice(Notice::Started { executor, .. }) => {
                 handle.registered(executor).expect("it runs");
@@ -402,64 +419,66 @@ async fn the_executors_and_their_past_are_told() {
             Event::Notice(Notice::Lost { executor, .. }) if executor == started[0] => {
                 // It takes a second for all to be new.
                 tokio::time::sleep(Duration::from_millis(1100)).await;
-                break stage.ask(&path, "", "").await.2;
+                break api.request(&path, "", "").await.2;
             }
             _ => {}
         }
     };
-    let life: Value = serde_json::from_str(&life).expect("JSON");
-    assert_eq!(life["class"], "gone", "{life}");
-    assert_eq!(life["end"]["cause"], "rolled", "{life}");
-    assert!(life["node"].is_string(), "{life}");
-    let said = life["life"].as_array().expect("a list").iter();
-    let said: Vec<&str> = said.filter_map(|it| it["says"].as_str()).collect();
-    for what in ["pending", "running", "registered", "terminating", "gone"] {
-        assert!(said.contains(&what), "{what} is not in {said:?}");
+    let details: Value = serde_json::from_str(&details).expect("JSON");
+    assert_eq!(details["class"], "gone", "{details}");
+    assert_eq!(details["end"]["cause"], "rolled", "{details}");
+    assert!(details["node"].is_string(), "{details}");
+    let messages = details["life"].as_array().expect("a list").iter();
+    let messages: Vec<&str> = messages
+        .filter_map(|entry| entry["says"].as_str())
+        .collect();
+    for step in ["pending", "running", "registered", "terminating", "gone"] {
+        assert!(messages.contains(&step), "{step} is not in {messages:?}");
     }
-    let (code, _, _) = stage.ask("GET /v1/executors/7-7", "", "").await;
+    let (code, _, _) = api.request("GET /v1/executors/7-7", "", "").await;
     assert_eq!(code, 404);
 
-    let (_, head, record) = stage.ask("GET /v1/flight", "", "").await;
+    let (_, head, record) = api.request("GET /v1/flight", "", "").await;
     assert!(head.contains("attachment; filename=\"demo.flight.jsonl\""));
     evenkeel::shell::replay(record.as_bytes()).expect("a flight record");
-    let past = stage.get("/v1/past").await;
+    let past = api.get("/v1/past").await;
     assert_eq!(past["groups"][0]["name"], "small");
 }
 
 #[tokio::test]
-async fn what_keeps_executors_from_running_is_told_in_the_clusters_words() {
+async fn pending_reasons_quote_the_cluster() {
     let mut world = WorldConfig::default();
     world.weather.pull_errors = Percent::new(100);
-    let stage = stage_in(world, Options::default()).await;
-    let said = async || {
-        let fleet = stage.get("/v1/fleet").await;
+    let api = serve_world(world, Options::default()).await;
+    let get_reasons = async || {
+        let fleet = api.get("/v1/fleet").await;
         fleet["groups"]["small"]["unmet"]["starting"]["says"].clone()
     };
     let both = async {
         loop {
-            let said = said().await;
-            if said[0]["executors"] == 2 {
-                return said;
+            let reasons = get_reasons().await;
+            if reasons[0]["executors"] == 2 {
+                return reasons;
             }
             tokio::time::sleep(Duration::from_millis(100)).await;
         }
     };
-    let said = timeout(Duration::from_secs(30), both).await;
-    let said = said.expect("both wait for the same");
-    assert_eq!(said.as_array().map(Vec::len), Some(1), "it is said once");
-    let says = said[0]["says"].as_str().expect("a sentence");
+    let reasons = timeout(Duration::from_secs(30), both).await;
+    let reasons = reasons.expect("both wait for the same");
+    assert_eq!(reasons.as_array().map(Vec::len), Some(1), "it is said once");
+    let message = reasons[0]["says"].as_str().expect("a sentence");
     assert!(
-        says.starts_with("image `worker:1` can't be pulled"),
-        "{says}"
+        message.starts_with("image `worker:1` can't be pulled"),
+        "{message}"
     );
 
-    let all = stage.get("/v1/executors").await;
+    let all = api.get("/v1/executors").await;
     let id = all["executors"][0]["id"].as_str().expect("an id");
-    let one = stage.get(&format!("/v1/executors/{id}")).await;
-    let waits = one["waits"].as_str().expect("a sentence");
+    let one = api.get(&format!("/v1/executors/{id}")).await;
+    let pending_reason = one["waits"].as_str().expect("a sentence");
     assert!(
-        waits.starts_with("image `worker:1` can't be pulled"),
-        "{waits}"
+        pending_reason.starts_with("image `worker:1` can't be pulled"),
+        "{pending_reason}"
     );
 }
 
@@ -477,7 +496,7 @@ fn causes() -> Vec<Vec<String>> {
 
 /// The dashboard tells causes as docs/rules.md does.
 #[test]
-fn the_dashboards_words_are_those_of_the_rules() {
+fn dashboard_cause_texts_match_the_docs() {
     let mut lines = Vec::new();
     for row in causes() {
         let [name, failure, meaning, todo] = &row[..] else {
@@ -493,6 +512,6 @@ fn the_dashboards_words_are_those_of_the_rules() {
         .cloned()
         .collect();
     assert_eq!(missing, "", "not in script/words.js");
-    let there = script.lines().filter(|line| line.starts_with("  "));
-    assert_eq!(there.count(), lines.len());
+    let listed = script.lines().filter(|line| line.starts_with("  "));
+    assert_eq!(listed.count(), lines.len());
 }

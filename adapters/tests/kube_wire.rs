@@ -24,20 +24,23 @@ use std::{
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 /// Answers each request with these bytes, and closes the connection.
-async fn server(answers: &[&str]) -> (KubeCluster, Arc<AtomicU64>) {
-    let (port, requests) = slow_server(answers, Duration::ZERO);
+async fn server(responses: &[&str]) -> (KubeCluster, Arc<AtomicU64>) {
+    let (port, requests) = slow_server(responses, Duration::ZERO);
     (connect(port).await, requests)
 }
 
 /// The same, and each answer takes so long.
-fn slow_server(answers: &[&str], takes: Duration) -> (u16, Arc<AtomicU64>) {
+fn slow_server(responses: &[&str], delay: Duration) -> (u16, Arc<AtomicU64>) {
     let listener = TcpListener::bind(("127.0.0.1", 0)).expect("a port");
     let port = listener.local_addr().expect("an address").port();
     let requests = Arc::new(AtomicU64::new(0));
     let counted = Arc::clone(&requests);
-    let answers: Vec<String> = answers.iter().map(|answer| (*answer).to_owned()).collect();
+    let responses: Vec<String> = responses
+        .iter()
+        .map(|response| (*response).to_owned())
+        .collect();
     thread::spawn(move || {
-        for answer in answers {
+        for response in responses {
             let (mut stream, _) = listener.accept().expect("a connection");
             let mut head = Vec::new();
             let mut buffer = [0; 4096];
@@ -49,8 +52,8 @@ fn slow_server(answers: &[&str], takes: Duration) -> (u16, Arc<AtomicU64>) {
                 }
             }
             counted.fetch_add(1, Ordering::SeqCst);
-            thread::sleep(takes);
-            stream.write_all(answer.as_bytes()).expect("written");
+            thread::sleep(delay);
+            stream.write_all(response.as_bytes()).expect("written");
             // All that was sent must be read, or closing resets the connection before the answer is through.
             stream.shutdown(Shutdown::Write).expect("shut");
             while stream.read(&mut buffer).is_ok_and(|read| read > 0) {}
@@ -62,7 +65,7 @@ fn slow_server(answers: &[&str], takes: Duration) -> (u16, Arc<AtomicU64>) {
 /// The cluster at that port, as a kubeconfig leads there.
 async fn connect(port: u16) -> KubeCluster {
     let file = tempfile::NamedTempFile::new().expect("a file");
-    connect_by(file.path(), port, "{}").await
+    connect_with_config(file.path(), port, "{}").await
 }
 
 /// Writes a kubeconfig that leads to that port, as that user.
@@ -75,7 +78,7 @@ fn write_config(path: &Path, port: u16, user: &str) {
     std::fs::write(path, config).expect("written");
 }
 
-async fn connect_by(path: &Path, port: u16, user: &str) -> KubeCluster {
+async fn connect_with_config(path: &Path, port: u16, user: &str) -> KubeCluster {
     write_config(path, port, user);
     let options = KubeOptions {
         kubeconfig: Some(path.to_owned()),
@@ -85,7 +88,7 @@ async fn connect_by(path: &Path, port: u16, user: &str) -> KubeCluster {
     connected.expect("a good kubeconfig")
 }
 
-fn answer(status: &str, headers: &str, body: &str) -> String {
+fn http_response(status: &str, headers: &str, body: &str) -> String {
     let length = body.len();
     format!(
         "HTTP/1.1 {status}\r\n{headers}Content-Length: {length}\r\nConnection: close\r\n\r\n{body}"
@@ -96,7 +99,7 @@ fn answer(status: &str, headers: &str, body: &str) -> String {
 const ABSENT: &str = r#"{"kind":"Status","reason":"NotFound","code":404}"#;
 
 fn absent() -> String {
-    answer("404 Not Found", "", ABSENT)
+    http_response("404 Not Found", "", ABSENT)
 }
 
 async fn create(cluster: &KubeCluster) -> Outcome {
@@ -105,8 +108,8 @@ async fn create(cluster: &KubeCluster) -> Outcome {
 }
 
 /// The outcome of one create, and how many requests it took.
-async fn outcome_of(answer: &str) -> (Outcome, u64) {
-    let (cluster, requests) = server(&[answer]).await;
+async fn outcome_of(response: &str) -> (Outcome, u64) {
+    let (cluster, requests) = server(&[response]).await;
     let outcome = create(&cluster).await;
     let counted = requests.load(Ordering::SeqCst);
     assert_eq!(cluster.calls().get("create"), Some(&counted));
@@ -118,7 +121,7 @@ fn revision(n: u64) -> Revision {
 }
 
 #[tokio::test]
-async fn a_connection_that_breaks_leaves_the_effect_unclear() {
+async fn broken_connection_makes_outcome_unclear() {
     let unclear = Outcome::Unclear(Failure::Unreachable);
     assert_eq!(outcome_of("").await, (unclear.clone(), 1));
     let half = "HTTP/1.1 201 Created\r\nContent-Length: 900\r\n\r\n{\"kind\":\"Pod\"";
@@ -129,7 +132,7 @@ async fn a_connection_that_breaks_leaves_the_effect_unclear() {
 }
 
 #[tokio::test]
-async fn nothing_listening_is_not_sent_and_not_counted() {
+async fn refused_connection_is_not_sent_and_not_counted() {
     let (cluster, _) = server(&[]).await;
     // The listener is dropped with its thread, soon.
     let not_sent = Outcome::Refused(Refusal::NotSent(Failure::Unreachable));
@@ -149,21 +152,21 @@ async fn nothing_listening_is_not_sent_and_not_counted() {
 }
 
 #[tokio::test]
-async fn trouble_is_answered_once_and_never_repeated() {
+async fn server_errors_are_not_retried() {
     for (code, head) in [
         (500, "Retry-After: 1\r\n"),
         (502, "Retry-After: 1\r\n"),
         (503, ""),
         (504, "Retry-After: 1\r\n"),
     ] {
-        let trouble = answer(&format!("{code} Trouble"), head, "later");
-        let (outcome, requests) = outcome_of(&trouble).await;
+        let error = http_response(&format!("{code} Trouble"), head, "later");
+        let (outcome, requests) = outcome_of(&error).await;
         assert_eq!(
             (outcome, requests),
             (Outcome::Unclear(Failure::Server(code)), 1)
         );
     }
-    let throttled = answer(
+    let throttled = http_response(
         "429 Too Many Requests",
         "Retry-After: 3\r\n",
         "Too many requests, please try again later.\n",
@@ -172,15 +175,15 @@ async fn trouble_is_answered_once_and_never_repeated() {
     let refused = Outcome::Refused(Refusal::Throttled { retry_after_ms });
     assert_eq!(outcome_of(&throttled).await, (refused.clone(), 1));
     // As an API server says that shuts down: nothing was done.
-    let shuts_down = answer("503 Service Unavailable", "Retry-After: 3\r\n", "later");
+    let shuts_down = http_response("503 Service Unavailable", "Retry-After: 3\r\n", "later");
     assert_eq!(outcome_of(&shuts_down).await, (refused, 1));
 }
 
 /// As an API server says whose store does not answer in time.
 #[tokio::test]
-async fn a_server_that_could_not_is_asked_again_when_it_says() {
+async fn server_timeout_honors_retry_after() {
     let body = r#"{"kind":"Status","reason":"ServerTimeout","code":500,"details":{"retryAfterSeconds":1}}"#;
-    let timeout = answer("500 Internal Server Error", "Retry-After: 1\r\n", body);
+    let timeout = http_response("500 Internal Server Error", "Retry-After: 1\r\n", body);
     let retry_after_ms = Some(1000);
     let refused = Outcome::Refused(Refusal::Throttled { retry_after_ms });
     assert_eq!(outcome_of(&timeout).await, (refused, 1));
@@ -192,21 +195,21 @@ async fn a_server_that_could_not_is_asked_again_when_it_says() {
 }
 
 #[tokio::test]
-async fn an_answer_without_an_end_is_given_up() {
-    let much = format!(r#"{{"gitVersion":"{}"}}"#, "x".repeat(17 << 20));
-    let long = answer("200 OK", "", &much);
+async fn oversized_response_is_rejected() {
+    let huge_body = format!(r#"{{"gitVersion":"{}"}}"#, "x".repeat(17 << 20));
+    let long = http_response("200 OK", "", &huge_body);
     assert_eq!(
         outcome_of(&long).await.0,
         Outcome::Unclear(Failure::Undecodable)
     );
     let (cluster, _) = server(&[&long]).await;
-    let told = cluster.probe().await.expect_err("too long").to_string();
-    assert!(told.contains("longer than 16 MiB"), "{told}");
+    let message = cluster.probe().await.expect_err("too long").to_string();
+    assert!(message.contains("longer than 16 MiB"), "{message}");
 }
 
 #[tokio::test]
-async fn what_is_no_api_server_is_no_success() {
-    let page = answer(
+async fn non_api_server_response_is_not_a_success() {
+    let page = http_response(
         "200 OK",
         "Content-Type: text/html\r\n",
         "<html>please sign in</html>",
@@ -215,12 +218,12 @@ async fn what_is_no_api_server_is_no_success() {
         outcome_of(&page).await.0,
         Outcome::Unclear(Failure::Undecodable)
     );
-    let elsewhere = answer("302 Found", "Location: http://127.0.0.1:1/\r\n", "");
+    let elsewhere = http_response("302 Found", "Location: http://127.0.0.1:1/\r\n", "");
     assert_eq!(
         outcome_of(&elsewhere).await.0,
         Outcome::Unclear(Failure::Server(302))
     );
-    let denied = answer("403 Forbidden", "", "<html>403 Forbidden</html>");
+    let denied = http_response("403 Forbidden", "", "<html>403 Forbidden</html>");
     assert_eq!(
         outcome_of(&denied).await,
         (Outcome::Unclear(Failure::Server(403)), 1)
@@ -234,12 +237,12 @@ async fn what_is_no_api_server_is_no_success() {
 
 #[tokio::test]
 async fn a_taken_name_that_cannot_be_read_is_unclear() {
-    let exists = answer(
+    let exists = http_response(
         "409 Conflict",
         "",
         r#"{"kind":"Status","reason":"AlreadyExists","message":"pods \"p\" already exists","code":409}"#,
     );
-    let (cluster, _) = server(&[&exists, &answer("500 Trouble", "", "")]).await;
+    let (cluster, _) = server(&[&exists, &http_response("500 Trouble", "", "")]).await;
     assert_eq!(
         create(&cluster).await,
         Outcome::Unclear(Failure::Server(500))
@@ -251,12 +254,12 @@ async fn a_taken_name_that_cannot_be_read_is_unclear() {
 const POD: &str = r#"{"metadata":{"name":"p","uid":"u","resourceVersion":"5","creationTimestamp":"2026-11-22T21:38:30Z"}}"#;
 
 #[tokio::test]
-async fn a_listing_of_two_revisions_is_none() {
+async fn list_with_mixed_revisions_is_expired() {
     let page = |revision: u64, next: &str| {
         let body = format!(
             r#"{{"metadata":{{"resourceVersion":"{revision}","continue":"{next}"}},"items":[{POD}]}}"#
         );
-        answer("200 OK", "Date: Sun, 22 Nov 2026 21:38:32 GMT\r\n", &body)
+        http_response("200 OK", "Date: Sun, 22 Nov 2026 21:38:32 GMT\r\n", &body)
     };
     let (cluster, _) = server(&[&page(8631, "more"), &page(8643, "")]).await;
     assert_eq!(
@@ -268,7 +271,7 @@ async fn a_listing_of_two_revisions_is_none() {
     let ages: Vec<_> = listing.pods.iter().map(|pod| pod.age_ms / 1000).collect();
     assert_eq!((listing.revision, ages), (revision(8631), vec![2, 2]));
     // The token has expired; the fresh one that comes along is of another listing.
-    let expired = answer(
+    let expired = http_response(
         "410 Gone",
         "",
         r#"{"kind":"Status","reason":"Expired","metadata":{"continue":"fresh"},"code":410}"#,
@@ -281,29 +284,29 @@ async fn a_listing_of_two_revisions_is_none() {
 }
 
 #[tokio::test]
-async fn each_page_has_the_time_of_a_request() {
+async fn timeout_applies_per_page() {
     let page = |next: &str| {
         let body = format!(
             r#"{{"metadata":{{"resourceVersion":"9","continue":"{next}"}},"items":[{POD}]}}"#
         );
-        answer("200 OK", "", &body)
+        http_response("200 OK", "", &body)
     };
     let (more, last) = (page("more"), page(""));
-    let takes = Duration::from_millis(300);
+    let delay = Duration::from_millis(300);
     let listed = async |within| {
-        let (port, _) = slow_server(&[&more, &more, &last], takes);
+        let (port, _) = slow_server(&[&more, &more, &last], delay);
         let cluster = connect(port).await;
         cluster.list_within(ListWish::default(), within).await
     };
-    let listing = listed(takes * 2).await.expect("no page took too long");
+    let listing = listed(delay * 2).await.expect("no page took too long");
     assert_eq!(listing.pods.len(), 3);
-    assert_eq!(listed(takes / 3).await, Err(Failure::TimedOut));
+    assert_eq!(listed(delay / 3).await, Err(Failure::TimedOut));
 }
 
 /// A plugin that takes that long, and whose credentials are good for one second more. Each run is a line in the file.
-fn plugin(runs: &Path, takes: f32) -> String {
+fn plugin(runs: &Path, delay: f32) -> String {
     let script = format!(
-        r#"sleep {takes}; echo >> {}; echo "{{status: {{token: t, expirationTimestamp: $(date -u -d '+2 seconds' +%Y-%m-%dT%H:%M:%SZ)}}}}""#,
+        r#"sleep {delay}; echo >> {}; echo "{{status: {{token: t, expirationTimestamp: $(date -u -d '+2 seconds' +%Y-%m-%dT%H:%M:%SZ)}}}}""#,
         runs.display()
     );
     let script = serde_json::to_string(&script).expect("text");
@@ -314,23 +317,23 @@ fn plugin(runs: &Path, takes: f32) -> String {
 
 /// The worker has one thread, as the command has.
 #[tokio::test]
-async fn nothing_waits_for_a_plugin_but_who_needs_its_credentials() {
-    let folder = tempfile::tempdir().expect("a folder");
-    let runs = folder.path().join("runs");
+async fn exec_plugin_does_not_block_the_runtime() {
+    let dir = tempfile::tempdir().expect("a folder");
+    let runs = dir.path().join("runs");
     let gone = absent();
     let (port, _) = slow_server(&[&*gone; 40], Duration::ZERO);
-    let longest = tokio::spawn(async {
-        let (mut longest, mut last) = (Duration::ZERO, Instant::now());
+    let max_stall = tokio::spawn(async {
+        let (mut max_stall, mut last) = (Duration::ZERO, Instant::now());
         for _ in 0..500 {
             tokio::time::sleep(Duration::from_millis(10)).await;
-            longest = longest.max(last.elapsed());
+            max_stall = max_stall.max(last.elapsed());
             last = Instant::now();
         }
-        longest
+        max_stall
     });
-    let path = folder.path().join("kubeconfig");
-    let cluster = connect_by(&path, port, &plugin(&runs, 1.0)).await;
-    while !longest.is_finished() {
+    let path = dir.path().join("kubeconfig");
+    let cluster = connect_with_config(&path, port, &plugin(&runs, 1.0)).await;
+    while !max_stall.is_finished() {
         assert_eq!(
             cluster.lease(LeaseRequest::Get).await,
             Err(LeaseError::Absent)
@@ -339,25 +342,25 @@ async fn nothing_waits_for_a_plugin_but_who_needs_its_credentials() {
     }
     let ran = std::fs::read_to_string(&runs).expect("it ran").len();
     assert!((2..6).contains(&ran), "{ran} runs");
-    let longest = longest.await.expect("counted");
-    assert!(longest < Duration::from_millis(700), "{longest:?}");
+    let max_stall = max_stall.await.expect("counted");
+    assert!(max_stall < Duration::from_millis(700), "{max_stall:?}");
 }
 
 #[tokio::test]
-async fn a_request_that_is_given_up_leaves_the_plugin_at_work() {
-    let folder = tempfile::tempdir().expect("a folder");
-    let (path, runs) = (folder.path().join("kubeconfig"), folder.path().join("runs"));
-    let unauthorized = answer("401 Unauthorized", "", "{}");
+async fn canceled_request_does_not_cancel_exec_plugin() {
+    let dir = tempfile::tempdir().expect("a folder");
+    let (path, runs) = (dir.path().join("kubeconfig"), dir.path().join("runs"));
+    let unauthorized = http_response("401 Unauthorized", "", "{}");
     let (port, _) = slow_server(&[&unauthorized, &absent()], Duration::ZERO);
-    let cluster = connect_by(&path, port, &plugin(&runs, 0.5)).await;
+    let cluster = connect_with_config(&path, port, &plugin(&runs, 0.5)).await;
     let refused = cluster.lease(LeaseRequest::Get).await;
     assert_eq!(refused, Err(LeaseError::Failed(Failure::Unauthorized)));
     // Each of them alone waits for less time than the plugin takes.
     let mut tries = 0;
     let last = loop {
         tries += 1;
-        let asked = cluster.lease(LeaseRequest::Get);
-        if let Ok(last) = tokio::time::timeout(Duration::from_millis(200), asked).await {
+        let request = cluster.lease(LeaseRequest::Get);
+        if let Ok(last) = tokio::time::timeout(Duration::from_millis(200), request).await {
             break last;
         }
     };
@@ -367,14 +370,15 @@ async fn a_request_that_is_given_up_leaves_the_plugin_at_work() {
 
 #[tokio::test]
 async fn a_cluster_that_has_moved_is_found_again() {
-    let folder = tempfile::tempdir().expect("a folder");
-    let path = folder.path().join("kubeconfig");
-    let nobody = TcpListener::bind(("127.0.0.1", 0)).and_then(|it| it.local_addr());
-    let nobody = nobody.expect("a free port").port();
+    let dir = tempfile::tempdir().expect("a folder");
+    let path = dir.path().join("kubeconfig");
+    let closed_port =
+        TcpListener::bind(("127.0.0.1", 0)).and_then(|listener| listener.local_addr());
+    let closed_port = closed_port.expect("a free port").port();
     // Or somebody breaks off each connection, as one who does not accept our certificate.
-    let (breaks_off, _) = slow_server(&[""], Duration::ZERO);
-    for before in [nobody, breaks_off] {
-        let cluster = connect_by(&path, before, "{}").await;
+    let (dropping_port, _) = slow_server(&[""], Duration::ZERO);
+    for before in [closed_port, dropping_port] {
+        let cluster = connect_with_config(&path, before, "{}").await;
         let unreachable = Err(LeaseError::Failed(Failure::Unreachable));
         assert_eq!(cluster.lease(LeaseRequest::Get).await, unreachable);
         let (port, _) = slow_server(&[&absent()], Duration::ZERO);
@@ -389,11 +393,11 @@ async fn a_cluster_that_has_moved_is_found_again() {
 /// The same where it has another name by then.
 #[tokio::test]
 async fn a_context_may_be_renamed() {
-    let folder = tempfile::tempdir().expect("a folder");
-    let path = folder.path().join("kubeconfig");
-    let refused = answer("401 Unauthorized", "", "{}");
+    let dir = tempfile::tempdir().expect("a folder");
+    let path = dir.path().join("kubeconfig");
+    let refused = http_response("401 Unauthorized", "", "{}");
     let (port, _) = slow_server(&[&refused, &absent()], Duration::ZERO);
-    let cluster = connect_by(&path, port, "{}").await;
+    let cluster = connect_with_config(&path, port, "{}").await;
     let unauthorized = Err(LeaseError::Failed(Failure::Unauthorized));
     assert_eq!(cluster.lease(LeaseRequest::Get).await, unauthorized);
     let config = std::fs::read_to_string(&path).expect("it is there");
@@ -406,13 +410,13 @@ async fn a_context_may_be_renamed() {
 
 /// The credentials are refused, and read again: by then kubectl's context is another cluster's.
 #[tokio::test]
-async fn who_switches_the_context_moves_no_fleet() {
-    let folder = tempfile::tempdir().expect("a folder");
-    let path = folder.path().join("kubeconfig");
-    let refused = answer("401 Unauthorized", "", "{}");
+async fn switching_context_does_not_switch_cluster() {
+    let dir = tempfile::tempdir().expect("a folder");
+    let path = dir.path().join("kubeconfig");
+    let refused = http_response("401 Unauthorized", "", "{}");
     let (port, requests) = slow_server(&[&refused, &absent()], Duration::ZERO);
-    let (other, strays) = slow_server(&[&absent()], Duration::ZERO);
-    let cluster = connect_by(&path, port, "{}").await;
+    let (other, other_requests) = slow_server(&[&absent()], Duration::ZERO);
+    let cluster = connect_with_config(&path, port, "{}").await;
     let unauthorized = Err(LeaseError::Failed(Failure::Unauthorized));
     assert_eq!(cluster.lease(LeaseRequest::Get).await, unauthorized);
 
@@ -431,23 +435,23 @@ async fn who_switches_the_context_moves_no_fleet() {
         cluster.lease(LeaseRequest::Get).await,
         Err(LeaseError::Absent)
     );
-    let both = [requests, strays].map(|it| it.load(Ordering::SeqCst));
+    let both = [requests, other_requests].map(|counter| counter.load(Ordering::SeqCst));
     assert_eq!(both, [2, 0]);
 }
 
 #[tokio::test]
-async fn one_pod_that_does_not_decode_costs_nobody_else() {
+async fn undecodable_pod_does_not_affect_others() {
     let body = format!(
         r#"{{"metadata":{{"resourceVersion":"9"}},"items":[{{"metadata":{{"name":"odd"}},"spec":7}},{POD}]}}"#
     );
-    let (cluster, _) = server(&[&answer("200 OK", "", &body)]).await;
+    let (cluster, _) = server(&[&http_response("200 OK", "", &body)]).await;
     let listing = cluster.list(ListWish::default()).await.expect("a listing");
     assert_eq!(listing.undecodable, ["odd".into()]);
     assert_eq!(listing.pods.len(), 1);
 }
 
 #[tokio::test]
-async fn a_pod_of_any_size_is_a_pod() {
+async fn huge_pod_does_not_break_list() {
     let container = r#"{"name":"c","image":"i","resources":{"limits":{"memory":"1Gi"}}}"#;
     let containers = vec![container; 10_000].join(",");
     let status =
@@ -459,7 +463,7 @@ async fn a_pod_of_any_size_is_a_pod() {
             "spec":{{"containers":[{containers}]}},"status":{{"phase":"Nonsense","containerStatuses":[{statuses}]}}}}"#
     );
     let body = format!(r#"{{"metadata":{{"resourceVersion":"9"}},"items":[{giant},{POD}]}}"#);
-    let (cluster, _) = server(&[&answer("200 OK", "", &body)]).await;
+    let (cluster, _) = server(&[&http_response("200 OK", "", &body)]).await;
     let listing = cluster.list(ListWish::default()).await.expect("a listing");
     // One that no fleet can make sense of is told by its name; in no case does it cost the other.
     let names = listing.pods.iter().map(|pod| &pod.name);
@@ -468,24 +472,29 @@ async fn a_pod_of_any_size_is_a_pod() {
     assert!(listing.pods.iter().any(|pod| &*pod.name == "p"));
 }
 
-async fn events(answer: &str) -> Vec<WatchEvent> {
-    let (cluster, _) = server(&[answer]).await;
+async fn events(response: &str) -> Vec<WatchEvent> {
+    let (cluster, _) = server(&[response]).await;
     let watch = cluster.watch(revision(1)).await.expect("a watch");
     watch.collect().await
 }
 
 #[tokio::test]
-async fn a_watch_goes_on_over_what_does_not_decode_and_ends_once() {
+async fn watch_continues_after_undecodable_event_and_ends_once() {
     let seen = format!(r#"{{"type":"ADDED","object":{POD}}}"#);
     let odd = r#"{"type":"ADDED","object":{"metadata":{"name":"odd"},"status":7}}"#;
-    let whole = events(&answer("200 OK", "", &format!("{odd}\n{seen}\n"))).await;
+    let whole = events(&http_response("200 OK", "", &format!("{odd}\n{seen}\n"))).await;
     assert_eq!(whole[0], WatchEvent::Undecodable("odd".into()));
     assert!(matches!(&whole[1], WatchEvent::Seen(view) if &*view.name == "p"));
     assert_eq!(whole[2..], [WatchEvent::Ended(WatchEnd::Closed)]);
 
     // A proxy that cuts what is idle does not ask where.
     let closed = WatchEvent::Ended(WatchEnd::Closed);
-    let midway = events(&answer("200 OK", "", &format!("{seen}\n{{\"type\":\"MOD"))).await;
+    let midway = events(&http_response(
+        "200 OK",
+        "",
+        &format!("{seen}\n{{\"type\":\"MOD"),
+    ))
+    .await;
     assert_eq!(midway[1..], *std::slice::from_ref(&closed));
     let cut = events(&format!(
         "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n{:x}\r\n{seen}\n\r\n",
@@ -495,13 +504,13 @@ async fn a_watch_goes_on_over_what_does_not_decode_and_ends_once() {
     assert_eq!(cut[1..], [closed]);
 
     let gone = r#"{"type":"ERROR","object":{"kind":"Status","code":410,"reason":"Expired"}}"#;
-    let expired = events(&answer("200 OK", "", &format!("{gone}\n{seen}\n"))).await;
+    let expired = events(&http_response("200 OK", "", &format!("{gone}\n{seen}\n"))).await;
     assert_eq!(expired, [WatchEvent::Ended(WatchEnd::Expired)]);
 }
 
 #[tokio::test]
-async fn a_watch_that_is_refused_says_why() {
-    let (cluster, _) = server(&[&answer(
+async fn rejected_watch_reports_reason() {
+    let (cluster, _) = server(&[&http_response(
         "410 Gone",
         "",
         r#"{"kind":"Status","reason":"Expired","code":410}"#,
@@ -511,18 +520,18 @@ async fn a_watch_that_is_refused_says_why() {
         cluster.watch(revision(1)).await.err(),
         Some(WatchEnd::Expired)
     );
-    let (cluster, _) = server(&[&answer("429 Too Many Requests", "", "later")]).await;
+    let (cluster, _) = server(&[&http_response("429 Too Many Requests", "", "later")]).await;
     let end = WatchEnd::Failed(Failure::Throttled);
     assert_eq!(cluster.watch(revision(1)).await.err(), Some(end));
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_ramp_leaves_few_connections() {
-    const AT_ONCE: usize = 60;
+async fn burst_leaves_few_idle_connections() {
+    const CONCURRENCY: usize = 60;
     let listener = tokio::net::TcpListener::bind(("127.0.0.1", 0)).await;
     let listener = listener.expect("a port");
     let port = listener.local_addr().expect("an address").port();
-    let arrived = Arc::new(tokio::sync::Barrier::new(AT_ONCE));
+    let arrived = Arc::new(tokio::sync::Barrier::new(CONCURRENCY));
     let open = Arc::new(AtomicU64::new(0));
     let counted = open.clone();
     tokio::spawn(async move {
@@ -547,7 +556,7 @@ async fn a_ramp_leaves_few_connections() {
         }
     });
     let cluster = connect(port).await;
-    let deletes = (0..AT_ONCE).map(|_| {
+    let deletes = (0..CONCURRENCY).map(|_| {
         cluster.execute(Request::Delete {
             name: "p".into(),
             uid: None,
@@ -555,7 +564,7 @@ async fn a_ramp_leaves_few_connections() {
         })
     });
     let outcomes = futures::future::join_all(deletes).await;
-    assert!(outcomes.iter().all(|it| *it == Outcome::Absent));
+    assert!(outcomes.iter().all(|outcome| *outcome == Outcome::Absent));
     let few = async {
         while !(1..=16).contains(&open.load(Ordering::SeqCst)) {
             tokio::time::sleep(Duration::from_millis(10)).await;
@@ -566,17 +575,17 @@ async fn a_ramp_leaves_few_connections() {
 }
 
 #[tokio::test]
-async fn an_owner_is_gone_only_where_the_server_says_so() {
+async fn owner_is_gone_only_on_api_server_not_found() {
     let owner = |uid: &str| OwnerReference {
         api_version: "apps/v1".to_owned(),
         kind: "Deployment".to_owned(),
         name: "app".to_owned(),
         uid: uid.to_owned(),
     };
-    let anew = answer("200 OK", "", r#"{"metadata": {"uid": "second"}}"#);
+    let recreated = http_response("200 OK", "", r#"{"metadata": {"uid": "second"}}"#);
     // As a proxy says it of all.
-    let nothing = answer("404 Not Found", "", "no such page");
-    let (cluster, _) = server(&[&anew, &absent(), &nothing]).await;
+    let proxy_404 = http_response("404 Not Found", "", "no such page");
+    let (cluster, _) = server(&[&recreated, &absent(), &proxy_404]).await;
     for expected in [
         Ok(Some(owner("second"))),
         Ok(None),

@@ -1,8 +1,8 @@
 //! What executors write: from a Kubernetes API that a socket of our own plays, and over HTTP.
 
 use crate::{
-    http::{Stage, stage, stage_as},
-    on_fake::as_the_fake,
+    http::{TestServer, serve, serve_through},
+    on_fake::delegate_to_fake,
 };
 use evenkeel::{
     Event,
@@ -28,13 +28,13 @@ const POD: &str = r#"{"metadata": {"name": "p", "annotations": {"kubectl.kuberne
 
 /// Answers each request so, after that time; tells what was asked for.
 async fn server(
-    answers: Vec<(u16, &'static str, Duration)>,
+    responses: Vec<(u16, &'static str, Duration)>,
 ) -> (KubeCluster, mpsc::Receiver<String>) {
     let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
     let port = listener.local_addr().expect("an address").port();
-    let (tell, told) = mpsc::channel();
+    let (paths_tx, paths) = mpsc::channel();
     tokio::spawn(async move {
-        for (code, body, after) in answers {
+        for (code, body, after) in responses {
             let (mut stream, _) = listener.accept().await.expect("a connection");
             let mut head = Vec::new();
             while !head.ends_with(b"\r\n\r\n") {
@@ -42,13 +42,16 @@ async fn server(
             }
             let head = String::from_utf8(head).expect("text");
             let path = head.split(' ').nth(1).expect("a path");
-            tell.send(path.to_owned()).expect("heard");
+            paths_tx.send(path.to_owned()).expect("heard");
             sleep(after).await;
             let length = body.len();
-            let answer = format!(
+            let response = format!(
                 "HTTP/1.1 {code} Said\r\nContent-Length: {length}\r\nConnection: close\r\n\r\n{body}"
             );
-            stream.write_all(answer.as_bytes()).await.expect("written");
+            stream
+                .write_all(response.as_bytes())
+                .await
+                .expect("written");
         }
     });
     let file = tempfile::NamedTempFile::new().expect("a file");
@@ -62,109 +65,111 @@ async fn server(
         ..KubeOptions::default()
     };
     let cluster = KubeCluster::connect(&options, "demo").await;
-    (cluster.expect("a good kubeconfig"), told)
+    (cluster.expect("a good kubeconfig"), paths)
 }
 
-async fn text(cluster: &KubeCluster, wish: LogWish) -> Result<String, LogError> {
-    let pieces: Vec<Vec<u8>> = cluster
-        .log("p", wish)
+async fn text(cluster: &KubeCluster, options: LogWish) -> Result<String, LogError> {
+    let chunks: Vec<Vec<u8>> = cluster
+        .log("p", options)
         .await?
         .try_collect()
         .await
         .expect("whole");
-    Ok(String::from_utf8(pieces.concat()).expect("text"))
+    Ok(String::from_utf8(chunks.concat()).expect("text"))
 }
 
 #[tokio::test]
 async fn a_pods_log_is_that_of_its_main_container() {
-    let at_once = Duration::ZERO;
+    let immediate = Duration::ZERO;
     // A kubelet answers who follows with the first line, however late that comes.
     let late = Duration::from_millis(1500);
-    let answers = vec![
-        (200, POD, at_once),
-        (200, "one\ntwo\n", at_once),
-        (200, POD, at_once),
+    let responses = vec![
+        (200, POD, immediate),
+        (200, "one\ntwo\n", immediate),
+        (200, POD, immediate),
         (200, "three\n", late),
     ];
-    let (cluster, asked) = server(answers).await;
+    let (cluster, paths) = server(responses).await;
     assert_eq!(
         text(&cluster, LogWish::default()).await.as_deref(),
         Ok("one\ntwo\n")
     );
-    let wish = LogWish {
+    let options = LogWish {
         follow: true,
         tail: Some(5),
     };
-    assert_eq!(text(&cluster, wish).await.as_deref(), Ok("three\n"));
+    assert_eq!(text(&cluster, options).await.as_deref(), Ok("three\n"));
     let pod = "/api/v1/namespaces/default/pods/p";
     let log = format!("{pod}/log?container=worker");
     let follow = format!("{log}&follow=true&tailLines=5");
     assert_eq!(
-        Vec::from_iter(asked.try_iter()),
+        Vec::from_iter(paths.try_iter()),
         [pod, &*log, pod, &*follow]
     );
 }
 
 #[tokio::test]
-async fn why_a_pod_has_no_log_is_told() {
-    let waits = r#"{"kind": "Status", "code": 400, "message": "container \"worker\" in pod \"p\" is waiting to start: ContainerCreating"}"#;
+async fn log_errors_explain_the_reason() {
+    let waiting = r#"{"kind": "Status", "code": 400, "message": "container \"worker\" in pod \"p\" is waiting to start: ContainerCreating"}"#;
     let forbidden = r#"{"kind": "Status", "code": 403, "message": "pods \"p\" is forbidden: User \"u\" cannot get resource \"pods/log\""}"#;
-    let at_once = |code, body| (code, body, Duration::ZERO);
+    let immediate = |code, body| (code, body, Duration::ZERO);
     let late = Duration::from_millis(1500);
-    let answers = vec![
-        at_once(404, "{}"),
-        at_once(200, POD),
-        at_once(400, waits),
-        at_once(200, POD),
-        at_once(403, forbidden),
-        at_once(200, POD),
+    let responses = vec![
+        immediate(404, "{}"),
+        immediate(200, POD),
+        immediate(400, waiting),
+        immediate(200, POD),
+        immediate(403, forbidden),
+        immediate(200, POD),
         (403, forbidden, late),
-        at_once(200, POD),
+        immediate(200, POD),
         (403, forbidden, late),
     ];
-    let (cluster, _asked) = server(answers).await;
-    let why = async || {
+    let (cluster, _paths) = server(responses).await;
+    let log_error = async || {
         text(&cluster, LogWish::default())
             .await
             .expect_err("there is none")
     };
-    assert_eq!(why().await, LogError::Gone);
-    assert!(matches!(why().await, LogError::None(why) if why.contains("is waiting to start")));
+    assert_eq!(log_error().await, LogError::Gone);
+    assert!(
+        matches!(log_error().await, LogError::None(reason) if reason.contains("is waiting to start"))
+    );
     for _ in 0..2 {
         assert!(
-            matches!(why().await, LogError::Failed(why) if why.contains("pods/log") && why.contains("driver-rights.yaml"))
+            matches!(log_error().await, LogError::Failed(reason) if reason.contains("pods/log") && reason.contains("driver-rights.yaml"))
         );
     }
     // Who follows has an answer by then: it ends with the reason.
-    let wish = LogWish {
+    let options = LogWish {
         follow: true,
         tail: None,
     };
-    let text = text(&cluster, wish).await.expect("a text");
+    let text = text(&cluster, options).await.expect("a text");
     assert!(text.contains("pods/log"), "{text}");
 }
 
 #[tokio::test]
-async fn an_answer_about_the_pod_is_not_waited_for_for_ever() {
-    let (cluster, asked) = server(vec![(200, POD, Duration::from_secs(3600))]).await;
+async fn pod_lookup_times_out() {
+    let (cluster, paths) = server(vec![(200, POD, Duration::from_secs(3600))]).await;
     let log = tokio::spawn(async move { text(&cluster, LogWish::default()).await });
-    while asked.try_recv().is_err() {
+    while paths.try_recv().is_err() {
         sleep(Duration::from_millis(10)).await;
     }
     tokio::time::pause();
-    let why = log.await.expect("no panic").expect_err("there is none");
+    let error = log.await.expect("no panic").expect_err("there is none");
     assert!(
-        matches!(&why, LogError::Failed(why) if why.contains("no answer")),
-        "{why}"
+        matches!(&error, LogError::Failed(reason) if reason.contains("no answer")),
+        "{error}"
     );
 }
 
 #[tokio::test]
-async fn over_http_a_log_is_text_or_a_note_says_why_there_is_none() {
-    let mut stage = stage(Options::default()).await;
-    let id = stage.started().await[0];
-    let (code, head, body) = stage
-        .ask(&format!("GET /v1/executors/{id}/log"), "", "")
+async fn http_log_is_plain_text_with_note_if_missing() {
+    let mut api = serve(Options::default()).await;
+    let id = api.started().await[0];
+    let (code, head, body) = api
+        .request(&format!("GET /v1/executors/{id}/log"), "", "")
         .await;
     // As it is sent: in chunks, of which the last is empty.
     assert_eq!((code, body.trim_end()), (200, "0"), "{head}");
@@ -175,26 +180,26 @@ async fn over_http_a_log_is_text_or_a_note_says_why_there_is_none() {
     ] {
         assert!(head.contains(line), "{head}");
     }
-    for (path, status, says) in [
+    for (path, status, expected) in [
         ("7-7/log", 404, "nothing is known of 7-7"),
         (&*format!("{id}/log?tail=all"), 400, "tail=NUMBER"),
     ] {
-        let (code, _, body) = stage
-            .ask(&format!("GET /v1/executors/{path}"), "", "")
+        let (code, _, body) = api
+            .request(&format!("GET /v1/executors/{path}"), "", "")
             .await;
         assert!(
-            code == status && body.contains(says),
+            code == status && body.contains(expected),
             "{path}: {code} {body}"
         );
     }
 }
 
 /// The fake, where executors have written something. Nobody can follow it, but for what goes on for ever.
-struct Talkers(FakeCluster, String);
+struct ClusterWithLogs(FakeCluster, String);
 
-const FOR_EVER: &str = "for ever";
+const ENDLESS: &str = "for ever";
 
-as_the_fake!(Talkers, 0, {
+delegate_to_fake!(ClusterWithLogs, 0, {
     async fn execute(&self, request: Request) -> Outcome {
         self.0.execute(request).await
     }
@@ -203,10 +208,10 @@ as_the_fake!(Talkers, 0, {
         Some(self.1.clone())
     }
 
-    async fn log(&self, _: &str, wish: LogWish) -> Result<LogText, LogError> {
+    async fn log(&self, _: &str, options: LogWish) -> Result<LogText, LogError> {
         let text = stream::iter([Ok(self.1.clone().into_bytes())]);
-        match (wish.follow, &*self.1) {
-            (_, FOR_EVER) => Ok(text.chain(stream::pending()).boxed()),
+        match (options.follow, &*self.1) {
+            (_, ENDLESS) => Ok(text.chain(stream::pending()).boxed()),
             (true, _) => Err(LogError::NotFollowed),
             (false, _) => Ok(text.boxed()),
         }
@@ -214,51 +219,51 @@ as_the_fake!(Talkers, 0, {
 });
 
 /// Asks for the log of one of two such executors, as it goes on.
-async fn follow(written: &str) -> (Stage, String, UnixStream) {
+async fn follow(written: &str) -> (TestServer, String, UnixStream) {
     let fake = FakeCluster::new(World::new(WorldConfig::default()), "demo");
-    let talkers = Arc::new(Talkers(fake.clone(), written.to_owned()));
-    let mut stage = stage_as(talkers, fake, Options::default()).await;
-    let id = stage.started().await[0].to_string();
-    let folder = tempfile::tempdir().expect("a folder");
-    let path = folder.path().join("demo.sock");
+    let cluster = Arc::new(ClusterWithLogs(fake.clone(), written.to_owned()));
+    let mut api = serve_through(cluster, fake, Options::default()).await;
+    let id = api.started().await[0].to_string();
+    let dir = tempfile::tempdir().expect("a folder");
+    let path = dir.path().join("demo.sock");
     let listener = UnixListener::bind(&path).expect("bound");
-    stage.server.add_local(listener);
+    api.server.add_local(listener);
     let mut stream = UnixStream::connect(&path).await.expect("connected");
     let request = format!(
         "GET /v1/executors/{id}/log?follow=true HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n"
     );
     stream.write_all(request.as_bytes()).await.expect("sent");
     sleep(Duration::from_secs(600)).await;
-    (stage, id, stream)
+    (api, id, stream)
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_log_is_whole_for_who_reads_slowly_and_says_when_it_can_not_be_followed() {
+async fn slow_reader_gets_whole_log_and_note_if_not_followable() {
     // More than a socket takes at once.
-    let (_stage, _, mut stream) = follow(&"0123456789\n".repeat(50_000)).await;
-    let mut answer = String::new();
-    stream.read_to_string(&mut answer).await.expect("text");
-    assert!(answer.contains("evenkeel-note: its log can't be followed"));
-    assert_eq!(answer.matches("0123456789\n").count(), 50_000);
+    let (_api, _, mut stream) = follow(&"0123456789\n".repeat(50_000)).await;
+    let mut response = String::new();
+    stream.read_to_string(&mut response).await.expect("text");
+    assert!(response.contains("evenkeel-note: its log can't be followed"));
+    assert_eq!(response.matches("0123456789\n").count(), 50_000);
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_log_of_one_that_is_lost_has_an_end() {
-    let (mut stage, id, mut stream) = follow(FOR_EVER).await;
-    let mut answer = Vec::new();
+async fn log_of_lost_executor_ends() {
+    let (mut api, id, mut stream) = follow(ENDLESS).await;
+    let mut response = Vec::new();
     let hour = Duration::from_secs(3600);
-    let all = timeout(hour, stream.read_to_end(&mut answer)).await;
+    let all = timeout(hour, stream.read_to_end(&mut response)).await;
     assert!(all.is_err(), "it may go on");
     // It never registers, and is given up.
     let is_lost = |event: &Event| matches!(event, Event::Notice(Notice::Lost { executor, .. }) if executor.to_string() == id);
     loop {
-        let event = stage.running.events.recv().await.expect("it runs");
-        stage.server.tell(&event);
+        let event = api.running.events.recv().await.expect("it runs");
+        api.server.tell(&event);
         if is_lost(&event) {
             break;
         }
     }
-    let end = timeout(hour, stream.read_to_end(&mut answer)).await;
+    let end = timeout(hour, stream.read_to_end(&mut response)).await;
     end.expect("it has an end").expect("text");
-    assert!(String::from_utf8_lossy(&answer).contains(FOR_EVER));
+    assert!(String::from_utf8_lossy(&response).contains(ENDLESS));
 }

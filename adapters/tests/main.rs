@@ -2,6 +2,8 @@
 
 #[cfg(feature = "fake")]
 mod autoscale;
+#[cfg(all(feature = "fake", feature = "http"))]
+mod changes_over_http;
 #[cfg(feature = "fake")]
 mod changing_on_fake;
 #[cfg(feature = "fake")]
@@ -12,6 +14,8 @@ mod engine_on_fake;
 mod extras_on_fake;
 #[cfg(feature = "fake")]
 mod fake;
+#[cfg(feature = "fake")]
+mod faults_on_fake;
 #[cfg(feature = "fake")]
 mod fleet_on_fake;
 #[cfg(feature = "fake")]
@@ -37,12 +41,8 @@ mod process;
 #[cfg(feature = "fake")]
 mod restricted_on_fake;
 #[cfg(feature = "fake")]
-mod trouble_on_fake;
-#[cfg(feature = "fake")]
 mod upgrade;
 #[cfg(all(feature = "fake", feature = "http"))]
 mod valid;
 #[cfg(feature = "fake")]
 mod waiting_on_fake;
-#[cfg(all(feature = "fake", feature = "http"))]
-mod wishes_over_http;

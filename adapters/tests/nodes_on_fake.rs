@@ -1,6 +1,8 @@
 //! Which nodes executors go to, and what keeps autoscalers from them (GROW-7, SPOT), on the fake.
 
-use crate::on_fake::{as_the_fake, at_target, calm, no_engine, start, template_of, worker};
+use crate::on_fake::{
+    at_target, delegate_to_fake, healthy_cluster, no_engine, start, template_of, worker,
+};
 use evenkeel::{
     Event, Fleet,
     api::labels,
@@ -19,11 +21,11 @@ use std::{
 use tokio::time::sleep;
 
 #[tokio::test(start_paused = true)]
-async fn a_node_on_which_executors_keep_failing_is_left_out() {
+async fn node_with_repeated_failures_is_excluded() {
     const BAD: &str = "node-3";
-    let cluster = calm();
+    let cluster = healthy_cluster();
     let mut fleet = start(&cluster, no_engine(), &[("a", 20)]);
-    let mut told = None;
+    let mut warning = None;
     let handle = fleet.handle.clone();
     let events = async {
         while let Some(event) = fleet.events.recv().await {
@@ -37,8 +39,8 @@ async fn a_node_on_which_executors_keep_failing_is_left_out() {
                     let killed = cluster.world(|world| world.kill_container(&pod, 1, None));
                     killed.expect("it runs");
                 }
-                Event::Trouble(trouble) if trouble.to_string().contains(BAD) => {
-                    told = Some(trouble.to_string());
+                Event::Trouble(diagnostic) if diagnostic.to_string().contains(BAD) => {
+                    warning = Some(diagnostic.to_string());
                 }
                 _ => {}
             }
@@ -49,30 +51,30 @@ async fn a_node_on_which_executors_keep_failing_is_left_out() {
         () = events => panic!("the fleet ended"),
         () = sleep(Duration::from_secs(600)) => panic!("some never run"),
     }
-    let told = told.expect("it is told");
-    assert!(told.contains("gets no new executors"), "{told}");
-    let left_out = fleet.handle.nodes_left_out().await.expect("runs");
-    assert_eq!(left_out.keys().collect::<Vec<_>>(), [&BAD.into()]);
+    let warning = warning.expect("it is told");
+    assert!(warning.contains("gets no new executors"), "{warning}");
+    let excluded = fleet.handle.nodes_left_out().await.expect("runs");
+    assert_eq!(excluded.keys().collect::<Vec<_>>(), [&BAD.into()]);
     cluster.world(|world| {
-        let on = |pod: &evenkeel::api::pod::Pod| pod.spec.node_name.clone();
-        assert!(world.pods().all(|pod| on(pod).as_deref() != Some(BAD)));
-        let mut made_so = world
+        let node_of = |pod: &evenkeel::api::pod::Pod| pod.spec.node_name.clone();
+        assert!(world.pods().all(|pod| node_of(pod).as_deref() != Some(BAD)));
+        let mut with_exclusion = world
             .pods()
             .filter(|pod| pod.metadata.annotations.contains_key(labels::LEFT_OUT));
-        assert!(made_so.next().is_some());
+        assert!(with_exclusion.next().is_some());
     });
     // They are of the group's template all the same.
     assert_eq!(fleet.handle.status().borrow().groups["a"].outdated, 0);
     let mut config = no_engine();
     config.growing.avoid_nodes = None;
     fleet.handle.configure(config).expect("runs");
-    let left_out = fleet.handle.nodes_left_out().await.expect("runs");
-    assert!(left_out.is_empty(), "by that config there are none");
+    let excluded = fleet.handle.nodes_left_out().await.expect("runs");
+    assert!(excluded.is_empty(), "by that config there are none");
 }
 
 #[tokio::test(start_paused = true)]
-async fn busy_executors_carry_the_marks_for_autoscalers_and_idle_ones_do_not() {
-    let cluster = calm();
+async fn only_busy_executors_have_autoscaler_annotations() {
+    let cluster = healthy_cluster();
     let mut config = evenkeel::defaults::config();
     config.shrinking.protect_busy = true;
     let mut fleet = start(&cluster, config, &[("a", 2)]);
@@ -83,9 +85,9 @@ async fn busy_executors_carry_the_marks_for_autoscalers_and_idle_ones_do_not() {
             all.push(executor);
         }
     }
-    let marked = || {
+    let protected = || {
         cluster.world(|world| {
-            let marked = all.iter().map(|id| {
+            let protected = all.iter().map(|id| {
                 let pod = world.pod(&id.pod_name("demo")).expect("there");
                 let annotations = &pod.metadata.annotations;
                 let safe = annotations.get("cluster-autoscaler.kubernetes.io/safe-to-evict");
@@ -94,25 +96,25 @@ async fn busy_executors_carry_the_marks_for_autoscalers_and_idle_ones_do_not() {
                 assert!(safe.is_none_or(|safe| safe == "false"));
                 safe.is_some()
             });
-            marked.collect::<Vec<_>>()
+            protected.collect::<Vec<_>>()
         })
     };
-    assert_eq!(marked(), [true, true]);
+    assert_eq!(protected(), [true, true]);
     fleet.handle.idle(all[0], 0).expect("runs");
     sleep(Duration::from_secs(15)).await;
-    assert_eq!(marked(), [false, true]);
+    assert_eq!(protected(), [false, true]);
     fleet.handle.busy(all[0]).expect("runs");
     sleep(Duration::from_secs(15)).await;
-    assert_eq!(marked(), [true, true]);
+    assert_eq!(protected(), [true, true]);
 }
 
 /// The fake, whose first PATCH of annotations is never answered.
-struct Silent {
+struct FirstPatchHangs {
     fake: FakeCluster,
     patches: AtomicUsize,
 }
 
-as_the_fake!(Silent, fake, {
+delegate_to_fake!(FirstPatchHangs, fake, {
     async fn execute(&self, request: Request) -> Outcome {
         self.fake.execute(request).await
     }
@@ -131,9 +133,9 @@ as_the_fake!(Silent, fake, {
 });
 
 #[tokio::test(start_paused = true)]
-async fn marks_are_changed_on_though_one_change_is_never_answered() {
-    let cluster = Arc::new(Silent {
-        fake: calm(),
+async fn annotations_are_updated_after_a_patch_hangs() {
+    let cluster = Arc::new(FirstPatchHangs {
+        fake: healthy_cluster(),
         patches: AtomicUsize::new(0),
     });
     let mut config = evenkeel::defaults::config();
@@ -150,17 +152,17 @@ async fn marks_are_changed_on_though_one_change_is_never_answered() {
     fleet.handle.registered(executor).expect("runs");
     fleet.handle.idle(executor, 0).expect("runs");
     sleep(Duration::from_secs(60)).await;
-    let marked = cluster.fake.world(|world| {
+    let protected = cluster.fake.world(|world| {
         let pod = world.pod(&executor.pod_name("demo")).expect("there");
         let annotations = &pod.metadata.annotations;
         annotations.contains_key("karpenter.sh/do-not-disrupt")
     });
-    assert!(!marked);
+    assert!(!protected);
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_group_that_is_spread_over_zones_stays_even_as_it_shrinks() {
-    let cluster = calm();
+    let cluster = healthy_cluster();
     cluster.world(|world| {
         for node in 1..=10 {
             let zone = if node <= 8 { "west" } else { "east" };

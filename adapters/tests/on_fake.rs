@@ -8,7 +8,7 @@ use evenkeel::{
 use serde_json::{Value, json};
 use std::{sync::Arc, time::Duration};
 
-pub fn calm() -> FakeCluster {
+pub fn healthy_cluster() -> FakeCluster {
     FakeCluster::new(World::new(WorldConfig::default()), "demo")
 }
 
@@ -43,18 +43,18 @@ pub fn start(cluster: &FakeCluster, config: Config, targets: &[(&str, u64)]) -> 
 }
 
 pub async fn at_target(fleet: &Running) -> Arc<Status> {
-    let there = fleet.handle.wait_until_at_target();
-    let there = tokio::time::timeout(Duration::from_secs(600), there).await;
-    there.expect("soon").expect("gets there")
+    let reached = fleet.handle.wait_until_at_target();
+    let reached = tokio::time::timeout(Duration::from_secs(600), reached).await;
+    reached.expect("soon").expect("gets there")
 }
 
-pub async fn end(fleet: &mut Running, how: Shutdown) {
-    fleet.handle.shutdown(how).expect("runs");
+pub async fn shut_down(fleet: &mut Running, mode: Shutdown) {
+    fleet.handle.shutdown(mode).expect("runs");
     fleet.finished().await.expect("an orderly end");
 }
 
 /// A type that has the fake in that field is a cluster: it does as the fake does, but for what is written there.
-macro_rules! as_the_fake {
+macro_rules! delegate_to_fake {
     ($cluster:ty, $fake:tt, { $($own:tt)* }) => {
         const _: () = {
             use evenkeel::{
@@ -92,4 +92,4 @@ macro_rules! as_the_fake {
         };
     };
 }
-pub(crate) use as_the_fake;
+pub(crate) use delegate_to_fake;

@@ -3,15 +3,15 @@
 use std::{env, fs};
 
 #[test]
-fn the_file_is_what_the_handlers_say() {
-    let made = serde_json::to_string_pretty(&evenkeel::http::openapi()).expect("JSON") + "\n";
+fn openapi_json_is_up_to_date() {
+    let generated = serde_json::to_string_pretty(&evenkeel::http::openapi()).expect("JSON") + "\n";
     let file = concat!(env!("CARGO_MANIFEST_DIR"), "/src/http/openapi.json");
     if env::var_os("EVENKEEL_WRITE").is_some() {
-        return fs::write(file, made).expect("a file that can be written");
+        return fs::write(file, generated).expect("a file that can be written");
     }
-    let again = "EVENKEEL_WRITE=1 cargo test -p evenkeel --features openapi --test openapi";
+    let command = "EVENKEEL_WRITE=1 cargo test -p evenkeel --features openapi --test openapi";
     assert!(
-        made == fs::read_to_string(file).expect("the document"),
-        "openapi.json is stale; this makes it anew: {again}"
+        generated == fs::read_to_string(file).expect("the document"),
+        "openapi.json is stale; this makes it anew: {command}"
     );
 }

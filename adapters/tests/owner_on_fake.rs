@@ -1,6 +1,6 @@
 //! What becomes of a fleet whose owner is made anew, or is gone (LIVE-3), on the fake.
 
-use crate::on_fake::{as_the_fake, at_target, calm, no_engine, template};
+use crate::on_fake::{at_target, delegate_to_fake, healthy_cluster, no_engine, template};
 use evenkeel::{
     Event, Fleet, Running,
     api::pod::OwnerReference,
@@ -20,7 +20,7 @@ struct Owned {
     uid: Mutex<Option<&'static str>>,
 }
 
-as_the_fake!(Owned, fake, {
+delegate_to_fake!(Owned, fake, {
     async fn execute(&self, request: Request) -> Outcome {
         self.fake.execute(request).await
     }
@@ -41,7 +41,7 @@ fn app(uid: &str) -> OwnerReference {
 
 impl Owned {
     /// Somebody deletes the Deployment, and may make another one.
-    fn becomes(&self, uid: Option<&'static str>) {
+    fn replace_owner(&self, uid: Option<&'static str>) {
         let before = std::mem::replace(&mut *self.uid.lock().expect("no panic"), uid);
         self.fake.world(|world| {
             before.inspect(|uid| world.delete_owner(uid));
@@ -59,9 +59,9 @@ impl Owned {
 }
 
 async fn start() -> (Arc<Owned>, Running) {
-    let (fake, uid) = (calm(), Mutex::default());
+    let (fake, uid) = (healthy_cluster(), Mutex::default());
     let cluster = Arc::new(Owned { fake, uid });
-    cluster.becomes(Some("first"));
+    cluster.replace_owner(Some("first"));
     let builder = Fleet::builder("demo").config(no_engine());
     let builder = builder.owner(Some(app("first")));
     let fleet = builder.group("a", 3, template()).start(cluster.clone());
@@ -71,18 +71,18 @@ async fn start() -> (Arc<Owned>, Running) {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_owner_that_was_made_anew_owns_new_executors() {
+async fn recreated_owner_owns_new_executors() {
     let (cluster, fleet) = start().await;
-    cluster.becomes(Some("second"));
+    cluster.replace_owner(Some("second"));
     sleep(Duration::from_secs(120)).await;
     at_target(&fleet).await;
     assert_eq!(cluster.owners(), ["second"; 3]);
 }
 
 #[tokio::test(start_paused = true)]
-async fn without_their_owner_no_executors_are_made() {
+async fn no_executors_are_created_without_owner() {
     let (cluster, mut fleet) = start().await;
-    cluster.becomes(None);
+    cluster.replace_owner(None);
     sleep(Duration::from_secs(60)).await;
     let creates = || cluster.fake.world(|world| world.calls("demo")["create"]);
     let before = creates();
@@ -90,14 +90,17 @@ async fn without_their_owner_no_executors_are_made() {
     assert_eq!((cluster.owners().len(), creates()), (0, before));
     let status = fleet.handle.status().borrow().clone();
     assert_eq!(status.groups["a"].short_for(Unmet::NotPermitted), 3);
-    let mut told = 0;
+    let mut warnings = 0;
     while let Some(event) = fleet.events.try_recv() {
-        let is_it = |it: &str| it.starts_with("there is no Deployment \"app\"");
-        told += usize::from(matches!(&event, Event::Trouble(it) if is_it(&it.to_string())));
+        let is_missing_owner =
+            |message: &str| message.starts_with("there is no Deployment \"app\"");
+        warnings += usize::from(
+            matches!(&event, Event::Trouble(message) if is_missing_owner(&message.to_string())),
+        );
     }
-    assert_eq!(told, 1);
+    assert_eq!(warnings, 1);
 
-    cluster.becomes(Some("second"));
+    cluster.replace_owner(Some("second"));
     at_target(&fleet).await;
     assert_eq!(cluster.owners(), ["second"; 3]);
 }

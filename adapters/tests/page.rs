@@ -20,26 +20,26 @@ fn revision(number: u64) -> Revision {
 }
 
 /// A controller of one group, and everything that goes in and comes out.
-struct Course {
+struct Recording {
     head: Head,
     controller: Controller,
     steps: Vec<Step>,
     group: &'static str,
 }
 
-impl Course {
+impl Recording {
     /// It leads, has a listing without pods, and wants so many.
-    fn begun(group: &'static str, target: u64) -> Self {
+    fn started(group: &'static str, target: u64) -> Self {
         let config = defaults::config();
         let head = Head::new(config.clone(), "f".into());
-        let mut course = Self {
+        let mut recording = Self {
             head,
             controller: Controller::new(config, "f".into()),
             steps: Vec::new(),
             group,
         };
-        course.wants(0, target);
-        course.given(
+        recording.set_target(0, target);
+        recording.feed(
             10,
             Input::Lease(LeaseNews::Held {
                 incarnation: 1,
@@ -47,14 +47,14 @@ impl Course {
                 memory: Memory::default(),
             }),
         );
-        let request = course
+        let request = recording
             .outputs()
             .find_map(|output| match output {
                 Output::List { request, .. } => Some(*request),
                 _ => None,
             })
             .expect("it lists");
-        course.given(
+        recording.feed(
             20,
             Input::Listed {
                 request,
@@ -67,17 +67,17 @@ impl Course {
                 }),
             },
         );
-        course
+        recording
     }
 
-    fn wants(&mut self, at: u64, target: u64) {
-        let wish = GroupWish {
+    fn set_target(&mut self, at: u64, target: u64) {
+        let spec = GroupWish {
             target,
             maximum: None,
             template: 7,
         };
-        let whole = BTreeMap::from([(self.group.into(), wish)]);
-        self.given(
+        let whole = BTreeMap::from([(self.group.into(), spec)]);
+        self.feed(
             at,
             Input::Desired(DesiredChange {
                 whole: Some(whole),
@@ -86,7 +86,7 @@ impl Course {
         );
     }
 
-    fn given(&mut self, at: u64, input: Input) {
+    fn feed(&mut self, at: u64, input: Input) {
         let at = Time(at);
         self.controller.handle(at, input.clone());
         let outputs = std::iter::from_fn(|| self.controller.poll()).collect();
@@ -98,7 +98,7 @@ impl Course {
     }
 
     /// Answers the newest effect.
-    fn answered(&mut self, at: u64, outcome: Outcome) {
+    fn complete_action(&mut self, at: u64, outcome: Outcome) {
         let action = self
             .outputs()
             .filter_map(|output| match output {
@@ -107,11 +107,11 @@ impl Course {
             })
             .max()
             .expect("an effect");
-        self.given(at, Input::Answered { action, outcome });
+        self.feed(at, Input::Answered { action, outcome });
     }
 
     /// Its first executor's pod is seen.
-    fn seen(&mut self, at: u64, revision: u64, change: impl FnOnce(&mut PodView)) {
+    fn observe_pod(&mut self, at: u64, revision: u64, change: impl FnOnce(&mut PodView)) {
         let request = self
             .outputs()
             .find_map(|output| match output {
@@ -128,7 +128,7 @@ impl Course {
         let revision = self::revision(revision);
         let mut view = PodView::accepted("f-exec-1-1".into(), labels, "u".into(), revision);
         change(&mut view);
-        self.given(
+        self.feed(
             at,
             Input::Watched {
                 request,
@@ -138,21 +138,21 @@ impl Course {
     }
 
     /// One executor comes, works, and fails with that message.
-    fn of_one_that_fails(group: &'static str, message: &str) -> Self {
-        let mut course = Self::begun(group, 1);
+    fn with_failed_executor(group: &'static str, message: &str) -> Self {
+        let mut recording = Self::started(group, 1);
         let done = Outcome::Done {
             revision: Some(revision(2)),
             uid: Some("u".into()),
         };
-        course.answered(30, done);
-        course.seen(40, 3, |_| ());
-        course.seen(50, 4, |view| {
+        recording.complete_action(30, done);
+        recording.observe_pod(40, 3, |_| ());
+        recording.observe_pod(50, 4, |view| {
             view.phase = Phase::Running;
             view.main = Some(ContainerView::Running);
         });
         let id = ExecutorId::new(1, 1);
-        course.given(60, Input::Engine(EngineReport::Registered(id)));
-        course.seen(70, 5, |view| {
+        recording.feed(60, Input::Engine(EngineReport::Registered(id)));
+        recording.observe_pod(70, 5, |view| {
             view.phase = Phase::Failed;
             view.main = Some(ContainerView::Terminated {
                 exit_code: 3,
@@ -160,7 +160,7 @@ impl Course {
             });
             view.message = Some(message.into());
         });
-        course
+        recording
     }
 
     fn record(&self) -> String {
@@ -188,8 +188,8 @@ fn data(html: &str) -> Value {
 }
 
 #[test]
-fn a_lane_tells_an_executors_life_and_marks_tell_why() {
-    let page = Course::of_one_that_fails("a", "out of luck").page("flight");
+fn lane_shows_executor_history_and_marks_show_rules() {
+    let page = Recording::with_failed_executor("a", "out of luck").page("flight");
     assert_eq!(page.verdict.standing, Standing::Well);
     let lane = &page.lanes[0];
     assert_eq!((lane.id.as_str(), lane.group), ("1-1", 0));
@@ -249,11 +249,11 @@ fn a_lane_tells_an_executors_life_and_marks_tell_why() {
 }
 
 #[test]
-fn no_text_of_a_record_is_markup() {
+fn record_text_is_escaped() {
     const EVIL: &str =
         "</script><script>alert(1)</script><!--<img src=x onerror=alert(2)>\u{2028}{{data}}";
-    let course = Course::of_one_that_fails(EVIL, EVIL);
-    let page = course.page(EVIL);
+    let recording = Recording::with_failed_executor(EVIL, EVIL);
+    let page = recording.page(EVIL);
     let html = page.html().expect("a page");
     assert_eq!(
         html.matches("</script>").count(),
@@ -279,8 +279,11 @@ fn no_text_of_a_record_is_markup() {
 }
 
 #[test]
-fn a_page_needs_nothing_but_itself() {
-    let html = Course::begun("a", 1).page("flight").html().expect("a page");
+fn page_is_self_contained() {
+    let html = Recording::started("a", 1)
+        .page("flight")
+        .html()
+        .expect("a page");
     for reference in ["http://", "https://", "src=", "href=", "@import", "url("] {
         assert!(!html.contains(reference), "{reference}");
     }
@@ -288,22 +291,22 @@ fn a_page_needs_nothing_but_itself() {
 
 #[test]
 fn the_same_record_gives_the_same_page() {
-    let of = || {
-        Course::of_one_that_fails("a", "m")
+    let render = || {
+        Recording::with_failed_executor("a", "m")
             .page("flight")
             .html()
             .expect("a page")
     };
-    assert_eq!(of(), of());
+    assert_eq!(render(), render());
 }
 
 #[test]
-fn what_would_be_too_much_is_left_out_and_the_page_says_so() {
-    let mut course = Course::begun("a", 0);
-    course.wants(50, 12);
+fn data_beyond_limits_is_omitted_and_reported() {
+    let mut recording = Recording::started("a", 0);
+    recording.set_target(50, 12);
     for round in 0..20 {
-        course.wants(1_000 * round + 100, 3);
-        course.wants(1_000 * round + 200, 0);
+        recording.set_target(1_000 * round + 100, 3);
+        recording.set_target(1_000 * round + 200, 0);
     }
     let limits = Limits {
         lanes: 5,
@@ -315,14 +318,14 @@ fn what_would_be_too_much_is_left_out_and_the_page_says_so() {
         points: 6,
     };
     let mut builder = Builder::with("flight", Source::Flight, "f".into(), limits);
-    builder.begins(1, Time(0), course.head.clone());
-    for step in &course.steps {
+    builder.begins(1, Time(0), recording.head.clone());
+    for step in &recording.steps {
         builder.step(1, step.at, step);
     }
     let page = builder.finish();
     assert!(page.lanes.len() <= 5 && page.marks.len() <= 10 && page.steps.len() <= 8);
     assert!(page.groups[0].points.len() <= 6 && page.inputs.len() <= 8);
-    let left_out: Vec<&str> = page.left_out.iter().map(|left| left.what).collect();
+    let left_out: Vec<&str> = page.left_out.iter().map(|entry| entry.what).collect();
     for what in [
         "marks",
         "steps in words",
@@ -332,7 +335,7 @@ fn what_would_be_too_much_is_left_out_and_the_page_says_so() {
     ] {
         assert!(left_out.contains(&what), "{what}: {left_out:?}");
     }
-    assert!(page.left_out.iter().all(|left| left.count > 0));
+    assert!(page.left_out.iter().all(|entry| entry.count > 0));
     assert_eq!(
         page.first_step + page.steps.len() as u64,
         page.first_input + page.inputs.len() as u64
@@ -340,9 +343,9 @@ fn what_would_be_too_much_is_left_out_and_the_page_says_so() {
 }
 
 #[test]
-fn a_record_that_breaks_off_is_shown_up_to_there_and_one_that_differs_says_so() {
-    let course = Course::of_one_that_fails("a", "m");
-    let record = course.record();
+fn truncated_record_is_shown_and_divergence_is_reported() {
+    let recording = Recording::with_failed_executor("a", "m");
+    let record = recording.record();
     let (page, truncated) =
         page::of_flight("flight", &record.as_bytes()[..record.len() - 40]).expect("a record");
     assert!(truncated);
@@ -363,10 +366,10 @@ fn a_record_that_breaks_off_is_shown_up_to_there_and_one_that_differs_says_so() 
 }
 
 #[test]
-fn only_a_page_is_written_over() {
-    let folder = tempfile::tempdir().expect("a folder");
-    let path = folder.path().join("page.html");
-    let page = Course::begun("a", 1).page("flight");
+fn only_report_pages_are_overwritten() {
+    let dir = tempfile::tempdir().expect("a folder");
+    let path = dir.path().join("page.html");
+    let page = Recording::started("a", 1).page("flight");
     page.write(&path).expect("a new file");
     page.write(&path).expect("a page");
     std::fs::write(&path, "something dear to somebody").expect("written");

@@ -1,6 +1,6 @@
 //! A pool on the fake, over HTTP: who may hire, and what each side is told. The simulator has the order and the crashes.
 
-use crate::{http::stage, on_fake::template};
+use crate::{http::serve, on_fake::template};
 use evenkeel::{
     core::config::GroupConfig,
     http::{Options, PoolUser},
@@ -17,9 +17,9 @@ use tokio::{
 /// More than the control API has places for other clients.
 const MANY: u64 = 300;
 
-struct Answer(u16, Lines<BufReader<TcpStream>>);
+struct StreamingResponse(u16, Lines<BufReader<TcpStream>>);
 
-impl Answer {
+impl StreamingResponse {
     /// Its next object; null at its end.
     async fn next(&mut self) -> Value {
         loop {
@@ -33,8 +33,8 @@ impl Answer {
     }
 }
 
-async fn post(at: SocketAddr, token: &str, path: &str, body: &Value) -> Answer {
-    let mut stream = TcpStream::connect(at).await.expect("connected");
+async fn post(address: SocketAddr, token: &str, path: &str, body: &Value) -> StreamingResponse {
+    let mut stream = TcpStream::connect(address).await.expect("connected");
     let body = body.to_string();
     let head = format!("Authorization: Bearer {token}\r\nContent-Type: application/json");
     let length = body.len();
@@ -43,67 +43,72 @@ async fn post(at: SocketAddr, token: &str, path: &str, body: &Value) -> Answer {
     stream.write_all(text.as_bytes()).await.expect("sent");
     let mut lines = BufReader::new(stream).lines();
     let first = lines.next_line().await.expect("read").expect("answered");
-    Answer(first[9..12].parse().expect("a status"), lines)
+    StreamingResponse(first[9..12].parse().expect("a status"), lines)
 }
 
 /// A fleet with a pool of so many beside its other group, and their connections. Ada may hold two, Bob any number.
-async fn pool(size: u64) -> (SocketAddr, Vec<Answer>) {
+async fn pool(size: u64) -> (SocketAddr, Vec<StreamingResponse>) {
     let token = Some("all".to_owned());
-    let mut stage = stage(Options {
+    let mut api = serve(Options {
         token,
         ..Options::default()
     })
     .await;
-    stage.started().await;
+    api.started().await;
     let mut ada = PoolUser::new("ada", "a");
     ada.limit = Some(2);
-    stage.server.set_users(vec![ada, PoolUser::new("bob", "b")]);
+    api.server.set_users(vec![ada, PoolUser::new("bob", "b")]);
     let config = GroupConfig {
         pool: true,
         ..evenkeel::defaults::group()
     };
-    let (at, handle) = (stage.at, stage.running.handle.clone());
+    let (address, handle) = (api.address, api.running.handle.clone());
     let spec = GroupSpec::new(template()).config(config).target(size);
     handle.set_group("warm", spec).expect("it runs");
     tokio::spawn(async move {
-        while let Some(event) = stage.running.events.recv().await {
-            stage.server.tell(&event);
+        while let Some(event) = api.running.events.recv().await {
+            api.server.tell(&event);
         }
     });
-    let made = handle.wait_until(|it| it.groups.get("warm").is_some_and(|it| it.counting == size));
-    made.await.expect("it runs");
+    let created = handle.wait_until(|state| {
+        state
+            .groups
+            .get("warm")
+            .is_some_and(|state| state.counting == size)
+    });
+    created.await.expect("it runs");
     let mut waiting = Vec::new();
     for number in 3..3 + size {
         let path = format!("executors/1-{number}/standby");
-        waiting.push(post(at, "all", &path, &Value::Null).await);
+        waiting.push(post(address, "all", &path, &Value::Null).await);
     }
     let ready = handle.wait_until(|status| status.groups["warm"].serving == size);
     ready.await.expect("it runs");
-    (at, waiting)
+    (address, waiting)
 }
 
 #[tokio::test]
-async fn each_gets_its_own_hirers_arguments_and_a_user_no_more_than_the_limit() {
-    let (at, mut waiting) = pool(MANY).await;
-    let ask = json!({"count": 3, "args": ["of ada"], "env": {"A": "1"}});
-    let mut ada = post(at, "a", "hires", &ask).await;
+async fn executors_get_their_clients_arguments_and_limits_apply() {
+    let (address, mut waiting) = pool(MANY).await;
+    let request = json!({"count": 3, "args": ["of ada"], "env": {"A": "1"}});
+    let mut ada = post(address, "a", "hires", &request).await;
     for executor in ["1-3", "1-4"] {
         assert_eq!(ada.next().await["executor"], executor);
     }
     // Ada's third keeps nobody waiting.
-    let ask = json!({"count": MANY - 3, "args": ["of bob"]});
-    let _bob = post(at, "b", "hires", &ask).await;
+    let request = json!({"count": MANY - 3, "args": ["of bob"]});
+    let _bob = post(address, "b", "hires", &request).await;
     let mut last = waiting.pop().expect("there are many");
     for (nth, executor) in waiting.iter_mut().enumerate() {
-        let order = match nth {
+        let launch_spec = match nth {
             0 | 1 => json!({"args": ["of ada"], "env": {"A": "1"}}),
             _ => json!({"args": ["of bob"], "env": {}}),
         };
-        assert_eq!(executor.next().await, order);
+        assert_eq!(executor.next().await, launch_spec);
         assert_eq!(executor.next().await, Value::Null);
     }
-    let given_back = post(at, "a", "executors/1-3/kill", &Value::Null).await;
-    assert_eq!(given_back.0, 204);
+    let returned = post(address, "a", "executors/1-3/kill", &Value::Null).await;
+    assert_eq!(returned.0, 204);
     let lost = ada.next().await;
     assert_eq!(
         (&lost["executor"], &lost["cause"]),
@@ -114,12 +119,12 @@ async fn each_gets_its_own_hirers_arguments_and_a_user_no_more_than_the_limit() 
 }
 
 #[tokio::test]
-async fn a_users_token_is_for_that_users_executors_alone() {
-    let (at, _waiting) = pool(2).await;
-    let mut ada = post(at, "a", "hires", &json!({})).await;
+async fn user_token_only_covers_that_users_executors() {
+    let (address, _waiting) = pool(2).await;
+    let mut ada = post(address, "a", "hires", &json!({})).await;
     let receipt = ada.next().await["receipt"].clone();
     let stolen = receipt.as_str().expect("text");
-    for (token, path, body, status, says) in [
+    for (token, path, body, status, expected) in [
         ("b", "executors/1-3/kill", json!({}), 403, "token of bob"),
         ("a", "executors/1-4/kill", json!({}), 403, "token of ada"),
         ("a", "executors/1-3/standby", json!({}), 403, "token of ada"),
@@ -132,13 +137,13 @@ async fn a_users_token_is_for_that_users_executors_alone() {
         ("all", "executors/1-1/standby", json!({}), 409, "is no pool"),
         ("all", "executors/1-9/standby", json!({}), 404, "1-9"),
     ] {
-        let mut answer = post(at, token, path, &body).await;
-        let detail = answer.next().await["detail"].to_string();
-        assert_eq!(answer.0, status, "{path} {body}: {detail}");
-        assert!(detail.contains(says), "{path} {body}: {detail}");
+        let mut response = post(address, token, path, &body).await;
+        let detail = response.next().await["detail"].to_string();
+        assert_eq!(response.0, status, "{path} {body}: {detail}");
+        assert!(detail.contains(expected), "{path} {body}: {detail}");
     }
     // Her next connection takes it over, and the first one ends.
-    let mut again = post(at, "a", "hires", &json!({"keep": [receipt]})).await;
+    let mut again = post(address, "a", "hires", &json!({"keep": [receipt]})).await;
     assert_eq!(again.next().await["notice"], "kept");
     assert_eq!(ada.next().await, Value::Null);
 }

@@ -25,22 +25,27 @@ use std::{
 };
 use tempfile::TempDir;
 
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Each writes its own process and that of a child of its own into a file, and waits. (As in a container, `$$` is one `$`.)
 const WORKER: &str = "sleep 1000 & echo $$$$ $! > \"$DIR/$EVENKEEL_EXECUTOR_ID\"; wait";
 
 fn start(state: &Path, target: u64, script: &str) -> (ProcessCluster, Running) {
-    start_with(state, target, script, 1)
+    start_with_grace(state, target, script, 1)
 }
 
 /// The same, with so many seconds of grace.
-fn start_with(state: &Path, target: u64, script: &str, grace: u64) -> (ProcessCluster, Running) {
-    start_of(state, target, script, grace, json!({}))
+fn start_with_grace(
+    state: &Path,
+    target: u64,
+    script: &str,
+    grace: u64,
+) -> (ProcessCluster, Running) {
+    start_with_container(state, target, script, grace, json!({}))
 }
 
 /// The same, with these keys of the container.
-fn start_of(
+fn start_with_container(
     state: &Path,
     target: u64,
     script: &str,
@@ -85,26 +90,26 @@ fn start_on(
     builder.start(Arc::new(cluster.clone())).expect("starts")
 }
 
-fn folder() -> TempDir {
+fn temp_dir() -> TempDir {
     tempfile::tempdir().expect("a folder")
 }
 
 async fn at_target(fleet: &Running) {
-    let there = tokio::time::timeout(PATIENCE, fleet.handle.wait_until_at_target());
-    there.await.expect("in time").expect("gets there");
+    let reached = tokio::time::timeout(TIMEOUT, fleet.handle.wait_until_at_target());
+    reached.await.expect("in time").expect("gets there");
 }
 
-async fn end(mut fleet: Running, how: Shutdown) {
-    fleet.handle.shutdown(how).expect("runs");
-    let ended = tokio::time::timeout(PATIENCE, fleet.finished()).await;
+async fn shut_down(mut fleet: Running, mode: Shutdown) {
+    fleet.handle.shutdown(mode).expect("runs");
+    let ended = tokio::time::timeout(TIMEOUT, fleet.finished()).await;
     ended.expect("in time").expect("an orderly end");
 }
 
 /// The processes that an executor wrote down.
-async fn processes(folder: &Path, executor: &str) -> Vec<Pid> {
-    let end = Instant::now() + PATIENCE;
+async fn processes(dir: &Path, executor: &str) -> Vec<Pid> {
+    let deadline = Instant::now() + TIMEOUT;
     loop {
-        let text = fs::read_to_string(folder.join(executor)).unwrap_or_default();
+        let text = fs::read_to_string(dir.join(executor)).unwrap_or_default();
         let pids = text
             .split_whitespace()
             .map(|pid| pid.parse().expect("a number"));
@@ -112,27 +117,27 @@ async fn processes(folder: &Path, executor: &str) -> Vec<Pid> {
         if pids.len() == 2 {
             return pids;
         }
-        assert!(Instant::now() < end, "{executor} does not run");
+        assert!(Instant::now() < deadline, "{executor} does not run");
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
 }
 
 /// One that has ended has a number until its parent hears of it, which may be seconds later, and no words.
-fn lives(pid: &Pid) -> bool {
-    let words = fs::read(format!("/proc/{}/cmdline", pid.as_raw_nonzero()));
-    test_kill_process(*pid).is_ok() && !words.is_ok_and(|words| words.is_empty())
+fn is_alive(pid: &Pid) -> bool {
+    let cmdline = fs::read(format!("/proc/{}/cmdline", pid.as_raw_nonzero()));
+    test_kill_process(*pid).is_ok() && !cmdline.is_ok_and(|cmdline| cmdline.is_empty())
 }
 
-async fn all_end(processes: &[Pid]) {
-    let end = Instant::now() + PATIENCE;
-    while processes.iter().any(lives) {
-        assert!(Instant::now() < end, "{processes:?} live on");
+async fn wait_for_exit(processes: &[Pid]) {
+    let deadline = Instant::now() + TIMEOUT;
+    while processes.iter().any(is_alive) {
+        assert!(Instant::now() < deadline, "{processes:?} live on");
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
 }
 
 /// The next that was lost.
-async fn lost(fleet: &mut Running) -> (ExecutorId, Cause, Option<String>) {
+async fn next_lost(fleet: &mut Running) -> (ExecutorId, Cause, Option<String>) {
     let next = async {
         loop {
             if let Event::Notice(Notice::Lost {
@@ -150,73 +155,76 @@ async fn lost(fleet: &mut Running) -> (ExecutorId, Cause, Option<String>) {
             }
         }
     };
-    tokio::time::timeout(PATIENCE, next).await.expect("in time")
+    tokio::time::timeout(TIMEOUT, next).await.expect("in time")
 }
 
 #[tokio::test]
-async fn each_executor_is_a_process_and_ends_with_all_it_started() {
-    let folder = folder();
-    let (_, fleet) = start(folder.path(), 3, WORKER);
+async fn executor_is_terminated_with_its_children() {
+    let dir = temp_dir();
+    let (_, fleet) = start(dir.path(), 3, WORKER);
     at_target(&fleet).await;
     let mut all = Vec::new();
     for executor in ["1-1", "1-2", "1-3"] {
-        all.extend(processes(folder.path(), executor).await);
+        all.extend(processes(dir.path(), executor).await);
     }
-    assert!(all.iter().all(lives));
-    end(fleet, Shutdown::Delete).await;
-    all_end(&all).await;
-    let left = fs::read_dir(folder.path().join("state/pods")).expect("a folder");
-    assert_eq!(left.count(), 0);
+    assert!(all.iter().all(is_alive));
+    shut_down(fleet, Shutdown::Delete).await;
+    wait_for_exit(&all).await;
+    let remaining = fs::read_dir(dir.path().join("state/pods")).expect("a folder");
+    assert_eq!(remaining.count(), 0);
 }
 
 #[tokio::test]
-async fn its_exit_code_and_last_words_are_told() {
-    let folder = folder();
-    let (_, mut fleet) = start(folder.path(), 1, "echo no such table >&2; exit 3");
-    let (executor, cause, message) = lost(&mut fleet).await;
+async fn exit_code_and_last_output_are_reported() {
+    let dir = temp_dir();
+    let (_, mut fleet) = start(dir.path(), 1, "echo no such table >&2; exit 3");
+    let (executor, cause, message) = next_lost(&mut fleet).await;
     assert_eq!(executor.to_string(), "1-1");
     let exit_code = Some(3);
     assert_eq!(cause, Cause::AppFailed { exit_code });
     assert_eq!(message.as_deref(), Some("no such table"));
-    end(fleet, Shutdown::Delete).await;
+    shut_down(fleet, Shutdown::Delete).await;
 }
 
 /// By a child of its, and whoever stands over it when it is killed.
 #[tokio::test]
-async fn who_uses_more_memory_than_it_may_is_killed_for_that() {
-    let folder = folder();
+async fn executor_over_memory_limit_is_oom_killed() {
+    let dir = temp_dir();
     let hungry = "echo eating; echo $$$$ $$$$ > \"$DIR/$EVENKEEL_EXECUTOR_ID\"; while [ ! -e \"$DIR/eat\" ]; do sleep 0.1; done
         { head -c 300000000 /dev/zero; sleep 1000; } | tail";
     let limits = || json!({"resources": {"limits": {"memory": "64Mi"}}});
-    let (_, fleet) = start_of(folder.path(), 1, hungry, 1, limits());
+    let (_, fleet) = start_with_container(dir.path(), 1, hungry, 1, limits());
     at_target(&fleet).await;
-    let first = processes(folder.path(), "1-1").await;
-    end(fleet, Shutdown::Leave).await;
-    let (_, mut fleet) = start_of(folder.path(), 1, hungry, 1, limits());
+    let first = processes(dir.path(), "1-1").await;
+    shut_down(fleet, Shutdown::Leave).await;
+    let (_, mut fleet) = start_with_container(dir.path(), 1, hungry, 1, limits());
     at_target(&fleet).await;
-    fs::write(folder.path().join("eat"), "").expect("written");
+    fs::write(dir.path().join("eat"), "").expect("written");
     for _ in 0..2 {
-        let (_, cause, message) = lost(&mut fleet).await;
+        let (_, cause, message) = next_lost(&mut fleet).await;
         assert_eq!(cause, Cause::OomKilled);
         let message = message.expect("a message");
         assert!(message.starts_with("eating\nkilled: it used "), "{message}");
         assert!(message.ends_with("and may use 64 MiB"), "{message}");
     }
-    all_end(&first).await;
-    end(fleet, Shutdown::Delete).await;
+    wait_for_exit(&first).await;
+    shut_down(fleet, Shutdown::Delete).await;
 }
 
 #[tokio::test]
-async fn who_does_not_end_when_asked_is_killed_after_its_grace() {
-    let folder = folder();
-    let deaf = "trap '' TERM; sleep 1000 & echo $$$$ $! > \"$DIR/$EVENKEEL_EXECUTOR_ID\"; while :; do wait; done";
-    let (_, fleet) = start(folder.path(), 1, deaf);
+async fn executor_ignoring_sigterm_is_killed_after_grace_period() {
+    let dir = temp_dir();
+    let ignores_term = "trap '' TERM; sleep 1000 & echo $$$$ $! > \"$DIR/$EVENKEEL_EXECUTOR_ID\"; while :; do wait; done";
+    let (_, fleet) = start(dir.path(), 1, ignores_term);
     at_target(&fleet).await;
-    let all = processes(folder.path(), "1-1").await;
-    let asked = Instant::now();
-    end(fleet, Shutdown::Delete).await;
-    all_end(&all).await;
-    assert!(asked.elapsed() >= Duration::from_secs(1), "its grace");
+    let all = processes(dir.path(), "1-1").await;
+    let requested_at = Instant::now();
+    shut_down(fleet, Shutdown::Delete).await;
+    wait_for_exit(&all).await;
+    assert!(
+        requested_at.elapsed() >= Duration::from_secs(1),
+        "its grace"
+    );
 }
 
 /// A script dies of the signal at once, and the worker that it started has a job in hand.
@@ -226,11 +234,11 @@ const SCRIPT: &str = r#"
     exit 5"#;
 
 #[tokio::test]
-async fn what_a_script_started_ends_its_job() {
-    let folder = folder();
-    let path = folder.path().to_owned();
+async fn child_of_script_may_finish_its_job() {
+    let dir = temp_dir();
+    let path = dir.path().to_owned();
     let first = async move {
-        let (_, fleet) = start_with(&path, 2, SCRIPT, 30);
+        let (_, fleet) = start_with_grace(&path, 2, SCRIPT, 30);
         at_target(&fleet).await;
         let all = processes(&path, "1-1").await;
         processes(&path, "1-2").await;
@@ -239,43 +247,43 @@ async fn what_a_script_started_ends_its_job() {
         while fs::read_to_string(&ended).is_ok_and(|code| code.trim().is_empty()) {
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
-        end(fleet, Shutdown::Leave).await;
+        shut_down(fleet, Shutdown::Leave).await;
         all
     };
     // The next driver lets them be, too.
     let runtime = tokio::runtime::Runtime::new().expect("a runtime");
     let all = runtime.spawn(first).await.expect("no panic");
     runtime.shutdown_background();
-    let asked = Instant::now();
-    let (_, fleet) = start_with(folder.path(), 2, SCRIPT, 30);
-    all_end(&all).await;
+    let requested_at = Instant::now();
+    let (_, fleet) = start_with_grace(dir.path(), 2, SCRIPT, 30);
+    wait_for_exit(&all).await;
     at_target(&fleet).await;
-    end(fleet, Shutdown::Delete).await;
+    shut_down(fleet, Shutdown::Delete).await;
     assert!(
-        asked.elapsed() < Duration::from_secs(20),
+        requested_at.elapsed() < Duration::from_secs(20),
         "nobody is left to wait for"
     );
     for executor in ["1-1", "1-2"] {
-        let job = folder.path().join(format!("done-{executor}"));
+        let job = dir.path().join(format!("done-{executor}"));
         assert!(job.exists(), "{executor} was killed in its job");
     }
 }
 
 /// As with a pool of workers, whose main process lets each end its task.
 #[tokio::test]
-async fn who_does_something_about_the_signal_has_it_alone() {
-    let folder = folder();
+async fn children_of_sigterm_handler_are_not_signaled() {
+    let dir = temp_dir();
     let pool = r#"(sleep 2; echo > "$DIR/done") & job=$!
         trap 'wait $job; exit' TERM
         (trap '' TERM; exec sleep 1000) & echo $$$$ $! > "$DIR/$EVENKEEL_EXECUTOR_ID"; while :; do sleep 0.1; done"#;
-    let (_, fleet) = start_with(folder.path(), 1, pool, 60);
+    let (_, fleet) = start_with_grace(dir.path(), 1, pool, 60);
     at_target(&fleet).await;
-    let all = processes(folder.path(), "1-1").await;
-    let asked = Instant::now();
-    end(fleet, Shutdown::Delete).await;
-    assert!(folder.path().join("done").exists(), "its task was killed");
-    all_end(&all).await;
-    let took = asked.elapsed();
+    let all = processes(dir.path(), "1-1").await;
+    let requested_at = Instant::now();
+    shut_down(fleet, Shutdown::Delete).await;
+    assert!(dir.path().join("done").exists(), "its task was killed");
+    wait_for_exit(&all).await;
+    let took = requested_at.elapsed();
     assert!(
         took.as_secs() < 20,
         "who was not asked has no grace: {took:?}"
@@ -284,79 +292,82 @@ async fn who_does_something_about_the_signal_has_it_alone() {
 
 /// The script ends when it is asked to.
 #[tokio::test]
-async fn what_a_script_started_is_killed_after_the_grace() {
-    let folder = folder();
-    let deaf =
+async fn child_of_script_is_killed_after_grace_period() {
+    let dir = temp_dir();
+    let ignores_term =
         "(trap '' TERM; exec sleep 1000) & echo $$$$ $! > \"$DIR/$EVENKEEL_EXECUTOR_ID\"; wait";
-    let (_, fleet) = start_with(folder.path(), 1, deaf, 3);
+    let (_, fleet) = start_with_grace(dir.path(), 1, ignores_term, 3);
     at_target(&fleet).await;
-    let all = processes(folder.path(), "1-1").await;
-    let asked = Instant::now();
-    end(fleet, Shutdown::Delete).await;
-    all_end(&all).await;
-    let took = asked.elapsed();
+    let all = processes(dir.path(), "1-1").await;
+    let requested_at = Instant::now();
+    shut_down(fleet, Shutdown::Delete).await;
+    wait_for_exit(&all).await;
+    let took = requested_at.elapsed();
     assert!((3..10).contains(&took.as_secs()), "{took:?}");
 }
 
 #[tokio::test]
-async fn what_is_left_behind_by_who_ends_itself_is_killed_at_once() {
-    let folder = folder();
-    let leaves = "[ $EVENKEEL_EXECUTOR_ID = 1-1 ] || exec sleep 1000
+async fn orphans_of_exited_executor_are_killed_immediately() {
+    let dir = temp_dir();
+    let script = "[ $EVENKEEL_EXECUTOR_ID = 1-1 ] || exec sleep 1000
         (trap '' TERM; exec sleep 1000) & echo $$$$ $! > \"$DIR/$EVENKEEL_EXECUTOR_ID\"; sleep 0.5; exit 3";
-    let (_, mut fleet) = start_with(folder.path(), 1, leaves, 300);
+    let (_, mut fleet) = start_with_grace(dir.path(), 1, script, 300);
     let exit_code = Some(3);
-    assert_eq!(lost(&mut fleet).await.1, Cause::AppFailed { exit_code });
-    all_end(&processes(folder.path(), "1-1").await).await;
-    end(fleet, Shutdown::Delete).await;
+    assert_eq!(
+        next_lost(&mut fleet).await.1,
+        Cause::AppFailed { exit_code }
+    );
+    wait_for_exit(&processes(dir.path(), "1-1").await).await;
+    shut_down(fleet, Shutdown::Delete).await;
 }
 
 #[tokio::test]
-async fn who_has_no_grace_is_killed_at_once() {
-    let folder = folder();
-    let (_, fleet) = start_with(folder.path(), 1, WORKER, 0);
+async fn zero_grace_period_kills_immediately() {
+    let dir = temp_dir();
+    let (_, fleet) = start_with_grace(dir.path(), 1, WORKER, 0);
     at_target(&fleet).await;
-    let all = processes(folder.path(), "1-1").await;
-    end(fleet, Shutdown::Delete).await;
-    all_end(&all).await;
+    let all = processes(dir.path(), "1-1").await;
+    shut_down(fleet, Shutdown::Delete).await;
+    wait_for_exit(&all).await;
 }
 
 /// It is not taken for one that does well, and has what is left of its grace.
 #[tokio::test]
-async fn who_is_being_deleted_still_is_for_the_next_driver() {
-    let folder = folder();
-    let deaf = "[ $EVENKEEL_EXECUTOR_ID != 1-1 ] || trap '' TERM; sleep 1000 & echo $$$$ $! > \"$DIR/$EVENKEEL_EXECUTOR_ID\"; while :; do wait; done";
-    let path = folder.path().to_owned();
+async fn deletion_continues_under_next_driver() {
+    let dir = temp_dir();
+    let ignores_term = "[ $EVENKEEL_EXECUTOR_ID != 1-1 ] || trap '' TERM; sleep 1000 & echo $$$$ $! > \"$DIR/$EVENKEEL_EXECUTOR_ID\"; while :; do wait; done";
+    let path = dir.path().to_owned();
     let first = async move {
-        let (_, fleet) = start_with(&path, 2, deaf, 8);
+        let (_, fleet) = start_with_grace(&path, 2, ignores_term, 8);
         at_target(&fleet).await;
-        let leaves = processes(&path, "1-1").await;
+        let terminating = processes(&path, "1-1").await;
         let stays = processes(&path, "1-2").await;
-        let asked = Instant::now();
+        let requested_at = Instant::now();
         fleet.handle.kill([ExecutorId::new(1, 1)]).expect("runs");
         while !path.join("state/pods/demo-exec-1-1/ends-by").exists() {
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
-        end(fleet, Shutdown::Leave).await;
-        (leaves, stays, asked)
+        shut_down(fleet, Shutdown::Leave).await;
+        (terminating, stays, requested_at)
     };
     // With its runtime goes all that it had in mind.
     let runtime = tokio::runtime::Runtime::new().expect("a runtime");
-    let (leaves, stays, asked) = runtime.spawn(first).await.expect("no panic");
+    let (terminating, stays, requested_at) = runtime.spawn(first).await.expect("no panic");
     runtime.shutdown_background();
 
-    let (_, fleet) = start_with(folder.path(), 2, deaf, 8);
-    all_end(&leaves).await;
-    let took = asked.elapsed();
+    let (_, fleet) = start_with_grace(dir.path(), 2, ignores_term, 8);
+    wait_for_exit(&terminating).await;
+    let took = requested_at.elapsed();
     assert!((7..12).contains(&took.as_secs()), "{took:?}");
     at_target(&fleet).await;
-    assert!(stays.iter().all(lives));
-    end(fleet, Shutdown::Delete).await;
+    assert!(stays.iter().all(is_alive));
+    shut_down(fleet, Shutdown::Delete).await;
 }
 
 #[tokio::test]
-async fn a_lease_is_renewed_though_it_can_not_be_written_down() {
-    let folder = folder();
-    let cluster = ProcessCluster::open(folder.path(), "demo").expect("a folder");
+async fn lease_renewal_survives_write_failure() {
+    let dir = temp_dir();
+    let cluster = ProcessCluster::open(dir.path(), "demo").expect("a folder");
     let mut spec = LeaseSpec {
         holder: Some("me".to_owned()),
         transitions: 1,
@@ -367,7 +378,7 @@ async fn a_lease_is_renewed_though_it_can_not_be_written_down() {
     };
     let taken = cluster.lease(LeaseRequest::Create(spec.clone())).await;
     let taken = taken.expect("taken").expect("there");
-    fs::create_dir(folder.path().join("lease-demo.new")).expect("in the way");
+    fs::create_dir(dir.path().join("lease-demo.new")).expect("in the way");
     spec.renewed = Some(Timestamp::UNIX_EPOCH);
     let replace = |lease: &Lease, spec: &LeaseSpec| LeaseRequest::Replace {
         uid: lease.uid.clone(),
@@ -384,121 +395,113 @@ async fn a_lease_is_renewed_though_it_can_not_be_written_down() {
 }
 
 #[tokio::test]
-async fn the_next_driver_adopts_what_the_last_one_left() {
-    let folder = folder();
-    let (_, fleet) = start(folder.path(), 2, WORKER);
+async fn next_driver_adopts_running_processes() {
+    let dir = temp_dir();
+    let (_, fleet) = start(dir.path(), 2, WORKER);
     at_target(&fleet).await;
-    let first = processes(folder.path(), "1-1").await;
-    let second = processes(folder.path(), "1-2").await;
-    end(fleet, Shutdown::Leave).await;
+    let first = processes(dir.path(), "1-1").await;
+    let second = processes(dir.path(), "1-2").await;
+    shut_down(fleet, Shutdown::Leave).await;
 
-    let (_, mut fleet) = start(folder.path(), 2, WORKER);
+    let (_, mut fleet) = start(dir.path(), 2, WORKER);
     at_target(&fleet).await;
-    assert!(first.iter().chain(&second).all(lives));
+    assert!(first.iter().chain(&second).all(is_alive));
     // What becomes of them is seen, though they are no children of this driver.
     kill_process(first[0], Signal::KILL).expect("ours");
-    let (executor, cause, _) = lost(&mut fleet).await;
+    let (executor, cause, _) = next_lost(&mut fleet).await;
     assert_eq!(executor.to_string(), "1-1");
     let exit_code = Some(137);
     assert_eq!(cause, Cause::AppFailed { exit_code });
-    all_end(&first).await;
+    wait_for_exit(&first).await;
     at_target(&fleet).await;
-    let third = processes(folder.path(), "2-1").await;
-    end(fleet, Shutdown::Delete).await;
-    all_end(&[second, third].concat()).await;
+    let third = processes(dir.path(), "2-1").await;
+    shut_down(fleet, Shutdown::Delete).await;
+    wait_for_exit(&[second, third].concat()).await;
 }
 
 #[tokio::test]
-async fn who_runs_is_adopted_though_it_could_not_be_started_any_more() {
-    let folder = folder();
-    let begins_in = folder.path().join("work");
-    fs::create_dir(&begins_in).expect("made");
-    let start = || {
-        start_of(
-            folder.path(),
-            1,
-            WORKER,
-            1,
-            json!({"workingDir": begins_in}),
-        )
-    };
+async fn running_executor_is_adopted_even_if_it_could_not_restart() {
+    let dir = temp_dir();
+    let work_dir = dir.path().join("work");
+    fs::create_dir(&work_dir).expect("made");
+    let start = || start_with_container(dir.path(), 1, WORKER, 1, json!({"workingDir": work_dir}));
     let (_, fleet) = start();
     at_target(&fleet).await;
-    let own = processes(folder.path(), "1-1").await;
-    end(fleet, Shutdown::Leave).await;
-    fs::remove_dir(&begins_in).expect("it is there");
+    let pids = processes(dir.path(), "1-1").await;
+    shut_down(fleet, Shutdown::Leave).await;
+    fs::remove_dir(&work_dir).expect("it is there");
     let (_, fleet) = start();
     at_target(&fleet).await;
-    end(fleet, Shutdown::Delete).await;
-    all_end(&own).await;
+    shut_down(fleet, Shutdown::Delete).await;
+    wait_for_exit(&pids).await;
 }
 
 #[tokio::test]
-async fn what_the_machine_lacks_is_waited_for() {
-    let folder = folder();
-    let begins_in = folder.path().join("work");
-    let container = json!({"workingDir": begins_in});
-    let (_, mut fleet) = start_of(folder.path(), 2, WORKER, 1, container);
+async fn missing_working_directory_keeps_executors_pending() {
+    let dir = temp_dir();
+    let work_dir = dir.path().join("work");
+    let container = json!({"workingDir": work_dir});
+    let (_, mut fleet) = start_with_container(dir.path(), 2, WORKER, 1, container);
     let mut status = fleet.handle.status();
-    let waits = status.wait_for(|it| {
-        let unmet = &it.groups["a"].unmet;
+    let waiting = status.wait_for(|status| {
+        let unmet = &status.groups["a"].unmet;
         unmet
             .get(&Unmet::WaitingForSchedule)
-            .is_some_and(|it| it.executors == 2)
+            .is_some_and(|unmet| unmet.executors == 2)
     });
-    let waits = tokio::time::timeout(PATIENCE, waits).await;
+    let waiting = tokio::time::timeout(TIMEOUT, waiting).await;
     assert_eq!(
-        waits.expect("in time").expect("it runs").groups["a"].failures,
+        waiting.expect("in time").expect("it runs").groups["a"].failures,
         0
     );
-    fs::create_dir(&begins_in).expect("made");
+    fs::create_dir(&work_dir).expect("made");
     at_target(&fleet).await;
     while let Some(event) = fleet.events.try_recv() {
-        let lost = matches!(event, Event::Notice(Notice::Lost { .. }));
-        assert!(!lost, "{event:?}");
+        let next_lost = matches!(event, Event::Notice(Notice::Lost { .. }));
+        assert!(!next_lost, "{event:?}");
     }
-    end(fleet, Shutdown::Delete).await;
+    shut_down(fleet, Shutdown::Delete).await;
 }
 
 /// By a cleaner, or by hand: while a driver lives, and while none does.
 #[tokio::test]
-async fn who_removes_the_state_takes_no_executor_with_it() {
-    let folder = folder();
-    let state = folder.path().join("state");
-    let (_, fleet) = start(folder.path(), 2, WORKER);
+async fn removing_state_directory_loses_no_executor() {
+    let dir = temp_dir();
+    let state = dir.path().join("state");
+    let (_, fleet) = start(dir.path(), 2, WORKER);
     at_target(&fleet).await;
-    let first = processes(folder.path(), "1-1").await;
-    let second = processes(folder.path(), "1-2").await;
+    let first = processes(dir.path(), "1-1").await;
+    let second = processes(dir.path(), "1-2").await;
     fs::remove_dir_all(&state).expect("there");
-    let (_, other) = start(folder.path(), 2, WORKER);
+    let (_, other) = start(dir.path(), 2, WORKER);
     tokio::time::sleep(Duration::from_secs(3)).await;
     let status = other.handle.status().borrow().clone();
-    let waits = status.groups["a"].unmet.contains_key(&Unmet::NoLease);
-    assert!(waits, "{status:#?}");
+    let waiting = status.groups["a"].unmet.contains_key(&Unmet::NoLease);
+    assert!(waiting, "{status:#?}");
     assert!(state.join("pods/demo-exec-1-1/process").exists());
-    end(other, Shutdown::Leave).await;
-    end(fleet, Shutdown::Leave).await;
+    shut_down(other, Shutdown::Leave).await;
+    shut_down(fleet, Shutdown::Leave).await;
 
     fs::remove_dir_all(&state).expect("there");
     kill_process(second[0], Signal::KILL).expect("ours");
-    all_end(&second).await;
-    let (_, fleet) = start(folder.path(), 2, WORKER);
+    wait_for_exit(&second).await;
+    let (_, fleet) = start(dir.path(), 2, WORKER);
     at_target(&fleet).await;
-    let third = processes(folder.path(), "2-1").await;
-    assert!(first.iter().all(lives));
-    end(fleet, Shutdown::Delete).await;
-    all_end(&[first, third].concat()).await;
+    let third = processes(dir.path(), "2-1").await;
+    assert!(first.iter().all(is_alive));
+    shut_down(fleet, Shutdown::Delete).await;
+    wait_for_exit(&[first, third].concat()).await;
 }
 
 /// What stands there says which processes to end.
 #[tokio::test]
-async fn a_folder_of_another_account_is_refused() {
-    let folder = folder();
-    let state = folder.path().join("state");
+async fn state_directory_of_another_user_is_rejected() {
+    let dir = temp_dir();
+    let state = dir.path().join("state");
     let open = || ProcessCluster::open(&state, "demo");
     drop(open().expect("it is ours"));
-    for strange in [state.join("pods"), state.clone()] {
-        if std::os::unix::fs::chown(&strange, Some(65_534), None).is_err() {
+    for path in [state.join("pods"), state.clone()] {
+        if std::os::unix::fs::chown(&path, Some(65_534), None).is_err() {
             return eprintln!("SKIPPED: only root can give a folder away");
         }
         let error = open().expect_err("another's").to_string();
@@ -507,7 +510,7 @@ async fn a_folder_of_another_account_is_refused() {
 }
 
 /// As version 0.1 stood over a program.
-const OVERSEER_0_1: &str = r#"
+const SUPERVISOR_0_1: &str = r#"
 read -r _ || exit 0
 ended=$1
 shift
@@ -523,8 +526,8 @@ end_others
 fn start_as_0_1(pod: &Path, dir: &Path, script: &str) -> std::process::Child {
     fs::create_dir_all(pod).expect("made");
     let log = fs::File::create(pod.join("log")).expect("made");
-    let mut overseer = std::process::Command::new("/bin/sh")
-        .args(["-c", OVERSEER_0_1, "evenkeel"])
+    let mut supervisor = std::process::Command::new("/bin/sh")
+        .args(["-c", SUPERVISOR_0_1, "evenkeel"])
         .arg(pod.join("ended"))
         .args(["sh", "-c", script])
         .env("DIR", dir)
@@ -534,79 +537,79 @@ fn start_as_0_1(pod: &Path, dir: &Path, script: &str) -> std::process::Child {
         .stderr(log)
         .spawn()
         .expect("it starts");
-    let begin = overseer.stdin.take();
+    let begin = supervisor.stdin.take();
     drop(begin.map(|mut begin| std::io::Write::write_all(&mut begin, b"\n")));
-    overseer
+    supervisor
 }
 
 /// Its overseer can't tell which pod it was.
 #[tokio::test]
-async fn what_version_0_1_started_is_not_doubled_when_its_state_is_lost() {
-    let folder = folder();
-    let pod = folder.path().join("state/pods/demo-exec-1-1");
-    let works =
+async fn version_0_1_process_is_not_duplicated_after_state_loss() {
+    let dir = temp_dir();
+    let pod = dir.path().join("state/pods/demo-exec-1-1");
+    let script =
         r#"trap 'echo > "$DIR/done"; exit' TERM; echo > "$DIR/begun"; while :; do sleep 0.1; done"#;
-    let mut overseer = start_as_0_1(&pod, folder.path(), works);
-    while !folder.path().join("begun").exists() {
+    let mut supervisor = start_as_0_1(&pod, dir.path(), script);
+    while !dir.path().join("begun").exists() {
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
-    fs::remove_dir_all(folder.path().join("state")).expect("there");
-    let (_, fleet) = start(folder.path(), 1, WORKER);
+    fs::remove_dir_all(dir.path().join("state")).expect("there");
+    let (_, fleet) = start(dir.path(), 1, WORKER);
     at_target(&fleet).await;
-    let pid = i32::try_from(overseer.id()).ok().and_then(Pid::from_raw);
-    all_end(&[pid.expect("a process")]).await;
-    drop(overseer.wait());
-    assert!(folder.path().join("done").exists(), "it was not asked");
-    end(fleet, Shutdown::Delete).await;
+    let pid = i32::try_from(supervisor.id()).ok().and_then(Pid::from_raw);
+    wait_for_exit(&[pid.expect("a process")]).await;
+    drop(supervisor.wait());
+    assert!(dir.path().join("done").exists(), "it was not asked");
+    shut_down(fleet, Shutdown::Delete).await;
 }
 
 #[tokio::test]
-async fn what_version_0_1_started_is_adopted() {
-    let folder = folder();
-    let pod = folder.path().join("state/pods/demo-exec-1-1");
+async fn version_0_1_process_is_adopted() {
+    let dir = temp_dir();
+    let pod = dir.path().join("state/pods/demo-exec-1-1");
     let script =
         r#"echo of old; while [ ! -e "$DIR/end" ]; do sleep 0.1; done; echo last words; exit 3"#;
-    let (_, fleet) = start(folder.path(), 1, script);
+    let (_, fleet) = start(dir.path(), 1, script);
     at_target(&fleet).await;
     let manifest = fs::read_to_string(pod.join("pod.json")).expect("written");
     let process = fs::read_to_string(pod.join("process")).expect("written");
-    let lease = folder.path().join("state/lease-demo.json");
-    end(fleet, Shutdown::Delete).await;
+    let lease = dir.path().join("state/lease-demo.json");
+    shut_down(fleet, Shutdown::Delete).await;
 
-    let mut overseer = start_as_0_1(&pod, folder.path(), script);
+    let mut supervisor = start_as_0_1(&pod, dir.path(), script);
     fs::write(pod.join("pod.json"), manifest).expect("written");
-    let stat = fs::read_to_string(format!("/proc/{}/stat", overseer.id())).expect("it runs");
+    let stat = fs::read_to_string(format!("/proc/{}/stat", supervisor.id())).expect("it runs");
     let mut process: Value = serde_json::from_str(&process).expect("JSON");
-    process["pid"] = overseer.id().into();
+    process["pid"] = supervisor.id().into();
     process["start"] = stat.split(' ').nth(21).into();
     process.as_object_mut().expect("a map").remove("born");
     fs::write(pod.join("process"), process.to_string()).expect("written");
     drop(fs::remove_file(lease));
 
-    let (cluster, mut fleet) = start(folder.path(), 1, script);
+    let (cluster, mut fleet) = start(dir.path(), 1, script);
     at_target(&fleet).await;
     let pods = cluster.store().world(|world| world.pods().count());
     assert_eq!(pods, 1, "it is not doubled");
     let log = cluster.log_tail("demo-exec-1-1").await;
     assert_eq!(log.as_deref(), Some("of old"));
-    fs::write(folder.path().join("end"), "").expect("written");
-    let (executor, cause, message) = lost(&mut fleet).await;
+    fs::write(dir.path().join("end"), "").expect("written");
+    let (executor, cause, message) = next_lost(&mut fleet).await;
     let exit_code = Some(3);
     assert_eq!(
         (executor.to_string().as_str(), cause),
         ("1-1", Cause::AppFailed { exit_code })
     );
     assert_eq!(message.as_deref(), Some("of old\nlast words"));
-    drop(overseer.wait());
-    end(fleet, Shutdown::Delete).await;
+    drop(supervisor.wait());
+    shut_down(fleet, Shutdown::Delete).await;
 }
 
 /// What an adopted executor has started does not outlive it, though the one that stood over it was killed.
 #[tokio::test]
-async fn whose_overseer_is_killed_is_killed_too() {
-    let folder = folder();
-    let overseer = |executor: &str| {
-        let path = folder
+async fn executor_is_killed_when_its_supervisor_dies() {
+    let dir = temp_dir();
+    let supervisor = |executor: &str| {
+        let path = dir
             .path()
             .join(format!("state/pods/demo-exec-{executor}/process"));
         let process: serde_json::Value =
@@ -616,68 +619,68 @@ async fn whose_overseer_is_killed_is_killed_too() {
             .and_then(|pid| i32::try_from(pid).ok());
         pid.and_then(Pid::from_raw).expect("a process")
     };
-    let (_, fleet) = start(folder.path(), 2, WORKER);
+    let (_, fleet) = start(dir.path(), 2, WORKER);
     at_target(&fleet).await;
-    let first = processes(folder.path(), "1-1").await;
-    let second = processes(folder.path(), "1-2").await;
-    end(fleet, Shutdown::Leave).await;
+    let first = processes(dir.path(), "1-1").await;
+    let second = processes(dir.path(), "1-2").await;
+    shut_down(fleet, Shutdown::Leave).await;
     // One while no driver is there, the other when it is adopted.
-    kill_process(overseer("1-1"), Signal::KILL).expect("ours");
-    all_end(&[overseer("1-1")]).await;
-    let (_, mut fleet) = start(folder.path(), 2, WORKER);
-    all_end(&first).await;
+    kill_process(supervisor("1-1"), Signal::KILL).expect("ours");
+    wait_for_exit(&[supervisor("1-1")]).await;
+    let (_, mut fleet) = start(dir.path(), 2, WORKER);
+    wait_for_exit(&first).await;
     at_target(&fleet).await;
-    kill_process(overseer("1-2"), Signal::KILL).expect("ours");
-    while lost(&mut fleet).await.0.to_string() != "1-2" {}
-    all_end(&second).await;
-    end(fleet, Shutdown::Delete).await;
+    kill_process(supervisor("1-2"), Signal::KILL).expect("ours");
+    while next_lost(&mut fleet).await.0.to_string() != "1-2" {}
+    wait_for_exit(&second).await;
+    shut_down(fleet, Shutdown::Delete).await;
 }
 
 /// After a boot the numbers of processes are given out anew. (That of a group without its leader says least of all.)
 #[tokio::test]
-async fn nobody_is_taken_for_a_process_of_another_boot() {
-    let folder = folder();
-    let (_, fleet) = start(folder.path(), 1, WORKER);
+async fn pid_from_another_boot_is_not_adopted() {
+    let dir = temp_dir();
+    let (_, fleet) = start(dir.path(), 1, WORKER);
     at_target(&fleet).await;
-    let own = processes(folder.path(), "1-1").await;
-    end(fleet, Shutdown::Leave).await;
-    let stranger = std::process::Command::new("sh")
+    let pids = processes(dir.path(), "1-1").await;
+    shut_down(fleet, Shutdown::Leave).await;
+    let unrelated = std::process::Command::new("sh")
         .args(["-c", "sleep 1000 >/dev/null 2>&1 & echo $!"])
         .process_group(0)
         .stdout(std::process::Stdio::piped())
         .spawn()
         .expect("it starts");
-    let leader = stranger.id();
-    let output = stranger.wait_with_output().expect("it ends");
+    let leader = unrelated.id();
+    let output = unrelated.wait_with_output().expect("it ends");
     let text = String::from_utf8_lossy(&output.stdout);
     let member = Pid::from_raw(text.trim().parse().expect("a number")).expect("a process");
 
-    let path = folder.path().join("state/pods/demo-exec-1-1/process");
+    let path = dir.path().join("state/pods/demo-exec-1-1/process");
     let written = fs::read_to_string(&path).expect("written");
     let mut process: serde_json::Value = serde_json::from_str(&written).expect("JSON");
     process["machine"] = json!("this:but before");
     process["pid"] = json!(leader);
     fs::write(&path, process.to_string()).expect("written");
-    let (_, fleet) = start(folder.path(), 1, WORKER);
+    let (_, fleet) = start(dir.path(), 1, WORKER);
     at_target(&fleet).await;
-    processes(folder.path(), "2-1").await;
-    assert!(lives(&member), "a stranger's");
-    end(fleet, Shutdown::Delete).await;
+    processes(dir.path(), "2-1").await;
+    assert!(is_alive(&member), "a stranger's");
+    shut_down(fleet, Shutdown::Delete).await;
     kill_process(member, Signal::KILL).expect("ours");
     // With it goes what it started.
-    kill_process(own[0], Signal::KILL).expect("ours");
-    all_end(&own).await;
+    kill_process(pids[0], Signal::KILL).expect("ours");
+    wait_for_exit(&pids).await;
 }
 
 /// A laptop gets another name from each network.
 #[tokio::test]
 async fn a_renamed_machine_keeps_its_executors() {
-    let folder = folder();
-    let (_, fleet) = start(folder.path(), 1, WORKER);
+    let dir = temp_dir();
+    let (_, fleet) = start(dir.path(), 1, WORKER);
     at_target(&fleet).await;
-    let own = processes(folder.path(), "1-1").await;
-    end(fleet, Shutdown::Leave).await;
-    let path = folder.path().join("state/pods/demo-exec-1-1/process");
+    let pids = processes(dir.path(), "1-1").await;
+    shut_down(fleet, Shutdown::Leave).await;
+    let path = dir.path().join("state/pods/demo-exec-1-1/process");
     let written = fs::read_to_string(&path).expect("written");
     let mut process: serde_json::Value = serde_json::from_str(&written).expect("JSON");
     let machine = process["machine"].as_str().expect("a machine");
@@ -686,106 +689,109 @@ async fn a_renamed_machine_keeps_its_executors() {
     // As version 0.1 wrote it.
     process.as_object_mut().expect("a map").remove("namespace");
     fs::write(&path, process.to_string()).expect("written");
-    let (_, fleet) = start(folder.path(), 1, WORKER);
+    let (_, fleet) = start(dir.path(), 1, WORKER);
     at_target(&fleet).await;
-    assert_eq!(processes(folder.path(), "1-1").await, own);
-    end(fleet, Shutdown::Delete).await;
-    all_end(&own).await;
+    assert_eq!(processes(dir.path(), "1-1").await, pids);
+    shut_down(fleet, Shutdown::Delete).await;
+    wait_for_exit(&pids).await;
 }
 
 #[tokio::test]
 async fn a_second_driver_waits_for_the_first() {
-    let folder = folder();
-    let (_, first) = start(folder.path(), 1, WORKER);
+    let dir = temp_dir();
+    let (_, first) = start(dir.path(), 1, WORKER);
     at_target(&first).await;
-    let (_, second) = start(folder.path(), 1, WORKER);
+    let (_, second) = start(dir.path(), 1, WORKER);
     tokio::time::sleep(Duration::from_secs(2)).await;
     let status = second.handle.status().borrow().clone();
     assert!(
         status.groups["a"].unmet.contains_key(&Unmet::NoLease),
         "{status:#?}"
     );
-    end(first, Shutdown::Leave).await;
+    shut_down(first, Shutdown::Leave).await;
     at_target(&second).await;
-    let left = fs::read_dir(folder.path().join("state/pods")).expect("a folder");
-    assert_eq!(left.count(), 1);
-    end(second, Shutdown::Delete).await;
+    let remaining = fs::read_dir(dir.path().join("state/pods")).expect("a folder");
+    assert_eq!(remaining.count(), 1);
+    shut_down(second, Shutdown::Delete).await;
 }
 
 /// LIVE-2. The third driver is the first one again, which has seen nothing of the second.
 #[tokio::test]
-async fn fleets_that_share_a_folder_use_no_id_twice() {
-    let folder = folder();
-    let open = || ProcessCluster::open(&folder.path().join("state"), "demo").expect("a folder");
+async fn fleets_sharing_a_directory_never_reuse_ids() {
+    let dir = temp_dir();
+    let open = || ProcessCluster::open(&dir.path().join("state"), "demo").expect("a folder");
     let (first, second) = (open(), open());
     for (nth, cluster) in (1..).zip([&first, &second, &first]) {
         let clusters = [cluster.clone(), cluster.for_fleet("other")];
-        let start =
-            |of: &ProcessCluster| start_on(of, folder.path(), nth, "sleep 1000", 1, json!({}));
+        let start = |cluster: &ProcessCluster| {
+            start_on(cluster, dir.path(), nth, "sleep 1000", 1, json!({}))
+        };
         let fleets = clusters.each_ref().map(start);
         for (fleet, cluster) in fleets.iter().zip(&clusters) {
             at_target(fleet).await;
             let newest = ExecutorId::new(u32::try_from(nth).expect("small"), 1);
             let pod = newest.pod_name(cluster.fleet());
-            let is_there = cluster.store().world(|world| world.pod(&pod).is_some());
-            assert!(is_there, "{pod}");
+            let exists = cluster.store().world(|world| world.pod(&pod).is_some());
+            assert!(exists, "{pod}");
         }
-        let how = match nth {
+        let mode = match nth {
             3 => Shutdown::Delete,
             _ => Shutdown::Leave,
         };
         for fleet in fleets {
-            end(fleet, how).await;
+            shut_down(fleet, mode).await;
         }
     }
 }
 
 #[tokio::test]
-async fn who_waits_for_a_folder_is_told_so() {
-    let folder = folder();
-    let (_, first) = start(folder.path(), 1, WORKER);
+async fn waiting_for_state_directory_emits_warning() {
+    let dir = temp_dir();
+    let (_, first) = start(dir.path(), 1, WORKER);
     at_target(&first).await;
-    let state = folder.path().join("state");
+    let state = dir.path().join("state");
     let other = ProcessCluster::open(&state, "other").expect("a folder");
-    let mut second = start_on(&other, folder.path(), 1, WORKER, 1, json!({}));
-    let told = async {
+    let mut second = start_on(&other, dir.path(), 1, WORKER, 1, json!({}));
+    let warning = async {
         loop {
-            if let Event::Trouble(told) = second.events.recv().await.expect("it runs") {
-                return told.to_string();
+            if let Event::Trouble(warning) = second.events.recv().await.expect("it runs") {
+                return warning.to_string();
             }
         }
     };
-    let told = tokio::time::timeout(PATIENCE, told).await.expect("in time");
-    assert!(told.contains(&*state.to_string_lossy()), "{told}");
-    end(first, Shutdown::Delete).await;
+    let warning = tokio::time::timeout(TIMEOUT, warning)
+        .await
+        .expect("in time");
+    assert!(warning.contains(&*state.to_string_lossy()), "{warning}");
+    shut_down(first, Shutdown::Delete).await;
     at_target(&second).await;
-    end(second, Shutdown::Delete).await;
+    shut_down(second, Shutdown::Delete).await;
 }
 
 #[tokio::test]
-async fn who_is_asked_to_end_as_it_begins_does() {
+async fn executor_terminated_during_startup_exits() {
     for _ in 0..5 {
-        let folder = folder();
-        let (_, mut fleet) = start_with(folder.path(), 16, "exec sleep 1000", 300);
+        let dir = temp_dir();
+        let (_, mut fleet) = start_with_grace(dir.path(), 16, "exec sleep 1000", 300);
         while !matches!(
             fleet.events.recv().await.expect("it runs"),
             Event::Notice(Notice::Started { .. })
         ) {}
-        end(fleet, Shutdown::Delete).await;
+        shut_down(fleet, Shutdown::Delete).await;
     }
 }
 
 #[tokio::test]
-async fn they_run_for_an_hour() {
-    let folder = folder();
-    let (_, mut fleet) = start(folder.path(), 2, WORKER);
+async fn executors_survive_an_hour() {
+    let dir = temp_dir();
+    let (_, mut fleet) = start(dir.path(), 2, WORKER);
     at_target(&fleet).await;
     tokio::time::pause();
     tokio::time::sleep(Duration::from_secs(3600)).await;
     tokio::time::resume();
     while let Some(event) = fleet.events.try_recv() {
-        let lost = matches!(event, Event::Notice(Notice::Lost { .. }));
-        assert!(!lost, "{event:?}");
+        let next_lost = matches!(event, Event::Notice(Notice::Lost { .. }));
+        assert!(!next_lost, "{event:?}");
     }
-    end(fleet, Shutdown::Delete).await;
+    shut_down(fleet, Shutdown::Delete).await;
 }

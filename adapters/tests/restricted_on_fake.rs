@@ -1,6 +1,6 @@
 //! Fleets where only pods as Pod Security's `restricted` asks are taken: those that can be made so are.
 
-use crate::on_fake::{as_the_fake, calm, no_engine, template};
+use crate::on_fake::{delegate_to_fake, healthy_cluster, no_engine, template};
 use evenkeel::{
     Event, Fleet, PodTemplate, Running,
     core::{
@@ -26,39 +26,39 @@ use tokio::time::{Instant, sleep};
 struct Enforced {
     fake: FakeCluster,
     /// How long each create takes.
-    takes: Duration,
+    latency: Duration,
     refused: AtomicUsize,
 }
 
-const WORDS: &str =
+const VIOLATION: &str =
     r#"pods "p" is forbidden: violates PodSecurity "restricted:latest": runAsNonRoot != true"#;
 
-as_the_fake!(Enforced, fake, {
+delegate_to_fake!(Enforced, fake, {
     async fn execute(&self, request: Request) -> Outcome {
         if let Request::Create { manifest, .. } = &request {
-            sleep(self.takes).await;
+            sleep(self.latency).await;
             if !manifest.contains(r#""runAsNonRoot":true"#) {
                 self.refused.fetch_add(1, Ordering::SeqCst);
-                return Outcome::Refused(Refusal::Forbidden(WORDS.into()));
+                return Outcome::Refused(Refusal::Forbidden(VIOLATION.into()));
             }
         }
         self.fake.execute(request).await
     }
 });
 
-fn start(takes: Duration, target: u64, template: PodTemplate) -> (Running, Arc<Enforced>) {
-    start_within(Span::seconds(30), takes, target, template)
+fn start(latency: Duration, target: u64, template: PodTemplate) -> (Running, Arc<Enforced>) {
+    start_within(Span::seconds(30), latency, target, template)
 }
 
 fn start_within(
     request_timeout: Span,
-    takes: Duration,
+    latency: Duration,
     target: u64,
     template: PodTemplate,
 ) -> (Running, Arc<Enforced>) {
     let cluster = Arc::new(Enforced {
-        fake: calm(),
-        takes,
+        fake: healthy_cluster(),
+        latency,
         refused: AtomicUsize::new(0),
     });
     let mut config = no_engine();
@@ -80,43 +80,43 @@ fn ordinary() -> PodTemplate {
 }
 
 /// How often each create was answered, and what was told beside.
-fn heard(fleet: &mut Running) -> (Vec<usize>, Vec<String>) {
-    let (mut answers, mut troubles) = (BTreeMap::new(), Vec::new());
+fn drain_events(fleet: &mut Running) -> (Vec<usize>, Vec<String>) {
+    let (mut results, mut warnings) = (BTreeMap::new(), Vec::new());
     while let Some(event) = fleet.events.try_recv() {
         match event {
             Event::Action {
                 id,
                 action: Action::Create { .. },
             } => {
-                answers.insert(id, 0);
+                results.insert(id, 0);
             }
             Event::Answer { id, .. } => {
-                answers.entry(id).and_modify(|count| *count += 1);
+                results.entry(id).and_modify(|count| *count += 1);
             }
-            Event::Trouble(trouble) => troubles.push(trouble.to_string()),
+            Event::Trouble(warning) => warnings.push(warning.to_string()),
             _ => {}
         }
     }
-    (answers.into_values().collect(), troubles)
+    (results.into_values().collect(), warnings)
 }
 
 #[tokio::test(start_paused = true)]
-async fn ordinary_pods_are_made_restricted_by_themselves() {
+async fn generated_pods_are_restricted_automatically() {
     let (mut fleet, cluster) = start(Duration::from_millis(10), 40, ordinary());
-    let there = fleet.handle.wait_until_at_target().await;
-    let status = there.expect("gets there");
+    let reached = fleet.handle.wait_until_at_target().await;
+    let status = reached.expect("gets there");
     assert_eq!(status.groups["a"].failures, 0);
-    let (answers, troubles) = heard(&mut fleet);
-    assert_eq!(answers, [1; 40], "each create has its one answer");
-    assert_eq!(troubles.len(), 1, "{troubles:?}");
-    assert!(troubles[0].contains("restricted: true"), "{troubles:?}");
+    let (results, warnings) = drain_events(&mut fleet);
+    assert_eq!(results, [1; 40], "each create has its one answer");
+    assert_eq!(warnings.len(), 1, "{warnings:?}");
+    assert!(warnings[0].contains("restricted: true"), "{warnings:?}");
     // Those that were under way when the first was refused (GROW-4), and none after.
     assert_eq!(cluster.refused.load(Ordering::SeqCst), 8);
 }
 
 /// What the first create is answered, and after how long.
-async fn first_answer(takes: Duration, request_timeout: Span) -> (Outcome, Duration) {
-    let (mut fleet, _) = start_within(request_timeout, takes, 1, ordinary());
+async fn first_outcome(latency: Duration, request_timeout: Span) -> (Outcome, Duration) {
+    let (mut fleet, _) = start_within(request_timeout, latency, 1, ordinary());
     let mut began = Instant::now();
     loop {
         match fleet.events.recv().await.expect("it runs") {
@@ -128,18 +128,18 @@ async fn first_answer(takes: Duration, request_timeout: Span) -> (Outcome, Durat
 }
 
 #[tokio::test(start_paused = true)]
-async fn both_tries_are_within_the_one_requests_time() {
-    let (outcome, took) = first_answer(Duration::from_secs(6), Span::seconds(10)).await;
+async fn both_attempts_share_one_request_timeout() {
+    let (outcome, took) = first_outcome(Duration::from_secs(6), Span::seconds(10)).await;
     assert_eq!(outcome, Outcome::Unclear(Failure::TimedOut));
     assert_eq!(took.as_secs(), 10);
     // The second does not begin when the effect may not any more (LIVE-1).
-    let (outcome, took) = first_answer(Duration::from_secs(20), Span::seconds(30)).await;
+    let (outcome, took) = first_outcome(Duration::from_secs(20), Span::seconds(30)).await;
     assert_eq!(outcome, Outcome::Refused(Refusal::TooLate));
     assert_eq!(took.as_secs(), 20);
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_template_of_the_users_is_refused_as_it_is() {
+async fn user_template_is_rejected_without_adjustment() {
     let (mut fleet, cluster) = start(Duration::from_millis(10), 1, template());
     loop {
         let event = fleet.events.recv().await.expect("it runs");
@@ -149,5 +149,5 @@ async fn a_template_of_the_users_is_refused_as_it_is() {
         }
     }
     assert_eq!(cluster.refused.load(Ordering::SeqCst), 1);
-    assert_eq!(heard(&mut fleet).1, [""; 0]);
+    assert_eq!(drain_events(&mut fleet).1, [""; 0]);
 }

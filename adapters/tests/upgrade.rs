@@ -12,7 +12,7 @@ use jiff::Timestamp;
 use serde_json::{Value, json};
 use std::{collections::BTreeMap, time::Duration};
 
-const LEFT: &str = include_str!("left-by/0.1.json");
+const STATE_0_1: &str = include_str!("left-by/0.1.json");
 const LEASE: &str = "evenkeel-demo";
 /// When the lease in the file was written. The failure was a second before.
 const WRITTEN: &str = "2026-12-17T12:00:00Z";
@@ -25,16 +25,16 @@ fn start(cluster: &FakeCluster, target: u64) -> Running {
 async fn at_target(fleet: &mut Running) -> usize {
     let mut adopted = 0;
     let handle = fleet.handle.clone();
-    let mut there = std::pin::pin!(handle.wait_until_at_target());
+    let mut reached = std::pin::pin!(handle.wait_until_at_target());
     loop {
         tokio::select! {
-            status = &mut there => {
+            status = &mut reached => {
                 status.expect("gets there");
                 return adopted;
             }
             event = fleet.events.recv() => {
-                if let Some(Event::Notice(Notice::Started { executor, adopted: was, .. })) = event {
-                    adopted += usize::from(was);
+                if let Some(Event::Notice(Notice::Started { executor, adopted: is_adopted, .. })) = event {
+                    adopted += usize::from(is_adopted);
                     handle.registered(executor).expect("runs");
                 }
             }
@@ -43,7 +43,7 @@ async fn at_target(fleet: &mut Running) -> usize {
 }
 
 /// What a fleet has left: the labels of its pods, and its lease's memory.
-fn left(cluster: &FakeCluster) -> Value {
+fn stored_state(cluster: &FakeCluster) -> Value {
     cluster.world(|world| {
         let pods: BTreeMap<String, Value> = world
             .pods()
@@ -68,8 +68,8 @@ fn left(cluster: &FakeCluster) -> Value {
 }
 
 #[tokio::test(start_paused = true)]
-async fn this_version_leaves_what_version_0_1_did() {
-    let cluster = on_fake::calm();
+async fn stored_state_matches_version_0_1() {
+    let cluster = on_fake::healthy_cluster();
     let mut fleet = start(&cluster, 2);
     at_target(&mut fleet).await;
     let first = fleet.handle.status().borrow().clone();
@@ -83,15 +83,15 @@ async fn this_version_leaves_what_version_0_1_did() {
     at_target(&mut fleet).await;
     // Its lease is written every five seconds.
     tokio::time::sleep(Duration::from_secs(10)).await;
-    let expected: Value = serde_json::from_str(LEFT).expect("JSON");
-    let left = left(&cluster);
-    assert_eq!(left, expected, "\n{left:#}");
+    let expected: Value = serde_json::from_str(STATE_0_1).expect("JSON");
+    let actual = stored_state(&cluster);
+    assert_eq!(actual, expected, "\n{actual:#}");
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_version_0_1_left_is_taken_over() {
-    let cluster = on_fake::calm();
-    let expected: Value = serde_json::from_str(LEFT).expect("JSON");
+async fn state_of_version_0_1_is_adopted() {
+    let cluster = on_fake::healthy_cluster();
+    let expected: Value = serde_json::from_str(STATE_0_1).expect("JSON");
     cluster.world(|world| {
         let mut api = world.api("version 0.1");
         for (name, labels) in expected["pods"].as_object().expect("pods") {
@@ -120,5 +120,5 @@ async fn what_version_0_1_left_is_taken_over() {
     let names: Vec<_> =
         cluster.world(|world| world.pods().map(|pod| pod.metadata.name.clone()).collect());
     assert_eq!(names, ["demo-exec-1-2", "demo-exec-1-3", "demo-exec-2-1"]);
-    on_fake::end(&mut fleet, Shutdown::Delete).await;
+    on_fake::shut_down(&mut fleet, Shutdown::Delete).await;
 }

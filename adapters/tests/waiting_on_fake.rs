@@ -1,6 +1,6 @@
 //! Fleets whose executors wait, for room or behind a gate (GROW-6), or end too soon (FAIL-2), on the fake.
 
-use crate::on_fake::{calm, no_engine, template_of, worker};
+use crate::on_fake::{healthy_cluster, no_engine, template_of, worker};
 use evenkeel::{
     Event, Fleet, Running,
     core::{
@@ -20,7 +20,7 @@ fn start(cluster: &FakeCluster, spec: Value) -> Running {
 }
 
 /// The one group waits for that, in these words; nobody was given up, and nobody was made anew.
-async fn waits(fleet: &mut Running, cluster: &FakeCluster, says: &str) {
+async fn assert_pending(fleet: &mut Running, cluster: &FakeCluster, expected: &str) {
     let status = fleet.handle.status().borrow().clone();
     let group = &status.groups["a"];
     assert_eq!((group.counting, group.failures), (3, 0));
@@ -30,9 +30,9 @@ async fn waits(fleet: &mut Running, cluster: &FakeCluster, says: &str) {
         assert!(names.all(|name| ["1", "2", "3"].contains(&&name[name.len() - 1..])));
     });
     let reasons = fleet.handle.reasons().await.expect("runs");
-    let said = &reasons["a"][&Unmet::WaitingForSchedule];
-    assert_eq!(said.len(), 1, "{said:?}");
-    assert_eq!((said[0].executors, &*said[0].says), (3, says));
+    let reported = &reasons["a"][&Unmet::WaitingForSchedule];
+    assert_eq!(reported.len(), 1, "{reported:?}");
+    assert_eq!((reported[0].executors, &*reported[0].says), (3, expected));
 }
 
 async fn reaches_target(fleet: &Running) {
@@ -43,38 +43,38 @@ async fn reaches_target(fleet: &Running) {
 
 #[tokio::test(start_paused = true)]
 async fn a_full_cluster_is_waited_for() {
-    let cluster = calm();
+    let cluster = healthy_cluster();
     cluster.world(|world| world.set_crowded(true));
     let mut fleet = start(&cluster, worker());
     sleep(Duration::from_secs(1200)).await;
-    let says = "no node fits: 0/10 nodes are available: 10 Insufficient cpu";
-    waits(&mut fleet, &cluster, says).await;
+    let expected = "no node fits: 0/10 nodes are available: 10 Insufficient cpu";
+    assert_pending(&mut fleet, &cluster, expected).await;
     cluster.world(|world| world.set_crowded(false));
     reaches_target(&fleet).await;
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_gate_is_waited_for() {
-    let cluster = calm();
+    let cluster = healthy_cluster();
     let mut spec = worker();
     spec["schedulingGates"] = json!([{"name": "example.org/queue"}]);
     let mut fleet = start(&cluster, spec);
     sleep(Duration::from_secs(1200)).await;
-    waits(&mut fleet, &cluster, "queued behind a scheduling gate").await;
+    assert_pending(&mut fleet, &cluster, "queued behind a scheduling gate").await;
     assert_eq!(fleet.handle.queued()["a"], 3);
     cluster.world(|world| {
-        let names: Vec<String> = world.pods().map(|it| it.metadata.name.clone()).collect();
+        let names: Vec<String> = world.pods().map(|pod| pod.metadata.name.clone()).collect();
         assert!(names.iter().all(|name| world.lift_gates(name)));
     });
     reaches_target(&fleet).await;
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_queue_lets_in_whom_it_has_quota_for() {
-    let cluster = calm();
+async fn queue_admits_pods_within_its_quota() {
+    let cluster = healthy_cluster();
     cluster.world(|world| world.set_queue(Some(2)));
     let fleet = start(&cluster, worker());
-    let stands = async |ready: u64, queued: u64| {
+    let assert_counts = async |ready: u64, queued: u64| {
         sleep(Duration::from_secs(60)).await;
         let status = fleet.handle.status().borrow().clone();
         let group = &status.groups["a"];
@@ -82,12 +82,12 @@ async fn a_queue_lets_in_whom_it_has_quota_for() {
         assert_eq!((group.serving, now.unwrap_or(0)), (ready, queued));
         assert_eq!(group.failures, 0);
     };
-    stands(2, 1).await;
+    assert_counts(2, 1).await;
     // Who is stopped for that comes back, as the last one.
     cluster.world(|world| world.set_queue(Some(1)));
-    stands(1, 2).await;
+    assert_counts(1, 2).await;
     fleet.handle.scale("a", 1).expect("it runs");
-    stands(1, 0).await;
+    assert_counts(1, 0).await;
     cluster.world(|world| {
         assert_eq!(
             world.pods().count(),
@@ -101,19 +101,19 @@ async fn a_queue_lets_in_whom_it_has_quota_for() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_rule_that_no_node_meets_is_told() {
-    let cluster = calm();
+async fn unsatisfiable_node_selector_is_reported() {
+    let cluster = healthy_cluster();
     let mut spec = worker();
     spec["nodeSelector"] = json!({"disk": "nvme"});
     let mut fleet = start(&cluster, spec);
     sleep(Duration::from_secs(1200)).await;
-    let says = "no node fits: 0/10 nodes are available: 10 node(s) didn't match Pod's node affinity/selector";
-    waits(&mut fleet, &cluster, says).await;
+    let expected = "no node fits: 0/10 nodes are available: 10 node(s) didn't match Pod's node affinity/selector";
+    assert_pending(&mut fleet, &cluster, expected).await;
 }
 
 #[tokio::test(start_paused = true)]
-async fn workers_without_work_are_made_more_and_more_slowly() {
-    let cluster = calm();
+async fn short_lived_workers_are_recreated_with_backoff() {
+    let cluster = healthy_cluster();
     let mut fleet = start(&cluster, worker());
     let ends = async {
         let mut ended = 0_u32;
@@ -144,6 +144,6 @@ async fn workers_without_work_are_made_more_and_more_slowly() {
     let status = fleet.handle.status().borrow().clone();
     assert_eq!(status.groups["a"].failures, 0);
     let reasons = fleet.handle.reasons().await.expect("runs");
-    let said = &reasons["a"][&Unmet::BackingOff][0].says;
-    assert_eq!(said, "ended with exit code 0 within 60s (short_life)");
+    let reported = &reasons["a"][&Unmet::BackingOff][0].says;
+    assert_eq!(reported, "ended with exit code 0 within 60s (short_life)");
 }

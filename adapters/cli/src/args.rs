@@ -14,7 +14,7 @@ use evenkeel::{
 use std::{net::SocketAddr, path::PathBuf};
 use tracing_subscriber::filter::Targets;
 
-const EXIT: &str = "\
+const EXIT_HELP: &str = "\
 Exit status:
   0    all is well
   1    the fleet was halted or failed, or never at its target until --for was over; a replay differs
@@ -22,7 +22,7 @@ Exit status:
   3    the cluster, or the fleet that is asked, can't be reached
   130  stopped at once by a second Ctrl-C";
 
-const RUN: &str = "\
+const RUN_HELP: &str = "\
 Examples:
   evenkeel run fleet.yaml                       until Ctrl-C
   evenkeel run fleet.yaml --for 60s             for a minute
@@ -61,7 +61,7 @@ What is shown live and --format json are whole at any level. While a run is show
 
 ";
 
-const VALIDATE: &str = "\
+const VALIDATE_HELP: &str = "\
 Examples:
   evenkeel validate fleet.yaml
   evenkeel validate fleet.yaml --cluster kube   as if it were run there
@@ -72,7 +72,7 @@ made there, and what it says against them are warnings: the exit status is the f
 
 ";
 
-const CONFIG: &str = "\
+const CONFIG_HELP: &str = "\
 Examples:
   evenkeel config                               every key, with its rule, default and meaning
   evenkeel config max_failures                  one key
@@ -82,7 +82,7 @@ Examples:
 
 ";
 
-const IMPORT: &str = "\
+const IMPORT_HELP: &str = "\
 Examples:
   evenkeel import nightly.yaml -o fleet.yaml    a SparkApplication, DaskCluster, RayCluster, Deployment, Job or Pod
   evenkeel import conf/spark-defaults.conf --set spark.executor.instances=50
@@ -103,7 +103,7 @@ Exit status:
   2    wrong usage, a file that describes no executors or can't be read, or a fleet file that is there already
 ";
 
-const SPARK: &str = "\
+const SPARK_HELP: &str = "\
 Examples:
   evenkeel import-spark conf/spark-defaults.conf > fleet.yaml
   evenkeel import-spark conf/spark-defaults.conf --set spark.executor.instances=50 -o fleet.yaml
@@ -118,7 +118,7 @@ Exit status:
   2    wrong usage, settings that can't be read or that Spark would refuse, or a file that is there already
 ";
 
-const REPLAY: &str = "\
+const REPLAY_HELP: &str = "\
 Examples:
   evenkeel run fleet.yaml --for 60s --record flight.jsonl
   evenkeel replay flight.jsonl
@@ -127,7 +127,7 @@ All that went into the controller is put into it again, and what comes out is co
 
 ";
 
-const REPORT: &str = "\
+const REPORT_HELP: &str = "\
 Examples:
   evenkeel run fleet.yaml --for 60s --record flight.jsonl
   evenkeel report flight.jsonl
@@ -137,7 +137,7 @@ at any moment.
 
 ";
 
-const EXPLAIN: &str = "\
+const EXPLAIN_HELP: &str = "\
 Examples:
   evenkeel explain                              the only fleet that runs here
   evenkeel explain demo small                   one group of the fleet demo
@@ -145,7 +145,7 @@ Examples:
 
 ";
 
-const COMPLETIONS: &str = "\
+const COMPLETIONS_HELP: &str = "\
 Examples:
   source <(evenkeel completions bash)
   evenkeel completions fish | source
@@ -153,7 +153,7 @@ Examples:
 
 /// Keeps a fleet of executor pods at the state its engine asks for
 #[derive(Debug, Parser)]
-#[command(name = "evenkeel", version, after_help = EXIT)]
+#[command(name = "evenkeel", version, after_help = EXIT_HELP)]
 pub struct Cli {
     /// What to do.
     #[command(subcommand)]
@@ -189,58 +189,58 @@ pub enum LogFormat {
 #[derive(Debug, Subcommand)]
 pub enum Command {
     /// Run the fleet that a file describes
-    #[command(after_help = format!("{RUN}{EXIT}"))]
+    #[command(after_help = format!("{RUN_HELP}{EXIT_HELP}"))]
     Run(RunArgs),
     /// Check a fleet file, and run nothing
-    #[command(after_help = format!("{VALIDATE}{EXIT}"))]
+    #[command(after_help = format!("{VALIDATE_HELP}{EXIT_HELP}"))]
     Validate(ValidateArgs),
     /// Tell the keys of a fleet file: rule, default and meaning
-    #[command(after_help = format!("{CONFIG}{EXIT}"))]
+    #[command(after_help = format!("{CONFIG_HELP}{EXIT_HELP}"))]
     Config(ConfigArgs),
     /// Make a fleet file of what another tool has: settings of Spark, a SparkApplication, DaskCluster, RayCluster, Deployment or Job
-    #[command(after_help = IMPORT)]
+    #[command(after_help = IMPORT_HELP)]
     Import(ImportArgs),
     /// Make a fleet file of a spark-defaults.conf
-    #[command(after_help = SPARK)]
+    #[command(after_help = SPARK_HELP)]
     ImportSpark(SparkArgs),
     /// Play a flight record again, and compare
-    #[command(after_help = format!("{REPLAY}{EXIT}"))]
+    #[command(after_help = format!("{REPLAY_HELP}{EXIT_HELP}"))]
     Replay(ReplayArgs),
     /// Make a page of a flight record, to look at in a browser
-    #[command(after_help = format!("{REPORT}{EXIT}"))]
+    #[command(after_help = format!("{REPORT_HELP}{EXIT_HELP}"))]
     Report(ReportArgs),
     /// Show how a fleet that runs stands
-    #[command(after_help = format!("{}{EXIT}", manage::STATUS))]
+    #[command(after_help = format!("{}{EXIT_HELP}", manage::STATUS_HELP))]
     Status(manage::StatusArgs),
     /// Say why a fleet that runs is not at its target
-    #[command(after_help = format!("{EXPLAIN}{EXIT}"))]
+    #[command(after_help = format!("{EXPLAIN_HELP}{EXIT_HELP}"))]
     Explain(ExplainArgs),
     /// Set how many executors groups are to have
-    #[command(after_help = format!("{}{EXIT}", manage::SCALE), override_usage = manage::SCALE_USAGE)]
+    #[command(after_help = format!("{}{EXIT_HELP}", manage::SCALE_HELP), override_usage = manage::SCALE_USAGE)]
     Scale(manage::ScaleArgs),
     /// Replace the executors of a group by new ones, one after another
-    #[command(after_help = format!("{}{EXIT}", manage::ROLL), override_usage = manage::ROLL_USAGE)]
+    #[command(after_help = format!("{}{EXIT_HELP}", manage::ROLL_HELP), override_usage = manage::ROLL_USAGE)]
     Roll(manage::RollArgs),
     /// End executors, which are replaced
-    #[command(after_help = format!("{}{EXIT}", manage::KILL), override_usage = manage::KILL_USAGE)]
+    #[command(after_help = format!("{}{EXIT_HELP}", manage::KILL_HELP), override_usage = manage::KILL_USAGE)]
     Kill(manage::KillArgs),
     /// Print what an executor writes
-    #[command(after_help = format!("{}{EXIT}", manage::LOGS), override_usage = manage::LOGS_USAGE)]
+    #[command(after_help = format!("{}{EXIT_HELP}", manage::LOGS_HELP), override_usage = manage::LOGS_USAGE)]
     Logs(manage::LogsArgs),
     /// Let all executors of a fleet go for a while
-    #[command(after_help = format!("{}{EXIT}", manage::SUSPEND))]
-    Suspend(manage::Whom),
+    #[command(after_help = format!("{}{EXIT_HELP}", manage::SUSPEND_HELP))]
+    Suspend(manage::FleetSelector),
     /// Let a fleet that is suspended or halted go on
-    #[command(after_help = format!("{}{EXIT}", manage::RESUME))]
-    Resume(manage::Whom),
+    #[command(after_help = format!("{}{EXIT_HELP}", manage::RESUME_HELP))]
+    Resume(manage::FleetSelector),
     /// End a fleet that runs
-    #[command(after_help = format!("{}{EXIT}", manage::STOP))]
+    #[command(after_help = format!("{}{EXIT_HELP}", manage::STOP_HELP))]
     Stop(manage::StopArgs),
     /// Run something on an executor that waits in a pool
     #[command(after_help = hire::HELP)]
     Hire(hire::Args),
     /// Print a script that completes this command in a shell
-    #[command(after_help = COMPLETIONS)]
+    #[command(after_help = COMPLETIONS_HELP)]
     Completions(CompletionsArgs),
 }
 
@@ -248,13 +248,13 @@ pub enum Command {
 #[derive(Debug, Args)]
 pub struct RunArgs {
     /// The fleet file
-    #[arg(value_parser = path())]
+    #[arg(value_parser = path_parser())]
     pub file: PathBuf,
     /// Where to run it, whatever the file says
     #[arg(long, value_enum)]
     pub cluster: Option<Cluster>,
     /// End after this time, as 60s or 10m; the file's own `for` where this is not given
-    #[arg(long = "for", value_name = "DURATION", value_parser = duration)]
+    #[arg(long = "for", value_name = "DURATION", value_parser = parse_duration)]
     pub run_for: Option<Span>,
     /// End as soon as the fleet is at its target, or is halted and will not get there
     #[arg(long)]
@@ -263,7 +263,7 @@ pub struct RunArgs {
     #[arg(long, value_name = "N")]
     pub seed: Option<u64>,
     /// Write a flight record to this file, for `evenkeel replay`; one that is there is kept, as flight.before.jsonl for flight.jsonl
-    #[arg(long, value_name = "FILE", value_parser = path())]
+    #[arg(long, value_name = "FILE", value_parser = path_parser())]
     pub record: Option<PathBuf>,
     /// Say which executors would be made, kept, replaced and released, with the reason, and do nothing
     #[arg(long, conflicts_with_all = ["record", "listen", "with_parent"])]
@@ -272,28 +272,28 @@ pub struct RunArgs {
     #[arg(long, value_enum, default_value_t = Format::Text)]
     pub format: Format,
     /// Serve the dashboard and the control API there, as 127.0.0.1:7370; other machines can ask only with --token-file
-    #[arg(long, value_name = "ADDRESS:PORT", value_parser = address)]
+    #[arg(long, value_name = "ADDRESS:PORT", value_parser = parse_address)]
     pub listen: Option<SocketAddr>,
     /// Where executors find the control API, as http://driver:7370 [default: the address of --listen]
     #[arg(long, value_name = "URL", requires = "listen")]
     pub advertise: Option<String>,
     /// Who asks the control API must have the bearer token in this file
-    #[arg(long, value_name = "FILE", requires = "listen", value_parser = path())]
+    #[arg(long, value_name = "FILE", requires = "listen", value_parser = path_parser())]
     pub token_file: Option<PathBuf>,
     /// Who may hire executors of a pool: a line `NAME TOKEN LIMIT` for each; edits take effect within seconds
-    #[arg(long, value_name = "FILE", requires = "token_file", value_parser = path())]
+    #[arg(long, value_name = "FILE", requires = "token_file", value_parser = path_parser())]
     pub users_file: Option<PathBuf>,
     /// Which cluster.
     #[command(flatten)]
     pub kube: KubeArgs,
     /// With `cluster: process`: where processes and their output are kept [default: ~/.local/state/evenkeel/FLEET]
-    #[arg(long, value_name = "FOLDER", value_parser = path())]
+    #[arg(long, value_name = "FOLDER", value_parser = path_parser())]
     pub state: Option<PathBuf>,
     /// End, as `shutdown` says, when standard input closes: when the program that holds the other end of that pipe is gone
     #[arg(long)]
     pub with_parent: bool,
     /// Give up a shutdown that takes longer than this, with status 1
-    #[arg(long, value_name = "DURATION", value_parser = duration, default_value = "10m")]
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration, default_value = "10m")]
     pub shutdown_timeout: Span,
 }
 
@@ -301,7 +301,7 @@ pub struct RunArgs {
 #[derive(Debug, Args)]
 pub struct KubeArgs {
     /// The kubeconfig file [default: as kubectl finds it]
-    #[arg(long, value_name = "FILE", value_parser = path())]
+    #[arg(long, value_name = "FILE", value_parser = path_parser())]
     pub kubeconfig: Option<PathBuf>,
     /// The context in the kubeconfig [default: its current one]
     #[arg(long)]
@@ -326,7 +326,7 @@ impl KubeArgs {
 #[derive(Debug, Args)]
 pub struct ValidateArgs {
     /// The fleet file
-    #[arg(value_parser = path())]
+    #[arg(value_parser = path_parser())]
     pub file: PathBuf,
     /// Check it for this cluster, whatever the file says
     #[arg(long, value_enum)]
@@ -366,10 +366,10 @@ pub enum ConfigFormat {
 #[derive(Debug, Args)]
 pub struct ImportArgs {
     /// The file; - reads standard input
-    #[arg(value_parser = path())]
+    #[arg(value_parser = path_parser())]
     pub file: PathBuf,
     /// A setting of Spark's over those of the file, as spark-submit's --conf; may be given more than once
-    #[arg(long, value_name = "KEY=VALUE", value_parser = setting)]
+    #[arg(long, value_name = "KEY=VALUE", value_parser = parse_setting)]
     pub set: Vec<(String, String)>,
     /// Where to.
     #[command(flatten)]
@@ -380,7 +380,7 @@ pub struct ImportArgs {
 #[derive(Debug, Args)]
 pub struct OutputArgs {
     /// Write the fleet file here [default: standard output]
-    #[arg(short, long, value_name = "FILE", value_parser = path())]
+    #[arg(short, long, value_name = "FILE", value_parser = path_parser())]
     pub output: Option<PathBuf>,
     /// Write over a file that is there
     #[arg(long, requires = "output")]
@@ -391,10 +391,10 @@ pub struct OutputArgs {
 #[derive(Debug, Args)]
 pub struct SparkArgs {
     /// The spark-defaults.conf; - reads standard input
-    #[arg(required_unless_present = "keys", value_parser = path())]
+    #[arg(required_unless_present = "keys", value_parser = path_parser())]
     pub conf: Option<PathBuf>,
     /// A setting over those of the file, as spark-submit's --conf; may be given more than once
-    #[arg(long, value_name = "KEY=VALUE", value_parser = setting)]
+    #[arg(long, value_name = "KEY=VALUE", value_parser = parse_setting)]
     pub set: Vec<(String, String)>,
     /// Keep Spark's batches: so many creates per interval, in place of as many as the API server takes
     #[arg(long)]
@@ -411,7 +411,7 @@ pub struct SparkArgs {
 #[derive(Debug, Args)]
 pub struct ReplayArgs {
     /// The flight record
-    #[arg(value_parser = path())]
+    #[arg(value_parser = path_parser())]
     pub flight: PathBuf,
 }
 
@@ -419,10 +419,10 @@ pub struct ReplayArgs {
 #[derive(Debug, Args)]
 pub struct ReportArgs {
     /// The flight record
-    #[arg(value_parser = path())]
+    #[arg(value_parser = path_parser())]
     pub flight: PathBuf,
     /// Write the page here [default: beside the record, with the ending .html]
-    #[arg(short, long, value_name = "FILE", value_parser = path())]
+    #[arg(short, long, value_name = "FILE", value_parser = path_parser())]
     pub output: Option<PathBuf>,
 }
 
@@ -431,9 +431,9 @@ pub struct ReportArgs {
 pub struct ExplainArgs {
     /// Which fleet.
     #[command(flatten)]
-    pub whom: manage::Whom,
+    pub whom: manage::FleetSelector,
     /// Only this group
-    #[arg(add = ArgValueCandidates::new(complete::parts))]
+    #[arg(add = ArgValueCandidates::new(complete::groups_or_executors))]
     pub group: Option<String>,
 }
 
@@ -476,20 +476,20 @@ pub enum Format {
 }
 
 /// A file or a folder: `~` and variables reach us where nobody has put anything in their place, as in `--state=~/fleets`.
-pub fn path() -> impl TypedValueParser<Value = PathBuf> {
+pub fn path_parser() -> impl TypedValueParser<Value = PathBuf> {
     PathBufValueParser::new().try_map(file::found)
 }
 
-fn address(text: &str) -> Result<SocketAddr, String> {
-    let none = |_| "it is to be an address and a port, as 127.0.0.1:7370".to_owned();
-    text.parse().map_err(none)
+fn parse_address(text: &str) -> Result<SocketAddr, String> {
+    let invalid = |_| "it is to be an address and a port, as 127.0.0.1:7370".to_owned();
+    text.parse().map_err(invalid)
 }
 
-fn duration(text: &str) -> Result<Span, String> {
+fn parse_duration(text: &str) -> Result<Span, String> {
     Duration::parse(text).map(|duration| duration.0)
 }
 
-fn setting(text: &str) -> Result<(String, String), String> {
+fn parse_setting(text: &str) -> Result<(String, String), String> {
     let (key, value) = text
         .split_once('=')
         .ok_or_else(|| format!("{text:?} is no setting; write KEY=VALUE"))?;
@@ -502,7 +502,7 @@ mod tests {
     use clap::CommandFactory;
 
     #[test]
-    fn the_arguments_fit_together() {
+    fn cli_definition_is_valid() {
         Cli::command().debug_assert();
     }
 }

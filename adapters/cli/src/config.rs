@@ -2,52 +2,52 @@
 
 use crate::{
     args::{ConfigArgs, ConfigFormat},
-    exit::{Exit, NoRun},
-    say,
+    exit::{CliError, Exit},
+    print,
 };
 use evenkeel::file::keys::{self, Key};
 
 /// Prints what was asked for.
-pub fn config(args: &ConfigArgs) -> Result<Exit, NoRun> {
+pub fn config(args: &ConfigArgs) -> Result<Exit, CliError> {
     match &args.key {
-        None => Ok(whole(args.format)),
-        Some(name) => one(name, args.format),
+        None => Ok(print_all(args.format)),
+        Some(name) => print_key(name, args.format),
     }
 }
 
-fn whole(format: ConfigFormat) -> Exit {
+fn print_all(format: ConfigFormat) -> Exit {
     let all: Vec<&Key> = keys::all().collect();
-    say::text(&match format {
+    print::text(&match format {
         ConfigFormat::Text => keys::text(&all),
         ConfigFormat::Yaml => keys::skeleton(),
-        ConfigFormat::Json => pretty(&all),
+        ConfigFormat::Json => pretty_json(&all),
         ConfigFormat::Markdown => keys::markdown(),
     })
 }
 
 /// One key, with those below it; a name may mean several.
-fn one(name: &str, format: ConfigFormat) -> Result<Exit, NoRun> {
+fn print_key(name: &str, format: ConfigFormat) -> Result<Exit, CliError> {
     let found = keys::find(name);
     if found.is_empty() {
-        let near = keys::nearest(name);
-        let near: Vec<_> = near.iter().map(|key| key.standard_path()).collect();
-        let way_out = match near.as_slice() {
+        let similar = keys::nearest(name);
+        let similar: Vec<_> = similar.iter().map(|key| key.standard_path()).collect();
+        let hint = match similar.as_slice() {
             [] => "`evenkeel config` lists them all".to_owned(),
-            near => format!("did you mean {}?", near.join(" or ")),
+            similar => format!("did you mean {}?", similar.join(" or ")),
         };
-        return Err(format!("there is no key {name:?}; {way_out}").into());
+        return Err(format!("there is no key {name:?}; {hint}").into());
     }
     let text = match format {
         ConfigFormat::Text => keys::text(&found),
-        ConfigFormat::Json => pretty(&found),
+        ConfigFormat::Json => pretty_json(&found),
         ConfigFormat::Yaml | ConfigFormat::Markdown => {
-            let why = "leave KEY out, or take text or json";
-            return Err(format!("--format yaml and markdown are of the whole; {why}").into());
+            let reason = "leave KEY out, or take text or json";
+            return Err(format!("--format yaml and markdown are of the whole; {reason}").into());
         }
     };
-    Ok(say::text(&text))
+    Ok(print::text(&text))
 }
 
-fn pretty(keys: &[&Key]) -> String {
+fn pretty_json(keys: &[&Key]) -> String {
     format!("{:#}\n", keys::json(keys))
 }

@@ -7,7 +7,7 @@ use std::process::ExitCode;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Exit {
     /// All is well.
-    Well,
+    Success,
     /// The fleet was halted or failed, or never at its target in the time that it had; a replay differs.
     Failed,
     /// Wrong usage, or a file that is missing or no good.
@@ -17,39 +17,39 @@ pub enum Exit {
     /// Stopped at once, as a second Ctrl-C asks.
     Interrupted,
     /// As another program did, which this stands for.
-    As(u8),
+    Code(u8),
 }
 
 impl From<Exit> for ExitCode {
     fn from(exit: Exit) -> Self {
         Self::from(match exit {
-            Exit::Well => 0,
+            Exit::Success => 0,
             Exit::Failed => 1,
             Exit::Usage => 2,
             Exit::Unreachable => 3,
             Exit::Interrupted => 130,
-            Exit::As(code) => code,
+            Exit::Code(code) => code,
         })
     }
 }
 
 /// Why what was asked for can't be done, and how the command ends for it.
-pub struct NoRun(pub Exit, pub String);
+pub struct CliError(pub Exit, pub String);
 
-impl From<String> for NoRun {
+impl From<String> for CliError {
     /// It was asked for wrongly, or what it takes is missing or no good.
-    fn from(why: String) -> Self {
-        Self(Exit::Usage, why)
+    fn from(message: String) -> Self {
+        Self(Exit::Usage, message)
     }
 }
 
-impl From<&str> for NoRun {
-    fn from(why: &str) -> Self {
-        why.to_owned().into()
+impl From<&str> for CliError {
+    fn from(message: &str) -> Self {
+        message.to_owned().into()
     }
 }
 
-impl From<FileError> for NoRun {
+impl From<FileError> for CliError {
     fn from(error: FileError) -> Self {
         error.to_string().into()
     }

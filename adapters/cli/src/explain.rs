@@ -2,9 +2,9 @@
 
 use crate::{
     args::ExplainArgs,
-    client::{answers, api::Api, local},
-    exit::{Exit, NoRun},
-    say, words,
+    client::{api::Api, local, responses},
+    exit::{CliError, Exit},
+    messages, print,
 };
 use evenkeel::{
     core::{Span, plan::Unmet},
@@ -15,11 +15,11 @@ use serde::Deserialize;
 use std::{cmp::Reverse, fmt::Write};
 
 /// So many of a group's last failures are told.
-const LAST: usize = 3;
+const MAX_FAILURES_SHOWN: usize = 3;
 
 /// What it has on record: of the report's page, what is needed here.
 #[derive(Default, Deserialize)]
-struct Past {
+struct History {
     groups: Vec<Group>,
     lanes: Vec<Lane>,
 }
@@ -45,12 +45,12 @@ struct End {
     evidence: String,
 }
 
-impl Past {
+impl History {
     /// How a group's executors failed, the newest first.
     fn failures(&self, group: &str) -> Vec<(&str, &End)> {
-        let group = self.groups.iter().position(|it| it.name == group);
-        let of_group = |lane: &&Lane| Some(lane.group) == group;
-        let lanes = self.lanes.iter().filter(of_group);
+        let group = self.groups.iter().position(|entry| entry.name == group);
+        let is_in_group = |lane: &&Lane| Some(lane.group) == group;
+        let lanes = self.lanes.iter().filter(is_in_group);
         let ends = lanes.filter_map(|lane| Some((lane.id.as_str(), lane.end.as_ref()?)));
         let mut failures: Vec<_> = ends.filter(|(_, end)| end.failure).collect();
         failures.sort_by_key(|(_, end)| Reverse(end.at));
@@ -59,111 +59,115 @@ impl Past {
 }
 
 /// Whether a group stands still because of what went wrong before.
-fn gave_up(group: &GroupView) -> bool {
+fn is_blocked_by_failures(group: &GroupView) -> bool {
     let unmet = &group.unmet;
     unmet.contains_key(&Unmet::BackingOff) || unmet.contains_key(&Unmet::Halted)
 }
 
 /// Asks the fleet, and says it.
-pub fn explain(args: &ExplainArgs) -> Result<Exit, NoRun> {
-    let (fleet, api, only) = ask(args)?;
+pub fn explain(args: &ExplainArgs) -> Result<Exit, CliError> {
+    let (fleet, api, only_group) = fetch_status(args)?;
     // Without a record in memory there is none to be told.
-    let past = match fleet.groups.values().any(gave_up) {
+    let history = match fleet.groups.values().any(is_blocked_by_failures) {
         true => api.get("past").unwrap_or_default(),
-        false => Past::default(),
+        false => History::default(),
     };
     let groups = fleet.groups.iter();
-    let groups = groups.filter(|(name, _)| only.as_ref().is_none_or(|it| **it == ***name));
+    let groups =
+        groups.filter(|(name, _)| only_group.as_ref().is_none_or(|only| **only == ***name));
     let mut text: String = groups
         .map(|(name, group)| {
             let fallback = fleet.fallbacks_in_use.get(name);
-            let fallback = fallback.map(|it| format!("  {}.\n", it.says));
-            told(name, group, Span(fleet.now.0), &past) + &fallback.unwrap_or_default()
+            let fallback = fallback.map(|in_use| format!("  {}.\n", in_use.says));
+            explain_group(name, group, Span(fleet.now.0), &history) + &fallback.unwrap_or_default()
         })
         .collect();
-    match (&only, text.is_empty()) {
-        (Some(group), true) => Err(answers::lacks(&fleet, group)),
-        (None, true) => Ok(say::line(&format!("fleet {} has no groups", fleet.fleet))),
+    match (&only_group, text.is_empty()) {
+        (Some(group), true) => Err(responses::unknown_group(&fleet, group)),
+        (None, true) => Ok(print::line(&format!("fleet {} has no groups", fleet.fleet))),
         (_, false) => {
-            let findings = fleet.findings.iter().map(words::finding);
+            let findings = fleet.findings.iter().map(messages::finding);
             text.extend(findings.map(|finding| format!("Finding: {finding}.\n")));
             text.extend(fleet.nodes_left_out.iter().map(|(node, until)| {
-                    let left = words::span(until.since(fleet.now));
-                    format!("Node {node} gets no new executors for {left}: others keep failing there (avoid_nodes).\n")
+                    let remaining = messages::span(until.since(fleet.now));
+                    format!("Node {node} gets no new executors for {remaining}: others keep failing there (avoid_nodes).\n")
                 }));
-            Ok(say::text(&text))
+            Ok(print::text(&text))
         }
     }
 }
 
 /// The fleet, where it was asked, and the only group that is to be told.
-fn ask(args: &ExplainArgs) -> Result<(FleetStatus, Api, Option<String>), NoRun> {
-    let asked = |api: Api| Ok((api.get::<FleetStatus>("fleet")?, api, args.group.clone()));
-    let none = match args.whom.api() {
-        Ok(api) => return asked(api),
-        Err(none) => none,
+fn fetch_status(args: &ExplainArgs) -> Result<(FleetStatus, Api, Option<String>), CliError> {
+    let fetch = |api: Api| Ok((api.get::<FleetStatus>("fleet")?, api, args.group.clone()));
+    let not_found = match args.whom.api() {
+        Ok(api) => return fetch(api),
+        Err(not_found) => not_found,
     };
     let Some(name) = args.whom.fleet.as_ref().filter(|name| local::is_name(name)) else {
-        return Err(none);
+        return Err(not_found);
     };
     // Who leaves the only fleet out has named a group in its place.
     if args.group.is_none()
-        && let Ok((fleet, api, _)) = Api::of(None, None).and_then(asked)
+        && let Ok((fleet, api, _)) = Api::resolve(None, None).and_then(fetch)
         && fleet.groups.contains_key(&**name)
     {
         return Ok((fleet, api, Some(name.clone())));
     }
     // A name that is no fleet's here may be a machine's.
-    let machine = Api::at(name, args.whom.token_file.as_ref());
-    machine.and_then(asked).map_err(|_| none)
+    let host = Api::from_url(name, args.whom.token_file.as_ref());
+    host.and_then(fetch).map_err(|_| not_found)
 }
 
 /// How a group stands, and a line for each reason.
-fn told(name: &str, group: &GroupView, now: Span, past: &Past) -> String {
-    let (target, counting) = (group.target, group.counting);
-    if group.unmet.is_empty() && counting == target {
+fn explain_group(name: &str, group: &GroupView, now: Span, history: &History) -> String {
+    let (target, current) = (group.target, group.counting);
+    if group.unmet.is_empty() && current == target {
         return format!("{name} is at its target of {target}.\n");
     }
-    let serving = group.serving;
-    let mut text = format!("{name} has {counting} of {target} executors, {serving} ready.\n");
-    let mut failures_are_told = false;
+    let ready = group.serving;
+    let mut text = format!("{name} has {current} of {target} executors, {ready} ready.\n");
+    let mut failures_reported = false;
     for (unmet, unfilled) in &group.unmet {
-        let said = unfilled.says.iter();
-        let (failed, waiting): (Vec<_>, Vec<_>) = said.partition(|it| it.failed);
-        failures_are_told |= !failed.is_empty();
+        let messages = unfilled.says.iter();
+        let (failed, waiting): (Vec<_>, Vec<_>) = messages.partition(|detail| detail.failed);
+        failures_reported |= !failed.is_empty();
         // What they wait for says more than that they wait.
-        let mut left = unfilled.executors;
-        let mut below = failed;
+        let mut unexplained = unfilled.executors;
+        let mut details = failed;
         if matches!(unmet, Unmet::Starting | Unmet::WaitingForSchedule) {
-            for said in waiting {
-                let _ = writeln!(text, "  {said}.");
-                left = left.saturating_sub(said.executors);
+            for detail in waiting {
+                let _ = writeln!(text, "  {detail}.");
+                unexplained = unexplained.saturating_sub(detail.executors);
             }
         } else {
-            below.extend(waiting);
+            details.extend(waiting);
         }
-        if left > 0 || unfilled.executors == 0 || !below.is_empty() {
-            let (what, then) = meaning::unmet(*unmet);
-            let many = match left {
+        if unexplained > 0 || unfilled.executors == 0 || !details.is_empty() {
+            let (description, advice) = meaning::unmet(*unmet);
+            let count_prefix = match unexplained {
                 0 => String::new(),
-                left => format!("{left}: "),
+                count => format!("{count}: "),
             };
             let until = unfilled.until.map(|until| until.0.saturating_sub(now.0));
             let until = until
-                .filter(|left| *left > 0)
-                .map(|left| words::span(Span(left)));
-            let until = until.map(|left| format!(" (looked at again in {left})"));
+                .filter(|remaining| *remaining > 0)
+                .map(|remaining| messages::span(Span(remaining)));
+            let until = until.map(|remaining| format!(" (looked at again in {remaining})"));
             let until = until.unwrap_or_default();
-            let _ = writeln!(text, "  {many}{what}{until}. What to do: {then}.");
+            let _ = writeln!(
+                text,
+                "  {count_prefix}{description}{until}. What to do: {advice}."
+            );
         }
-        for said in below {
-            let _ = writeln!(text, "    {said}.");
+        for detail in details {
+            let _ = writeln!(text, "    {detail}.");
         }
     }
-    if gave_up(group) && !failures_are_told {
-        for (id, end) in past.failures(name).iter().take(LAST) {
-            let ago = words::span(Span(now.0.saturating_sub(end.at)));
-            let (cause, evidence) = (&end.cause, words::end(&end.evidence));
+    if is_blocked_by_failures(group) && !failures_reported {
+        for (id, end) in history.failures(name).iter().take(MAX_FAILURES_SHOWN) {
+            let ago = messages::span(Span(now.0.saturating_sub(end.at)));
+            let (cause, evidence) = (&end.cause, messages::end(&end.evidence));
             let _ = writeln!(text, "  {id} failed {ago} ago: {cause}; {evidence}");
         }
     }
@@ -181,14 +185,14 @@ mod tests {
     use std::collections::BTreeMap;
 
     #[test]
-    fn a_group_that_backs_off_is_told_with_its_last_failures() {
-        let past = r#"{"groups": [{"name": "other"}, {"name": "small"}], "lanes": [
+    fn group_in_backoff_lists_recent_failures() {
+        let history = r#"{"groups": [{"name": "other"}, {"name": "small"}], "lanes": [
             {"id": "1-1", "group": 1, "end": {"at": 1000, "cause": "app_failed", "failure": true, "evidence": "old"}},
             {"id": "1-2", "group": 1, "end": {"at": 9000, "cause": "released", "failure": false, "evidence": ""}},
             {"id": "1-3", "group": 0, "end": {"at": 9000, "cause": "app_failed", "failure": true, "evidence": "theirs"}},
             {"id": "1-4", "group": 1, "end": {"at": 8000, "cause": "app_failed", "failure": true, "evidence": "no table"}},
             {"id": "1-5", "group": 1, "end": null}]}"#;
-        let past: Past = serde_json::from_str(past).expect("a page");
+        let history: History = serde_json::from_str(history).expect("a page");
         let unfilled = Unfilled {
             executors: 1,
             until: None,
@@ -199,8 +203,8 @@ mod tests {
             ..GroupStatus::default()
         };
         let group = GroupView::new(&group, None);
-        let told = told("small", &group, Span(10_000), &past);
-        let failures: Vec<_> = told.lines().skip(2).collect();
+        let text = explain_group("small", &group, Span(10_000), &history);
+        let failures: Vec<_> = text.lines().skip(2).collect();
         assert_eq!(
             failures,
             [
@@ -211,7 +215,7 @@ mod tests {
     }
 
     #[test]
-    fn a_group_is_told_with_its_reasons() {
+    fn explanation_lists_unmet_reasons() {
         let unfilled = Unfilled {
             executors: 2,
             until: Some(Time(42_000)),
@@ -222,42 +226,50 @@ mod tests {
             unmet: BTreeMap::from([(Unmet::Quota, unfilled)]),
             ..GroupStatus::default()
         };
-        let tell = |group: &GroupStatus, now| {
-            told("small", &GroupView::new(group, None), now, &Past::default())
+        let explain_at = |group: &GroupStatus, now| {
+            explain_group(
+                "small",
+                &GroupView::new(group, None),
+                now,
+                &History::default(),
+            )
         };
         assert_eq!(
-            tell(&group, Span(12_000)),
+            explain_at(&group, Span(12_000)),
             "small has 1 of 3 executors, 0 ready.\n  2: a resource quota is full (looked at again in 30s). What to do: raise it, or lower the target.\n"
         );
         group.unmet.clear();
         group.counting = 3;
-        assert_eq!(tell(&group, Span(0)), "small is at its target of 3.\n");
+        assert_eq!(
+            explain_at(&group, Span(0)),
+            "small is at its target of 3.\n"
+        );
     }
 
     #[test]
-    fn what_the_cluster_says_stands_for_our_own_words() {
-        let says = |executors: u64, failed: bool, says: &str| json!({"executors": executors, "failed": failed, "says": says});
-        let pull = says(3, false, "image `shop:2` can't be pulled: not found");
-        let quota = says(0, false, "exceeded quota: few");
-        let command = says(5, true, "its command can't be started");
-        let standing = json!({
+    fn cluster_message_replaces_generic_reason() {
+        let message = |executors: u64, failed: bool, message: &str| json!({"executors": executors, "failed": failed, "says": message});
+        let pull = message(3, false, "image `shop:2` can't be pulled: not found");
+        let quota = message(0, false, "exceeded quota: few");
+        let command = message(5, true, "its command can't be started");
+        let group = json!({
             "target": 9, "counting": 4, "serving": 0, "by_class": {}, "failures": 0, "unmet": {
                 "starting": {"executors": 3, "until": null, "says": [pull]},
                 "waiting_for_schedule": {"executors": 1, "until": null},
                 "quota": {"executors": 5, "until": null, "says": [quota]},
                 "backing_off": {"executors": 5, "until": null, "says": [command]}}});
-        let standing: GroupView = serde_json::from_value(standing).expect("a group");
-        let told = told("shop", &standing, Span(0), &Past::default());
-        let lines: Vec<_> = told.lines().skip(1).collect();
-        let line = |start: &str| lines.iter().position(|it| it.starts_with(start));
+        let group: GroupView = serde_json::from_value(group).expect("a group");
+        let text = explain_group("shop", &group, Span(0), &History::default());
+        let lines: Vec<_> = text.lines().skip(1).collect();
+        let line = |start: &str| lines.iter().position(|line| line.starts_with(start));
         assert!(lines.contains(&"  3: image `shop:2` can't be pulled: not found."));
-        assert!(!told.contains("on a node, and not running"), "{told}");
-        assert!(line("  1: created, and not on a node").is_some(), "{told}");
-        let (quota, says) = (
+        assert!(!text.contains("on a node, and not running"), "{text}");
+        assert!(line("  1: created, and not on a node").is_some(), "{text}");
+        let (quota, detail) = (
             line("  5: a resource quota"),
             line("    exceeded quota: few."),
         );
-        assert_eq!(quota.expect("told") + 1, says.expect("told"));
+        assert_eq!(quota.expect("told") + 1, detail.expect("told"));
         assert!(line("    5 failed to start: its command can't be started.").is_some());
     }
 }

@@ -2,11 +2,11 @@
 //! hired executors as it keeps any processes.
 
 use crate::{
-    args::path,
-    client::api::{Api, Heard},
-    exit::{Exit, NoRun},
+    args::path_parser,
+    client::api::{Api, ResponseStream},
+    exit::{CliError, Exit},
+    print,
     runtime::runtime,
-    say,
 };
 use http::Method;
 use serde_json::{Value, json};
@@ -35,12 +35,12 @@ Exit status: the executor's, and where it has none:
   3    the pool can't be reached";
 
 /// A pool says something every 15 s.
-const SILENCE: Duration = Duration::from_secs(45);
+const READ_TIMEOUT: Duration = Duration::from_secs(45);
 /// How long a pool may be away, as for a restart of its driver; and how often it is tried meanwhile.
-const AWAY: Duration = Duration::from_secs(120);
-const AGAIN: Duration = Duration::from_millis(500);
+const RECONNECT_TIMEOUT: Duration = Duration::from_secs(120);
+const RECONNECT_DELAY: Duration = Duration::from_millis(500);
 /// A longer wait for an executor is explained.
-const SOON: Duration = Duration::from_secs(2);
+const WAIT_MESSAGE_DELAY: Duration = Duration::from_secs(2);
 
 /// `evenkeel hire`.
 #[derive(Clone, Debug, clap::Args)]
@@ -51,7 +51,7 @@ pub struct Args {
     #[arg(long)]
     group: Option<String>,
     /// The file that has your token for the pool
-    #[arg(long, value_name = "FILE", value_parser = path())]
+    #[arg(long, value_name = "FILE", value_parser = path_parser())]
     token_file: Option<PathBuf>,
     /// A variable for the executor; without a value, as it is here
     #[arg(long, value_name = "NAME[=VALUE]")]
@@ -68,70 +68,84 @@ struct Hired {
 }
 
 /// Hires an executor, and follows it to its end.
-pub fn hire(args: &Args) -> Result<Exit, NoRun> {
+pub fn hire(args: &Args) -> Result<Exit, CliError> {
     let hired = Arc::new(OnceLock::new());
-    give_back_on_signals(args.clone(), hired.clone())
-        .map_err(|error| NoRun(Exit::Failed, format!("signals can't be handled: {error}")))?;
-    let mut ask = json!({"group": args.group, "args": args.args, "env": args.env()?, "log": true});
-    let (mut wrote, mut heard_at) = (false, Instant::now());
+    release_on_signal(args.clone(), hired.clone())
+        .map_err(|error| CliError(Exit::Failed, format!("signals can't be handled: {error}")))?;
+    let mut request =
+        json!({"group": args.group, "args": args.args, "env": args.env()?, "log": true});
+    let (mut wrote_output, mut last_contact) = (false, Instant::now());
     loop {
         let api = args.api();
-        let heard = api
+        let stream = api
             .as_ref()
-            .map_err(|NoRun(exit, why)| NoRun(*exit, why.clone()));
-        let heard = heard.and_then(|api| Ok(api.hear(Method::POST, "hires", Some(&ask))?));
-        match heard {
-            Ok(heard) => match follow(heard, &hired, &mut wrote) {
-                Some(lost) => return ends(&lost, wrote),
-                None => heard_at = Instant::now(),
+            .map_err(|CliError(exit, reason)| CliError(*exit, reason.clone()));
+        let stream =
+            stream.and_then(|api| Ok(api.open_stream(Method::POST, "hires", Some(&request))?));
+        match stream {
+            Ok(stream) => match relay_notices(stream, &hired, &mut wrote_output) {
+                Some(lost) => return exit_like_executor(&lost, wrote_output),
+                None => last_contact = Instant::now(),
             },
-            Err(why) if hired.get().is_none() => return Err(why),
+            Err(error) if hired.get().is_none() => return Err(error),
             Err(_) => {}
         }
         // Where nothing was told, an executor may have got the arguments all the same: they are not to run twice.
-        let Some(Hired { receipt, .. }) = hired.get().filter(|_| heard_at.elapsed() < AWAY) else {
-            disrupted("node_lost", None);
-            let why = format!("the connection to the pool {} broke off", args.pool);
-            return Err(NoRun(Exit::Unreachable, why));
+        let Some(Hired { receipt, .. }) = hired
+            .get()
+            .filter(|_| last_contact.elapsed() < RECONNECT_TIMEOUT)
+        else {
+            report_disruption("node_lost", None);
+            let reason = format!("the connection to the pool {} broke off", args.pool);
+            return Err(CliError(Exit::Unreachable, reason));
         };
-        ask = json!({"keep": [receipt], "log": true});
-        thread::sleep(AGAIN);
+        request = json!({"keep": [receipt], "log": true});
+        thread::sleep(RECONNECT_DELAY);
     }
 }
 
 impl Args {
-    fn api(&self) -> Result<Api, NoRun> {
-        Api::of(Some(&self.pool), self.token_file.as_ref())
+    fn api(&self) -> Result<Api, CliError> {
+        Api::resolve(Some(&self.pool), self.token_file.as_ref())
     }
 
-    fn env(&self) -> Result<BTreeMap<&str, String>, NoRun> {
-        let all = self.env.iter().map(|given| match given.split_once('=') {
+    fn env(&self) -> Result<BTreeMap<&str, String>, CliError> {
+        let variables = self.env.iter().map(|arg| match arg.split_once('=') {
             Some((name, value)) => Ok((name, value.to_owned())),
-            None => match env::var(given) {
-                Ok(value) => Ok((given.as_str(), value)),
-                Err(why) => Err(format!("--env {given}: {why}").into()),
+            None => match env::var(arg) {
+                Ok(value) => Ok((arg.as_str(), value)),
+                Err(error) => Err(format!("--env {arg}: {error}").into()),
             },
         });
-        all.collect()
+        variables.collect()
     }
 }
 
 /// Passes on what the pool says, until the executor is lost; None: the connection broke off before.
-fn follow(mut heard: Heard<'_>, hired: &OnceLock<Hired>, wrote: &mut bool) -> Option<Value> {
-    let (mut rest, mut patience) = (Vec::new(), hired.get().map_or(SOON, |_| SILENCE));
+fn relay_notices(
+    mut stream: ResponseStream<'_>,
+    hired: &OnceLock<Hired>,
+    wrote_output: &mut bool,
+) -> Option<Value> {
+    let (mut buffer, mut time_limit) = (
+        Vec::new(),
+        hired.get().map_or(WAIT_MESSAGE_DELAY, |_| READ_TIMEOUT),
+    );
     loop {
-        let began = Instant::now();
-        match heard.next_within(patience) {
-            Ok(piece) => rest.extend(piece?),
-            Err(_) if patience == SOON && began.elapsed() >= SOON => {
-                say::detail(&"waiting: no executor of the pool is free, or you are at your limit");
+        let started = Instant::now();
+        match stream.next_within(time_limit) {
+            Ok(chunk) => buffer.extend(chunk?),
+            Err(_)
+                if time_limit == WAIT_MESSAGE_DELAY && started.elapsed() >= WAIT_MESSAGE_DELAY =>
+            {
+                print::info(&"waiting: no executor of the pool is free, or you are at your limit");
             }
             Err(_) => return None,
         }
-        patience = SILENCE;
-        while let Some(end) = rest.iter().position(|byte| *byte == b'\n') {
-            let line: Value = serde_json::from_slice(&rest[..end]).unwrap_or_default();
-            rest.drain(..=end);
+        time_limit = READ_TIMEOUT;
+        while let Some(end) = buffer.iter().position(|byte| *byte == b'\n') {
+            let line: Value = serde_json::from_slice(&buffer[..end]).unwrap_or_default();
+            buffer.drain(..=end);
             let text = |key: &str| line[key].as_str().unwrap_or_default().to_owned();
             match line["notice"].as_str() {
                 Some("hired") => drop(hired.set(Hired {
@@ -142,12 +156,12 @@ fn follow(mut heard: Heard<'_>, hired: &OnceLock<Hired>, wrote: &mut bool) -> Op
                     let mut out = io::stdout();
                     // It runs on if nobody reads.
                     let _ = write!(out, "{}", text("text")).and_then(|()| out.flush());
-                    *wrote = true;
+                    *wrote_output = true;
                 }
                 Some("drain") => {
-                    let left = line["deadline"].as_u64().zip(line["at"].as_u64());
-                    disrupted("evicted", left.map(|(end, now)| end.saturating_sub(now)));
-                    say::detail(&format!("the pool needs {} back soon", text("executor")));
+                    let times = line["deadline"].as_u64().zip(line["at"].as_u64());
+                    report_disruption("evicted", times.map(|(end, now)| end.saturating_sub(now)));
+                    print::info(&format!("the pool needs {} back soon", text("executor")));
                 }
                 Some("lost") => return Some(line),
                 _ => {}
@@ -157,47 +171,47 @@ fn follow(mut heard: Heard<'_>, hired: &OnceLock<Hired>, wrote: &mut bool) -> Op
 }
 
 /// Ends as that executor did.
-fn ends(lost: &Value, wrote: bool) -> Result<Exit, NoRun> {
+fn exit_like_executor(lost: &Value, wrote_output: bool) -> Result<Exit, CliError> {
     let (cause, evidence) = (&lost["cause"], &lost["evidence"]);
     let detailed = cause.as_object().and_then(|cause| cause.keys().next());
     let cause = cause.as_str().or(detailed.map(String::as_str));
-    if let Some(words) = evidence["message"].as_str().filter(|_| !wrote) {
-        let _ = writeln!(io::stdout(), "{}", words.trim_end());
+    if let Some(message) = evidence["message"].as_str().filter(|_| !wrote_output) {
+        let _ = writeln!(io::stdout(), "{}", message.trim_end());
     }
     let code = evidence["exit_code"].as_u64();
     let code = code.and_then(|code| u8::try_from(code).ok());
-    let exit = Exit::As(code.unwrap_or(1));
+    let exit = Exit::Code(code.unwrap_or(1));
     let cause = match cause.unwrap_or("unknown") {
         "completed" | "app_failed" => return Ok(exit),
         "oom_killed" => "it ran out of memory".to_owned(),
         // All else is no fault of what it ran.
         cause => {
-            let is_told_so = matches!(cause, "preempted" | "node_lost");
-            disrupted(if is_told_so { cause } else { "evicted" }, Some(0));
+            let is_known_reason = matches!(cause, "preempted" | "node_lost");
+            report_disruption(if is_known_reason { cause } else { "evicted" }, Some(0));
             cause.replace('_', " ")
         }
     };
     let executor = lost["executor"].as_str().unwrap_or_default();
-    let why = format!("executor {executor} of the pool has ended: {cause}");
-    Err(NoRun(exit, why))
+    let reason = format!("executor {executor} of the pool has ended: {cause}");
+    Err(CliError(exit, reason))
 }
 
 /// Where this process is an executor of a fleet here, that fleet drains it, and does not take its end for a failure (SPOT).
-fn disrupted(reason: &str, within_ms: Option<u64>) {
+fn report_disruption(reason: &str, within_ms: Option<u64>) {
     if let (Ok(fleet), Ok(id)) = (env::var("EVENKEEL_FLEET"), env::var("EVENKEEL_EXECUTOR_ID"))
-        && let Ok(api) = Api::of(Some(&fleet), None)
+        && let Ok(api) = Api::resolve(Some(&fleet), None)
     {
-        let said = json!({"reason": reason, "within_ms": within_ms});
+        let body = json!({"reason": reason, "within_ms": within_ms});
         // If it does not hear that, it sees the end.
-        let _ = api.tell(Method::POST, &format!("executors/{id}/disrupted"), &said);
+        let _ = api.send_json(Method::POST, &format!("executors/{id}/disrupted"), &body);
     }
 }
 
 /// A signal ends this command, and its executor goes at once: not only when the pool has waited for this to come back.
-fn give_back_on_signals(args: Args, hired: Arc<OnceLock<Hired>>) -> io::Result<()> {
+fn release_on_signal(args: Args, hired: Arc<OnceLock<Hired>>) -> io::Result<()> {
     let runtime = runtime()?;
     let (mut term, mut interrupt) = {
-        let _within = runtime.enter();
+        let _guard = runtime.enter();
         let (term, interrupt) = (SignalKind::terminate(), SignalKind::interrupt());
         (signal(term)?, signal(interrupt)?)
     };
@@ -209,7 +223,7 @@ fn give_back_on_signals(args: Args, hired: Arc<OnceLock<Hired>>) -> io::Result<(
             }
         });
         if let Some((Hired { id, .. }, api)) = hired.get().zip(args.api().ok()) {
-            let _ = api.tell(Method::POST, &format!("executors/{id}/kill"), &Value::Null);
+            let _ = api.send_json(Method::POST, &format!("executors/{id}/kill"), &Value::Null);
         }
         std::process::exit(status);
     });

@@ -2,7 +2,7 @@
 
 use crate::{
     args::{LogArgs, LogFormat},
-    say, show,
+    print, show,
 };
 use clap::ValueEnum;
 use std::{
@@ -20,42 +20,45 @@ use tracing_subscriber::{
 };
 
 /// What a filter calls the lines of a run.
-const RUN: &str = "evenkeel::run";
+const RUN_TARGET: &str = "evenkeel::run";
 /// Who logs in this program. A word alone that is none of them, and no level, is a slip.
-const TARGETS: [&str; 4] = ["evenkeel", "kube", "hyper", "tower"];
+const KNOWN_TARGETS: [&str; 4] = ["evenkeel", "kube", "hyper", "tower"];
 
 /// Begins to log as is asked for by the arguments, else by the environment. Says from which level on a run tells its lines.
-pub fn begin(args: LogArgs) -> LevelFilter {
-    let mut slips = Vec::new();
-    let json = args.log_format.unwrap_or_else(|| format(&mut slips)) == LogFormat::Json;
-    let filter = args.log.or_else(|| filter(&mut slips));
-    let lines = filter.as_ref().map_or(LevelFilter::INFO, of_run);
+pub fn init(args: LogArgs) -> LevelFilter {
+    let mut warnings = Vec::new();
+    let json = args
+        .log_format
+        .unwrap_or_else(|| format_from_env(&mut warnings))
+        == LogFormat::Json;
+    let filter = args.log.or_else(|| filter_from_env(&mut warnings));
+    let run_level = filter.as_ref().map_or(LevelFilter::INFO, run_output_level);
     // A live view has its terminal for itself.
-    let err = io::stderr.with_filter(|_| !show::hides_the_log());
+    let stderr = io::stderr.with_filter(|_| !show::is_log_suppressed());
     if json {
         let layer = fmt::layer().json().flatten_event(true);
-        let layer = layer.with_span_list(false).with_writer(err);
+        let layer = layer.with_span_list(false).with_writer(stderr);
         // What the command itself has to say there is said at any level.
         let filter = filter.unwrap_or_default();
-        let filter = filter.with_target(say::TARGET, LevelFilter::TRACE);
+        let filter = filter.with_target(print::TARGET, LevelFilter::TRACE);
         registry().with(layer.with_filter(filter)).init();
-        say::as_json();
+        print::use_json_log();
         panic::set_hook(Box::new(|panic| {
             let trace = Backtrace::capture();
             match trace.status() {
-                BacktraceStatus::Captured => say::error(&format!("{panic}\n{trace}")),
-                _ => say::error(panic),
+                BacktraceStatus::Captured => print::error(&format!("{panic}\n{trace}")),
+                _ => print::error(panic),
             }
         }));
     } else if let Some(filter) = filter {
         let ansi = env::var_os("NO_COLOR").is_none() && io::stderr().is_terminal();
-        let layer = fmt::layer().with_writer(err).with_ansi(ansi);
+        let layer = fmt::layer().with_writer(stderr).with_ansi(ansi);
         registry().with(layer.with_filter(filter)).init();
     }
-    for slip in slips {
-        say::warning(&slip);
+    for warning in warnings {
+        print::warning(&warning);
     }
-    lines
+    run_level
 }
 
 /// `debug`, or `evenkeel=debug,kube=warn`.
@@ -64,11 +67,11 @@ pub fn begin(args: LogArgs) -> LevelFilter {
 /// It is no filter, or one that nothing here answers to.
 pub fn parse(text: &str) -> Result<Targets, String> {
     let words = text.split(',').map(str::trim);
-    let slip = words.clone().find(|word| {
-        let known = TARGETS.iter().any(|target| word.starts_with(target));
+    let typo = words.clone().find(|word| {
+        let known = KNOWN_TARGETS.iter().any(|target| word.starts_with(target));
         !word.contains('=') && !known && word.parse::<LevelFilter>().is_err()
     });
-    if let Some(word) = slip {
+    if let Some(word) = typo {
         return Err(format!(
             "{word:?} is no level; write off, error, warn, info, debug or trace, or a filter as evenkeel=debug,kube=warn"
         ));
@@ -76,11 +79,11 @@ pub fn parse(text: &str) -> Result<Targets, String> {
     if words.clone().all(str::is_empty) {
         return Err("it is empty; write a level, as debug".to_owned());
     }
-    targets(text)
+    parse_targets(text)
 }
 
 /// Takes any target, for others may be meant, too.
-fn targets(text: &str) -> Result<Targets, String> {
+fn parse_targets(text: &str) -> Result<Targets, String> {
     let trimmed = |part: &str| part.split('=').map(str::trim).collect::<Vec<_>>().join("=");
     let parts = text.split(',').map(trimmed);
     let parts: Vec<_> = parts.filter(|part| !part.is_empty()).collect();
@@ -94,30 +97,30 @@ fn targets(text: &str) -> Result<Targets, String> {
 }
 
 /// A variable that is set to something.
-fn variable(name: &str) -> Option<String> {
+fn non_empty_var(name: &str) -> Option<String> {
     env::var(name).ok().filter(|text| !text.trim().is_empty())
 }
 
 /// The filter by the environment.
-fn filter(slips: &mut Vec<String>) -> Option<Targets> {
-    if let Some(text) = variable("EVENKEEL_LOG") {
+fn filter_from_env(warnings: &mut Vec<String>) -> Option<Targets> {
+    if let Some(text) = non_empty_var("EVENKEEL_LOG") {
         return Some(parse(&text).unwrap_or_else(|error| {
-            slips.push(format!("EVENKEEL_LOG={text}: {error}; taken for debug"));
+            warnings.push(format!("EVENKEEL_LOG={text}: {error}; taken for debug"));
             Targets::new().with_default(LevelFilter::DEBUG)
         }));
     }
-    let text = variable("RUST_LOG")?;
-    let slip = |error| slips.push(format!("RUST_LOG={text}: {error}; passed over"));
-    targets(&text).map_err(slip).ok()
+    let text = non_empty_var("RUST_LOG")?;
+    let warn = |error| warnings.push(format!("RUST_LOG={text}: {error}; passed over"));
+    parse_targets(&text).map_err(warn).ok()
 }
 
 /// The form by the environment.
-fn format(slips: &mut Vec<String>) -> LogFormat {
-    let Some(text) = variable("EVENKEEL_LOG_FORMAT") else {
+fn format_from_env(warnings: &mut Vec<String>) -> LogFormat {
+    let Some(text) = non_empty_var("EVENKEEL_LOG_FORMAT") else {
         return LogFormat::Text;
     };
     LogFormat::from_str(text.trim(), true).unwrap_or_else(|_| {
-        slips.push(format!(
+        warnings.push(format!(
             "EVENKEEL_LOG_FORMAT={text}: it is text or json; taken for text"
         ));
         LogFormat::Text
@@ -125,14 +128,16 @@ fn format(slips: &mut Vec<String>) -> LogFormat {
 }
 
 /// From which level on the filter lets the lines of a run through: all, where it does not speak of them.
-fn of_run(filter: &Targets) -> LevelFilter {
+fn run_output_level(filter: &Targets) -> LevelFilter {
     let mut targets = filter.iter();
-    if filter.default_level().is_none() && !targets.any(|(target, _)| RUN.starts_with(target)) {
+    if filter.default_level().is_none()
+        && !targets.any(|(target, _)| RUN_TARGET.starts_with(target))
+    {
         return LevelFilter::INFO;
     }
     let mut levels = [Level::INFO, Level::WARN, Level::ERROR].into_iter();
-    let most = levels.find(|level| filter.would_enable(RUN, level));
-    most.map_or(LevelFilter::OFF, LevelFilter::from_level)
+    let most_verbose = levels.find(|level| filter.would_enable(RUN_TARGET, level));
+    most_verbose.map_or(LevelFilter::OFF, LevelFilter::from_level)
 }
 
 #[cfg(test)]
@@ -140,7 +145,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_filter_says_which_lines_a_run_tells() {
+    fn filter_sets_run_output_level() {
         for (text, level) in [
             ("trace", LevelFilter::INFO),
             ("info", LevelFilter::INFO),
@@ -154,12 +159,12 @@ mod tests {
             ("evenkeel", LevelFilter::INFO),
         ] {
             let filter = parse(text).expect(text);
-            assert_eq!(of_run(&filter), level, "{text}");
+            assert_eq!(run_output_level(&filter), level, "{text}");
         }
     }
 
     #[test]
-    fn a_slip_is_no_filter() {
+    fn malformed_filter_is_rejected() {
         for text in [
             "",
             " , ",
@@ -171,7 +176,7 @@ mod tests {
         ] {
             assert!(parse(text).is_err(), "{text}");
         }
-        let other = targets("my_engine=debug").expect("another program's");
-        assert_eq!(of_run(&other), LevelFilter::INFO);
+        let other = parse_targets("my_engine=debug").expect("another program's");
+        assert_eq!(run_output_level(&other), LevelFilter::INFO);
     }
 }

@@ -10,28 +10,28 @@ mod hire;
 mod import;
 mod log;
 mod manage;
+mod messages;
+mod print;
 mod reload;
 mod replay;
 mod report;
 mod run;
 mod runtime;
-mod say;
 mod show;
 mod spark;
 mod validate;
-mod words;
 
 use args::{Cli, Command};
 use clap::Parser;
-use exit::NoRun;
+use exit::CliError;
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
-    complete::answer();
+    complete::complete_if_requested();
     let cli = Cli::parse();
-    let lines = log::begin(cli.log);
-    let ended = match cli.command {
-        Command::Run(args) => run::run(&args, lines),
+    let run_level = log::init(cli.log);
+    let result = match cli.command {
+        Command::Run(args) => run::run(&args, run_level),
         Command::Validate(args) => validate::validate(&args),
         Command::Config(args) => config::config(&args),
         Command::Import(args) => import::import(&args),
@@ -50,9 +50,9 @@ fn main() -> ExitCode {
         Command::Hire(args) => hire::hire(&args),
         Command::Completions(args) => Ok(complete::script(args.shell)),
     };
-    let refused = |NoRun(exit, why)| {
-        say::error(&why);
+    let report_error = |CliError(exit, message)| {
+        print::error(&message);
         exit
     };
-    ended.unwrap_or_else(refused).into()
+    result.unwrap_or_else(report_error).into()
 }

@@ -2,8 +2,8 @@
 
 use crate::{
     args::ReplayArgs,
-    exit::{Exit, NoRun},
-    say,
+    exit::{CliError, Exit},
+    print,
 };
 use evenkeel::{
     core::{Output, flight::Difference},
@@ -16,47 +16,50 @@ use std::{
 };
 
 /// Plays the record, and says what came of it.
-pub fn replay(args: &ReplayArgs) -> Result<Exit, NoRun> {
+pub fn replay(args: &ReplayArgs) -> Result<Exit, CliError> {
     let name = args.flight.display();
-    let played = play(open(&args.flight)?).map_err(|error| match &error {
+    let replayed = play(open(&args.flight)?).map_err(|error| match &error {
         ReplayError::Differs { difference, .. } => {
-            let details = details(difference);
-            NoRun(Exit::Failed, format!("{name}: {error}\n{details}"))
+            let details = format_difference(difference);
+            CliError(Exit::Failed, format!("{name}: {error}\n{details}"))
         }
         _ => format!("{name}: {error}").into(),
     })?;
-    if played.truncated {
+    if replayed.truncated {
         warn_truncated(&args.flight);
     }
-    Ok(say::line(&format!(
+    Ok(print::line(&format!(
         "{name}: the same: fleet {}, {} steps",
-        played.fleet, played.steps
+        replayed.fleet, replayed.steps
     )))
 }
 
 /// Opens a flight record.
-pub fn open(flight: &Path) -> Result<BufReader<File>, NoRun> {
+pub fn open(flight: &Path) -> Result<BufReader<File>, CliError> {
     let name = flight.display();
-    let refused = |error: io::Error| match error.kind() {
+    let open_error = |error: io::Error| match error.kind() {
         io::ErrorKind::NotFound => format!("{name}: there is no such file; check the path"),
         _ => format!("{name}: it can't be read: {error}"),
     };
-    Ok(BufReader::new(File::open(flight).map_err(refused)?))
+    Ok(BufReader::new(File::open(flight).map_err(open_error)?))
 }
 
 /// Says that a record breaks off, as after a SIGKILL.
 pub fn warn_truncated(flight: &Path) {
-    say::warning(&format!(
+    print::warning(&format!(
         "{}: the record ends in the middle of a line, which is left out",
         flight.display()
     ));
 }
 
-fn details(difference: &Difference) -> String {
-    let told = |output: &Option<Box<Output>>| match output {
+fn format_difference(difference: &Difference) -> String {
+    let describe = |output: &Option<Box<Output>>| match output {
         None => "nothing more".to_owned(),
         Some(output) => serde_json::to_string(output).unwrap_or_else(|error| error.to_string()),
     };
-    let (recorded, replayed) = (told(&difference.recorded), told(&difference.replayed));
+    let (recorded, replayed) = (
+        describe(&difference.recorded),
+        describe(&difference.replayed),
+    );
     format!("  recorded: {recorded}\n  replayed: {replayed}")
 }

@@ -2,13 +2,13 @@
 
 use crate::{
     args::ReportArgs,
-    exit::{Exit, NoRun},
-    replay, say,
+    exit::{CliError, Exit},
+    print, replay,
 };
 use evenkeel::page::{self, Standing};
 
 /// Makes the page, and says what it is of.
-pub fn report(args: &ReportArgs) -> Result<Exit, NoRun> {
+pub fn report(args: &ReportArgs) -> Result<Exit, CliError> {
     let record = replay::open(&args.flight)?;
     let name = args.flight.file_name().unwrap_or(args.flight.as_os_str());
     let (page, truncated) = page::of_flight(&name.to_string_lossy(), record)
@@ -16,14 +16,14 @@ pub fn report(args: &ReportArgs) -> Result<Exit, NoRun> {
     if truncated {
         replay::warn_truncated(&args.flight);
     }
-    let beside = args.flight.with_extension("html");
-    let output = args.output.as_ref().unwrap_or(&beside);
+    let default_output = args.flight.with_extension("html");
+    let output = args.output.as_ref().unwrap_or(&default_output);
     let file = output.display();
     let written = page.write(output);
     written.map_err(|error| format!("{file}: {error}; -o says where the page is written"))?;
-    let said = say::line(&format!("{file}: {}", page.verdict.says));
+    let exit = print::line(&format!("{file}: {}", page.verdict.says));
     Ok(match page.verdict.standing {
-        Standing::Well => said,
+        Standing::Well => exit,
         Standing::Broken | Standing::Differs => Exit::Failed,
     })
 }

@@ -19,12 +19,12 @@ use tempfile::TempDir;
 
 const TARGET: usize = 6;
 /// After the last trouble, all is well within this.
-const PATIENCE: Duration = Duration::from_secs(120);
+const RECOVERY_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Chance that comes out the same for the same seed.
-struct Chance(u64);
+struct Rng(u64);
 
-impl Chance {
+impl Rng {
     fn below(&mut self, end: u64) -> u64 {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mixed = (self.0 ^ (self.0 >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
@@ -32,16 +32,16 @@ impl Chance {
         (mixed ^ (mixed >> 31)) % end
     }
 
-    fn one_of<T: Clone>(&mut self, all: &[T]) -> Option<T> {
+    fn choose<T: Clone>(&mut self, all: &[T]) -> Option<T> {
         let nth = self.below(all.len().max(1) as u64);
         all.get(usize::try_from(nth).ok()?).cloned()
     }
 }
 
 struct Machine {
-    folder: TempDir,
+    dir: TempDir,
     /// How long workers sleep: no others of this machine do so.
-    mark: String,
+    marker: String,
     /// The states have a small disk of their own.
     has_disk: bool,
     driver: Option<Child>,
@@ -51,12 +51,12 @@ struct Machine {
 
 impl Machine {
     fn new() -> Self {
-        let folder = tempfile::tempdir().expect("a folder");
-        let mark = format!("7{:07}", std::process::id());
+        let dir = tempfile::tempdir().expect("a folder");
+        let marker = format!("7{:07}", std::process::id());
         for name in ["states", "run", "out"] {
-            fs::create_dir(folder.path().join(name)).expect("made");
+            fs::create_dir(dir.path().join(name)).expect("made");
         }
-        let states = folder.path().join("states");
+        let states = dir.path().join("states");
         let mut mount = Command::new("mount");
         mount
             .args(["-t", "tmpfs", "-o", "size=1m", "none"])
@@ -68,12 +68,12 @@ impl Machine {
         }
         let fleet = format!(
             "fleet: chaos\ncluster: process\nconfig: {{engine: none, healthy_after: 200ms, max_failures: 1000000, backoff_first: 1s, backoff_max: 2s}}\n\
-             groups: {{workers: {{target: {TARGET}, grace_period: 5s, command: [sleep, '{mark}']}}}}\n"
+             groups: {{workers: {{target: {TARGET}, grace_period: 5s, command: [sleep, '{marker}']}}}}\n"
         );
-        fs::write(folder.path().join("fleet.yaml"), fleet).expect("written");
+        fs::write(dir.path().join("fleet.yaml"), fleet).expect("written");
         Self {
-            folder,
-            mark,
+            dir,
+            marker,
             has_disk,
             driver: None,
             drivers: 0,
@@ -82,7 +82,7 @@ impl Machine {
     }
 
     fn path(&self, name: &str) -> PathBuf {
-        self.folder.path().join(name)
+        self.dir.path().join(name)
     }
 
     fn state(&self) -> PathBuf {
@@ -93,7 +93,7 @@ impl Machine {
         let mut command = Command::new(env!("CARGO_BIN_EXE_evenkeel"));
         command
             .args(args)
-            .current_dir(self.folder.path())
+            .current_dir(self.dir.path())
             .env("XDG_RUNTIME_DIR", self.path("run"))
             .env("XDG_STATE_HOME", self.path("states"))
             .env("TMPDIR", self.path("out"))
@@ -128,44 +128,44 @@ impl Machine {
     }
 
     /// All processes whose words are such.
-    fn processes(such: impl Fn(&[&str]) -> bool) -> Vec<Pid> {
+    fn processes(predicate: impl Fn(&[&str]) -> bool) -> Vec<Pid> {
         let all = fs::read_dir("/proc").expect("there").flatten();
-        let all = all.filter_map(|it| {
-            let pid = it.file_name().to_str()?.parse().ok()?;
-            let words = fs::read_to_string(it.path().join("cmdline")).ok()?;
-            let words: Vec<_> = words.trim_end_matches('\0').split('\0').collect();
-            such(&words).then(|| Pid::from_raw(pid))?
+        let all = all.filter_map(|entry| {
+            let pid = entry.file_name().to_str()?.parse().ok()?;
+            let argv = fs::read_to_string(entry.path().join("cmdline")).ok()?;
+            let argv: Vec<_> = argv.trim_end_matches('\0').split('\0').collect();
+            predicate(&argv).then(|| Pid::from_raw(pid))?
         });
         all.collect()
     }
 
     fn workers(&self) -> Vec<Pid> {
-        Self::processes(|words| *words == ["sleep", &*self.mark])
+        Self::processes(|argv| *argv == ["sleep", &*self.marker])
     }
 
     /// Whoever was started for the fleet: its workers, and those who stand over them.
-    fn all(&self) -> Vec<Pid> {
-        Self::processes(|words| words.contains(&&*self.mark))
+    fn all_processes(&self) -> Vec<Pid> {
+        Self::processes(|argv| argv.contains(&&*self.marker))
     }
 
-    fn kill_worker(&mut self, chance: &mut Chance) {
-        let Some(worker) = chance.one_of(&self.workers()) else {
+    fn kill_worker(&mut self, rng: &mut Rng) {
+        let Some(worker) = rng.choose(&self.workers()) else {
             return;
         };
         let environment = fs::read(format!("/proc/{worker}/environ")).unwrap_or_default();
         let environment = String::from_utf8_lossy(&environment);
         let mut variables = environment.split('\0');
-        let id = variables.find_map(|it| it.strip_prefix("EVENKEEL_EXECUTOR_ID="));
+        let id = variables.find_map(|variable| variable.strip_prefix("EVENKEEL_EXECUTOR_ID="));
         self.killed.extend(id.map(str::to_owned));
         let _ = kill_process(worker, Signal::KILL);
     }
 
     /// Does one thing to it, and says which.
-    fn trouble(&mut self, chance: &mut Chance) -> &'static str {
+    fn inject_fault(&mut self, rng: &mut Rng) -> &'static str {
         let pods = self.state().join("pods");
-        match chance.below(12) {
+        match rng.below(12) {
             0..=2 => {
-                self.kill_worker(chance);
+                self.kill_worker(rng);
                 "a worker is killed"
             }
             3 => {
@@ -173,21 +173,21 @@ impl Machine {
                 "the state folder is removed"
             }
             4 => {
-                let old = Duration::from_secs(chance.below(15));
+                let old = Duration::from_secs(rng.below(15));
                 remove_old(&self.state(), SystemTime::now() - old);
                 "old files are removed"
             }
             5 => {
-                let aside = self.path(&format!("states/aside-{}", chance.below(1 << 40)));
+                let aside = self.path(&format!("states/aside-{}", rng.below(1 << 40)));
                 let _ = fs::rename(self.state(), &aside);
-                sleep(Duration::from_millis(chance.below(1500)));
+                sleep(Duration::from_millis(rng.below(1500)));
                 let _ = fs::remove_dir_all(aside);
                 "the state folder is moved, and removed there"
             }
             6 => {
                 for pod in fs::read_dir(pods).into_iter().flatten().flatten() {
                     let log = pod.path().join("log");
-                    let _ = match chance.below(2) {
+                    let _ = match rng.below(2) {
                         0 => fs::remove_file(log),
                         _ => fs::rename(&log, log.with_extension("old")),
                     };
@@ -200,16 +200,16 @@ impl Machine {
             }
             8 if self.has_disk => {
                 let big = self.path("states/big");
-                let end = Instant::now() + Duration::from_millis(chance.below(8000));
-                while Instant::now() < end {
+                let deadline = Instant::now() + Duration::from_millis(rng.below(8000));
+                while Instant::now() < deadline {
                     let file = File::options().create(true).append(true).open(&big);
                     let _ = file.map(|mut file| while file.write_all(&[0; 1024]).is_ok() {});
-                    if chance.below(8) == 0 {
-                        self.kill_worker(chance);
+                    if rng.below(8) == 0 {
+                        self.kill_worker(rng);
                     }
                     sleep(Duration::from_millis(200));
                 }
-                if chance.below(3) == 0 {
+                if rng.below(3) == 0 {
                     self.kill_driver();
                     self.start();
                     sleep(Duration::from_secs(2));
@@ -220,7 +220,7 @@ impl Machine {
             9 => {
                 let all = getrlimit(Resource::Nofile);
                 let few = Rlimit {
-                    current: Some(chance.below(40)),
+                    current: Some(rng.below(40)),
                     ..all
                 };
                 let pid = self.pid().filter(|pid| {
@@ -229,8 +229,8 @@ impl Machine {
                     files.is_ok_and(|files| files.count() > 8)
                 });
                 if let Some(Ok(before)) = pid.map(|_| prlimit(pid, Resource::Nofile, few)) {
-                    self.kill_worker(chance);
-                    sleep(Duration::from_millis(chance.below(8000)));
+                    self.kill_worker(rng);
+                    sleep(Duration::from_millis(rng.below(8000)));
                     let _ = prlimit(pid, Resource::Nofile, before);
                 }
                 "there were no open files"
@@ -242,33 +242,33 @@ impl Machine {
             }
             _ => {
                 self.kill_driver();
-                if chance.below(2) == 0 {
-                    self.trouble(chance);
+                if rng.below(2) == 0 {
+                    self.inject_fault(rng);
                 }
-                sleep(Duration::from_millis(chance.below(3000)));
+                sleep(Duration::from_millis(rng.below(3000)));
                 "the driver was killed"
             }
         }
     }
 
     /// What each driver said was lost, but for those that were killed here, and for what no executor is blamed for.
-    fn blamed(&self) -> BTreeMap<String, Value> {
-        let mut blamed = BTreeMap::new();
+    fn false_failures(&self) -> BTreeMap<String, Value> {
+        let mut false_failures = BTreeMap::new();
         for driver in 0..self.drivers {
-            let told = fs::read_to_string(self.path(&format!("out/{driver}.json")));
-            let told = told.unwrap_or_default();
-            let told = told
+            let events = fs::read_to_string(self.path(&format!("out/{driver}.json")));
+            let events = events.unwrap_or_default();
+            let events = events
                 .lines()
                 .filter_map(|line| serde_json::from_str::<Value>(line).ok());
-            for event in told.filter(|event| event["notice"] == "lost") {
+            for event in events.filter(|event| event["notice"] == "lost") {
                 let executor = event["executor"].as_str().unwrap_or_default();
                 let is_failure = event["cause"].is_object() || event["cause"] == "oom_killed";
                 if is_failure && !self.killed.contains(executor) {
-                    blamed.insert(executor.to_owned(), event.clone());
+                    false_failures.insert(executor.to_owned(), event.clone());
                 }
             }
         }
-        blamed
+        false_failures
     }
 
     fn errors(&self) -> String {
@@ -283,7 +283,7 @@ impl Machine {
 impl Drop for Machine {
     fn drop(&mut self) {
         self.kill_driver();
-        for pid in self.all() {
+        for pid in self.all_processes() {
             let _ = kill_process(pid, Signal::KILL);
         }
         if self.has_disk {
@@ -296,9 +296,9 @@ impl Drop for Machine {
 }
 
 /// As cleaners of temporary files do it, file by file.
-fn remove_old(folder: &Path, before: SystemTime) {
-    for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
-        let changed = entry.metadata().and_then(|it| it.modified());
+fn remove_old(dir: &Path, before: SystemTime) {
+    for entry in fs::read_dir(dir).into_iter().flatten().flatten() {
+        let changed = entry.metadata().and_then(|metadata| metadata.modified());
         if entry.path().is_dir() {
             remove_old(&entry.path(), before);
             let _ = fs::remove_dir(entry.path());
@@ -311,45 +311,49 @@ fn remove_old(folder: &Path, before: SystemTime) {
 #[test]
 #[ignore = "it takes as long as it is told to, and looks at the time"]
 fn chaos_on_processes() {
-    let number = |name: &str, usual: u64| {
+    let number = |name: &str, default: u64| {
         let text = env::var(name).ok();
-        text.map_or(usual, |text| text.parse().expect("a number"))
+        text.map_or(default, |text| text.parse().expect("a number"))
     };
     let (seconds, seed) = (number("CHAOS_SECONDS", 60), number("CHAOS_SEED", 1));
-    let (mut chance, mut machine) = (Chance(seed), Machine::new());
+    let (mut rng, mut machine) = (Rng(seed), Machine::new());
     let began = Instant::now();
-    let mut troubles = BTreeMap::<_, u32>::new();
+    let mut faults = BTreeMap::<_, u32>::new();
     let mut round = 0;
     while began.elapsed() < Duration::from_secs(seconds) {
         round += 1;
         // Some troubles come one upon the other, and then there is time to mend it.
-        for _ in 0..=chance.below(6) {
+        for _ in 0..=rng.below(6) {
             machine.start();
             let at = began.elapsed().as_secs();
-            let trouble = machine.trouble(&mut chance);
-            eprintln!("{at:5} s  {trouble}");
-            *troubles.entry(trouble).or_default() += 1;
-            sleep(Duration::from_millis(chance.below(2500)));
+            let fault = machine.inject_fault(&mut rng);
+            eprintln!("{at:5} s  {fault}");
+            *faults.entry(fault).or_default() += 1;
+            sleep(Duration::from_millis(rng.below(2500)));
         }
         machine.start();
-        let end = Instant::now() + PATIENCE;
-        let mut stands = 0;
-        while stands < 4 {
+        let deadline = Instant::now() + RECOVERY_TIMEOUT;
+        let mut stable_polls = 0;
+        while stable_polls < 4 {
             machine.start();
             let workers = machine.workers().len();
-            stands = if workers == TARGET { stands + 1 } else { 0 };
+            stable_polls = if workers == TARGET {
+                stable_polls + 1
+            } else {
+                0
+            };
             let errors = || machine.errors();
             assert!(
-                Instant::now() < end,
+                Instant::now() < deadline,
                 "{workers} workers, seed {seed}, round {round}\n{}",
                 errors()
             );
             sleep(Duration::from_millis(500));
         }
-        let blamed = machine.blamed();
+        let false_failures = machine.false_failures();
         assert!(
-            blamed.is_empty(),
-            "seed {seed}, round {round}: {blamed:#?}\n{}",
+            false_failures.is_empty(),
+            "seed {seed}, round {round}: {false_failures:#?}\n{}",
             machine.errors()
         );
     }
@@ -358,10 +362,10 @@ fn chaos_on_processes() {
     kill_process(pid, Signal::INT).expect("ours");
     let status = driver.wait().expect("it ends");
     assert!(status.success(), "{status}: {}", machine.errors());
-    let left = machine.all();
-    assert!(left.is_empty(), "{left:?} are left");
+    let remaining = machine.all_processes();
+    assert!(remaining.is_empty(), "{remaining:?} are left");
     let (drivers, killed) = (machine.drivers, machine.killed.len());
     eprintln!(
-        "seed {seed}: {round} rounds, {drivers} drivers, {killed} workers killed, {troubles:#?}"
+        "seed {seed}: {round} rounds, {drivers} drivers, {killed} workers killed, {faults:#?}"
     );
 }

@@ -1,7 +1,7 @@
 //! The command as it is used: arguments in, lines and an exit status out.
 
 use crate::{
-    kit::{self, evenkeel, says, told},
+    kit::{self, assert_contains, decode_output, evenkeel},
     waits::{Run, SOON},
 };
 use serde_json::Value;
@@ -21,19 +21,19 @@ groups: {small: {target: 3, image: worker}}
 simulation: {start: 100ms, stop: 50ms}
 ";
 
-fn ran(args: &[&str]) -> (i32, String, String) {
-    kit::ran(args, "")
+fn run_cli(args: &[&str]) -> (i32, String, String) {
+    kit::run_with_input(args, "")
 }
 
 /// A folder with a fleet file in it.
 fn fleet(text: &str) -> (TempDir, PathBuf) {
-    let folder = tempfile::tempdir().expect("a folder");
-    let path = folder.path().join("fleet.yaml");
+    let dir = tempfile::tempdir().expect("a folder");
+    let path = dir.path().join("fleet.yaml");
     fs::write(&path, text).expect("it can be written");
-    (folder, path)
+    (dir, path)
 }
 
-fn name(path: &Path) -> &str {
+fn path_str(path: &Path) -> &str {
     path.to_str().expect("text")
 }
 
@@ -46,11 +46,11 @@ fn wrong_usage_is_status_2() {
         &["run", "f", "--for", "90"],
         &["run", "f", "--cluster", "moon"],
     ] {
-        let (status, _, err) = ran(args);
+        let (status, _, err) = run_cli(args);
         assert_eq!(status, 2, "{args:?}: {err}");
     }
-    let (_, _, err) = ran(&["run", "f", "--for", "90"]);
-    says(&err, "90 has no unit; write 90s for seconds");
+    let (_, _, err) = run_cli(&["run", "f", "--for", "90"]);
+    assert_contains(&err, "90 has no unit; write 90s for seconds");
 }
 
 #[test]
@@ -59,10 +59,10 @@ fn help_has_examples_and_the_exit_status() {
         "run", "validate", "config", "replay", "report", "status", "explain", "scale", "roll",
         "suspend", "resume", "stop", "logs", "hire",
     ] {
-        let (status, out, _) = ran(&[command, "--help"]);
+        let (status, out, _) = run_cli(&[command, "--help"]);
         assert_eq!(status, 0);
-        says(&out, "Examples:");
-        says(&out, "Exit status:");
+        assert_contains(&out, "Examples:");
+        assert_contains(&out, "Exit status:");
     }
 }
 
@@ -70,11 +70,11 @@ fn help_has_examples_and_the_exit_status() {
 fn a_file_that_is_missing_or_bad_is_status_2_and_one_line() {
     let missing = "error: no/fleet.yaml: there is no such file; check the path\n";
     for command in ["run", "validate"] {
-        let (status, out, err) = ran(&[command, "no/fleet.yaml"]);
+        let (status, out, err) = run_cli(&[command, "no/fleet.yaml"]);
         assert_eq!((status, out.as_str(), err.as_str()), (2, "", missing));
     }
-    let (_folder, path) = fleet("fleet: demo\ngroups: {small: {target: -3, image: i}}\n");
-    let (status, _, err) = ran(&["validate", name(&path)]);
+    let (_dir, path) = fleet("fleet: demo\ngroups: {small: {target: -3, image: i}}\n");
+    let (status, _, err) = run_cli(&["validate", path_str(&path)]);
     let expected = format!(
         "error: {}:2:26: groups.small.target: -3 is negative; a target is a whole number from 0 to 1073741824\n",
         path.display()
@@ -83,11 +83,11 @@ fn a_file_that_is_missing_or_bad_is_status_2_and_one_line() {
 }
 
 #[test]
-fn validate_says_what_is_good_and_what_is_odd() {
-    let (_folder, path) = fleet(
+fn validate_prints_summary_and_warnings() {
+    let (_dir, path) = fleet(
         "fleet: demo\nconfig: {watch_idle_timeout: 60s}\ngroups: {a: {target: 3, image: i}}\n",
     );
-    let (status, out, err) = ran(&["validate", name(&path)]);
+    let (status, out, err) = run_cli(&["validate", path_str(&path)]);
     let expected = format!(
         "{}: good: fleet demo on fake, 1 group, 3 executors\n",
         path.display()
@@ -97,18 +97,21 @@ fn validate_says_what_is_good_and_what_is_odd() {
         err.starts_with("warning: ") && err.contains("under 75s"),
         "{err}"
     );
-    let (_folder, path) = fleet("fleet: demo\nconfig: {lease: off}\ngroups: {}\n");
-    assert_eq!(ran(&["validate", name(&path)]).0, 0);
-    assert_eq!(ran(&["validate", name(&path), "--cluster", "kube"]).0, 2);
+    let (_dir, path) = fleet("fleet: demo\nconfig: {lease: off}\ngroups: {}\n");
+    assert_eq!(run_cli(&["validate", path_str(&path)]).0, 0);
+    assert_eq!(
+        run_cli(&["validate", path_str(&path), "--cluster", "kube"]).0,
+        2
+    );
 }
 
 #[test]
 fn flags_for_another_cluster_are_warned_of() {
-    let (folder, path) = fleet(FLEET);
-    let state = folder.path().join("state");
-    let run = ["run", name(&path), "--dry-run", "--context", "prod"];
-    let run = [&run[..], &["--state", name(&state)]].concat();
-    let validate = ["validate", name(&path), "--context", "prod"];
+    let (dir, path) = fleet(FLEET);
+    let state = dir.path().join("state");
+    let run = ["run", path_str(&path), "--dry-run", "--context", "prod"];
+    let run = [&run[..], &["--state", path_str(&state)]].concat();
+    let validate = ["validate", path_str(&path), "--context", "prod"];
     for (args, flags) in [
         (&run[..], &["--context", "--state"][..]),
         (&validate, &["--context"]),
@@ -117,7 +120,7 @@ fn flags_for_another_cluster_are_warned_of() {
             &[],
         ),
     ] {
-        let (_, _, err) = ran(args);
+        let (_, _, err) = run_cli(args);
         let warned = err
             .lines()
             .filter_map(|line| line.strip_prefix("warning: "));
@@ -128,9 +131,9 @@ fn flags_for_another_cluster_are_warned_of() {
 }
 
 #[test]
-fn the_examples_are_good() {
+fn examples_are_valid() {
     for name in ["demo.yaml", "kube.yaml", "claims.yaml", "spot.yaml"] {
-        let (status, _, err) = ran(&["validate", &example(name), "--offline"]);
+        let (status, _, err) = run_cli(&["validate", &example(name), "--offline"]);
         assert_eq!((status, err.as_str()), (0, ""), "{name}");
     }
 }
@@ -140,18 +143,18 @@ fn example(name: &str) -> String {
 }
 
 #[test]
-fn the_example_with_claims_makes_one_for_each_executor_and_takes_them_down() {
+fn claims_example_creates_and_deletes_one_claim_per_executor() {
     let path = example("claims.yaml");
     let args = ["run", &path, "--until-converged", "--format", "json"];
-    let (status, out, err) = ran(&args);
+    let (status, out, err) = run_cli(&args);
     assert_eq!((status, err.as_str()), (0, ""), "{out}");
     let lines: Vec<Value> = out
         .lines()
         .map(|line| serde_json::from_str(line).expect("JSON"))
         .collect();
     let named = |action: &str| -> Vec<&str> {
-        let told = lines.iter().filter(|line| line["action"] == action);
-        told.filter_map(|line| line["name"].as_str()).collect()
+        let matching = lines.iter().filter(|line| line["action"] == action);
+        matching.filter_map(|line| line["name"].as_str()).collect()
     };
     let mut claims = named("create_claim");
     claims.sort_unstable();
@@ -170,10 +173,10 @@ fn the_example_with_claims_makes_one_for_each_executor_and_takes_them_down() {
 
 #[test]
 fn a_cluster_that_cannot_be_reached_is_status_3() {
-    let (folder, path) = fleet("fleet: demo\ncluster: kube\ngroups: {a: {image: i}}\n");
-    let (status, _, err) = ran(&["run", name(&path)]);
+    let (dir, path) = fleet("fleet: demo\ncluster: kube\ngroups: {a: {image: i}}\n");
+    let (status, _, err) = run_cli(&["run", path_str(&path)]);
     assert_eq!(status, 3, "{err}");
-    let config = folder.path().join("kubeconfig");
+    let config = dir.path().join("kubeconfig");
     let text = "apiVersion: v1
 kind: Config
 clusters: [{name: c, cluster: {server: 'http://127.0.0.1:1'}}]
@@ -182,27 +185,27 @@ contexts: [{name: x, context: {cluster: c, user: u}}]
 current-context: x
 ";
     fs::write(&config, text).expect("it can be written");
-    let (status, _, err) = ran(&["run", name(&path), "--kubeconfig", name(&config)]);
+    let (status, _, err) = run_cli(&["run", path_str(&path), "--kubeconfig", path_str(&config)]);
     assert_eq!(status, 3, "{err}");
     assert_eq!(err.lines().count(), 1, "{err}");
 }
 
 #[test]
 fn a_fleet_converges_and_its_record_can_be_replayed() {
-    let (folder, path) = fleet(FLEET);
-    let record = folder.path().join("flight.jsonl");
+    let (dir, path) = fleet(FLEET);
+    let record = dir.path().join("flight.jsonl");
     let args = [
         "run",
-        name(&path),
+        path_str(&path),
         "--until-converged",
         "--for",
         "60s",
         "--format",
         "json",
         "--record",
-        name(&record),
+        path_str(&record),
     ];
-    let (status, out, err) = ran(&args);
+    let (status, out, err) = run_cli(&args);
     assert_eq!((status, err.as_str()), (0, ""), "{out}");
     let lines: Vec<Value> = out
         .lines()
@@ -230,27 +233,27 @@ fn a_fleet_converges_and_its_record_can_be_replayed() {
         .mode();
     assert_eq!(mode & 0o777, 0o600);
 
-    let (status, out, err) = ran(&["replay", name(&record)]);
+    let (status, out, err) = run_cli(&["replay", path_str(&record)]);
     assert_eq!((status, err.as_str()), (0, ""), "{out}");
-    says(&out, "the same: fleet demo");
-    let page = folder.path().join("flight.html");
-    let (status, out, err) = ran(&["report", name(&record)]);
+    assert_contains(&out, "the same: fleet demo");
+    let page = dir.path().join("flight.html");
+    let (status, out, err) = run_cli(&["report", path_str(&record)]);
     assert_eq!((status, err.as_str()), (0, ""), "{out}");
     assert!(
         out.ends_with("flight.html: played again, it comes out as it was recorded\n"),
         "{out}"
     );
     let html = fs::read_to_string(&page).expect("the page");
-    says(&html, "GROW-1");
-    let over = name(&record);
-    let (status, _, err) = ran(&["report", over, "-o", over]);
+    assert_contains(&html, "GROW-1");
+    let over = path_str(&record);
+    let (status, _, err) = run_cli(&["report", over, "-o", over]);
     assert_eq!(status, 2);
-    says(&err, "it is there, and is no such page; name another file");
+    assert_contains(&err, "it is there, and is no such page; name another file");
 
     let text = fs::read_to_string(&record).expect("text");
     let changed = text.replacen("\"Create\"", "\"Crate\"", 1);
     fs::write(&record, changed).expect("it can be written");
-    assert_eq!(ran(&["replay", name(&record)]).0, 2);
+    assert_eq!(run_cli(&["replay", path_str(&record)]).0, 2);
     let first = text
         .lines()
         .position(|line| line.contains("\"Create\""))
@@ -258,67 +261,67 @@ fn a_fleet_converges_and_its_record_can_be_replayed() {
     let mut lines: Vec<_> = text.lines().map(str::to_owned).collect();
     lines[first] = lines[first].replacen("\"group\":\"small\"", "\"group\":\"large\"", 1);
     fs::write(&record, lines.join("\n")).expect("it can be written");
-    let (status, _, err) = ran(&["replay", name(&record)]);
+    let (status, _, err) = run_cli(&["replay", path_str(&record)]);
     assert_eq!(status, 1, "{err}");
     assert!(
         err.contains("differs") && err.contains("recorded:") && err.contains("large"),
         "{err}"
     );
-    let (status, out, _) = ran(&["report", name(&record)]);
+    let (status, out, _) = run_cli(&["report", path_str(&record)]);
     assert_eq!(status, 1, "{out}");
-    says(&out, "something else than was recorded: step");
+    assert_contains(&out, "something else than was recorded: step");
 }
 
 #[test]
-fn a_fleet_that_cannot_get_there_is_status_1() {
-    let (_folder, path) = fleet(&FLEET.replace("start: 100ms", "start: 1h"));
-    let (status, out, _) = ran(&["run", name(&path), "--for", "300ms"]);
+fn unreached_target_is_status_1() {
+    let (_dir, path) = fleet(&FLEET.replace("start: 100ms", "start: 1h"));
+    let (status, out, _) = run_cli(&["run", path_str(&path), "--for", "300ms"]);
     assert_eq!(status, 1, "{out}");
-    says(&out, "the time is over: deleting all executors");
-    says(&out, "never at target");
+    assert_contains(&out, "the time is over: deleting all executors");
+    assert_contains(&out, "never at target");
 }
 
 #[test]
-fn a_fleet_whose_executors_register_is_stood_in_for() {
-    let (_folder, path) = fleet(&FLEET.replace("engine: none, ", ""));
-    let (status, out, _) = ran(&["run", name(&path), "--until-converged", "--for", "60s"]);
+fn fake_run_simulates_engine_registration() {
+    let (_dir, path) = fleet(&FLEET.replace("engine: none, ", ""));
+    let (status, out, _) = run_cli(&["run", path_str(&path), "--until-converged", "--for", "60s"]);
     assert_eq!(status, 0, "{out}");
 }
 
 #[test]
-fn a_signal_ends_it_by_the_files_policy() {
+fn signal_shuts_down_with_the_files_policy() {
     for signal in ["-INT", "-TERM"] {
-        let (folder, path) = fleet(FLEET);
-        let run = Run::start(folder.path(), &["run", name(&path)]);
-        run.says("at target");
+        let (dir, path) = fleet(FLEET);
+        let run = Run::start(dir.path(), &["run", path_str(&path)]);
+        run.wait_for_output("at target");
         run.signal(signal);
-        let (status, said) = run.ended(SOON);
-        assert_eq!(status, 0, "{said}");
-        says(&said, "stopped: deleting all executors");
-        says(&said, "lost: 3 killed");
+        let (status, output) = run.wait_for_exit(SOON);
+        assert_eq!(status, 0, "{output}");
+        assert_contains(&output, "stopped: deleting all executors");
+        assert_contains(&output, "lost: 3 killed");
     }
 }
 
 #[test]
-fn a_second_signal_ends_it_at_once() {
+fn second_signal_exits_immediately() {
     // Pods that take an hour to stop: the shutdown would not end.
     let text = FLEET.replace("image: worker", "template: {spec: {terminationGracePeriodSeconds: 7200, containers: [{name: a, image: i}]}}");
-    let (folder, path) = fleet(&text.replace("stop: 50ms", "stop: 1h"));
-    let run = Run::start(folder.path(), &["run", name(&path)]);
-    run.says("at target");
+    let (dir, path) = fleet(&text.replace("stop: 50ms", "stop: 1h"));
+    let run = Run::start(dir.path(), &["run", path_str(&path)]);
+    run.wait_for_output("at target");
     run.signal("-INT");
-    run.says("stopped");
+    run.wait_for_output("stopped");
     run.signal("-INT");
-    let (status, said) = run.ended(SOON);
-    assert_eq!(status, 130, "{said}");
+    let (status, output) = run.wait_for_exit(SOON);
+    assert_eq!(status, 130, "{output}");
 }
 
 #[test]
-fn when_nobody_reads_it_is_shut_down_without_a_word() {
-    let (_folder, path) = fleet(FLEET);
+fn closed_stdout_shuts_down_silently() {
+    let (_dir, path) = fleet(FLEET);
     let began = Instant::now();
     let mut command = evenkeel();
-    let command = command.args(["run", name(&path), "--for", "1m"]);
+    let command = command.args(["run", path_str(&path), "--for", "1m"]);
     let command = command.stdout(Stdio::piped()).stderr(Stdio::piped());
     let mut child = command.spawn().expect("it starts");
     let mut out = BufReader::new(child.stdout.take().expect("it is piped"));
@@ -328,21 +331,21 @@ fn when_nobody_reads_it_is_shut_down_without_a_word() {
     });
     assert!(matches!(line, Some(Ok(_))), "it ended without a create");
     drop(out);
-    let (status, _, err) = told(&child.wait_with_output().expect("it ends"));
+    let (status, _, err) = decode_output(&child.wait_with_output().expect("it ends"));
     assert_eq!((status, err.as_str()), (0, ""));
     assert!(began.elapsed() < Duration::from_secs(60));
 }
 
 #[test]
-fn where_nothing_can_be_written_the_fleet_goes_on() {
-    let (_folder, path) = fleet(FLEET);
+fn fleet_keeps_running_when_stdout_is_full() {
+    let (_dir, path) = fleet(FLEET);
     let full = fs::File::create("/dev/full").expect("Linux has it");
     let began = Instant::now();
     let run = evenkeel()
-        .args(["run", name(&path), "--for", "2s"])
+        .args(["run", path_str(&path), "--for", "2s"])
         .stdout(full)
         .output();
-    let (status, _, err) = told(&run.expect("it starts"));
+    let (status, _, err) = decode_output(&run.expect("it starts"));
     assert!(began.elapsed() >= Duration::from_secs(2), "{err}");
     assert!(
         status == 0 && err.contains("the fleet goes on"),
@@ -361,45 +364,61 @@ fn paths_may_be_written_as_for_a_shell() {
         let mut command = evenkeel();
         command.args(args).env("HOME", home.path());
         let output = command.current_dir(elsewhere.path()).output();
-        let (status, _, err) = told(&output.expect("it starts"));
+        let (status, _, err) = decode_output(&output.expect("it starts"));
         assert_ne!(status, 2, "{err}");
     }
     assert!(home.path().join("page.html").exists());
-    let left = fs::read_dir(elsewhere.path()).expect("a folder");
-    assert_eq!(left.count(), 0);
+    let entries = fs::read_dir(elsewhere.path()).expect("a folder");
+    assert_eq!(entries.count(), 0);
 }
 
 #[test]
-fn a_record_writes_over_nothing() {
-    let (folder, path) = fleet(FLEET);
+fn flight_record_never_overwrites_files() {
+    let (dir, path) = fleet(FLEET);
     let before = fs::read_to_string(&path).expect("it is there");
-    let (status, _, err) = ran(&["run", name(&path), "--for", "0s", "--record", name(&path)]);
+    let (status, _, err) = run_cli(&[
+        "run",
+        path_str(&path),
+        "--for",
+        "0s",
+        "--record",
+        path_str(&path),
+    ]);
     assert_eq!(status, 2, "{err}");
-    says(&err, "no flight record");
+    assert_contains(&err, "no flight record");
     assert_eq!(fs::read_to_string(&path).expect("it is there"), before);
-    let record = folder.path().join("flight.jsonl");
-    let run = || ran(&["run", name(&path), "--for", "0s", "--record", name(&record)]);
+    let record = dir.path().join("flight.jsonl");
+    let run = || {
+        run_cli(&[
+            "run",
+            path_str(&path),
+            "--for",
+            "0s",
+            "--record",
+            path_str(&record),
+        ])
+    };
     let (status, _, err) = run();
     assert!(status != 2 && err.is_empty(), "{err}");
     // It may be of a crash, which is looked into after the next start.
-    let of_first = fs::read(&record).expect("a record");
+    let first_record = fs::read(&record).expect("a record");
     let (status, _, err) = run();
-    let before = folder.path().join("flight.before.jsonl");
+    let before = dir.path().join("flight.before.jsonl");
     assert_ne!(status, 2, "{err}");
-    assert!(err.contains(name(&before)), "{err}");
-    assert_eq!(fs::read(&before).expect("it is kept"), of_first);
-    assert_eq!(ran(&["replay", name(&record)]).0, 0);
+    assert!(err.contains(path_str(&before)), "{err}");
+    assert_eq!(fs::read(&before).expect("it is kept"), first_record);
+    assert_eq!(run_cli(&["replay", path_str(&record)]).0, 0);
 
-    let link = folder.path().join("link");
+    let link = dir.path().join("link");
     symlink(&record, &link).expect("a link");
-    let args = ["run", name(&path), "--record", name(&link)];
-    let other = Run::start(folder.path(), &args);
-    other.says("at target");
+    let args = ["run", path_str(&path), "--record", path_str(&link)];
+    let other = Run::start(dir.path(), &args);
+    other.wait_for_output("at target");
     let (status, _, err) = run();
     assert_eq!(status, 2, "{err}");
-    says(&err, "another run writes its record there");
+    assert_contains(&err, "another run writes its record there");
     other.signal("-KILL");
-    other.ended(SOON);
+    other.wait_for_exit(SOON);
     assert!(link.is_symlink());
     // It is not locked by the dead.
     assert_ne!(run().0, 2);

@@ -1,11 +1,11 @@
 //! `evenkeel config`, and docs/config.md, which it makes.
 
-use crate::kit::{file, ran, says};
+use crate::kit::{assert_contains, file, run_with_input};
 use serde_json::Value;
 use std::fs;
 
 fn config(args: &[&str]) -> (i32, String, String) {
-    ran(&[&["config"], args].concat(), "")
+    run_with_input(&[&["config"], args].concat(), "")
 }
 
 #[test]
@@ -18,8 +18,8 @@ fn every_key_has_its_rule_default_and_meaning() {
     let keys: Vec<Value> = serde_json::from_str(&json).expect("an array");
     assert!(keys.len() > 80);
     let key = |path: &str| {
-        let mut those = keys.iter().filter(|key| key["key"] == path);
-        those.next().unwrap_or_else(|| panic!("no {path}"))
+        let mut matching = keys.iter().filter(|key| key["key"] == path);
+        matching.next().unwrap_or_else(|| panic!("no {path}"))
     };
     assert_eq!(key("config.lease_duration")["default"], "15s");
     assert_eq!(key("groups.NAME.claims.size")["required"], true);
@@ -27,7 +27,7 @@ fn every_key_has_its_rule_default_and_meaning() {
 }
 
 #[test]
-fn one_key_or_the_nearest_to_it() {
+fn shows_one_key_or_suggests_the_closest() {
     let (status, out, _) = config(&["backoff_first"]);
     assert_eq!(status, 0);
     assert!(out.starts_with("config.backoff_first   FAIL-2\n"), "{out}");
@@ -44,27 +44,27 @@ fn one_key_or_the_nearest_to_it() {
     );
     let (status, _, err) = config(&["qqqqqqqqqqqqqqqq"]);
     assert_eq!(status, 2);
-    says(&err, "`evenkeel config` lists them all");
+    assert_contains(&err, "`evenkeel config` lists them all");
     assert_eq!(config(&["max_failures", "--format", "yaml"]).0, 2);
 }
 
 #[test]
-fn the_fleet_file_to_start_from_is_good() {
+fn starter_fleet_file_is_valid() {
     let (_, yaml, _) = config(&["--format", "yaml"]);
-    let folder = tempfile::tempdir().expect("a folder");
-    let path = file(&folder, "fleet.yaml", &yaml);
-    let (status, _, err) = ran(&["validate", &path], "");
+    let dir = tempfile::tempdir().expect("a folder");
+    let path = file(&dir, "fleet.yaml", &yaml);
+    let (status, _, err) = run_with_input(&["validate", &path], "");
     assert_eq!((status, err.as_str()), (0, ""));
 }
 
 #[test]
-fn the_page_is_what_the_command_prints() {
+fn config_page_is_up_to_date() {
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/config.md");
     let page = fs::read_to_string(path).unwrap_or_default();
-    let (_, made, _) = config(&["--format", "markdown"]);
-    let way_out = "cargo run -p evenkeel-cli -- config --format markdown > docs/config.md";
+    let (_, generated, _) = config(&["--format", "markdown"]);
+    let command = "cargo run -p evenkeel-cli -- config --format markdown > docs/config.md";
     assert!(
-        page == made,
-        "docs/config.md is not what the table says; make it anew:\n  {way_out}"
+        page == generated,
+        "docs/config.md is not what the table says; make it anew:\n  {command}"
     );
 }

@@ -71,19 +71,19 @@ fn anchors(text: &str) -> Vec<String> {
 }
 
 #[test]
-fn every_link_leads_somewhere() {
+fn every_link_resolves() {
     let docs = pages().into_iter().map(|name| format!("docs/{name}"));
     for name in docs.chain(["README.md".into(), "docs/SUMMARY.md".into()]) {
         let text = page(&name);
-        let folder = root().join(&name);
-        let folder = folder.parent().expect("a folder");
+        let dir = root().join(&name);
+        let dir = dir.parent().expect("a folder");
         for link in text.split("](").skip(1) {
             let target = link.split(')').next().unwrap_or_default();
             let (file, heading) = target.split_once('#').unwrap_or((target, ""));
             if target.contains("://") {
                 continue;
             }
-            let path = folder.join(file);
+            let path = dir.join(file);
             assert!(
                 path.exists(),
                 "{name} links {target}, and there is no such file"
@@ -91,13 +91,13 @@ fn every_link_leads_somewhere() {
             if heading.is_empty() {
                 continue;
             }
-            let there = match file {
+            let known_anchors = match file {
                 "" => anchors(&text),
                 _ => anchors(&fs::read_to_string(path).expect("text")),
             };
             assert!(
-                there.iter().any(|it| it == heading),
-                "{name} links {target}; there is {there:?}"
+                known_anchors.iter().any(|anchor| anchor == heading),
+                "{name} links {target}; there is {known_anchors:?}"
             );
         }
     }
@@ -132,11 +132,13 @@ fn code(text: &str) -> Vec<(Option<&str>, &str, &str)> {
 #[test]
 fn code_on_a_page_is_in_its_file() {
     let lines = |text: &str| -> Vec<String> {
-        let least = text.lines().filter(|line| !line.trim().is_empty());
-        let least = least.map(|line| line.len() - line.trim_start().len()).min();
+        let indent = text.lines().filter(|line| !line.trim().is_empty());
+        let indent = indent
+            .map(|line| line.len() - line.trim_start().len())
+            .min();
         let lines = text
             .lines()
-            .map(|line| line.get(least.unwrap_or(0)..).unwrap_or_default());
+            .map(|line| line.get(indent.unwrap_or(0)..).unwrap_or_default());
         lines.map(str::to_owned).collect()
     };
     for name in pages() {
@@ -185,23 +187,23 @@ fn each_rule_has_its_section_in_order() {
 }
 
 /// The words of a closed list, as the type itself gives them.
-fn words<T: DeserializeOwned>() -> BTreeSet<String> {
+fn variant_names<T: DeserializeOwned>() -> BTreeSet<String> {
     let error = serde_json::from_str::<T>("\"?\"").err().expect("no word");
     let text = error.to_string();
     let (_, list) = text.split_once("expected one of ").expect("a list");
-    let words = list.split('`').skip(1).step_by(2);
-    words.map(str::to_owned).collect()
+    let variant_names = list.split('`').skip(1).step_by(2);
+    variant_names.map(str::to_owned).collect()
 }
 
 #[test]
-fn the_list_of_causes_is_whole() {
+fn list_of_causes_is_complete() {
     let text = page("docs/rules.md");
     let (_, body) = text.split_once("\n## Causes\n").expect("a section");
     let rows = body
         .lines()
         .filter_map(|line| line.strip_prefix("| `")?.split('`').next());
-    let told: BTreeSet<String> = rows.map(str::to_owned).collect();
-    assert_eq!(told, words::<Cause>());
+    let documented: BTreeSet<String> = rows.map(str::to_owned).collect();
+    assert_eq!(documented, variant_names::<Cause>());
 }
 
 #[test]
@@ -217,7 +219,7 @@ fn each_rule_that_a_key_names_is_a_rule() {
 fn causes_are_failures_where_the_page_says_so() {
     let text = page("docs/rules.md");
     let (_, body) = text.split_once("\n## Causes\n").expect("a section");
-    for cause in words::<Cause>() {
+    for cause in variant_names::<Cause>() {
         let row = body
             .lines()
             .find(|line| line.starts_with(&format!("| `{cause}`")))
@@ -237,9 +239,9 @@ fn causes_are_failures_where_the_page_says_so() {
 fn the_runbook_has_a_section_for_each_reason_and_finding() {
     let text = page("docs/operating.md");
     let sections = anchors(&text);
-    for word in words::<Unmet>().union(&words::<Finding>()) {
-        let many = sections.iter().filter(|it| *it == word).count();
-        assert_eq!(many, 1, "sections of {word} in docs/operating.md");
+    for variant in variant_names::<Unmet>().union(&variant_names::<Finding>()) {
+        let count = sections.iter().filter(|anchor| *anchor == variant).count();
+        assert_eq!(count, 1, "sections of {variant} in docs/operating.md");
     }
 }
 
@@ -252,27 +254,27 @@ fn metrics(text: &str) -> BTreeSet<&str> {
 }
 
 #[test]
-fn each_metric_is_told_and_explained() {
-    let meter = page("adapters/src/shell/telling/meter.rs");
+fn each_metric_is_documented() {
+    let meter = page("adapters/src/shell/reporting/meter.rs");
     let served = page("adapters/src/http/fleet.rs");
-    let there: BTreeSet<&str> = metrics(&meter).union(&metrics(&served)).copied().collect();
-    let (told, compatibility) = (page("docs/operating.md"), page("docs/compatibility.md"));
-    let told: BTreeSet<&str> = metrics(&told)
+    let exported: BTreeSet<&str> = metrics(&meter).union(&metrics(&served)).copied().collect();
+    let (documented, compatibility) = (page("docs/operating.md"), page("docs/compatibility.md"));
+    let documented: BTreeSet<&str> = metrics(&documented)
         .union(&metrics(&compatibility))
         .copied()
         .collect();
-    assert_eq!(told, there);
+    assert_eq!(documented, exported);
 }
 
 #[test]
-fn each_alert_leads_to_its_section() {
+fn each_alert_links_to_its_section() {
     let text = page("examples/prometheus/alerts.yaml");
     let sections = anchors(&page("docs/operating.md"));
     let links = text.split("docs/operating.md#").skip(1);
     let links: Vec<_> = links.filter_map(|link| link.lines().next()).collect();
     assert_eq!(links.len(), text.matches("- alert: ").count());
     for link in links {
-        assert!(sections.iter().any(|it| it == link), "{link}");
+        assert!(sections.iter().any(|anchor| anchor == link), "{link}");
     }
 }
 
@@ -296,7 +298,7 @@ fn alerts_fire_when_they_should() {
 }
 
 #[test]
-fn labels_are_those_that_were_promised() {
+fn labels_are_in_the_compatibility_page() {
     let text = page("docs/compatibility.md");
     for label in [
         labels::FLEET,

@@ -1,28 +1,28 @@
 //! `evenkeel import`: files of other tools become fleet files that say the same.
 
-use crate::kit::ran;
+use crate::kit::run_with_input;
 use serde_json::{Value, json};
 
 /// Imports that text: the status, the fleet file, and what was said.
 fn import(text: &str) -> (i32, Value, String) {
-    let (status, out, err) = ran(&["import", "-"], text);
+    let (status, out, err) = run_with_input(&["import", "-"], text);
     if status == 2 {
         return (status, Value::Null, err);
     }
-    let folder = tempfile::tempdir().expect("a folder");
-    let fleet = folder.path().join("fleet.yaml");
+    let dir = tempfile::tempdir().expect("a folder");
+    let fleet = dir.path().join("fleet.yaml");
     std::fs::write(&fleet, &out).expect("it can be written");
     let fleet = fleet.to_str().expect("text");
-    let (good, _, wrong) = ran(&["validate", "--offline", fleet], "");
-    assert_eq!((good, wrong.as_str()), (0, ""), "{out}");
+    let (validate_status, _, validate_err) = run_with_input(&["validate", "--offline", fleet], "");
+    assert_eq!((validate_status, validate_err.as_str()), (0, ""), "{out}");
     let fleet = evenkeel::file::from_yaml(&out, "f").expect("YAML");
     (status, fleet, err)
 }
 
 fn variable(container: &Value, name: &str) -> Value {
     let mut variables = container["env"].as_array().into_iter().flatten();
-    let found = variables.rfind(|it| it["name"] == name);
-    found.map_or(Value::Null, |it| it["value"].clone())
+    let found = variables.rfind(|entry| entry["name"] == name);
+    found.map_or(Value::Null, |entry| entry["value"].clone())
 }
 
 const APPLICATION: &str = "\
@@ -98,7 +98,7 @@ fn a_spark_application_becomes_its_executors() {
         .as_array()
         .expect("a list")
         .iter()
-        .map(|it| it["name"].as_str())
+        .map(|entry| entry["name"].as_str())
         .collect();
     assert_eq!(
         volumes,
@@ -111,7 +111,7 @@ fn a_spark_application_becomes_its_executors() {
 }
 
 #[test]
-fn what_an_application_has_beside_is_named() {
+fn unsupported_application_fields_are_reported() {
     let more = APPLICATION.replace(
         "  executor:\n",
         "  batchScheduler: volcano\n  executor:\n    instanses: 3\n",
@@ -125,7 +125,7 @@ fn what_an_application_has_beside_is_named() {
         "{err}"
     );
     // By the other command, too, and over it what is set there.
-    let (status, out, _) = ran(
+    let (status, out, _) = run_with_input(
         &["import-spark", "-", "--set", "spark.executor.cores=2"],
         APPLICATION,
     );
@@ -198,7 +198,7 @@ spec:
 }
 
 #[test]
-fn what_makes_pods_becomes_a_fleet_of_them() {
+fn workloads_become_fleets() {
     let pod = "spec: {containers: [{name: a, image: 'a:1'}], restartPolicy: Always}";
     for (text, target, status) in [
         (
@@ -244,7 +244,7 @@ fn what_makes_pods_becomes_a_fleet_of_them() {
 }
 
 #[test]
-fn workers_of_ray_are_as_many_as_its_operator_makes() {
+fn ray_worker_count_matches_the_operator() {
     let cluster = |keys: &str| {
         format!(
             "{{headGroupSpec: {{}}, workerGroupSpecs: [{{groupName: w, {keys}, template: {{spec: {{containers: [{{name: ray, image: 'ray:2', command: [sh, -c, $KUBERAY_GEN_RAY_START_CMD], resources: {{limits: {{memory: 2Gi}}}}}}]}}}}}}]}}"
@@ -292,7 +292,7 @@ fn workers_of_ray_are_as_many_as_its_operator_makes() {
 }
 
 #[test]
-fn what_stands_beside_pods_is_made_use_of_or_named() {
+fn fields_outside_the_pod_template_are_used_or_reported() {
     let pod = "spec: {containers: [{name: a, image: 'a:1', volumeMounts: [{name: data, mountPath: /d}]}]}";
     // A JobSet's pods have an index where nothing else is said.
     for (mode, named) in [("", 1), ("completionMode: NonIndexed, ", 0)] {
@@ -385,14 +385,14 @@ fn settings_may_all_be_on_the_command_line() {
         "# for spark-submit\nhive.x 1\n",
         "spark.app.name a\nkind: b\n",
     ] {
-        let (status, out, err) = ran(&set, text);
+        let (status, out, err) = run_with_input(&set, text);
         assert!(status == 0 && out.contains("image: i"), "{err}");
     }
 }
 
 #[test]
-fn what_describes_no_executors_is_refused_by_its_kind() {
-    for (text, what) in [
+fn input_without_executors_is_rejected_with_its_kind() {
+    for (text, expected) in [
         (
             "kind: Service\n",
             "error: standard input: an object of the kind Service describes no executors",
@@ -412,11 +412,11 @@ fn what_describes_no_executors_is_refused_by_its_kind() {
     ] {
         let (status, _, err) = import(text);
         assert!(
-            status == 2 && err.starts_with(what) && err.lines().count() == 1,
+            status == 2 && err.starts_with(expected) && err.lines().count() == 1,
             "{err}"
         );
     }
-    let (status, _, err) = ran(
+    let (status, _, err) = run_with_input(
         &["import-spark", "-"],
         "kind: Deployment\nspec: {template: {spec: {containers: []}}}\n",
     );

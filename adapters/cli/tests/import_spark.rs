@@ -1,6 +1,6 @@
 //! `evenkeel import-spark`, and docs/from-spark.md, whose table it prints.
 
-use crate::kit::{file, ran, says};
+use crate::kit::{assert_contains, file, run_with_input};
 use serde_json::Value;
 use std::{fs, path::Path};
 
@@ -42,7 +42,7 @@ hive.metastore.uris                   thrift://h:9083
 
 /// Imports what is given at standard input.
 fn import(conf: &str, more: &[&str]) -> (i32, String, String) {
-    ran(&[&["import-spark", "-"], more].concat(), conf)
+    run_with_input(&[&["import-spark", "-"], more].concat(), conf)
 }
 
 fn read(text: &str) -> Value {
@@ -50,7 +50,7 @@ fn read(text: &str) -> Value {
 }
 
 #[test]
-fn a_whole_application_becomes_a_good_fleet_file() {
+fn full_application_becomes_a_valid_fleet_file() {
     let (status, out, err) = import(CONF, &[]);
     assert_eq!((status, err.as_str()), (0, ""), "{out}");
     let fleet = read(&out);
@@ -86,8 +86,8 @@ fn a_whole_application_becomes_a_good_fleet_file() {
         serde_json::json!({"cpu": "2500m", "memory": "4505Mi"})
     );
     let env = |name: &str| {
-        let mut those = container["env"].as_array().expect("a list").iter();
-        those
+        let mut variables = container["env"].as_array().expect("a list").iter();
+        variables
             .find(|variable| variable["name"] == name)
             .map(|variable| variable["value"].clone())
     };
@@ -111,7 +111,7 @@ fn a_whole_application_becomes_a_good_fleet_file() {
             "{line} in\n{out}"
         );
     }
-    for (key, why) in [
+    for (key, reason) in [
         (
             "spark.kubernetes.executor.apiPollingInterval",
             "there is no polling",
@@ -124,7 +124,7 @@ fn a_whole_application_becomes_a_good_fleet_file() {
         ("hive.metastore.uris", "it is no key of Spark's"),
     ] {
         assert!(
-            out.contains(&format!("#   {key}: {why}")),
+            out.contains(&format!("#   {key}: {reason}")),
             "{key} in\n{out}"
         );
     }
@@ -133,20 +133,20 @@ fn a_whole_application_becomes_a_good_fleet_file() {
 
 #[test]
 fn the_file_passes_validate() {
-    let folder = tempfile::tempdir().expect("a folder");
-    let conf = file(&folder, "spark.conf", CONF);
-    let fleet = folder.path().join("fleet.yaml");
+    let dir = tempfile::tempdir().expect("a folder");
+    let conf = file(&dir, "spark.conf", CONF);
+    let fleet = dir.path().join("fleet.yaml");
     let fleet = fleet.to_str().expect("text");
-    let (status, out, err) = ran(&["import-spark", &conf, "-o", fleet], "");
+    let (status, out, err) = run_with_input(&["import-spark", &conf, "-o", fleet], "");
     assert_eq!((status, out.as_str(), err.as_str()), (0, "", ""));
-    let keys = folder.path().join("keys");
+    let keys = dir.path().join("keys");
     let args = ["import-spark", "--keys", "-o", keys.to_str().expect("text")];
-    assert_eq!(ran(&args, ""), (0, String::new(), String::new()));
-    says(&fs::read_to_string(keys).expect("written"), "spark.");
-    let (status, _, err) = ran(&["validate", fleet, "--offline"], "");
+    assert_eq!(run_with_input(&args, ""), (0, String::new(), String::new()));
+    assert_contains(&fs::read_to_string(keys).expect("written"), "spark.");
+    let (status, _, err) = run_with_input(&["validate", fleet, "--offline"], "");
     assert_eq!((status, err.as_str()), (0, ""));
     let before = fs::read_to_string(fleet).expect("it was written");
-    let (status, _, err) = ran(
+    let (status, _, err) = run_with_input(
         &[
             "import-spark",
             &conf,
@@ -158,12 +158,12 @@ fn the_file_passes_validate() {
         "",
     );
     assert_eq!(status, 2);
-    says(
+    assert_contains(
         &err,
         "it is there already; name another file, or add --force",
     );
     assert_eq!(fs::read_to_string(fleet).expect("it is there"), before);
-    let (status, _, _) = ran(
+    let (status, _, _) = run_with_input(
         &[
             "import-spark",
             &conf,
@@ -184,7 +184,7 @@ fn the_file_passes_validate() {
 }
 
 /// Settings, and why they are not carried over.
-const LOST: &str = "
+const UNSUPPORTED: &str = "
 spark.kubernetes.executor.decommissionLabel gone | no label is put on a pod that is drained
 spark.kubernetes.executor.annotation.id {{APP_ID}} | filled in by Spark only
 spark.kubernetes.executor.label.evenkeel.dev/x y | Evenkeel sets this itself
@@ -198,9 +198,9 @@ spark.kubernetes.executor.newInSpark5 1 | not in this table
 ";
 
 #[test]
-fn what_cannot_be_carried_over_is_named_and_is_status_1() {
-    for case in LOST.trim().lines() {
-        let (line, why) = case.split_once(" | ").expect("two cells");
+fn unsupported_settings_are_reported_with_status_1() {
+    for case in UNSUPPORTED.trim().lines() {
+        let (line, reason) = case.split_once(" | ").expect("two cells");
         let (key, _) = line.split_once(' ').expect("a key");
         let (status, out, err) = import(
             &format!("spark.app.name a\nspark.kubernetes.container.image i\n{line}\n"),
@@ -209,14 +209,14 @@ fn what_cannot_be_carried_over_is_named_and_is_status_1() {
         assert_eq!(status, 1, "{line}: {err}");
         let start = format!("not carried over: {key}: ");
         assert!(
-            err.starts_with(&start) && err.contains(why) && err.lines().count() == 1,
+            err.starts_with(&start) && err.contains(reason) && err.lines().count() == 1,
             "{err}"
         );
         let (_, comments) = out
             .split_once("\n# Not carried over:\n")
             .expect("they are named");
         assert!(
-            comments.starts_with(&format!("#   {key}: ")) && comments.contains(why),
+            comments.starts_with(&format!("#   {key}: ")) && comments.contains(reason),
             "{comments}"
         );
         read(&out);
@@ -234,19 +234,19 @@ spark.kubernetes.allocation.executor.backoff.initialDelay 1h | standard input: n
 "#;
 
 #[test]
-fn what_spark_would_refuse_is_one_line_and_status_2() {
+fn invalid_settings_are_one_line_and_status_2() {
     for case in REFUSED.trim().lines() {
-        let (line, what) = case.split_once(" | ").expect("two cells");
+        let (line, expected) = case.split_once(" | ").expect("two cells");
         let (status, out, err) = import(
             &format!("spark.kubernetes.container.image i\n{line}\n"),
             &[],
         );
         assert_eq!(
             (status, out.as_str(), err.as_str()),
-            (2, "", format!("error: {what}\n").as_str())
+            (2, "", format!("error: {expected}\n").as_str())
         );
     }
-    for (conf, what) in [
+    for (conf, expected) in [
         ("", "standard input: nothing is written here"),
         (
             "spark.executor.cores 2\n",
@@ -255,15 +255,15 @@ fn what_spark_would_refuse_is_one_line_and_status_2() {
     ] {
         let (status, _, err) = import(conf, &[]);
         assert_eq!(status, 2);
-        says(&err, what);
+        assert_contains(&err, expected);
     }
-    assert_eq!(ran(&["import-spark", "no/such.conf"], "").0, 2);
-    assert_eq!(ran(&["import-spark"], "").0, 2);
+    assert_eq!(run_with_input(&["import-spark", "no/such.conf"], "").0, 2);
+    assert_eq!(run_with_input(&["import-spark"], "").0, 2);
     assert_eq!(import("", &["--set", "spark.executor.cores"]).0, 2);
 }
 
 #[test]
-fn what_is_set_wins_over_the_file() {
+fn set_flag_overrides_the_file() {
     let set = [
         "--set",
         "spark.executor.instances=9",
@@ -281,7 +281,7 @@ fn what_is_set_wins_over_the_file() {
 }
 
 #[test]
-fn batches_are_kept_where_that_is_asked_for() {
+fn keep_ramp_preserves_batch_settings() {
     let conf = "spark.kubernetes.container.image i\nspark.kubernetes.allocation.batch.size 10\n";
     let (_, out, _) = import(conf, &["--keep-ramp"]);
     let ramp = serde_json::json!({"fixed": {"size": 10, "every": "1s"}});
@@ -291,8 +291,8 @@ fn batches_are_kept_where_that_is_asked_for() {
 }
 
 #[test]
-fn a_pod_template_is_taken_in_and_written_over() {
-    let folder = tempfile::tempdir().expect("a folder");
+fn pod_template_is_imported_and_overridden() {
+    let dir = tempfile::tempdir().expect("a folder");
     let template = "apiVersion: v1
 kind: Pod
 metadata: {name: x, labels: {a: b}}
@@ -308,7 +308,7 @@ spec:
     env: [{name: LEVEL, value: info}, {name: KEPT, value: 'yes'}]
     volumeMounts: [{name: spark-local-dir-1, mountPath: /fast}]
 ";
-    let path = file(&folder, "pod.yaml", template);
+    let path = file(&dir, "pod.yaml", template);
     let conf = format!(
         "spark.app.name a
 spark.kubernetes.executor.podTemplateFile file://{path}
@@ -340,8 +340,8 @@ spark.executorEnv.LEVEL debug
     let value = |name: &str| {
         variables
             .iter()
-            .filter(|it| it["name"] == name)
-            .map(|it| it["value"].as_str())
+            .filter(|variable| variable["name"] == name)
+            .map(|variable| variable["value"].as_str())
             .collect::<Vec<_>>()
     };
     assert_eq!(
@@ -350,7 +350,7 @@ spark.executorEnv.LEVEL debug
     );
     assert_eq!(value("SPARK_LOCAL_DIRS"), [Some("/fast")]);
     assert_eq!(spec["volumes"].as_array().map(Vec::len), Some(1));
-    says(
+    assert_contains(
         &out,
         "    template:  # spark.kubernetes.executor.podTemplateFile\n",
     );
@@ -360,26 +360,26 @@ spark.executorEnv.LEVEL debug
 fn the_page_has_each_key_that_changes_or_is_lost() {
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/from-spark.md");
     let page = fs::read_to_string(Path::new(path)).expect("the page");
-    let (_, table, _) = ran(&["import-spark", "--keys"], "");
+    let (_, table, _) = run_with_input(&["import-spark", "--keys"], "");
     let rows = |text: &str| -> Vec<String> {
         let rows = text.lines().filter(|line| line.starts_with("| `spark."));
         rows.map(str::to_owned).collect()
     };
-    let told = |row: &String| {
+    let is_documented = |row: &String| {
         let same = row.ends_with("|  |") || row.ends_with("as in Spark |");
         !same && !row.contains("| not needed |")
     };
-    let there: Vec<String> = rows(&table).into_iter().filter(told).collect();
-    let way_out = "import-spark --keys | grep '^| .spark' | grep -v '| not needed |\\||  |$\\|as in Spark |$'";
+    let expected_rows: Vec<String> = rows(&table).into_iter().filter(is_documented).collect();
+    let command = "import-spark --keys | grep '^| .spark' | grep -v '| not needed |\\||  |$\\|as in Spark |$'";
     assert!(
-        !there.is_empty() && rows(&page) == there,
-        "the rows in docs/from-spark.md are not those of:\n  cargo run -p evenkeel-cli -- {way_out}"
+        !expected_rows.is_empty() && rows(&page) == expected_rows,
+        "the rows in docs/from-spark.md are not those of:\n  cargo run -p evenkeel-cli -- {command}"
     );
 }
 
 #[test]
-fn the_help_says_how_it_ends() {
-    let (_, out, _) = ran(&["import-spark", "--help"], "");
-    says(&out, "Examples:");
-    says(&out, "some keys could not be carried over");
+fn help_explains_exit_status() {
+    let (_, out, _) = run_with_input(&["import-spark", "--help"], "");
+    assert_contains(&out, "Examples:");
+    assert_contains(&out, "some keys could not be carried over");
 }

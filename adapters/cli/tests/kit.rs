@@ -15,38 +15,38 @@ pub fn evenkeel() -> Command {
     command
 }
 
-pub fn ran(args: &[&str], input: &str) -> (i32, String, String) {
+pub fn run_with_input(args: &[&str], input: &str) -> (i32, String, String) {
     run_in(Path::new("."), args, input)
 }
 
 /// Runs the command in that folder with that input: its status, and what it wrote.
-pub fn run_in(folder: &Path, args: &[&str], input: &str) -> (i32, String, String) {
+pub fn run_in(dir: &Path, args: &[&str], input: &str) -> (i32, String, String) {
     let mut command = evenkeel();
-    let command = command.args(args).current_dir(folder).stdin(Stdio::piped());
+    let command = command.args(args).current_dir(dir).stdin(Stdio::piped());
     let command = command.stdout(Stdio::piped()).stderr(Stdio::piped());
     let mut child = command.spawn().expect("it starts");
     // What fails before it reads closes the pipe.
     let mut stdin = child.stdin.take().expect("it is piped");
     let _ = stdin.write_all(input.as_bytes());
     drop(stdin);
-    told(&child.wait_with_output().expect("it ends"))
+    decode_output(&child.wait_with_output().expect("it ends"))
 }
 
 /// The status, and what was written.
-pub fn told(output: &Output) -> (i32, String, String) {
+pub fn decode_output(output: &Output) -> (i32, String, String) {
     let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
     let status = output.status.code().expect("no signal ended it");
     (status, text(&output.stdout), text(&output.stderr))
 }
 
-pub fn file(folder: &TempDir, name: &str, text: &str) -> String {
-    let path = folder.path().join(name);
+pub fn file(dir: &TempDir, name: &str, text: &str) -> String {
+    let path = dir.path().join(name);
     fs::write(&path, text).expect("it can be written");
     path.to_str().expect("text").to_owned()
 }
 
 /// These words are in that text.
 #[track_caller]
-pub fn says(text: &str, words: &str) {
-    assert!(text.contains(words), "{words:?} is not in\n{text}");
+pub fn assert_contains(text: &str, expected: &str) {
+    assert!(text.contains(expected), "{expected:?} is not in\n{text}");
 }

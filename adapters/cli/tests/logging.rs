@@ -1,6 +1,6 @@
 //! What a run logs: one line for each change, from the level on that is asked for, and JSON for log collectors.
 
-use crate::kit::says;
+use crate::kit::assert_contains;
 use serde_json::Value;
 use std::{
     fs,
@@ -16,7 +16,7 @@ groups: {small: {target: 3, image: worker}}
 simulation: {start: 50ms, stop: 50ms, crash_rate: 600/min}
 ";
 /// A group that is at its target at once.
-const WELL: &str = "fleet: demo
+const HEALTHY: &str = "fleet: demo
 for: 1s
 config: {engine: none, healthy_after: 100ms}
 groups: {small: {target: 2, image: worker}}
@@ -24,9 +24,9 @@ simulation: {start: 50ms, stop: 50ms}
 ";
 
 /// What a run of that file prints, with those arguments and that environment, and nothing of ours else.
-fn ran(file: &str, args: &[&str], envs: &[(&str, &str)]) -> (String, String) {
-    let folder = tempfile::tempdir().expect("a folder");
-    let path = folder.path().join("fleet.yaml");
+fn run_fleet(file: &str, args: &[&str], envs: &[(&str, &str)]) -> (String, String) {
+    let dir = tempfile::tempdir().expect("a folder");
+    let path = dir.path().join("fleet.yaml");
     fs::write(&path, file).expect("it can be written");
     let mut command = Command::new(env!("CARGO_BIN_EXE_evenkeel"));
     for name in ["EVENKEEL_LOG", "EVENKEEL_LOG_FORMAT", "RUST_LOG"] {
@@ -42,9 +42,9 @@ fn ran(file: &str, args: &[&str], envs: &[(&str, &str)]) -> (String, String) {
 type Run<'a> = (&'a str, &'a [&'a str], &'a [(&'a str, &'a str)]);
 
 /// What runs print that go on at the same time.
-fn all_ran<const N: usize>(runs: [Run<'_>; N]) -> [(String, String); N] {
+fn run_concurrently<const N: usize>(runs: [Run<'_>; N]) -> [(String, String); N] {
     thread::scope(|scope| {
-        let runs = runs.map(|(file, args, envs)| scope.spawn(move || ran(file, args, envs)));
+        let runs = runs.map(|(file, args, envs)| scope.spawn(move || run_fleet(file, args, envs)));
         runs.map(|run| run.join().expect("no panic"))
     })
 }
@@ -54,7 +54,7 @@ fn all_ran<const N: usize>(runs: [Run<'_>; N]) -> [(String, String); N] {
 fn objects(err: &str) -> Vec<Value> {
     let object = |line: &str| -> Value {
         let object: Value =
-            serde_json::from_str(line).unwrap_or_else(|why| panic!("{why}: {line}"));
+            serde_json::from_str(line).unwrap_or_else(|error| panic!("{error}: {line}"));
         for key in ["timestamp", "level", "target", "message"] {
             assert!(object[key].is_string(), "{key} is not in {line}");
         }
@@ -64,11 +64,11 @@ fn objects(err: &str) -> Vec<Value> {
 }
 
 #[test]
-fn a_countdown_is_told_once() {
-    let (out, err) = ran(BACKING_OFF, &[], &[]);
+fn backoff_countdown_is_logged_once() {
+    let (out, err) = run_fleet(BACKING_OFF, &[], &[]);
     assert_eq!(err, "");
-    let waits = out.lines().filter(|line| line.contains(" backing off ("));
-    let mut states: Vec<_> = waits
+    let backoffs = out.lines().filter(|line| line.contains(" backing off ("));
+    let mut states: Vec<_> = backoffs
         .map(|line| {
             let (_, line) = line.split_once("s  ").expect("a time");
             let (before, after) = line.split_once(" backing off (").expect("it is there");
@@ -83,15 +83,15 @@ fn a_countdown_is_told_once() {
 }
 
 #[test]
-fn a_level_chooses_the_lines_of_a_run() {
-    let [(quiet, err), (out, _), (json, _)] = all_ran([
-        (WELL, &["--log", "warn"], &[]),
+fn log_level_filters_run_output() {
+    let [(quiet, err), (out, _), (json, _)] = run_concurrently([
+        (HEALTHY, &["--log", "warn"], &[]),
         (BACKING_OFF, &["--log", "warn"], &[]),
-        (WELL, &["--log", "off", "--format", "json"], &[]),
+        (HEALTHY, &["--log", "off", "--format", "json"], &[]),
     ]);
     assert_eq!((quiet.as_str(), err.as_str()), ("", ""), "all is well");
-    says(&out, "lost 1-");
-    says(&out, " backs off, ");
+    assert_contains(&out, "lost 1-");
+    assert_contains(&out, " backs off, ");
     assert!(
         !out.contains("create 1-") && !out.contains("started "),
         "{out}"
@@ -104,13 +104,13 @@ fn a_level_chooses_the_lines_of_a_run() {
 }
 
 #[test]
-fn the_flag_comes_before_the_variables() {
+fn log_flag_overrides_environment() {
     let (ours, rust) = (("EVENKEEL_LOG", "debug"), ("RUST_LOG", "off"));
-    let [by_ours, by_flag, by_none, by_others] = all_ran([
-        (WELL, &[], &[ours, rust]),
-        (WELL, &["--log=off"], &[ours]),
-        (WELL, &[], &[("EVENKEEL_LOG", ""), rust]),
-        (WELL, &[], &[("RUST_LOG", "my_engine=trace")]),
+    let [by_ours, by_flag, by_none, by_others] = run_concurrently([
+        (HEALTHY, &[], &[ours, rust]),
+        (HEALTHY, &["--log=off"], &[ours]),
+        (HEALTHY, &[], &[("EVENKEEL_LOG", ""), rust]),
+        (HEALTHY, &[], &[("RUST_LOG", "my_engine=trace")]),
     ]);
     let (out, err) = by_ours;
     assert!(
@@ -129,14 +129,14 @@ fn the_flag_comes_before_the_variables() {
 }
 
 #[test]
-fn a_slip_is_named() {
-    let (out, err) = ran(WELL, &["--log", "warning"], &[]);
+fn invalid_log_level_is_reported() {
+    let (out, err) = run_fleet(HEALTHY, &["--log", "warning"], &[]);
     assert_eq!(out, "");
     assert!(
         err.contains(r#""warning" is no level; write off, error, warn"#),
         "{err}"
     );
-    let (_, err) = ran(WELL, &[], &[("EVENKEEL_LOG", "dbug")]);
+    let (_, err) = run_fleet(HEALTHY, &[], &[("EVENKEEL_LOG", "dbug")]);
     assert!(
         err.starts_with("warning: EVENKEEL_LOG=dbug: ") && err.contains("DEBUG"),
         "{err}"
@@ -145,7 +145,7 @@ fn a_slip_is_named() {
 
 #[test]
 fn the_log_is_json_on_demand() {
-    let (_, err) = ran(WELL, &["--log", "debug", "--log-format", "json"], &[]);
+    let (_, err) = run_fleet(HEALTHY, &["--log", "debug", "--log-format", "json"], &[]);
     let logged = objects(&err);
     let begun = logged.iter().find(|object| object["message"] == "begun");
     let begun = begun.unwrap_or_else(|| panic!("{err}"));
@@ -156,10 +156,10 @@ fn the_log_is_json_on_demand() {
 
     // What the command itself says there is JSON, too, whatever is logged.
     let json = ("EVENKEEL_LOG_FORMAT", "json");
-    let (_, err) = ran("fleet: demo\ngroups: 3\n", &[], &[json]);
-    let said = objects(&err);
-    assert_eq!(said.len(), 1, "{err}");
-    assert_eq!(said[0]["level"], "ERROR");
-    let message = said[0]["message"].as_str().expect("text");
-    says(message, "fleet.yaml:2:9: groups: ");
+    let (_, err) = run_fleet("fleet: demo\ngroups: 3\n", &[], &[json]);
+    let logged = objects(&err);
+    assert_eq!(logged.len(), 1, "{err}");
+    assert_eq!(logged[0]["level"], "ERROR");
+    let message = logged[0]["message"].as_str().expect("text");
+    assert_contains(message, "fleet.yaml:2:9: groups: ");
 }

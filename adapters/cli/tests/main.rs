@@ -1,26 +1,26 @@
 //! The command as it is used, in one program: each further one would be linked anew.
 
-mod asking;
+mod api_protection;
 mod chaos;
 mod command;
-mod completing;
+mod completions;
 mod config;
 mod docs;
-mod guarding;
 mod import;
 mod import_spark;
 mod kit;
 mod logging;
+mod manage;
 mod names;
 mod pool;
 mod processes;
 mod python;
 mod reload;
+mod run_output;
 mod secrets;
 mod server;
 mod serving;
-mod shows;
 mod spark_pods;
-mod tending;
 mod terminal;
+mod validate;
 mod waits;

@@ -1,6 +1,6 @@
 //! Names that have changed: what was written with the older ones comes to the same, and what programs read has both.
 
-use crate::serving::serves;
+use crate::serving::start_serving;
 use evenkeel::file::{FileError, parse};
 use serde_json::{Value, json};
 use std::{
@@ -63,32 +63,35 @@ fn a_fleet_file_may_have_either_names() {
 
 #[test]
 fn both_names_of_one_key_are_an_error_that_has_both() {
-    let said = |text: &str| parse(text, "f").map_err(|error: FileError| error.to_string());
+    let parse_error = |text: &str| parse(text, "f").map_err(|error: FileError| error.to_string());
     let twice = "fleet: demo\ngroups: {a: {image: i, shrink: idle, scale_down: idle}}\n";
     assert_eq!(
-        said(twice).expect_err("refused"),
+        parse_error(twice).expect_err("refused"),
         "f:2:50: groups.a.scale_down: this is the new name of shrink, and both are given; keep one"
     );
     // What is wrong is named as it is written.
     let wrong = "fleet: demo\nconfig: {watch_silence: 0}\ngroups: {}\n";
-    let said = said(wrong).expect_err("refused");
+    let message = parse_error(wrong).expect_err("refused");
     assert!(
-        said.starts_with("f:2:25: config.watch_silence: 0"),
-        "{said}"
+        message.starts_with("f:2:25: config.watch_silence: 0"),
+        "{message}"
     );
-    for silence in ["watch_silence", "watch_idle_timeout"] {
+    for key in ["watch_silence", "watch_idle_timeout"] {
         let odd = format!(
-            "fleet: demo\nconfig: {{{silence}: 2m, relist_every: 100s}}\ngroups: {{a: {{image: i}}}}\n"
+            "fleet: demo\nconfig: {{{key}: 2m, relist_every: 100s}}\ngroups: {{a: {{image: i}}}}\n"
         );
         let file = parse(&odd, "f").expect("a good file");
-        let said: Vec<_> = file.warnings.iter().map(ToString::to_string).collect();
-        let expected = format!("less than {silence}, which is 2m");
-        assert!(said.iter().any(|it| it.contains(&expected)), "{said:?}");
+        let warnings: Vec<_> = file.warnings.iter().map(ToString::to_string).collect();
+        let expected = format!("less than {key}, which is 2m");
+        assert!(
+            warnings.iter().any(|warning| warning.contains(&expected)),
+            "{warnings:?}"
+        );
     }
 }
 
 /// The status and the body of the answer.
-fn ask(url: &str, request: &str, body: &str) -> (u16, String) {
+fn send_request(url: &str, request: &str, body: &str) -> (u16, String) {
     let host = url.trim_start_matches("http://").trim_end_matches('/');
     let mut stream = TcpStream::connect(host).expect("it listens");
     let length = body.len();
@@ -97,32 +100,32 @@ fn ask(url: &str, request: &str, body: &str) -> (u16, String) {
         "{request} HTTP/1.1\r\nHost: {host}\r\nConnection: close\r\nContent-Type: application/json\r\nContent-Length: {length}\r\n\r\n{body}"
     )
     .expect("sent");
-    let mut answer = String::new();
-    stream.read_to_string(&mut answer).expect("answered");
-    let (head, body) = answer.split_once("\r\n\r\n").expect("a head and a body");
+    let mut response = String::new();
+    stream.read_to_string(&mut response).expect("answered");
+    let (head, body) = response.split_once("\r\n\r\n").expect("a head and a body");
     (head[9..12].parse().expect("a status"), body.to_owned())
 }
 
 #[test]
 fn the_control_api_takes_either_names() {
-    let folder = tempfile::tempdir().expect("a folder");
-    fs::write(folder.path().join("fleet.yaml"), OLD).expect("written");
-    let (mut run, url) = serves(folder.path(), &[]);
+    let dir = tempfile::tempdir().expect("a folder");
+    fs::write(dir.path().join("fleet.yaml"), OLD).expect("written");
+    let (mut run, url) = start_serving(dir.path(), &[]);
     let old = json!({"target": 1, "image": "i", "shrink": "idle", "before_loss": false, "roll": {"at_once": 2}});
     let new = json!({"target": 1, "image": "i", "scale_down": "idle", "replace_before_disruption": false, "roll": {"max_surge": 2}});
     for group in [old, new] {
-        let (status, said) = ask(&url, "PUT /v1/groups/more", &group.to_string());
-        assert_eq!(status, 204, "{said}");
+        let (status, message) = send_request(&url, "PUT /v1/groups/more", &group.to_string());
+        assert_eq!(status, 204, "{message}");
     }
     let both = json!({"image": "i", "shrink": "idle", "scale_down": "idle"});
-    let (status, said) = ask(&url, "PUT /v1/groups/more", &both.to_string());
+    let (status, message) = send_request(&url, "PUT /v1/groups/more", &both.to_string());
     assert!(
-        status == 422 && said.contains("scale_down: this is the new name of shrink"),
-        "{status} {said}"
+        status == 422 && message.contains("scale_down: this is the new name of shrink"),
+        "{status} {message}"
     );
-    let (_, fleet) = ask(&url, "GET /v1/fleet", "");
+    let (_, fleet) = send_request(&url, "GET /v1/fleet", "");
     let fleet: Value = serde_json::from_str(&fleet).expect("JSON");
-    let (_, metrics) = ask(&url, "GET /metrics", "");
+    let (_, metrics) = send_request(&url, "GET /metrics", "");
     for (old, new) in [
         ("target", "desired"),
         ("counting", "current"),
@@ -137,8 +140,8 @@ fn the_control_api_takes_either_names() {
         ("executors_serving", "executors_ready"),
     ] {
         let value = |name: &str| {
-            let begins = format!("evenkeel_{name}{{");
-            let mut lines = metrics.lines().filter(|line| line.starts_with(&begins));
+            let prefix = format!("evenkeel_{name}{{");
+            let mut lines = metrics.lines().filter(|line| line.starts_with(&prefix));
             let line = lines.find(|line| line.contains("group=\"asked\""));
             let line = line.unwrap_or_else(|| panic!("no {name}: {metrics}"));
             line.rsplit(' ').next().expect("a value").to_owned()

@@ -1,8 +1,8 @@
 //! `evenkeel hire`, and a pool of processes.
 
 use crate::{
-    kit::{says, told},
-    tending::{Machine, die},
+    kit::{assert_contains, decode_output},
+    manage::{Machine, kill_and_wait},
 };
 use rustix::process::{Pid, Signal, kill_process};
 use std::{
@@ -28,17 +28,17 @@ groups: {shells: {target: 1, pool: true, command: [bash, standby]}}
 ";
 
 /// A machine, and what ends its fleets.
-struct Here(Machine);
+struct PoolMachine(Machine);
 
-impl Here {
+impl PoolMachine {
     fn new() -> Self {
-        let here = Machine::new();
-        fs::write(here.path().join("standby"), STANDBY).expect("written");
-        Self(here)
+        let machine = Machine::new();
+        fs::write(machine.path().join("standby"), STANDBY).expect("written");
+        Self(machine)
     }
 
     /// Has an executor run that, until it has said its first line.
-    fn hires(&self, script: &str) -> Child {
+    fn hire(&self, script: &str) -> Child {
         let mut hire = self.0.command(&["hire", "warm", "--", script]);
         let hire = hire.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn();
         let mut hire = hire.expect("it starts");
@@ -50,7 +50,7 @@ impl Here {
     }
 
     /// Waits until this is the pool's only executor, and it waits.
-    fn has(&self, executor: &str) {
+    fn wait_for_only(&self, executor: &str) {
         let args = ["status", "warm", "--executors", "--format", "json"];
         self.0.until(&args, |out| {
             let status: serde_json::Value = out.parse().unwrap_or_default();
@@ -60,7 +60,7 @@ impl Here {
     }
 }
 
-impl Drop for Here {
+impl Drop for PoolMachine {
     fn drop(&mut self) {
         for fleet in ["own", "warm"] {
             let _ = self.0.command(&["stop", fleet]).output();
@@ -68,53 +68,55 @@ impl Drop for Here {
     }
 }
 
-fn ended(child: Child) -> (i32, String, String) {
-    told(&child.wait_with_output().expect("it ends"))
+fn wait_for_exit(child: Child) -> (i32, String, String) {
+    decode_output(&child.wait_with_output().expect("it ends"))
 }
 
 #[test]
-fn it_ends_as_its_executor_does_which_is_replaced_however_it_went() {
-    let here = Here::new();
-    let pool = here.0.runs(POOL, "warm");
+fn hire_exits_with_executor_status_and_executor_is_replaced() {
+    let machine = PoolMachine::new();
+    let pool = machine.0.start_until_ready(POOL, "warm");
     // The second failure would halt another fleet.
     for _ in 0..2 {
-        let hire = here.hires("echo begun; echo grün; exit 7");
-        let (status, out, _) = ended(hire);
+        let hire = machine.hire("echo begun; echo grün; exit 7");
+        let (status, out, _) = wait_for_exit(hire);
         assert_eq!((status, &*out), (7, "grün\n"));
     }
-    let hire = here.hires("echo begun; exec sleep 1000");
+    let hire = machine.hire("echo begun; exec sleep 1000");
     kill_process(Pid::from_child(&hire), Signal::TERM).expect("ours");
-    assert_eq!(ended(hire).0, 143);
-    here.has("1-4");
-    die(here.hires("echo begun; exec sleep 1000"));
-    here.has("1-5");
-    drop(here);
-    says(&ended(pool).1, "the owner has hired 1-4");
+    assert_eq!(wait_for_exit(hire).0, 143);
+    machine.wait_for_only("1-4");
+    kill_and_wait(machine.hire("echo begun; exec sleep 1000"));
+    machine.wait_for_only("1-5");
+    drop(machine);
+    assert_contains(&wait_for_exit(pool).1, "the owner has hired 1-4");
 }
 
 #[test]
-fn a_hired_executor_outlives_the_pools_driver_and_one_that_waited_is_replaced() {
-    let here = Here::new();
-    let first = here.0.runs(&POOL.replace("target: 1", "target: 2"), "warm");
-    let hire = here.hires("echo begun; until [ -e go ]; do sleep 0.1; done; exit 5");
-    die(first);
-    let second = here
+fn hired_executor_survives_driver_restart_and_standby_is_replaced() {
+    let machine = PoolMachine::new();
+    let first = machine
         .0
-        .begins(&POOL.replace("target: 1", "target: 2"), "warm");
+        .start_until_ready(&POOL.replace("target: 1", "target: 2"), "warm");
+    let hire = machine.hire("echo begun; until [ -e go ]; do sleep 0.1; done; exit 5");
+    kill_and_wait(first);
+    let second = machine
+        .0
+        .spawn_fleet(&POOL.replace("target: 1", "target: 2"), "warm");
     let args = ["status", "warm", "--executors", "--format", "json"];
-    here.0.until(&args, |out| {
+    machine.0.until(&args, |out| {
         out.contains("hired_by") && out.contains("\"2-1\"") && !out.contains("\"1-2\"")
     });
-    fs::write(here.0.path().join("go"), "").expect("written");
-    assert_eq!(ended(hire).0, 5);
-    drop(here);
-    assert_eq!(ended(second).0, 0);
+    fs::write(machine.0.path().join("go"), "").expect("written");
+    assert_eq!(wait_for_exit(hire).0, 5);
+    drop(machine);
+    assert_eq!(wait_for_exit(second).0, 0);
 }
 
 #[test]
-fn what_the_pool_takes_away_is_no_failure_of_the_fleet_that_hired_it() {
-    let here = Here::new();
-    let pool = here.0.runs(POOL, "warm");
+fn kill_by_pool_is_not_a_failure_of_the_hiring_fleet() {
+    let machine = PoolMachine::new();
+    let pool = machine.0.start_until_ready(POOL, "warm");
     let hire = env!("CARGO_BIN_EXE_evenkeel");
     let own = format!(
         "fleet: own
@@ -123,22 +125,24 @@ config: {{engine: none, healthy_after: 100ms}}
 groups: {{hired: {{target: 1, inherit_env: all, command: ['{hire}', hire, warm, --, 'echo begun; exec sleep 1000']}}}}
 "
     );
-    let own = here.0.runs(&own, "own");
-    here.0
+    let own = machine.0.start_until_ready(&own, "own");
+    machine
+        .0
         .until(&["logs", "own", "1-1"], |out| out.contains("begun"));
-    let killed = here.0.command(&["kill", "warm", "1-1"]).output();
+    let killed = machine.0.command(&["kill", "warm", "1-1"]).output();
     assert!(killed.expect("it starts").status.success());
-    here.0
+    machine
+        .0
         .until(&["logs", "own", "1-2"], |out| out.contains("begun"));
-    drop(here);
-    says(&ended(own).1, "lost 1-1: evicted");
-    assert_eq!(ended(pool).0, 0);
+    drop(machine);
+    assert_contains(&wait_for_exit(own).1, "lost 1-1: evicted");
+    assert_eq!(wait_for_exit(pool).0, 0);
 }
 
 #[test]
-fn a_user_hires_by_a_token_of_the_users_file_until_it_is_taken_out() {
-    let here = Here::new();
-    let write = |name, text| fs::write(here.0.path().join(name), text).expect("written");
+fn user_token_works_until_removed_from_users_file() {
+    let machine = PoolMachine::new();
+    let write = |name, text| fs::write(machine.0.path().join(name), text).expect("written");
     for (name, text) in [
         ("all", "1"),
         ("ada", "2"),
@@ -148,27 +152,29 @@ fn a_user_hires_by_a_token_of_the_users_file_until_it_is_taken_out() {
         write(name, text);
     }
     let run = "run warm --format json --listen 127.0.0.1:0 --token-file all --users-file users";
-    let mut pool = here.0.command(&run.split(' ').collect::<Vec<_>>());
+    let mut pool = machine.0.command(&run.split(' ').collect::<Vec<_>>());
     let mut pool = pool.stdout(Stdio::piped()).spawn().expect("it starts");
     let mut lines = BufReader::new(pool.stdout.take().expect("piped")).lines();
-    let mut until = |words: &str| {
+    let mut until = |expected: &str| {
         let mut lines = lines.by_ref().map_while(Result::ok);
-        lines.find(|line| line.contains(words)).expect("it is said")
+        lines
+            .find(|line| line.contains(expected))
+            .expect("it is said")
     };
     let first: serde_json::Value = until("url").parse().expect("JSON");
     let url = first["url"].as_str().expect("an address");
-    let hires = || {
+    let run_hire = || {
         let args = ["hire", url, "--token-file", "ada", "--", "echo mine"];
-        told(&here.0.command(&args).output().expect("it starts"))
+        decode_output(&machine.0.command(&args).output().expect("it starts"))
     };
-    let (status, out, err) = hires();
+    let (status, out, err) = run_hire();
     assert_eq!((status, &*out), (0, "mine\n"), "{err}");
     until("ada has hired 1-1");
     write("users", "bob 3");
     until("users are read anew");
-    let (status, _, err) = hires();
+    let (status, _, err) = run_hire();
     assert_eq!(status, 2);
-    says(&err, "does not know this token");
-    drop(here);
+    assert_contains(&err, "does not know this token");
+    drop(machine);
     pool.wait().expect("it ends");
 }

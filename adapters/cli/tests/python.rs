@@ -1,6 +1,6 @@
 //! The pool of Python executors in `examples/python`, by the control API of a run.
 
-use crate::kit::says;
+use crate::kit::assert_contains;
 use std::{
     fs,
     net::TcpListener,
@@ -11,19 +11,19 @@ use std::{
 };
 
 const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The process of an executor.
 fn process(state: &Path, executor: &str) -> String {
     let file = state.join(format!("pods/pool-exec-{executor}/process"));
-    let end = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TIMEOUT;
     loop {
         let text = fs::read_to_string(&file).unwrap_or_default();
         let process: serde_json::Value = serde_json::from_str(&text).unwrap_or_default();
         if let Some(pid) = process["pid"].as_u64() {
             return pid.to_string();
         }
-        assert!(Instant::now() < end, "{executor} does not run");
+        assert!(Instant::now() < deadline, "{executor} does not run");
         sleep(Duration::from_millis(20));
     }
 }
@@ -37,10 +37,10 @@ fn a_python_engine_loses_no_call_with_its_executors() {
     }
     let state = tempfile::tempdir().expect("a folder");
     let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
-    let at = listener.local_addr().expect("an address").to_string();
+    let address = listener.local_addr().expect("an address").to_string();
     drop(listener);
     let run = Command::new(env!("CARGO_BIN_EXE_evenkeel"))
-        .args(["run", "examples/python/pool.yaml", "--listen", &at])
+        .args(["run", "examples/python/pool.yaml", "--listen", &address])
         .arg("--state")
         .arg(state.path())
         .current_dir(ROOT)
@@ -48,7 +48,7 @@ fn a_python_engine_loses_no_call_with_its_executors() {
         .stderr(Stdio::piped())
         .spawn();
     let run = run.expect("it starts");
-    let url = format!("http://{at}");
+    let url = format!("http://{address}");
     let explain = || {
         let explain = Command::new(env!("CARGO_BIN_EXE_evenkeel"));
         { explain }
@@ -56,9 +56,9 @@ fn a_python_engine_loses_no_call_with_its_executors() {
             .output()
             .expect("it starts")
     };
-    let end = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TIMEOUT;
     while !explain().status.success() {
-        assert!(Instant::now() < end, "nobody serves at {url}");
+        assert!(Instant::now() < deadline, "nobody serves at {url}");
         sleep(Duration::from_millis(20));
     }
     let pool = Command::new("python3")
@@ -72,10 +72,10 @@ fn a_python_engine_loses_no_call_with_its_executors() {
         .args(["-KILL", &process(state.path(), "1-2")])
         .status();
     assert!(killed.expect("there is kill").success());
-    let told = pool.wait_with_output().expect("it ends");
-    assert_eq!(String::from_utf8_lossy(&told.stdout), "661650\n");
-    let told = run.wait_with_output().expect("it ends");
-    let lines = String::from_utf8_lossy(&told.stdout);
-    assert!(told.status.success(), "{lines}");
-    says(&lines, "lost 1-2: app_failed, exit code 137");
+    let output = pool.wait_with_output().expect("it ends");
+    assert_eq!(String::from_utf8_lossy(&output.stdout), "661650\n");
+    let output = run.wait_with_output().expect("it ends");
+    let lines = String::from_utf8_lossy(&output.stdout);
+    assert!(output.status.success(), "{lines}");
+    assert_contains(&lines, "lost 1-2: app_failed, exit code 137");
 }

@@ -20,10 +20,10 @@ const SECRET: &str = "canary-7f3a";
 /// A password may be a number, too.
 const NUMBER: &str = "8675309";
 
-fn evenkeel(folder: &Path, args: &[&str]) -> Output {
+fn evenkeel(dir: &Path, args: &[&str]) -> Output {
     Command::new(env!("CARGO_BIN_EXE_evenkeel"))
         .args(args)
-        .current_dir(folder)
+        .current_dir(dir)
         .env_remove("KUBECONFIG")
         .env("HOME", "/nonexistent")
         .env("EVENKEEL_LOG", "trace")
@@ -32,7 +32,7 @@ fn evenkeel(folder: &Path, args: &[&str]) -> Output {
 }
 
 /// All that was said, after a check that there is no secret in it.
-fn said(output: &Output) -> String {
+fn checked_output(output: &Output) -> String {
     let text = [&output.stdout, &output.stderr].map(|bytes| String::from_utf8_lossy(bytes));
     let text = text.concat();
     for secret in [SECRET, NUMBER] {
@@ -42,9 +42,9 @@ fn said(output: &Output) -> String {
 }
 
 #[test]
-fn a_run_tells_none_nor_do_its_records() {
-    let folder = tempfile::tempdir().expect("a folder");
-    let folder = folder.path();
+fn run_output_and_records_contain_no_secrets() {
+    let dir = tempfile::tempdir().expect("a folder");
+    let dir = dir.path();
     let fleet = format!(
         "fleet: demo
 for: 2s
@@ -53,7 +53,7 @@ groups: {{small: {{target: 3, image: worker, args: [--password, {SECRET}], env: 
 simulation: {{start: 100ms, stop: 50ms, crash_rate: 30/min}}
 "
     );
-    fs::write(folder.join("fleet.yaml"), fleet).expect("it can be written");
+    fs::write(dir.join("fleet.yaml"), fleet).expect("it can be written");
     for format in ["text", "json"] {
         let args = [
             "run",
@@ -65,28 +65,28 @@ simulation: {{start: 100ms, stop: 50ms, crash_rate: 30/min}}
             "--log-format",
             format,
         ];
-        let ran = evenkeel(folder, &args);
-        assert!(ran.status.success(), "{}", said(&ran));
+        let output = evenkeel(dir, &args);
+        assert!(output.status.success(), "{}", checked_output(&output));
         // The log is there, and would have it.
-        assert!(said(&ran).contains("Create {"));
+        assert!(checked_output(&output).contains("Create {"));
     }
-    let page = folder.join("report.html");
+    let page = dir.join("report.html");
     fs::write(&page, "").expect("written");
     set_mode(&page, 0o644);
-    let report = evenkeel(folder, &["report", "flight.jsonl", "-o", "report.html"]);
-    assert!(report.status.success(), "{}", said(&report));
+    let report = evenkeel(dir, &["report", "flight.jsonl", "-o", "report.html"]);
+    assert!(report.status.success(), "{}", checked_output(&report));
     assert_eq!(mode(&page), 0o600);
     for file in ["flight.jsonl", "report.html"] {
-        let text = fs::read_to_string(folder.join(file)).expect("it was written");
+        let text = fs::read_to_string(dir.join(file)).expect("it was written");
         assert!(text.contains("1-1"), "{file} tells of executors");
         assert!(!text.contains(SECRET) && !text.contains(NUMBER), "{file}");
     }
 }
 
 #[test]
-fn a_file_that_is_no_good_is_told_without_them() {
-    let folder = tempfile::tempdir().expect("a folder");
-    let folder = folder.path();
+fn validation_errors_contain_no_secrets() {
+    let dir = tempfile::tempdir().expect("a folder");
+    let dir = dir.path();
     for env in [
         format!("env: {SECRET}"),
         format!("env: [{SECRET}]"),
@@ -101,55 +101,59 @@ fn a_file_that_is_no_good_is_told_without_them() {
         format!("args: {SECRET}"),
     ] {
         let fleet = format!("fleet: demo\ngroups:\n  small:\n    target: 3\n    {env}\n");
-        fs::write(folder.join("fleet.yaml"), &fleet).expect("it can be written");
-        let ran = evenkeel(folder, &["validate", "fleet.yaml"]);
-        assert_eq!(ran.status.code(), Some(2), "{fleet}");
-        assert!(said(&ran).contains("fleet.yaml:5:"), "{}", said(&ran));
+        fs::write(dir.join("fleet.yaml"), &fleet).expect("it can be written");
+        let output = evenkeel(dir, &["validate", "fleet.yaml"]);
+        assert_eq!(output.status.code(), Some(2), "{fleet}");
+        assert!(
+            checked_output(&output).contains("fleet.yaml:5:"),
+            "{}",
+            checked_output(&output)
+        );
     }
 }
 
 #[test]
-fn what_is_imported_is_for_its_owner() {
-    let folder = tempfile::tempdir().expect("a folder");
-    let folder = folder.path();
+fn imported_file_is_private_to_its_owner() {
+    let dir = tempfile::tempdir().expect("a folder");
+    let dir = dir.path();
     // Other tools write any character.
     let pod = "kind: Pod\nmetadata: {name: web}\nspec: {containers: [{name: a, image: i, env: [{name: KEY, value: \"a\\x7f\\x9b\"}]}]}\n";
-    fs::write(folder.join("pod.yaml"), pod).expect("written");
+    fs::write(dir.join("pod.yaml"), pod).expect("written");
     for before in [None, Some(0o644)] {
-        let made = folder.join("fleet.yaml");
+        let imported = dir.join("fleet.yaml");
         if let Some(before) = before {
-            set_mode(&made, before);
+            set_mode(&imported, before);
         }
         let args = ["import", "pod.yaml", "-o", "fleet.yaml", "--force"];
-        let import = evenkeel(folder, &args);
-        assert!(import.status.success(), "{}", said(&import));
-        assert_eq!(mode(&made), 0o600);
-        let text = fs::read_to_string(&made).expect("written");
+        let import = evenkeel(dir, &args);
+        assert!(import.status.success(), "{}", checked_output(&import));
+        assert_eq!(mode(&imported), 0o600);
+        let text = fs::read_to_string(&imported).expect("written");
         assert!(text.contains(r#""a\u007f\u009b""#), "{text}");
     }
 }
 
 #[test]
-fn a_token_that_others_can_read_is_named_and_a_server_says_text() {
+fn readable_token_is_warned_of_and_server_text_is_sanitized() {
     let server = crate::server::serve(|_, _| {
         let problem = r#"{"detail": "not\u001b[2J now"}"#;
         (400, String::new(), problem.to_owned())
     });
-    let folder = tempfile::tempdir().expect("a folder");
-    let (folder, token) = (folder.path(), folder.path().join("token"));
+    let dir = tempfile::tempdir().expect("a folder");
+    let (dir, token) = (dir.path(), dir.path().join("token"));
     fs::write(&token, SECRET).expect("written");
-    for (of_folder, of_file, open) in [
+    for (dir_mode, file_mode, is_world_readable) in [
         (0o755, 0o644, true),
         (0o755, 0o640, false),
         (0o700, 0o644, false),
     ] {
-        set_mode(folder, of_folder);
-        set_mode(&token, of_file);
+        set_mode(dir, dir_mode);
+        set_mode(&token, file_mode);
         let url = format!("http://{server}");
-        let asked = evenkeel(folder, &["status", &url, "--token-file", "token"]);
-        let said = said(&asked);
-        assert!(said.contains("not [2J now"), "{said}");
-        let warned = said.contains("other accounts can read this token");
-        assert_eq!(warned, open, "{said}");
+        let output = evenkeel(dir, &["status", &url, "--token-file", "token"]);
+        let text = checked_output(&output);
+        assert!(text.contains("not [2J now"), "{text}");
+        let warned = text.contains("other accounts can read this token");
+        assert_eq!(warned, is_world_readable, "{text}");
     }
 }

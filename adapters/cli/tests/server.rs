@@ -8,27 +8,30 @@ use std::{
 };
 
 /// What is answered: a status code, further lines of the head, each with its end, and a body.
-pub type Answer = (u16, String, String);
+pub type Response = (u16, String, String);
 
 /// Answers each request by its first line and its body, until the test is over.
-pub fn serve(answer: impl Fn(&str, &[u8]) -> Answer + Send + Sync + 'static) -> SocketAddr {
+pub fn serve(respond: impl Fn(&str, &[u8]) -> Response + Send + Sync + 'static) -> SocketAddr {
     let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
-    let at = listener.local_addr().expect("an address");
-    let answer = Arc::new(answer);
+    let address = listener.local_addr().expect("an address");
+    let respond = Arc::new(respond);
     thread::spawn(move || {
         for stream in listener.incoming().flatten() {
-            let answer = answer.clone();
-            thread::spawn(move || while answers(&stream, &*answer).is_some() {});
+            let respond = respond.clone();
+            thread::spawn(move || while handle_request(&stream, &*respond).is_some() {});
         }
     });
-    at
+    address
 }
 
 /// Answers one request; None: there is none any more.
-fn answers(mut stream: &TcpStream, answer: &dyn Fn(&str, &[u8]) -> Answer) -> Option<()> {
+fn handle_request(mut stream: &TcpStream, respond: &dyn Fn(&str, &[u8]) -> Response) -> Option<()> {
     let mut reader = BufReader::new(stream);
-    let (mut first, mut line, mut length) = (String::new(), String::new(), 0);
-    reader.read_line(&mut first).ok().filter(|read| *read > 0)?;
+    let (mut request_line, mut line, mut length) = (String::new(), String::new(), 0);
+    reader
+        .read_line(&mut request_line)
+        .ok()
+        .filter(|read| *read > 0)?;
     while line != "\r\n" {
         line.clear();
         reader.read_line(&mut line).ok().filter(|read| *read > 0)?;
@@ -38,18 +41,18 @@ fn answers(mut stream: &TcpStream, answer: &dyn Fn(&str, &[u8]) -> Answer) -> Op
     }
     let mut body = vec![0; length];
     reader.read_exact(&mut body).ok()?;
-    let (code, more, body) = answer(first.trim(), &body);
-    let head = format!("HTTP/1.1 {code} Said\r\nContent-Type: application/json\r\n{more}");
+    let (code, headers, body) = respond(request_line.trim(), &body);
+    let head = format!("HTTP/1.1 {code} Said\r\nContent-Type: application/json\r\n{headers}");
     let text = format!("{head}Content-Length: {}\r\n\r\n{body}", body.len());
     stream.write_all(text.as_bytes()).ok()
 }
 
 /// A kubeconfig that leads there.
-pub fn kubeconfig(at: SocketAddr) -> String {
+pub fn kubeconfig(address: SocketAddr) -> String {
     format!(
         "apiVersion: v1
 kind: Config
-clusters: [{{name: c, cluster: {{server: 'http://{at}'}}}}]
+clusters: [{{name: c, cluster: {{server: 'http://{address}'}}}}]
 users: [{{name: u, user: {{}}}}]
 contexts: [{{name: x, context: {{cluster: c, user: u}}}}]
 current-context: x

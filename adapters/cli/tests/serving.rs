@@ -14,15 +14,15 @@ groups: {small: {target: 2, image: worker}}
 simulation: {start: 100ms, stop: 50ms}
 ";
 
-fn ran(folder: &Path, args: &[&str]) -> (i32, String, String) {
-    run_in(folder, args, "")
+fn run_cli(dir: &Path, args: &[&str]) -> (i32, String, String) {
+    run_in(dir, args, "")
 }
 
 /// A run that serves somewhere, and where.
-pub fn serves(folder: &Path, more: &[&str]) -> (Child, String) {
+pub fn start_serving(dir: &Path, more: &[&str]) -> (Child, String) {
     let mut command = Command::new(env!("CARGO_BIN_EXE_evenkeel"));
     command.args(["run", "fleet.yaml", "--listen", "127.0.0.1:0"]);
-    let command = command.args(more).current_dir(folder);
+    let command = command.args(more).current_dir(dir);
     let mut run = command.stdout(Stdio::piped()).spawn().expect("it starts");
     let lines = BufReader::new(run.stdout.as_mut().expect("piped")).lines();
     let mut urls = lines.filter_map(|line| {
@@ -35,42 +35,42 @@ pub fn serves(folder: &Path, more: &[&str]) -> (Child, String) {
 
 #[test]
 fn a_fleet_that_is_served_explains_itself() {
-    let folder = tempfile::tempdir().expect("a folder");
-    let folder = folder.path();
-    fs::write(folder.join("fleet.yaml"), FLEET).expect("written");
-    fs::write(folder.join("token"), "canary\n").expect("written");
-    let (mut run, url) = serves(folder, &["--token-file", "token"]);
-    let (status, _, err) = ran(folder, &["explain", &url]);
+    let dir = tempfile::tempdir().expect("a folder");
+    let dir = dir.path();
+    fs::write(dir.join("fleet.yaml"), FLEET).expect("written");
+    fs::write(dir.join("token"), "canary\n").expect("written");
+    let (mut run, url) = start_serving(dir, &["--token-file", "token"]);
+    let (status, _, err) = run_cli(dir, &["explain", &url]);
     assert!(
         status == 2 && err.contains("--token-file"),
         "{status} {err}"
     );
     let token = ["--token-file", "token"];
-    let (status, out, err) = ran(folder, &[&["explain", &url][..], &token].concat());
+    let (status, out, err) = run_cli(dir, &[&["explain", &url][..], &token].concat());
     assert!(
         status == 0 && out.starts_with("small "),
         "{status} {out} {err}"
     );
-    let (status, _, err) = ran(folder, &[&["explain", &url, "large"][..], &token].concat());
+    let (status, _, err) = run_cli(dir, &[&["explain", &url, "large"][..], &token].concat());
     assert!(
         status == 2 && err.contains("it has small"),
         "{status} {err}"
     );
     run.kill().expect("ours");
     run.wait().expect("it is dead");
-    let (status, _, err) = ran(folder, &["explain", &url]);
+    let (status, _, err) = run_cli(dir, &["explain", &url]);
     assert!(status == 3 && err.contains(&url), "{status} {err}");
 }
 
 #[test]
-fn where_nobody_may_serve_is_said() {
-    let folder = tempfile::tempdir().expect("a folder");
-    let folder = folder.path();
-    fs::write(folder.join("fleet.yaml"), FLEET).expect("written");
-    fs::write(folder.join("empty"), "\n").expect("written");
+fn invalid_listen_options_are_reported() {
+    let dir = tempfile::tempdir().expect("a folder");
+    let dir = dir.path();
+    fs::write(dir.join("fleet.yaml"), FLEET).expect("written");
+    fs::write(dir.join("empty"), "\n").expect("written");
     let other = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
     let taken = other.local_addr().expect("an address").to_string();
-    for (args, says) in [
+    for (args, expected) in [
         (&["--listen", "0.0.0.0:0"][..], "it needs a token"),
         (&["--listen", &taken], "port 0 takes a free one"),
         (&["--listen", "here"], "as 127.0.0.1:7370"),
@@ -84,18 +84,18 @@ fn where_nobody_may_serve_is_said() {
             "none: ",
         ),
     ] {
-        let (status, _, err) = ran(folder, &[&["run", "fleet.yaml"], args].concat());
+        let (status, _, err) = run_cli(dir, &[&["run", "fleet.yaml"], args].concat());
         assert!(
-            status == 2 && err.contains(says),
+            status == 2 && err.contains(expected),
             "{args:?}: {status} {err}"
         );
     }
 }
 
 #[test]
-fn shells_can_complete_it() {
+fn completion_scripts_are_generated() {
     for shell in ["bash", "zsh", "fish"] {
-        let (status, script, _) = ran(Path::new("."), &["completions", shell]);
+        let (status, script, _) = run_cli(Path::new("."), &["completions", shell]);
         assert!(
             status == 0 && script.contains("EVENKEEL_COMPLETE"),
             "{shell}"

@@ -5,13 +5,13 @@ use crate::kit::run_in;
 use serde_json::{Map, Value, json};
 use std::{collections::BTreeMap, fs, path::PathBuf};
 
-fn folder() -> PathBuf {
+fn fixture_dir() -> PathBuf {
     PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/spark"))
 }
 
 /// Each application's name and settings.
 fn applications() -> Vec<(String, String)> {
-    let text = fs::read_to_string(folder().join("applications.conf")).expect("it is there");
+    let text = fs::read_to_string(fixture_dir().join("applications.conf")).expect("it is there");
     let parts = text.split("\n## ").skip(1);
     let named = parts.filter_map(|part| part.split_once('\n'));
     named
@@ -20,25 +20,25 @@ fn applications() -> Vec<(String, String)> {
 }
 
 #[test]
-fn the_pods_are_those_that_spark_makes() {
-    let pods = fs::read_to_string(folder().join("pods.json")).expect("it is there");
+fn imported_pods_match_sparks_pods() {
+    let pods = fs::read_to_string(fixture_dir().join("pods.json")).expect("it is there");
     let pods: BTreeMap<String, Value> = serde_json::from_str(&pods).expect("JSON");
     let applications = applications();
     assert!(applications.len() >= 30 && applications.len() == pods.len());
-    let mut differ = String::new();
+    let mut differences = String::new();
     for (name, settings) in applications {
-        let (status, out, err) = run_in(&folder(), &["import-spark", "-"], &settings);
+        let (status, out, err) = run_in(&fixture_dir(), &["import-spark", "-"], &settings);
         assert!(status < 2, "{name}: {err}");
         let fleet: Value = evenkeel::file::from_yaml(&out, "f").expect("YAML");
-        let ours = of_ours(&fleet);
-        let theirs = of_spark(&pods[&name]);
+        let ours = imported_fields(&fleet);
+        let theirs = spark_fields(&pods[&name]);
         let both = ours.keys().chain(theirs.keys());
         for field in both.collect::<std::collections::BTreeSet<_>>() {
             let (ours, theirs) = (ours.get(field), theirs.get(field));
             if ours != theirs {
                 let show =
                     |value: Option<&Value>| value.map_or("nothing".to_owned(), Value::to_string);
-                differ += &format!(
+                differences += &format!(
                     "{name}: {field}: {}, and Spark has {}\n",
                     show(ours),
                     show(theirs)
@@ -46,24 +46,27 @@ fn the_pods_are_those_that_spark_makes() {
             }
         }
     }
-    assert!(differ.is_empty(), "{differ}");
+    assert!(differences.is_empty(), "{differences}");
 }
 
 /// The pod of a fleet file, with what Evenkeel fills in.
-fn of_ours(fleet: &Value) -> BTreeMap<String, Value> {
+fn imported_fields(fleet: &Value) -> BTreeMap<String, Value> {
     let group = &fleet["groups"]["executors"];
     let mut pod = group["template"].clone();
     let main = fleet["config"]["main_container"].as_str();
     let containers = pod["spec"]["containers"].as_array().expect("a list");
     let named = containers
         .iter()
-        .position(|it| Some(it["name"].as_str()) == Some(main));
+        .position(|entry| Some(entry["name"].as_str()) == Some(main));
     let main = named.unwrap_or(0);
     if let Some(path) = group["claims"]["path"].as_str() {
         let mounts = &mut pod["spec"]["containers"][main]["volumeMounts"];
-        let there = mounts.as_array().cloned().unwrap_or_default();
-        if !there.iter().any(|mount| mount["name"] == "evenkeel-claim") {
-            *mounts = there
+        let existing = mounts.as_array().cloned().unwrap_or_default();
+        if !existing
+            .iter()
+            .any(|mount| mount["name"] == "evenkeel-claim")
+        {
+            *mounts = existing
                 .into_iter()
                 .chain([json!({"name": "evenkeel-claim", "mountPath": path})])
                 .collect();
@@ -77,7 +80,7 @@ fn of_ours(fleet: &Value) -> BTreeMap<String, Value> {
 }
 
 /// Spark's pod, without what Evenkeel does otherwise.
-fn of_spark(pod: &Value) -> BTreeMap<String, Value> {
+fn spark_fields(pod: &Value) -> BTreeMap<String, Value> {
     let mut pod = pod.clone();
     pod.as_object_mut()
         .expect("a map")
@@ -120,7 +123,7 @@ fn of_spark(pod: &Value) -> BTreeMap<String, Value> {
             }
             if let Some(env) = container["env"].as_array_mut() {
                 // The driver's to say, when it runs.
-                let drivers = [
+                let driver_variables = [
                     "SPARK_USER=root",
                     "SPARK_DRIVER_URL=",
                     "SPARK_CONF_DIR=",
@@ -130,13 +133,15 @@ fn of_spark(pod: &Value) -> BTreeMap<String, Value> {
                     "-Dspark.driver.port=7078",
                     "-Dspark.driver.blockManager.port=7079",
                 ];
-                env.retain(|it| {
+                env.retain(|entry| {
                     let text = format!(
                         "{}={}",
-                        it["name"].as_str().unwrap_or(""),
-                        it["value"].as_str().unwrap_or("")
+                        entry["name"].as_str().unwrap_or(""),
+                        entry["value"].as_str().unwrap_or("")
                     );
-                    !drivers.iter().any(|mine| text.starts_with(mine))
+                    !driver_variables
+                        .iter()
+                        .any(|prefix| text.starts_with(prefix))
                         && !ports.iter().any(|port| text.ends_with(port))
                 });
             }
@@ -152,38 +157,38 @@ fn fields(pod: &Value) -> BTreeMap<String, Value> {
     found
 }
 
-fn collect(value: &Value, at: &str, found: &mut BTreeMap<String, Value>) {
+fn collect(value: &Value, path: &str, found: &mut BTreeMap<String, Value>) {
     match value {
         Value::Object(entries) => entries.iter().for_each(|(key, value)| {
-            collect(value, &format!("{at}.{key}"), found);
+            collect(value, &format!("{path}.{key}"), found);
         }),
-        Value::Array(items) if at.ends_with(".env") => environment(items, at, found),
+        Value::Array(items) if path.ends_with(".env") => environment(items, path, found),
         Value::Array(items) if items.iter().all(|item| item["name"].is_string()) => {
             for item in items {
                 let name = item["name"].as_str().expect("it is text");
-                let place = item["mountPath"].as_str().unwrap_or_default();
+                let mount_path = item["mountPath"].as_str().unwrap_or_default();
                 let mut rest: Map<String, Value> = item.as_object().expect("a map").clone();
                 rest.remove("name");
-                found.insert(format!("{at}[{name}{place}]"), "there".into());
-                collect(&rest.into(), &format!("{at}[{name}{place}]"), found);
+                found.insert(format!("{path}[{name}{mount_path}]"), "there".into());
+                collect(&rest.into(), &format!("{path}[{name}{mount_path}]"), found);
             }
         }
         plain => {
             let text = plain.as_str().map_or(plain.to_string(), str::to_owned);
-            let usual = ["", "null", "false"].contains(&&*text)
+            let is_default = ["", "null", "false"].contains(&&*text)
                 || [".fieldRef.apiVersion", ".resizePolicy", ".serviceAccount"]
                     .iter()
-                    .any(|end| at.ends_with(end))
-                || at.ends_with(".terminationGracePeriodSeconds") && text == "30";
-            if !usual {
-                found.insert(at.to_owned(), text.into());
+                    .any(|end| path.ends_with(end))
+                || path.ends_with(".terminationGracePeriodSeconds") && text == "30";
+            if !is_default {
+                found.insert(path.to_owned(), text.into());
             }
         }
     }
 }
 
 /// The last of each name counts. Java options are one list: the user's in their order, then Spark's own.
-fn environment(items: &[Value], at: &str, found: &mut BTreeMap<String, Value>) {
+fn environment(items: &[Value], path: &str, found: &mut BTreeMap<String, Value>) {
     let mut options = BTreeMap::new();
     for item in items {
         let name = item["name"].as_str().expect("it is text");
@@ -203,9 +208,9 @@ fn environment(items: &[Value], at: &str, found: &mut BTreeMap<String, Value>) {
                 value,
             );
         } else if name == "SPARK_LOCAL_DIRS" {
-            let mut folders: Vec<_> = value.split(',').collect();
-            folders.sort_unstable();
-            found.insert(format!("{at}[{name}]"), folders.join(",").into());
+            let mut dirs: Vec<_> = value.split(',').collect();
+            dirs.sort_unstable();
+            found.insert(format!("{path}[{name}]"), dirs.join(",").into());
         } else {
             let value = if item["value"].is_null() {
                 item["valueFrom"].clone()
@@ -213,11 +218,11 @@ fn environment(items: &[Value], at: &str, found: &mut BTreeMap<String, Value>) {
                 value.into()
             };
             let mut below = BTreeMap::new();
-            collect(&value, &format!("{at}[{name}]"), &mut below);
-            found.retain(|key, _| !key.starts_with(&format!("{at}[{name}]")));
+            collect(&value, &format!("{path}[{name}]"), &mut below);
+            found.retain(|key, _| !key.starts_with(&format!("{path}[{name}]")));
             found.extend(below);
         }
     }
     let options: Vec<_> = options.into_values().collect();
-    found.insert(format!("{at}.options"), options.join("\n").into());
+    found.insert(format!("{path}.options"), options.join("\n").into());
 }

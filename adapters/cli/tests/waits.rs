@@ -9,7 +9,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 /// So soon is a wait to end that nothing holds up, on a busy machine.
 pub const SOON: Duration = Duration::from_secs(15);
 
@@ -20,17 +20,17 @@ pub struct Run {
 }
 
 impl Run {
-    pub fn start(folder: &Path, args: &[&str]) -> Self {
+    pub fn start(dir: &Path, args: &[&str]) -> Self {
         let mut command = Command::new(env!("CARGO_BIN_EXE_evenkeel"));
-        command.args(args).current_dir(folder);
-        Self::of(folder, &mut command)
+        command.args(args).current_dir(dir);
+        Self::spawn(dir, &mut command)
     }
 
     /// That command, whose output is kept in that folder.
-    pub fn of(folder: &Path, command: &mut Command) -> Self {
+    pub fn spawn(dir: &Path, command: &mut Command) -> Self {
         static RUNS: std::sync::atomic::AtomicU32 = std::sync::atomic::AtomicU32::new(0);
         let number = RUNS.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
-        let output = folder.join(format!("output-{number}"));
+        let output = dir.join(format!("output-{number}"));
         let file = File::create(&output).expect("a file");
         let child = command
             .stdin(Stdio::null())
@@ -43,19 +43,19 @@ impl Run {
         }
     }
 
-    fn said(&self) -> String {
+    fn read_output(&self) -> String {
         fs::read_to_string(&self.output).expect("text")
     }
 
     /// Waits until it has said that; all that it has said.
-    pub fn says(&self, words: &str) -> String {
-        let end = Instant::now() + PATIENCE;
+    pub fn wait_for_output(&self, expected: &str) -> String {
+        let deadline = Instant::now() + TIMEOUT;
         loop {
-            let said = self.said();
-            if said.contains(words) {
-                return said;
+            let output = self.read_output();
+            if output.contains(expected) {
+                return output;
             }
-            assert!(Instant::now() < end, "{words} is not in {said}");
+            assert!(Instant::now() < deadline, "{expected} is not in {output}");
             thread::sleep(Duration::from_millis(50));
         }
     }
@@ -67,15 +67,15 @@ impl Run {
     }
 
     /// Its status, and all that it said.
-    pub fn ended(mut self, within: Duration) -> (i32, String) {
-        let end = Instant::now() + within;
+    pub fn wait_for_exit(mut self, within: Duration) -> (i32, String) {
+        let deadline = Instant::now() + within;
         loop {
             if let Some(status) = self.child.try_wait().expect("it is ours") {
-                return (status.code().unwrap_or(-1), self.said());
+                return (status.code().unwrap_or(-1), self.read_output());
             }
-            if Instant::now() > end {
+            if Instant::now() > deadline {
                 let _ = self.child.kill();
-                panic!("it does not end: {}", self.said());
+                panic!("it does not end: {}", self.read_output());
             }
             thread::sleep(Duration::from_millis(50));
         }
@@ -83,34 +83,34 @@ impl Run {
 }
 
 /// The run's end by one Ctrl-C.
-pub fn interrupted(run: Run) -> (i32, String) {
+pub fn interrupt(run: Run) -> (i32, String) {
     run.signal("-INT");
-    run.ended(SOON)
+    run.wait_for_exit(SOON)
 }
 
 /// Serves in place of a cluster, and answers all with that code but the question for its version; 0: nothing at all. The name of a
 /// kubeconfig that leads there.
-fn cluster(folder: &Path, name: &str, tells_version: bool, code: u16) -> String {
-    let at = serve(move |first, _| {
+fn cluster(dir: &Path, name: &str, serves_version: bool, code: u16) -> String {
+    let address = serve(move |first, _| {
         let (code, body) = match first.contains(" /version ") {
-            true if tells_version => (200, r#"{"gitVersion": "v1.36.0"}"#),
+            true if serves_version => (200, r#"{"gitVersion": "v1.36.0"}"#),
             _ => (code, r#"{"kind": "Status"}"#),
         };
         if code == 0 {
-            thread::sleep(PATIENCE);
+            thread::sleep(TIMEOUT);
         }
         (code, String::new(), body.to_owned())
     });
-    fs::write(folder.join(name), kubeconfig(at)).expect("written");
+    fs::write(dir.join(name), kubeconfig(address)).expect("written");
     name.to_owned()
 }
 
 #[test]
-fn a_server_that_is_no_help_holds_nobody_up() {
-    let folder = tempfile::tempdir().expect("a folder");
-    let folder = folder.path();
+fn failing_or_silent_server_does_not_block_exit() {
+    let dir = tempfile::tempdir().expect("a folder");
+    let dir = dir.path();
     let file = "fleet: k\ncluster: kube\ngroups: {a: {target: 2, image: i}}\n";
-    fs::write(folder.join("fleet.yaml"), file).expect("written");
+    fs::write(dir.join("fleet.yaml"), file).expect("written");
     let never_led = "the fleet was never led from here";
     let cases = [
         (
@@ -137,25 +137,30 @@ fn a_server_that_is_no_help_holds_nobody_up() {
         ),
     ];
     let mut runs = Vec::new();
-    for (name, tells_version, code, status, says) in cases {
-        let kubeconfig = cluster(folder, name, tells_version, code);
+    for (name, serves_version, code, status, expected) in cases {
+        let kubeconfig = cluster(dir, name, serves_version, code);
         let args = ["run", "fleet.yaml", "--kubeconfig", &kubeconfig];
-        let timed = Run::start(folder, &[&args[..], &["--for", "3s"]].concat());
-        runs.push((name, timed, status, says));
-        if tells_version {
-            runs.push((name, Run::start(folder, &args), status, says));
+        let timed = Run::start(dir, &[&args[..], &["--for", "3s"]].concat());
+        runs.push((name, timed, status, expected));
+        if serves_version {
+            runs.push((name, Run::start(dir, &args), status, expected));
         } else {
-            let says = [says[0], "stopped before the cluster has answered"];
-            runs.push((name, Run::start(folder, &args), 130, says));
+            let expected = [expected[0], "stopped before the cluster has answered"];
+            runs.push((name, Run::start(dir, &args), 130, expected));
         }
     }
-    for (name, run, status, says) in runs {
-        let is_timed = run.says(says[0]).contains("the time is over");
+    for (name, run, status, expected) in runs {
+        let is_timed = run
+            .wait_for_output(expected[0])
+            .contains("the time is over");
         if !is_timed && status != 3 {
             run.signal("-INT");
         }
-        let (ended, said) = run.ended(SOON);
-        assert_eq!(ended, status, "{name}: {said}");
-        assert!(says.iter().all(|it| said.contains(it)), "{name}: {said}");
+        let (exit_status, output) = run.wait_for_exit(SOON);
+        assert_eq!(exit_status, status, "{name}: {output}");
+        assert!(
+            expected.iter().all(|part| output.contains(part)),
+            "{name}: {output}"
+        );
     }
 }

@@ -2,7 +2,7 @@
 
 use super::{
     Answer, fields,
-    refusal::{self, Wrong},
+    refusal::{self, FieldError},
 };
 use crate::{
     api::{
@@ -38,31 +38,31 @@ const QUANTITY: &str = "quantities must match the regular expression \
 
 /// Decodes a manifest, strictly; with all that it says.
 pub(super) fn decode<T: DeserializeOwned>(kind: &str, manifest: &str) -> Answer<(T, Value)> {
-    let wrong = |error: serde_json::Error| unreadable(kind, &error.to_string());
-    let all = serde_json::from_str(manifest).map_err(wrong)?;
-    if let Some(field) = fields::unknown(&all, &format!("{kind}Spec")) {
-        let why = format!("strict decoding error: unknown field \"{field}\"");
-        return Err(unreadable(kind, &why));
+    let to_refused = |error: serde_json::Error| decode_error(kind, &error.to_string());
+    let json = serde_json::from_str(manifest).map_err(to_refused)?;
+    if let Some(field) = fields::unknown(&json, &format!("{kind}Spec")) {
+        let message = format!("strict decoding error: unknown field \"{field}\"");
+        return Err(decode_error(kind, &message));
     }
-    let object = serde_json::from_slice(manifest.as_bytes()).map_err(wrong)?;
-    Ok((object, all))
+    let object = serde_json::from_slice(manifest.as_bytes()).map_err(to_refused)?;
+    Ok((object, json))
 }
 
-fn unreadable(kind: &str, why: &str) -> Refused {
+fn decode_error(kind: &str, message: &str) -> Refused {
     refusal::bad_request(format!(
-        "{kind} in version \"v1\" cannot be handled as a {kind}: {why}"
+        "{kind} in version \"v1\" cannot be handled as a {kind}: {message}"
     ))
 }
 
 /// Checks the pod, and fills in what the server fills in.
-pub(super) fn admissible(pod: &mut Pod, namespace: &str) -> Answer<()> {
+pub(super) fn validate_pod(pod: &mut Pod, namespace: &str) -> Answer<()> {
     for container in &mut Arc::make_mut(&mut pod.spec).containers {
-        written(POD, &mut container.resources)?;
+        canonicalize_quantities(POD, &mut container.resources)?;
     }
-    placed(&mut pod.metadata, namespace)?;
-    let wrong = wrongs(pod);
-    if !wrong.is_empty() {
-        return Err(refusal::invalid(POD, &pod.metadata.name, &wrong));
+    assign_namespace(&mut pod.metadata, namespace)?;
+    let errors = pod_errors(pod);
+    if !errors.is_empty() {
+        return Err(refusal::invalid(POD, &pod.metadata.name, &errors));
     }
     let spec = Arc::make_mut(&mut pod.spec);
     let grace = spec.termination_grace_period_seconds.get_or_insert(30);
@@ -72,8 +72,8 @@ pub(super) fn admissible(pod: &mut Pod, namespace: &str) -> Answer<()> {
     for container in &mut spec.containers {
         // Where only a limit is given, the request is as large.
         let Resources { requests, limits } = &mut container.resources;
-        for (what, limit) in limits {
-            let request = requests.entry(what.clone());
+        for (resource, limit) in limits {
+            let request = requests.entry(resource.clone());
             request.or_insert_with(|| limit.clone());
         }
     }
@@ -81,44 +81,48 @@ pub(super) fn admissible(pod: &mut Pod, namespace: &str) -> Answer<()> {
 }
 
 /// Checks a claim.
-pub(super) fn admissible_claim(claim: &mut Claim, namespace: &str) -> Answer<()> {
-    written(CLAIM, &mut claim.spec.resources)?;
-    placed(&mut claim.metadata, namespace)?;
-    let mut wrong: Vec<Wrong> = name_wrong(&claim.metadata.name).into_iter().collect();
-    wrong.extend(labels(&claim.metadata));
+pub(super) fn validate_claim(claim: &mut Claim, namespace: &str) -> Answer<()> {
+    canonicalize_quantities(CLAIM, &mut claim.spec.resources)?;
+    assign_namespace(&mut claim.metadata, namespace)?;
+    let mut errors: Vec<FieldError> = name_error(&claim.metadata.name).into_iter().collect();
+    errors.extend(label_errors(&claim.metadata));
     if claim.spec.access_modes.is_empty() {
-        let why = "at least 1 access mode is required";
-        wrong.push(Wrong::required("spec.accessModes", why));
+        let message = "at least 1 access mode is required";
+        errors.push(FieldError::required("spec.accessModes", message));
     }
     let field = "spec.resources[storage]";
     match claim.spec.resources.requests.get("storage") {
-        None => wrong.push(Wrong::required(field, "")),
+        None => errors.push(FieldError::required(field, "")),
         Some(size)
             if size
                 .parse()
                 .is_ok_and(|size: Quantity| size <= Quantity::default()) =>
         {
-            wrong.push(Wrong::invalid(field, size, "must be greater than zero"));
+            errors.push(FieldError::invalid(
+                field,
+                size,
+                "must be greater than zero",
+            ));
         }
         Some(_) => {}
     }
-    if wrong.is_empty() {
+    if errors.is_empty() {
         return Ok(());
     }
-    Err(refusal::invalid(CLAIM, &claim.metadata.name, &wrong))
+    Err(refusal::invalid(CLAIM, &claim.metadata.name, &errors))
 }
 
 /// Writes each amount as the server does.
-fn written(kind: &str, resources: &mut Resources) -> Answer<()> {
+fn canonicalize_quantities(kind: &str, resources: &mut Resources) -> Answer<()> {
     let amounts = resources.requests.values_mut();
     for text in amounts.chain(resources.limits.values_mut()) {
-        *text = canonical(text).map_err(|_| unreadable(kind, QUANTITY))?;
+        *text = canonical(text).map_err(|_| decode_error(kind, QUANTITY))?;
     }
     Ok(())
 }
 
 /// Puts a new object into its namespace.
-fn placed(meta: &mut Metadata, namespace: &str) -> Answer<()> {
+fn assign_namespace(meta: &mut Metadata, namespace: &str) -> Answer<()> {
     if !meta.namespace.is_empty() && meta.namespace != namespace {
         return Err(refusal::bad_request(
             "the namespace of the provided object does not match the namespace sent on the request"
@@ -137,91 +141,102 @@ fn placed(meta: &mut Metadata, namespace: &str) -> Answer<()> {
 }
 
 /// What is wrong with the name of a new object.
-fn name_wrong(name: &str) -> Option<Wrong> {
+fn name_error(name: &str) -> Option<FieldError> {
     let field = "metadata.name";
     if name.is_empty() {
-        Some(Wrong::required(field, "name or generateName is required"))
+        Some(FieldError::required(
+            field,
+            "name or generateName is required",
+        ))
     } else if name.len() > 253 {
-        let why = "must be no more than 253 bytes";
-        Some(Wrong::invalid(field, name, why))
+        let message = "must be no more than 253 bytes";
+        Some(FieldError::invalid(field, name, message))
     } else if !name.split('.').all(|label| is_dns_label(label, 253)) {
-        Some(Wrong::invalid(field, name, SUBDOMAIN))
+        Some(FieldError::invalid(field, name, SUBDOMAIN))
     } else {
         None
     }
 }
 
-fn wrongs(pod: &Pod) -> Vec<Wrong> {
-    let mut wrong: Vec<Wrong> = name_wrong(&pod.metadata.name).into_iter().collect();
-    wrong.extend(labels(&pod.metadata));
+fn pod_errors(pod: &Pod) -> Vec<FieldError> {
+    let mut errors: Vec<FieldError> = name_error(&pod.metadata.name).into_iter().collect();
+    errors.extend(label_errors(&pod.metadata));
     if pod.spec.containers.is_empty() {
-        wrong.push(Wrong::required("spec.containers", ""));
+        errors.push(FieldError::required("spec.containers", ""));
     }
     let mut names = BTreeSet::new();
-    for (at, container) in pod.spec.containers.iter().enumerate() {
-        wrong.extend(container_wrongs(
-            &format!("spec.containers[{at}]"),
+    for (index, container) in pod.spec.containers.iter().enumerate() {
+        errors.extend(container_errors(
+            &format!("spec.containers[{index}]"),
             container,
         ));
         if !container.name.is_empty() && !names.insert(&container.name) {
-            let field = format!("spec.containers[{at}].name");
-            wrong.push(Wrong::duplicate(field, &container.name));
+            let field = format!("spec.containers[{index}].name");
+            errors.push(FieldError::duplicate(field, &container.name));
         }
     }
-    wrong
+    errors
 }
 
-fn container_wrongs(path: &str, container: &Container) -> Vec<Wrong> {
-    let mut wrong = Vec::new();
+fn container_errors(path: &str, container: &Container) -> Vec<FieldError> {
+    let mut errors = Vec::new();
     let name = &container.name;
     let field = format!("{path}.name");
     if name.is_empty() {
-        wrong.push(Wrong::required(field, ""));
+        errors.push(FieldError::required(field, ""));
     } else if name.len() > 63 {
-        wrong.push(Wrong::invalid(field, name, "must be no more than 63 bytes"));
+        errors.push(FieldError::invalid(
+            field,
+            name,
+            "must be no more than 63 bytes",
+        ));
     } else if !is_dns_label(name, 63) {
-        wrong.push(Wrong::invalid(field, name, LABEL));
+        errors.push(FieldError::invalid(field, name, LABEL));
     }
     if container.image.as_deref().unwrap_or_default().is_empty() {
-        wrong.push(Wrong::required(format!("{path}.image"), ""));
+        errors.push(FieldError::required(format!("{path}.image"), ""));
     }
     let amount = |text: &String| text.parse::<Quantity>().ok();
-    for (what, request) in &container.resources.requests {
+    for (resource, request) in &container.resources.requests {
         if amount(request).is_some_and(Quantity::is_negative) {
-            let field = format!("{path}.resources.requests[{what}]");
-            let why = "must be greater than or equal to 0";
-            wrong.push(Wrong::invalid(field, request, why));
+            let field = format!("{path}.resources.requests[{resource}]");
+            let message = "must be greater than or equal to 0";
+            errors.push(FieldError::invalid(field, request, message));
         }
-        let limit = container.resources.limits.get(what);
+        let limit = container.resources.limits.get(resource);
         if let Some(limit) = limit.filter(|limit| amount(request) > amount(limit)) {
-            let why = format!("must be less than or equal to {what} limit of {limit}");
+            let message = format!("must be less than or equal to {resource} limit of {limit}");
             let field = format!("{path}.resources.requests");
-            wrong.push(Wrong::invalid(field, request, &why));
+            errors.push(FieldError::invalid(field, request, &message));
         }
     }
-    wrong
+    errors
 }
 
 /// What is wrong with an object's labels.
-pub(super) fn labels(meta: &Metadata) -> Vec<Wrong> {
-    let mut wrong = Vec::new();
+pub(super) fn label_errors(meta: &Metadata) -> Vec<FieldError> {
+    let mut errors = Vec::new();
     let field = "metadata.labels";
     for (key, value) in &*meta.labels {
         if key.is_empty() || key.split_once('/').is_some_and(|(_, name)| name.is_empty()) {
-            wrong.push(Wrong::invalid(field, key, "name part must be non-empty"));
+            errors.push(FieldError::invalid(
+                field,
+                key,
+                "name part must be non-empty",
+            ));
         }
         if !is_label_key(key) {
-            wrong.push(Wrong::invalid(field, key, KEY));
+            errors.push(FieldError::invalid(field, key, KEY));
         }
         if value.len() > 63 {
-            wrong.push(Wrong::invalid(
+            errors.push(FieldError::invalid(
                 field,
                 value,
                 "must be no more than 63 bytes",
             ));
         } else if !is_label_value(value) {
-            wrong.push(Wrong::invalid(field, value, VALUE));
+            errors.push(FieldError::invalid(field, value, VALUE));
         }
     }
-    wrong
+    errors
 }

@@ -1,7 +1,7 @@
 //! Persistent volume claims: made, listed, and held as long as a pod on a node uses them.
 
 use super::{
-    Answer, agenda::Due, agenda::Key, audit::Kind, checks, refusal, selector::Selector,
+    Answer, audit::Kind, checks, refusal, selector::Selector, timers::ObjectKey, timers::Timer,
     world::World,
 };
 use crate::api::{
@@ -13,7 +13,7 @@ use std::sync::Arc;
 
 const CLAIMS: &str = Kind::Claims.resource();
 /// The controller that protects claims in use takes about this long.
-const UNPROTECTED_AFTER: Span = Span(50);
+const PROTECTION_DELAY: Span = Span(50);
 
 /// A list of claims.
 #[derive(Clone, Debug, PartialEq)]
@@ -26,31 +26,37 @@ pub struct ClaimList {
 
 impl World {
     pub(super) fn create_claim(&mut self, mut claim: Claim) -> Answer<Arc<Claim>> {
-        self.namespace_takes(CLAIMS, &claim.metadata.name)?;
-        checks::admissible_claim(&mut claim, &self.config.namespace)?;
-        self.quota_for_claim(&claim.metadata.name)?;
+        self.check_namespace(CLAIMS, &claim.metadata.name)?;
+        checks::validate_claim(&mut claim, &self.config.namespace)?;
+        self.check_claim_quota(&claim.metadata.name)?;
         let name: Name = claim.metadata.name.as_str().into();
-        if let Some(there) = self.claims.get(&name) {
-            let deleting = there.metadata.deletion_timestamp.is_some();
+        if let Some(existing) = self.claims.get(&name) {
+            let deleting = existing.metadata.deletion_timestamp.is_some();
             return Err(refusal::already_exists(CLAIMS, &name, deleting));
         }
-        self.born(&mut claim.metadata);
+        self.init_metadata(&mut claim.metadata);
         let finalizers = &mut claim.metadata.finalizers;
-        if !finalizers.iter().any(|it| it == PROTECTION) {
+        if !finalizers.iter().any(|finalizer| finalizer == PROTECTION) {
             finalizers.push(PROTECTION.to_owned());
         }
-        let claim = self.put_claim(claim);
-        self.note_owners(Kind::Claims, &claim.metadata);
-        let waits = |pod: &&Name| self.store.pods.get(pod).is_some_and(|pod| uses(pod, &name));
-        let waiting: Vec<Name> = self.parked.values().filter(waits).cloned().collect();
+        let claim = self.write_claim(claim);
+        self.register_dependent(Kind::Claims, &claim.metadata);
+        let waits_for_claim =
+            |pod: &&Name| self.store.pods.get(pod).is_some_and(|pod| uses(pod, &name));
+        let waiting: Vec<Name> = self
+            .parked
+            .values()
+            .filter(waits_for_claim)
+            .cloned()
+            .collect();
         for pod in waiting {
             self.unpark(&pod);
         }
         Ok(claim)
     }
 
-    pub(super) fn put_claim(&mut self, mut claim: Claim) -> Arc<Claim> {
-        let revision = self.store.bump();
+    pub(super) fn write_claim(&mut self, mut claim: Claim) -> Arc<Claim> {
+        let revision = self.store.next_revision();
         claim.metadata.resource_version = revision.to_string();
         let claim = Arc::new(claim);
         let name = claim.metadata.name.as_str().into();
@@ -59,27 +65,27 @@ impl World {
     }
 
     pub(super) fn get_claim(&self, name: &str) -> Answer<Arc<Claim>> {
-        let there = self.claims.get(name).cloned();
-        there.ok_or_else(|| refusal::not_found(CLAIMS, name))
+        let existing = self.claims.get(name).cloned();
+        existing.ok_or_else(|| refusal::not_found(CLAIMS, name))
     }
 
     /// The claim is shown with a deletion timestamp, and goes when no pod on a node uses it any more.
     pub(super) fn delete_claim(&mut self, name: &str) -> Answer<Arc<Claim>> {
-        let there = self.get_claim(name)?;
-        if there.metadata.deletion_timestamp.is_some() {
-            return Ok(there);
+        let existing = self.get_claim(name)?;
+        if existing.metadata.deletion_timestamp.is_some() {
+            return Ok(existing);
         }
-        let mut claim = Claim::clone(&there);
+        let mut claim = Claim::clone(&existing);
         claim.metadata.deletion_timestamp = Some(self.wall_second());
         claim.metadata.deletion_grace_period_seconds = Some(0);
-        let claim = self.put_claim(claim);
-        self.plan_unprotecting(name);
+        let claim = self.write_claim(claim);
+        self.plan_protection_check(name);
         Ok(claim)
     }
 
     pub(super) fn list_claims(&self, selector: &str) -> Answer<ClaimList> {
         let selector = Selector::parse(selector)?;
-        let all = self.claims.now().values();
+        let all = self.claims.current().values();
         let selected = all.filter(|claim| selector.matches(&claim.metadata.labels));
         Ok(ClaimList {
             revision: self.store.revision(),
@@ -88,45 +94,52 @@ impl World {
     }
 
     /// What the pod's volumes lack, in the scheduler's words.
-    pub(super) fn lacks_claim(&self, pod: &Pod) -> Option<String> {
+    pub(super) fn missing_claim_message(&self, pod: &Pod) -> Option<String> {
         claims_of(pod).find_map(|name| {
-            let why = match self.claims.get(name) {
+            let problem = match self.claims.get(name) {
                 None => "not found",
                 Some(claim) if claim.metadata.deletion_timestamp.is_some() => "is being deleted",
                 Some(_) => return None,
             };
-            Some(format!("persistentvolumeclaim {name:?} {why}."))
+            Some(format!("persistentvolumeclaim {name:?} {problem}."))
         })
     }
 
     /// A pod is gone, and uses no claims any more.
     pub(super) fn forget_claim_user(&mut self, pod: &Pod) {
         for claim in claims_of(pod) {
-            self.plan_unprotecting(claim);
+            self.plan_protection_check(claim);
         }
     }
 
-    fn plan_unprotecting(&mut self, name: &str) {
+    fn plan_protection_check(&mut self, name: &str) {
         if let Some(claim) = self.claims.get(name)
             && claim.metadata.deletion_timestamp.is_some()
         {
-            let key = Key::of(&claim.metadata);
-            self.later(UNPROTECTED_AFTER, Due::Unprotect(key));
+            let key = ObjectKey::of(&claim.metadata);
+            self.set_timer(PROTECTION_DELAY, Timer::Unprotect(key));
         }
     }
 
     /// A claim on its way out goes, where no pod on a node uses it: that of a finished pod is in use as well.
-    pub(super) fn unprotect(&mut self, key: &Key) {
-        let there = self.claims.get(&key.name);
-        let Some(claim) = there.filter(|it| *it.metadata.uid == *key.uid).cloned() else {
+    pub(super) fn remove_claim_if_unused(&mut self, key: &ObjectKey) {
+        let existing = self.claims.get(&key.name);
+        let Some(claim) = existing
+            .filter(|claim| *claim.metadata.uid == *key.uid)
+            .cloned()
+        else {
             return;
         };
-        let mut pods = self.store.pods.now().values();
+        let mut pods = self.store.pods.current().values();
         let used = pods.any(|pod| pod.spec.node_name.is_some() && uses(pod, &key.name));
-        let others = claim.metadata.finalizers.iter().any(|it| it != PROTECTION);
-        if claim.metadata.deletion_timestamp.is_some() && !used && !others {
-            let revision = self.store.bump();
-            self.forget_owners(Kind::Claims, &claim.metadata);
+        let has_other_finalizers = claim
+            .metadata
+            .finalizers
+            .iter()
+            .any(|finalizer| finalizer != PROTECTION);
+        if claim.metadata.deletion_timestamp.is_some() && !used && !has_other_finalizers {
+            let revision = self.store.next_revision();
+            self.unregister_dependent(Kind::Claims, &claim.metadata);
             self.claims.remove(revision, &key.name, claim, false);
         }
     }
@@ -139,5 +152,5 @@ fn claims_of(pod: &Pod) -> impl Iterator<Item = &str> {
 }
 
 fn uses(pod: &Pod, claim: &str) -> bool {
-    claims_of(pod).any(|it| it == claim)
+    claims_of(pod).any(|name| name == claim)
 }

@@ -2,7 +2,7 @@
 
 use super::{
     Patch,
-    front::{Pages, done},
+    port_requests::{Pages, done},
     watch::WatchId,
     world::World,
 };
@@ -58,7 +58,7 @@ impl Shared {
     }
 
     /// Brings the world to the present, and lets `act` act on it.
-    fn with<R>(&self, act: impl FnOnce(&mut World) -> R) -> R {
+    fn with_world<R>(&self, act: impl FnOnce(&mut World) -> R) -> R {
         let mut world = self.lock();
         let before = world.signals;
         let now = self.origin.elapsed().as_millis();
@@ -81,11 +81,11 @@ impl FakeCluster {
     /// A cluster of this world, seen from the fleet of that name. The world goes on from the time that it has.
     #[must_use]
     pub fn new(world: World, fleet: &str) -> Self {
-        let passed = Duration::from_millis(world.now().0);
+        let elapsed = Duration::from_millis(world.now().0);
         let now = Instant::now();
         Self {
             shared: Arc::new(Shared {
-                origin: now.checked_sub(passed).unwrap_or(now),
+                origin: now.checked_sub(elapsed).unwrap_or(now),
                 world: Mutex::new(world),
                 changed: Notify::new(),
             }),
@@ -104,15 +104,15 @@ impl FakeCluster {
 
     /// Looks at the world, as it is at this moment, or changes it.
     pub fn world<R>(&self, act: impl FnOnce(&mut World) -> R) -> R {
-        self.shared.with(act)
+        self.shared.with_world(act)
     }
 
     /// One request: it takes its time on the way there and back.
     async fn request<R>(&self, act: impl FnOnce(&mut World) -> R) -> R {
-        let (there, back) = self.world(World::latency);
-        pause(there).await;
+        let (request_latency, response_latency) = self.world(World::latency);
+        pause(request_latency).await;
         let result = self.world(act);
-        pause(back).await;
+        pause(response_latency).await;
         result
     }
 }
@@ -141,8 +141,8 @@ impl Cluster for FakeCluster {
         Some("a fake cluster".to_owned())
     }
 
-    async fn list(&self, wish: ListWish) -> Result<Listing, Failure> {
-        let mut pages = Pages::new(&self.fleet, wish);
+    async fn list(&self, options: ListWish) -> Result<Listing, Failure> {
+        let mut pages = Pages::new(&self.fleet, options);
         while !self.request(|world| pages.next(world)).await? {}
         pages.listing()
     }
@@ -189,10 +189,10 @@ impl Cluster for FakeCluster {
             annotations: annotations.iter().map(owned).collect(),
             ..Patch::default()
         };
-        let answer = self
+        let result = self
             .request(|world| world.api(&self.fleet).patch(pod, &patch))
             .await;
-        match answer {
+        match result {
             Ok(pod) => done(&pod.metadata),
             Err(refused) => answer::outcome(Write::Patch, &refused),
         }
@@ -210,8 +210,8 @@ impl Cluster for FakeCluster {
         if self.world(|world| world.pod(pod).is_none()) {
             return Err(LogError::Gone);
         }
-        let why = "nothing runs on the fake cluster, so nothing writes a log";
-        Err(LogError::None(why.to_owned()))
+        let message = "nothing runs on the fake cluster, so nothing writes a log";
+        Err(LogError::None(message.to_owned()))
     }
 
     async fn lease(&self, request: LeaseRequest) -> Result<Option<Lease>, LeaseError> {
@@ -246,7 +246,7 @@ impl OpenWatch {
                 let event = world.watch_poll(&self.cluster.fleet, self.id);
                 (event, world.next_due())
             };
-            let (event, due) = shared.with(poll);
+            let (event, due) = shared.with_world(poll);
             if let Some(event) = event {
                 self.ended = matches!(event, WatchEvent::Ended(_));
                 return Some((event, self));

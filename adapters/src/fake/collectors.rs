@@ -2,9 +2,9 @@
 
 use super::{
     DeleteOptions,
-    agenda::{Due, Key, Turn},
     audit::Kind,
     containers,
+    timers::{ObjectKey, PodStep, Timer},
     world::World,
 };
 use crate::api::{
@@ -15,14 +15,14 @@ use evenkeel_core::{Name, Span, Time};
 use std::sync::Arc;
 
 /// PodGC looks at all pods this often.
-const PODS_EVERY: Span = Span::seconds(20);
+const POD_GC_INTERVAL: Span = Span::seconds(20);
 /// The garbage collector takes about this long to notice that an owner is gone.
-const DEPENDENTS_AFTER: Span = Span(500);
+const OWNER_GC_DELAY: Span = Span(500);
 
 impl World {
-    pub(super) fn plan_orphans(&mut self, node: &str) {
+    pub(super) fn plan_orphan_collection(&mut self, node: &str) {
         let after = self.config.weather.pod_gc;
-        self.later(after, Due::CollectOrphans(node.into()));
+        self.set_timer(after, Timer::CollectOrphans(node.into()));
     }
 
     /// PodGC: the pods of a node that is gone are marked failed, without a reason or an exit code, then deleted.
@@ -31,27 +31,27 @@ impl World {
             return;
         }
         for pod in self.pods_on(node) {
-            if !containers::finished(&pod) {
-                self.change(&pod, |pod| {
+            if !containers::is_finished(&pod) {
+                self.update_pod(&pod, |pod| {
                     "Failed".clone_into(&mut pod.status.phase);
                     let message = "PodGC: node no longer exists";
-                    containers::disrupted(&mut pod.status, "DeletionByPodGC", message);
+                    containers::set_disrupted(&mut pod.status, "DeletionByPodGC", message);
                 });
             }
-            self.delete_at_once(&pod.metadata.name);
+            self.delete_immediately(&pod.metadata.name);
         }
     }
 
     /// A pod that never was on a node is on its way out, and held.
-    pub(super) fn plan_unplaced(&mut self, pod: &Pod) {
-        let next = (self.now.0 / PODS_EVERY.0 + 1) * PODS_EVERY.0;
-        self.turn_later(Time(next).since(self.now), pod, Turn::Collect);
+    pub(super) fn plan_unscheduled_collection(&mut self, pod: &Pod) {
+        let next = (self.now.0 / POD_GC_INTERVAL.0 + 1) * POD_GC_INTERVAL.0;
+        self.plan_pod_step(Time(next).since(self.now), pod, PodStep::Collect);
     }
 
     /// PodGC marks it failed: no kubelet will. Its deletion is under way already.
-    pub(super) fn collect_unplaced(&mut self, pod: &Arc<Pod>) {
-        if pod.spec.node_name.is_none() && !containers::finished(pod) {
-            self.change(pod, |pod| "Failed".clone_into(&mut pod.status.phase));
+    pub(super) fn collect_unscheduled(&mut self, pod: &Arc<Pod>) {
+        if pod.spec.node_name.is_none() && !containers::is_finished(pod) {
+            self.update_pod(pod, |pod| "Failed".clone_into(&mut pod.status.phase));
         }
     }
 
@@ -65,7 +65,7 @@ impl World {
         self.owners.remove(uid);
         for (kind, name) in self.dependents.remove(uid).unwrap_or_default() {
             if let Some(object) = self.metadata(kind, &name) {
-                let key = Key::of(object);
+                let key = ObjectKey::of(object);
                 self.plan_collection(kind, key);
             }
         }
@@ -79,25 +79,25 @@ impl World {
     }
 
     /// A new pod or claim may have owners.
-    pub(super) fn note_owners(&mut self, kind: Kind, object: &Metadata) {
+    pub(super) fn register_dependent(&mut self, kind: Kind, object: &Metadata) {
         let owners = &object.owner_references;
         for owner in owners {
-            let of = self.dependents.entry(owner.uid.as_str().into());
-            let of = of.or_default();
-            of.insert((kind, object.name.as_str().into()));
+            let dependents = self.dependents.entry(owner.uid.as_str().into());
+            let dependents = dependents.or_default();
+            dependents.insert((kind, object.name.as_str().into()));
         }
         if !owners.iter().all(|owner| self.owner_exists(owner)) {
-            self.plan_collection(kind, Key::of(object));
+            self.plan_collection(kind, ObjectKey::of(object));
         }
     }
 
     /// An object is gone, and depends on nobody any more.
-    pub(super) fn forget_owners(&mut self, kind: Kind, object: &Metadata) {
+    pub(super) fn unregister_dependent(&mut self, kind: Kind, object: &Metadata) {
         let name = (kind, Name::from(object.name.as_str()));
         for owner in &object.owner_references {
-            if let Some(of) = self.dependents.get_mut(owner.uid.as_str()) {
-                of.remove(&name);
-                if of.is_empty() {
+            if let Some(dependents) = self.dependents.get_mut(owner.uid.as_str()) {
+                dependents.remove(&name);
+                if dependents.is_empty() {
                     self.dependents.remove(owner.uid.as_str());
                 }
             }
@@ -108,37 +108,39 @@ impl World {
         self.owners.contains(owner.uid.as_str())
     }
 
-    fn plan_collection(&mut self, kind: Kind, key: Key) {
-        self.later(DEPENDENTS_AFTER, Due::CollectDependent(kind, key));
+    fn plan_collection(&mut self, kind: Kind, key: ObjectKey) {
+        self.set_timer(OWNER_GC_DELAY, Timer::CollectDependent(kind, key));
     }
 
     /// Strikes those owners of an object out that are gone. One of whose owners none is there is deleted.
-    pub(super) fn collect_dependent(&mut self, kind: Kind, key: &Key) {
-        let there = self.metadata(kind, &key.name);
-        let same = |it: &&Metadata| *it.uid == *key.uid && it.deletion_timestamp.is_none();
-        let Some(object) = there.filter(same) else {
+    pub(super) fn collect_dependent(&mut self, kind: Kind, key: &ObjectKey) {
+        let existing = self.metadata(kind, &key.name);
+        let is_live = |metadata: &&Metadata| {
+            *metadata.uid == *key.uid && metadata.deletion_timestamp.is_none()
+        };
+        let Some(object) = existing.filter(is_live) else {
             return;
         };
-        let there = object.owner_references.iter();
-        let there = there.filter(|owner| self.owner_exists(owner));
-        let left: Vec<OwnerReference> = there.cloned().collect();
-        if left.len() == object.owner_references.len() {
+        let existing = object.owner_references.iter();
+        let existing = existing.filter(|owner| self.owner_exists(owner));
+        let remaining: Vec<OwnerReference> = existing.cloned().collect();
+        if remaining.len() == object.owner_references.len() {
             return;
         }
-        if left.is_empty() {
-            let gone = match kind {
+        if remaining.is_empty() {
+            let deleted = match kind {
                 Kind::Claims => self.delete_claim(&key.name).map(drop),
                 _ => self
                     .delete_pod(&key.name, &DeleteOptions::default())
                     .map(drop),
             };
-            debug_assert!(gone.is_ok(), "{gone:?}");
-        } else if let Some(pod) = self.same(key) {
-            self.change(&pod, |pod| pod.metadata.owner_references = left);
+            debug_assert!(deleted.is_ok(), "{deleted:?}");
+        } else if let Some(pod) = self.pod_by_key(key) {
+            self.update_pod(&pod, |pod| pod.metadata.owner_references = remaining);
         } else if let Some(claim) = self.claims.get(&key.name) {
             let mut claim = Claim::clone(claim);
-            claim.metadata.owner_references = left;
-            self.put_claim(claim);
+            claim.metadata.owner_references = remaining;
+            self.write_claim(claim);
         }
     }
 }

@@ -42,19 +42,19 @@ impl Exit {
 }
 
 /// What each container that runs has is what it asks for.
-pub(super) fn give_resources(pod: &mut Pod) {
+pub(super) fn allocate_resources(pod: &mut Pod) {
     for status in &mut pod.status.container_statuses {
         let mut spec = pod.spec.containers.iter();
-        if let Some(asks) = spec.find(|container| container.name == status.name)
+        if let Some(container_spec) = spec.find(|container| container.name == status.name)
             && status.state.running.is_some()
         {
-            status.resources = Some(asks.resources.clone());
+            status.resources = Some(container_spec.resources.clone());
         }
     }
 }
 
 /// Whether a pod's phase is final.
-pub(super) fn finished(pod: &Pod) -> bool {
+pub(super) fn is_finished(pod: &Pod) -> bool {
     matches!(pod.status.phase.as_str(), "Succeeded" | "Failed")
 }
 
@@ -83,8 +83,8 @@ pub(super) fn running_since(now: Timestamp) -> ContainerState {
     }
 }
 
-pub(super) fn end(status: &mut ContainerStatus, exit: &Exit) {
-    let usual = match exit.exit_code {
+pub(super) fn set_terminated(status: &mut ContainerStatus, exit: &Exit) {
+    let default_reason = match exit.exit_code {
         0 => "Completed",
         _ => "Error",
     };
@@ -92,7 +92,10 @@ pub(super) fn end(status: &mut ContainerStatus, exit: &Exit) {
     status.state = ContainerState {
         terminated: Some(Terminated {
             exit_code: exit.exit_code,
-            reason: exit.reason.clone().unwrap_or_else(|| usual.to_owned()),
+            reason: exit
+                .reason
+                .clone()
+                .unwrap_or_else(|| default_reason.to_owned()),
             message: exit.message.clone(),
         }),
         ..ContainerState::default()
@@ -100,62 +103,63 @@ pub(super) fn end(status: &mut ContainerStatus, exit: &Exit) {
 }
 
 /// The phase that follows from the containers; they are never restarted. One that lost a container is not ready.
-pub(super) fn settle_phase(pod: &mut Pod) {
-    let codes = |status: &ContainerStatus| status.state.terminated.as_ref().map(|t| t.exit_code);
+pub(super) fn update_phase(pod: &mut Pod) {
+    let exit_code =
+        |status: &ContainerStatus| status.state.terminated.as_ref().map(|t| t.exit_code);
     let status = &mut pod.status;
-    let all: Vec<Option<i32>> = status.container_statuses.iter().map(codes).collect();
-    if all.iter().any(Option::is_none) {
-        if all.iter().any(Option::is_some) {
-            not_ready(status, "ContainersNotReady");
+    let exit_codes: Vec<Option<i32>> = status.container_statuses.iter().map(exit_code).collect();
+    if exit_codes.iter().any(Option::is_none) {
+        if exit_codes.iter().any(Option::is_some) {
+            set_not_ready(status, "ContainersNotReady");
         }
         return;
     }
     // A pod that ends with no container ever made has failed.
-    let well = !all.is_empty() && all.iter().all(|code| *code == Some(0));
-    let (phase, reason) = match well {
+    let succeeded = !exit_codes.is_empty() && exit_codes.iter().all(|code| *code == Some(0));
+    let (phase, reason) = match succeeded {
         true => ("Succeeded", "PodCompleted"),
         false => ("Failed", "PodFailed"),
     };
     phase.clone_into(&mut status.phase);
-    not_ready(status, reason);
+    set_not_ready(status, reason);
 }
 
-pub(super) fn not_ready(status: &mut PodStatus, reason: &str) {
+pub(super) fn set_not_ready(status: &mut PodStatus, reason: &str) {
     for kind in ["ContainersReady", "Ready"] {
-        condition(status, kind, "False", Some(reason), None);
+        set_condition(status, kind, "False", Some(reason), None);
     }
 }
 
 /// Sets the condition that a pod is put out.
-pub(super) fn disrupted(status: &mut PodStatus, reason: &str, message: &str) {
+pub(super) fn set_disrupted(status: &mut PodStatus, reason: &str, message: &str) {
     let kind = "DisruptionTarget";
-    condition(status, kind, "True", Some(reason), Some(message));
+    set_condition(status, kind, "True", Some(reason), Some(message));
 }
 
 /// Sets a condition.
-pub(super) fn condition(
+pub(super) fn set_condition(
     status: &mut PodStatus,
     kind: &str,
-    is: &str,
+    condition_status: &str,
     reason: Option<&str>,
     message: Option<&str>,
 ) {
-    let set = Condition {
+    let new_condition = Condition {
         kind: kind.to_owned(),
-        status: is.to_owned(),
+        status: condition_status.to_owned(),
         reason: reason.map(str::to_owned),
         message: message.map(str::to_owned),
     };
     match status.conditions.iter_mut().find(|c| c.kind == kind) {
-        Some(there) => *there = set,
-        None => status.conditions.push(set),
+        Some(existing) => *existing = new_condition,
+        None => status.conditions.push(new_condition),
     }
 }
 
 /// Makes all containers that run ready, or unready. A pod can't become ready where not all of them run.
-pub(super) fn readied(status: &mut PodStatus, ready: bool) {
-    let mut all = status.container_statuses.iter();
-    if ready && !all.all(|container| container.state.running.is_some()) {
+pub(super) fn set_readiness(status: &mut PodStatus, ready: bool) {
+    let mut statuses = status.container_statuses.iter();
+    if ready && !statuses.all(|container| container.state.running.is_some()) {
         return;
     }
     for container in &mut status.container_statuses {
@@ -163,9 +167,9 @@ pub(super) fn readied(status: &mut PodStatus, ready: bool) {
     }
     if ready {
         for kind in ["ContainersReady", "Ready"] {
-            condition(status, kind, "True", None, None);
+            set_condition(status, kind, "True", None, None);
         }
     } else {
-        not_ready(status, "ContainersNotReady");
+        set_not_ready(status, "ContainersNotReady");
     }
 }

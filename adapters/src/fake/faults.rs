@@ -20,7 +20,7 @@ pub enum Fault {
 
 impl Fault {
     /// That answer, with a `Retry-After` of so many seconds or without.
-    fn answer(code: u16, reason: &str, message: &str, retry: Option<u32>) -> Self {
+    fn error_response(code: u16, reason: &str, message: &str, retry: Option<u32>) -> Self {
         Self::Answer(Refused {
             retry_after_ms: retry.map(|seconds| u64::from(seconds) * 1000),
             ..refusal::refused(code, reason, message.to_owned())
@@ -30,32 +30,32 @@ impl Fault {
     /// 500, without effect.
     #[must_use]
     pub fn internal_error() -> Self {
-        let words = "Internal error occurred: etcdserver: request timed out";
-        Self::answer(500, "InternalError", words, None)
+        let message = "Internal error occurred: etcdserver: request timed out";
+        Self::error_response(500, "InternalError", message, None)
     }
 
     /// 503, without effect.
     #[must_use]
     pub fn unavailable() -> Self {
-        let words = "the server is currently unable to handle the request";
-        Self::answer(503, "ServiceUnavailable", words, None)
+        let message = "the server is currently unable to handle the request";
+        Self::error_response(503, "ServiceUnavailable", message, None)
     }
 
     /// 503 with a `Retry-After` of so many seconds, without effect: a server that shuts down.
     #[must_use]
     pub fn unavailable_for(seconds: u32) -> Self {
-        let words = "apiserver is shutting down";
-        Self::answer(503, "ServiceUnavailable", words, Some(seconds))
+        let message = "apiserver is shutting down";
+        Self::error_response(503, "ServiceUnavailable", message, Some(seconds))
     }
 
     /// 500, since the webhook of that name does not answer. It is asked before anything takes effect.
     #[must_use]
     pub fn webhook_fails(name: &str) -> Self {
-        let words = format!(
+        let message = format!(
             "Internal error occurred: failed calling webhook {name:?}: failed to call webhook: \
              Post \"https://webhook.example/?timeout=10s\": context deadline exceeded"
         );
-        Self::answer(500, "InternalError", &words, None)
+        Self::error_response(500, "InternalError", &message, None)
     }
 
     /// 429 with `Retry-After: 1`.
@@ -67,22 +67,22 @@ impl Fault {
     /// 429 with a `Retry-After` of so many seconds. It is plain text, not a Status: the wait is only in the header.
     #[must_use]
     pub fn throttled_for(seconds: u32) -> Self {
-        let words = "Too many requests, please try again later.\n";
-        Self::answer(429, "", words, Some(seconds))
+        let message = "Too many requests, please try again later.\n";
+        Self::error_response(429, "", message, Some(seconds))
     }
 
     /// 504, without effect.
     #[must_use]
     pub fn timeout() -> Self {
-        let words = "Timeout: request did not complete within the allotted timeout";
-        Self::answer(504, "Timeout", words, None)
+        let message = "Timeout: request did not complete within the allotted timeout";
+        Self::error_response(504, "Timeout", message, None)
     }
 
     /// 500 with reason `ServerTimeout`, without effect.
     #[must_use]
     pub fn server_timeout() -> Self {
-        let words = "The operation against the object could not be completed at this time, please try again.";
-        Self::answer(500, "ServerTimeout", words, Some(1))
+        let message = "The operation against the object could not be completed at this time, please try again.";
+        Self::error_response(500, "ServerTimeout", message, Some(1))
     }
 
     /// 409 `Conflict` on the quota of that name: what a create is answered where two API servers settle it at once.
@@ -94,13 +94,13 @@ impl Fault {
     /// 400 with that message.
     #[must_use]
     pub fn bad_request(message: &str) -> Self {
-        Self::answer(400, "BadRequest", message, None)
+        Self::error_response(400, "BadRequest", message, None)
     }
 
     /// 422 with that message.
     #[must_use]
     pub fn invalid(message: &str) -> Self {
-        Self::answer(422, "Invalid", message, None)
+        Self::error_response(422, "Invalid", message, None)
     }
 
     /// The same, but the request takes effect: its answer misleads. What has no answer stays as it is.

@@ -8,23 +8,25 @@ use serde_json::Value;
 pub(super) fn unknown(object: &Value, spec: &str) -> Option<String> {
     let top = "apiVersion kind metadata spec status";
     let meta = fields_of("ObjectMeta")?;
-    strange(object, top, "")
-        .or_else(|| strange(&object["metadata"], meta, "metadata."))
-        .or_else(|| strange(&object["spec"], fields_of(spec)?, "spec."))
-        .or_else(|| containers(&object["spec"]))
+    first_unknown_key(object, top, "")
+        .or_else(|| first_unknown_key(&object["metadata"], meta, "metadata."))
+        .or_else(|| first_unknown_key(&object["spec"], fields_of(spec)?, "spec."))
+        .or_else(|| unknown_container_field(&object["spec"]))
 }
 
-fn containers(spec: &Value) -> Option<String> {
+fn unknown_container_field(spec: &Value) -> Option<String> {
     let known = fields_of("Container")?;
     ["containers", "initContainers"].iter().find_map(|list| {
         let containers = spec[list].as_array().into_iter().flatten();
         let mut containers = containers.enumerate();
-        containers.find_map(|(at, it)| strange(it, known, &format!("spec.{list}[{at}].")))
+        containers.find_map(|(index, container)| {
+            first_unknown_key(container, known, &format!("spec.{list}[{index}]."))
+        })
     })
 }
 
 /// The first field of that map that is not among those that are known, below that path.
-fn strange(map: &Value, known: &str, path: &str) -> Option<String> {
+fn first_unknown_key(map: &Value, known: &str, path: &str) -> Option<String> {
     let mut keys = map.as_object()?.keys();
     let key = keys.find(|key| field(known, key).is_none())?;
     Some(format!("{path}{key}"))
@@ -36,11 +38,11 @@ mod tests {
     use serde_json::{Value, json};
 
     #[test]
-    fn unknown_fields_are_found_where_they_are() {
+    fn unknown_fields_are_reported_by_path() {
         let unknown = |pod: Value| unknown(&pod, "PodSpec");
         let pod = |spec| json!({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "a"}, "spec": spec});
-        let good = json!({"containers": [{"name": "a", "image": "i", "env": [{"whatever": 1}]}], "volumes": []});
-        assert_eq!(unknown(pod(good)), None);
+        let valid = json!({"containers": [{"name": "a", "image": "i", "env": [{"whatever": 1}]}], "volumes": []});
+        assert_eq!(unknown(pod(valid)), None);
         let found = |spec| unknown(pod(spec));
         assert_eq!(
             found(json!({"containres": []})).as_deref(),

@@ -17,16 +17,16 @@ impl World {
     }
 
     pub(super) fn get_lease(&self, name: &str) -> Answer<Lease> {
-        let there = self.leases.get(name).map(|lease| Lease::clone(lease));
-        there.ok_or_else(|| refusal::not_found(LEASES, name))
+        let existing = self.leases.get(name).map(|lease| Lease::clone(lease));
+        existing.ok_or_else(|| refusal::not_found(LEASES, name))
     }
 
     pub(super) fn create_lease(&mut self, name: &str, spec: &LeaseSpec) -> Answer<Lease> {
-        self.namespace_takes(LEASES, name)?;
+        self.check_namespace(LEASES, name)?;
         if self.leases.get(name).is_some() {
             return Err(refusal::already_exists(LEASES, name, false));
         }
-        let uid = Uid::from(self.chance.names.uuid().as_str());
+        let uid = Uid::from(self.rng.names.uuid().as_str());
         Ok(self.write_lease(name, uid, spec))
     }
 
@@ -38,23 +38,27 @@ impl World {
         spec: &LeaseSpec,
     ) -> Answer<Lease> {
         // A PUT may make a Lease, but not one that has a UID already.
-        let there = self.get_lease(name).ok();
-        let is = there
+        let existing = self.get_lease(name).ok();
+        let actual_uid = existing
             .as_ref()
-            .map_or_else(String::new, |there| there.uid.to_string());
-        let Some(there) = there.filter(|there| there.uid == *uid) else {
-            let (namespace, wanted) = (&self.config.namespace, uid.to_string());
-            return Err(refusal::update_of_other_uid(
-                LEASES, namespace, name, &wanted, &is,
+            .map_or_else(String::new, |existing| existing.uid.to_string());
+        let Some(existing) = existing.filter(|existing| existing.uid == *uid) else {
+            let (namespace, expected_uid) = (&self.config.namespace, uid.to_string());
+            return Err(refusal::uid_mismatch(
+                LEASES,
+                namespace,
+                name,
+                &expected_uid,
+                &actual_uid,
             ));
         };
-        if there.revision != revision {
+        if existing.revision != revision {
             return Err(refusal::modified(LEASES, name));
         }
-        if there.spec == *spec {
-            return Ok(there);
+        if existing.spec == *spec {
+            return Ok(existing);
         }
-        Ok(self.write_lease(name, there.uid, spec))
+        Ok(self.write_lease(name, existing.uid, spec))
     }
 
     pub(super) fn delete_lease(
@@ -63,11 +67,17 @@ impl World {
         uid: &Uid,
         revision: Revision,
     ) -> Answer<Lease> {
-        let there = self.get_lease(name)?;
-        let (is, at) = (there.uid.to_string(), there.revision.to_string());
-        refusal::preconditions(LEASE, name, (Some(uid), &is), (Some(revision), &at))?;
+        let existing = self.get_lease(name)?;
+        let (actual_uid, actual_revision) =
+            (existing.uid.to_string(), existing.revision.to_string());
+        refusal::preconditions(
+            LEASE,
+            name,
+            (Some(uid), &actual_uid),
+            (Some(revision), &actual_revision),
+        )?;
         self.remove_lease(name)?;
-        Ok(there)
+        Ok(existing)
     }
 
     /// Somebody removes a Lease, whatever it says.
@@ -75,21 +85,21 @@ impl World {
     /// # Errors
     /// There is none.
     pub fn remove_lease(&mut self, name: &str) -> Answer<()> {
-        let there = Arc::new(self.get_lease(name)?);
-        let revision = self.store.bump();
-        self.leases.remove(revision, name, there, false);
+        let existing = Arc::new(self.get_lease(name)?);
+        let revision = self.store.next_revision();
+        self.leases.remove(revision, name, existing, false);
         Ok(())
     }
 
     fn write_lease(&mut self, name: &str, uid: Uid, spec: &LeaseSpec) -> Lease {
-        let revision = self.store.bump();
+        let revision = self.store.next_revision();
         let lease = Lease {
             uid,
             revision: Revision::new(revision).unwrap_or(Revision(std::num::NonZeroU64::MIN)),
             spec: spec.clone(),
         };
-        let kept = Arc::new(lease.clone());
-        self.leases.write(revision, name.into(), kept, false);
+        let stored = Arc::new(lease.clone());
+        self.leases.write(revision, name.into(), stored, false);
         lease
     }
 }

@@ -61,9 +61,9 @@
 //!   at once.
 
 mod admission;
-mod agenda;
 mod api;
 mod audit;
+mod capacity;
 mod checks;
 mod claims;
 mod cluster;
@@ -71,25 +71,25 @@ mod collectors;
 mod containers;
 mod faults;
 mod fields;
-mod front;
+mod history;
+mod injection;
 mod kubelet;
 mod lease;
 mod nodes;
-mod past;
+mod overrides;
 mod placement;
 mod pods;
+mod port_requests;
 mod queue;
 mod random;
+mod random_faults;
 mod refusal;
 mod resize;
-mod room;
 mod selector;
-mod shelf;
-mod standing;
 mod store;
-mod storm;
 mod test_controls;
-mod trouble;
+mod timers;
+mod versioned_store;
 mod views;
 mod watch;
 mod watches;
@@ -99,15 +99,15 @@ mod world;
 
 pub use api::Api;
 pub use audit::{Entry, Kind, Verb};
+pub use capacity::Room;
 pub use claims::ClaimList;
 pub use cluster::FakeCluster;
 pub use containers::Exit;
 pub use faults::Fault;
-pub use front::Pages;
-pub use past::PodChange;
+pub use history::PodChange;
+pub use overrides::{Namespace, Quota, Rejection, Sidecar, StartTrouble, Stopping, Webhook};
+pub use port_requests::Pages;
 pub use resize::Resize;
-pub use room::Room;
-pub use standing::{Namespace, Quota, Rejection, Sidecar, StartTrouble, Stopping, Webhook};
 pub use test_controls::Disruption;
 pub use watch::{Event, WatchId};
 pub use weather::{NotUnderstood, Percent, Rate, Weather};
@@ -133,7 +133,7 @@ pub struct DeleteOptions {
 
 impl DeleteOptions {
     /// Without any grace.
-    fn at_once() -> Self {
+    fn immediate() -> Self {
         Self {
             grace: Some(0),
             ..Self::default()

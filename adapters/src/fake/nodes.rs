@@ -1,10 +1,10 @@
 //! Nodes, the room on them, and the scheduler.
 
 use super::{
-    agenda::Due,
     audit::Kind,
+    capacity::{PodRuntime, Room, clamp_to_u64},
     containers,
-    room::{Behind, Room, counted},
+    timers::Timer,
     world::World,
 };
 use crate::api::pod::Pod;
@@ -14,16 +14,16 @@ use std::{collections::BTreeMap, sync::Arc};
 impl World {
     /// The next node, `node-1`, `node-2`, …, as large as the weather says.
     pub(super) fn add_next_node(&mut self) {
-        self.nodes_made += 1;
-        self.add_node(&format!("node-{}", self.nodes_made));
+        self.nodes_created += 1;
+        self.add_node(&format!("node-{}", self.nodes_created));
     }
 
     /// Adds a node of the usual size, or brings one back by its name: then the pods still bound to it go on.
     pub fn add_node(&mut self, name: &str) {
         let weather = &self.config.weather;
-        let room = Room {
-            cpu: counted(weather.node_cpu.milli()),
-            memory: counted(weather.node_memory.whole()),
+        let node_state = Room {
+            cpu: clamp_to_u64(weather.node_cpu.milli()),
+            memory: clamp_to_u64(weather.node_memory.whole()),
             pods: weather.node_pods,
             ..Room::default()
         };
@@ -31,21 +31,21 @@ impl World {
         if self.nodes.contains_key(&name) {
             return;
         }
-        self.nodes.insert(name.clone(), room);
+        self.nodes.insert(name.clone(), node_state);
         for pod in self.pods_on(&name) {
-            self.hold_room(&pod);
-            self.kubelet_hears_anew(&pod);
+            self.reserve_capacity(&pod);
+            self.kubelet_resync(&pod);
         }
-        self.room_came_free();
+        self.retry_unschedulable();
     }
 
     pub(super) fn pods_on(&self, node: &str) -> Vec<Arc<Pod>> {
-        let there = |pod: &&Arc<Pod>| pod.spec.node_name.as_deref() == Some(node);
+        let is_on_node = |pod: &&Arc<Pod>| pod.spec.node_name.as_deref() == Some(node);
         self.store
             .pods
-            .now()
+            .current()
             .values()
-            .filter(there)
+            .filter(is_on_node)
             .cloned()
             .collect()
     }
@@ -53,23 +53,23 @@ impl World {
     /// Makes the record of a pod that was not there before, and hands it to the scheduler.
     pub(super) fn admit(&mut self, pod: &Arc<Pod>) {
         let name: Name = pod.metadata.name.as_str().into();
-        if !self.behind.contains_key(&name) {
-            self.admit_as(pod, None);
+        if !self.runtimes.contains_key(&name) {
+            self.admit_with(pod, None);
         }
     }
 
     /// The same for a pod of which there is such a record already.
-    pub(super) fn admit_as(&mut self, pod: &Arc<Pod>, known: Option<Behind>) {
+    pub(super) fn admit_with(&mut self, pod: &Arc<Pod>, known: Option<PodRuntime>) {
         let name: Name = pod.metadata.name.as_str().into();
-        let behind = known.unwrap_or_else(|| {
+        let runtime = known.unwrap_or_else(|| {
             self.admitted += 1;
-            self.new_behind(pod, self.admitted)
+            self.new_pod_runtime(pod, self.admitted)
         });
-        let (number, gated) = (behind.number, behind.is_gated());
-        self.behind.insert(name.clone(), behind);
+        let (number, gated) = (runtime.number, runtime.is_gated());
+        self.runtimes.insert(name.clone(), runtime);
         self.numbered.insert(number, name.clone());
         self.owners.insert(pod.metadata.uid.as_str().into());
-        self.note_owners(Kind::Pods, &pod.metadata);
+        self.register_dependent(Kind::Pods, &pod.metadata);
         if pod.spec.node_name.is_none() && !gated {
             self.queue.insert(number, name);
             self.wake_scheduler();
@@ -77,75 +77,78 @@ impl World {
     }
 
     /// Follows a pod that was bound or has finished.
-    pub(super) fn take_room(&mut self, pod: &Arc<Pod>) {
+    pub(super) fn update_reservation(&mut self, pod: &Arc<Pod>) {
         let Some(node) = pod.spec.node_name.as_deref() else {
             return;
         };
         let name = pod.metadata.name.as_str();
-        let Some(behind) = self.behind.get(name) else {
+        let Some(runtime) = self.runtimes.get(name) else {
             return;
         };
-        let (number, holds) = (behind.number, behind.room.is_some());
-        if containers::finished(pod) {
-            if holds && let Some(behind) = self.behind.get_mut(name) {
-                let held = behind.clone();
-                behind.room = None;
-                self.give_room_back(&held);
+        let (number, has_reservation) = (runtime.number, runtime.reserved_node.is_some());
+        if containers::is_finished(pod) {
+            if has_reservation && let Some(runtime) = self.runtimes.get_mut(name) {
+                let held = runtime.clone();
+                runtime.reserved_node = None;
+                self.release_capacity(&held);
             }
-        } else if !holds {
+        } else if !has_reservation {
             self.queue.remove(&number);
             self.parked.remove(&number);
             if !self.nodes.contains_key(node) {
-                self.plan_orphans(node);
+                self.plan_orphan_collection(node);
             }
-            self.hold_room(pod);
+            self.reserve_capacity(pod);
         }
     }
 
-    fn hold_room(&mut self, pod: &Arc<Pod>) {
-        if containers::finished(pod) {
+    fn reserve_capacity(&mut self, pod: &Arc<Pod>) {
+        if containers::is_finished(pod) {
             return;
         }
         let node = pod.spec.node_name.as_deref().unwrap_or_default();
-        if let Some(behind) = self.behind.get_mut(pod.metadata.name.as_str()) {
-            behind.room = Some(node.into());
-            if let Some(room) = self.nodes.get_mut(node) {
-                room.cpu_taken = room.cpu_taken.saturating_add(behind.cpu);
-                room.memory_taken = room.memory_taken.saturating_add(behind.memory);
-                room.pods_taken += 1;
+        if let Some(runtime) = self.runtimes.get_mut(pod.metadata.name.as_str()) {
+            runtime.reserved_node = Some(node.into());
+            if let Some(node_state) = self.nodes.get_mut(node) {
+                node_state.cpu_taken = node_state.cpu_taken.saturating_add(runtime.cpu);
+                node_state.memory_taken = node_state.memory_taken.saturating_add(runtime.memory);
+                node_state.pods_taken += 1;
             }
         }
     }
 
-    pub(super) fn give_room_back(&mut self, behind: &Behind) {
-        let node = behind.room.as_deref();
-        let Some(room) = node.and_then(|node| self.nodes.get_mut(node)) else {
+    pub(super) fn release_capacity(&mut self, runtime: &PodRuntime) {
+        let node = runtime.reserved_node.as_deref();
+        let Some(node_state) = node.and_then(|node| self.nodes.get_mut(node)) else {
             return;
         };
-        room.cpu_taken = room.cpu_taken.saturating_sub(behind.cpu);
-        room.memory_taken = room.memory_taken.saturating_sub(behind.memory);
-        room.pods_taken = room.pods_taken.saturating_sub(1);
-        self.room_came_free();
+        node_state.cpu_taken = node_state.cpu_taken.saturating_sub(runtime.cpu);
+        node_state.memory_taken = node_state.memory_taken.saturating_sub(runtime.memory);
+        node_state.pods_taken = node_state.pods_taken.saturating_sub(1);
+        self.retry_unschedulable();
     }
 
     /// The first of the pods that found no room, and that finds some now, is taken again.
-    pub(super) fn room_came_free(&mut self) {
+    pub(super) fn retry_unschedulable(&mut self) {
         self.retry_resizes();
-        let mut failed: Vec<(u64, u64)> = Vec::new();
+        let mut failed_sizes: Vec<(u64, u64)> = Vec::new();
         let fits = self.parked.iter().find(|(_, name)| {
-            let behind = self.behind.get(*name);
-            let Some(pod) = behind.filter(|_| !self.standing.held.contains(*name)) else {
+            let runtime = self.runtimes.get(*name);
+            let Some(pod) = runtime.filter(|_| !self.overrides.held.contains(*name)) else {
                 return false;
             };
             let size = (pod.cpu, pod.memory);
-            let there = self.store.pods.get(name);
-            if failed.contains(&size) || there.is_some_and(|it| self.lacks_claim(it).is_some()) {
+            let stored = self.store.pods.get(name);
+            if failed_sizes.contains(&size)
+                || stored.is_some_and(|pod| self.missing_claim_message(pod).is_some())
+            {
                 return false;
             }
             let mut nodes = self.nodes.iter();
-            let fits = nodes.any(|(node, room)| self.lacks(node, room, pod).is_none());
+            let fits =
+                nodes.any(|(node, node_state)| self.unfit_reason(node, node_state, pod).is_none());
             if !fits && pod.placement.is_none() {
-                failed.push(size);
+                failed_sizes.push(size);
             }
             fits
         });
@@ -156,7 +159,7 @@ impl World {
 
     /// A pod that found no place is tried again.
     pub(super) fn unpark(&mut self, pod: &Name) {
-        let Some(number) = self.behind.get(pod).map(|behind| behind.number) else {
+        let Some(number) = self.runtimes.get(pod).map(|runtime| runtime.number) else {
             return;
         };
         if let Some(name) = self.parked.remove(&number) {
@@ -168,7 +171,7 @@ impl World {
     pub(super) fn wake_scheduler(&mut self) {
         if self.config.scheduler && !self.scheduler_busy && !self.queue.is_empty() {
             self.scheduler_busy = true;
-            self.later(self.config.weather.schedule, Due::Schedule);
+            self.set_timer(self.config.weather.schedule, Timer::Schedule);
         }
     }
 
@@ -186,27 +189,28 @@ impl World {
     }
 
     fn schedule(&mut self, number: u64, name: &Name) {
-        let (Some(pod), Some(behind)) = (self.store.pods.get(name).cloned(), self.behind.get(name))
+        let (Some(pod), Some(runtime)) =
+            (self.store.pods.get(name).cloned(), self.runtimes.get(name))
         else {
             return;
         };
         if pod.metadata.deletion_timestamp.is_some() || pod.spec.node_name.is_some() {
             return;
         }
-        if self.standing.held.contains(name) {
+        if self.overrides.held.contains(name) {
             self.parked.insert(number, name.clone());
             return;
         }
-        if let Some(why) = self.lacks_claim(&pod) {
-            return self.park(number, &pod, &why);
+        if let Some(explanation) = self.missing_claim_message(&pod) {
+            return self.park(number, &pod, &explanation);
         }
-        let mut lacking: BTreeMap<&'static str, u32> = BTreeMap::new();
+        let mut rejections: BTreeMap<&'static str, u32> = BTreeMap::new();
         let mut best: Option<(u32, &Name)> = None;
-        for (node, room) in &self.nodes {
-            match self.lacks(node, room, behind) {
-                Some(what) => *lacking.entry(what).or_default() += 1,
-                None if best.is_none_or(|(pods, _)| room.pods_taken < pods) => {
-                    best = Some((room.pods_taken, node));
+        for (node, node_state) in &self.nodes {
+            match self.unfit_reason(node, node_state, runtime) {
+                Some(reason) => *rejections.entry(reason).or_default() += 1,
+                None if best.is_none_or(|(pods, _)| node_state.pods_taken < pods) => {
+                    best = Some((node_state.pods_taken, node));
                 }
                 None => {}
             }
@@ -215,35 +219,43 @@ impl World {
             // The pod is neither bound nor going, so the server agrees.
             let bound = self.bind_pod(name, &node);
             debug_assert!(bound.is_ok(), "{bound:?}");
-            self.room_came_free();
+            self.retry_unschedulable();
             return;
         }
-        let why: Vec<String> = lacking
+        let explanation: Vec<String> = rejections
             .iter()
-            .map(|(what, nodes)| format!("{nodes} {what}"))
+            .map(|(reason, nodes)| format!("{nodes} {reason}"))
             .collect();
-        self.park(number, &pod, &format!("{}.", why.join(", ")));
+        self.park(number, &pod, &format!("{}.", explanation.join(", ")));
     }
 
     /// Why that node won't do for such a pod, in the scheduler's words.
-    fn lacks(&self, node: &str, room: &Room, pod: &Behind) -> Option<&'static str> {
-        let suits = pod.placement.as_ref().is_none_or(|it| it.suits(node));
-        match room.lacks(pod) {
-            Some(why) if why.starts_with("node(s)") => Some(why),
-            _ if !suits => Some("node(s) didn't match Pod's node affinity/selector"),
-            None if self.standing.crowded => Some("Insufficient cpu"),
-            why => why,
+    fn unfit_reason(
+        &self,
+        node: &str,
+        node_state: &Room,
+        pod: &PodRuntime,
+    ) -> Option<&'static str> {
+        let matches_affinity = pod
+            .placement
+            .as_ref()
+            .is_none_or(|placement| placement.allows_node(node));
+        match node_state.unfit_reason(pod) {
+            Some(explanation) if explanation.starts_with("node(s)") => Some(explanation),
+            _ if !matches_affinity => Some("node(s) didn't match Pod's node affinity/selector"),
+            None if self.overrides.crowded => Some("Insufficient cpu"),
+            explanation => explanation,
         }
     }
 
     /// The pod finds no place, for that reason, until something changes.
-    fn park(&mut self, number: u64, pod: &Arc<Pod>, why: &str) {
+    fn park(&mut self, number: u64, pod: &Arc<Pod>, explanation: &str) {
         let name = pod.metadata.name.as_str().into();
         self.parked.insert(number, name);
-        let message = format!("0/{} nodes are available: {why}", self.nodes.len());
-        self.change(pod, |pod| {
+        let message = format!("0/{} nodes are available: {explanation}", self.nodes.len());
+        self.update_pod(pod, |pod| {
             let (reason, message) = (Some("Unschedulable"), Some(&*message));
-            containers::condition(&mut pod.status, "PodScheduled", "False", reason, message);
+            containers::set_condition(&mut pod.status, "PodScheduled", "False", reason, message);
         });
     }
 
@@ -251,11 +263,11 @@ impl World {
     ///
     /// Returns whether there was such a node.
     pub fn lose_node(&mut self, name: &str) -> bool {
-        let there = self.nodes.remove(name).is_some();
-        if there {
-            self.plan_orphans(name);
+        let existed = self.nodes.remove(name).is_some();
+        if existed {
+            self.plan_orphan_collection(name);
         }
-        there
+        existed
     }
 
     /// The nodes, and what is taken of them.

@@ -20,11 +20,12 @@ fn entries(list: &Value) -> impl Iterator<Item = &Value> {
 }
 
 /// Whether a requirement of an affinity holds, where what it is about has that value.
-fn holds(requirement: &Value, value: Option<&str>) -> bool {
-    let among = || value.is_some_and(|value| entries(&requirement["values"]).any(|it| it == value));
+fn is_satisfied(requirement: &Value, value: Option<&str>) -> bool {
+    let is_listed =
+        || value.is_some_and(|value| entries(&requirement["values"]).any(|entry| entry == value));
     match requirement["operator"].as_str() {
-        Some("In") => among(),
-        Some("NotIn") => !among(),
+        Some("In") => is_listed(),
+        Some("NotIn") => !is_listed(),
         Some("Exists") => value.is_some(),
         Some("DoesNotExist") => value.is_none(),
         // Names are no numbers.
@@ -46,19 +47,20 @@ impl Placement {
     }
 
     /// Whether the pod may be on that node.
-    pub fn suits(&self, node: &str) -> bool {
+    pub fn allows_node(&self, node: &str) -> bool {
         let label = |key: &str| (key == HOSTNAME).then_some(node);
         let selector = self.node_selector.as_object();
         let mut selector = selector.into_iter().flatten();
         let fits = |term: &Value| {
-            let value = |it: &Value, of: &str| (it["key"] == of).then_some(node);
-            let labels =
-                entries(&term["matchExpressions"]).map(|it| holds(it, value(it, HOSTNAME)));
-            let fields =
-                entries(&term["matchFields"]).map(|it| holds(it, value(it, "metadata.name")));
-            let mut all = labels.chain(fields).peekable();
+            let value =
+                |requirement: &Value, key: &str| (requirement["key"] == key).then_some(node);
+            let labels = entries(&term["matchExpressions"])
+                .map(|requirement| is_satisfied(requirement, value(requirement, HOSTNAME)));
+            let fields = entries(&term["matchFields"])
+                .map(|requirement| is_satisfied(requirement, value(requirement, "metadata.name")));
+            let mut results = labels.chain(fields).peekable();
             // A term without requirements is no node's.
-            all.peek().is_some() && all.all(|holds| holds)
+            results.peek().is_some() && results.all(|satisfied| satisfied)
         };
         selector.all(|(key, value)| label(key).is_some_and(|label| value == label))
             && (self.node_selector_terms.is_null() || entries(&self.node_selector_terms).any(fits))

@@ -2,7 +2,7 @@
 
 use super::{
     Answer, DeleteOptions, ListOptions, ListRefused, Patch, PodList, audit::Kind, checks,
-    containers, placement::Placement, queue, refusal, refusal::Wrong, selector::Selector,
+    containers, placement::Placement, queue, refusal, refusal::FieldError, selector::Selector,
     world::World,
 };
 use crate::api::{
@@ -24,41 +24,41 @@ impl World {
         let name = pod.metadata.name.clone();
         let mut placement = Placement::of(manifest);
         if self.has_queue() {
-            queue::take(&mut pod);
+            queue::mark_managed(&mut pod);
         }
-        if self.standing.gating || self.has_queue() {
+        if self.overrides.gating || self.has_queue() {
             Arc::make_mut(placement.get_or_insert_default()).gated = true;
         }
-        self.namespace_takes(PODS, &name)?;
-        self.default_memory(&mut pod);
-        self.has_service_account(PODS, &name)?;
-        if let Some(webhook) = &self.standing.webhook {
-            webhook.change(&mut pod);
+        self.check_namespace(PODS, &name)?;
+        self.apply_default_memory(&mut pod);
+        self.check_service_account(PODS, &name)?;
+        if let Some(webhook) = &self.overrides.webhook {
+            webhook.mutate(&mut pod);
         }
-        checks::admissible(&mut pod, &self.config.namespace)?;
-        self.within_limit_range(&pod)?;
-        self.quota_for_pod(&pod, None)?;
-        if let Some(there) = self.store.pods.get(&name) {
-            let deleting = there.metadata.deletion_timestamp.is_some();
+        checks::validate_pod(&mut pod, &self.config.namespace)?;
+        self.check_limit_range(&pod)?;
+        self.check_pod_quota(&pod, None)?;
+        if let Some(existing) = self.store.pods.get(&name) {
+            let deleting = existing.metadata.deletion_timestamp.is_some();
             return Err(refusal::already_exists(PODS, &name, deleting));
         }
-        self.born(&mut pod.metadata);
+        self.init_metadata(&mut pod.metadata);
         pod.status = PodStatus {
             phase: "Pending".to_owned(),
             ..PodStatus::default()
         };
-        if placement.as_ref().is_some_and(|it| it.gated) {
-            let why = "Scheduling is blocked due to non-empty scheduling gates";
-            let (reason, why) = (Some("SchedulingGated"), Some(why));
-            containers::condition(&mut pod.status, "PodScheduled", "False", reason, why);
+        if placement.as_ref().is_some_and(|placement| placement.gated) {
+            let message = "Scheduling is blocked due to non-empty scheduling gates";
+            let (reason, message) = (Some("SchedulingGated"), Some(message));
+            containers::set_condition(&mut pod.status, "PodScheduled", "False", reason, message);
         }
         self.placement = placement;
-        Ok(self.put(pod))
+        Ok(self.write_pod(pod))
     }
 
     /// Gives a new object what the server gives it.
-    pub(super) fn born(&mut self, meta: &mut Metadata) {
-        meta.uid = self.chance.names.uuid();
+    pub(super) fn init_metadata(&mut self, meta: &mut Metadata) {
+        meta.uid = self.rng.names.uuid();
         meta.creation_timestamp = Some(self.wall_second());
         meta.deletion_timestamp = None;
         meta.deletion_grace_period_seconds = None;
@@ -66,20 +66,26 @@ impl World {
 
     /// The pod was there before this world: it was made so many seconds ago.
     #[cfg(feature = "process")]
-    pub(crate) fn is_older(&mut self, name: &str, seconds: i64) {
-        let born = self.wall_second_in(-seconds);
-        if let Ok(there) = self.get_pod(name) {
-            self.change(&there, |pod| pod.metadata.creation_timestamp = Some(born));
+    pub(crate) fn backdate_pod(&mut self, name: &str, seconds: i64) {
+        let created = self.wall_second_in(-seconds);
+        if let Ok(existing) = self.get_pod(name) {
+            self.update_pod(&existing, |pod| {
+                pod.metadata.creation_timestamp = Some(created)
+            });
         }
     }
 
     /// Writes the pod with that change, where it is one: a write that changes nothing makes no revision.
-    pub(super) fn change(&mut self, there: &Arc<Pod>, change: impl FnOnce(&mut Pod)) -> Arc<Pod> {
-        let mut pod = Pod::clone(there);
+    pub(super) fn update_pod(
+        &mut self,
+        existing: &Arc<Pod>,
+        change: impl FnOnce(&mut Pod),
+    ) -> Arc<Pod> {
+        let mut pod = Pod::clone(existing);
         change(&mut pod);
-        match pod == **there {
-            true => Arc::clone(there),
-            false => self.put(pod),
+        match pod == **existing {
+            true => Arc::clone(existing),
+            false => self.write_pod(pod),
         }
     }
 
@@ -94,16 +100,17 @@ impl World {
     /// The steps of a deletion, as `rest.BeforeDelete` takes them. The answer is the object as it was last written:
     /// where it went at once, at the revision of its going.
     pub(super) fn delete_pod(&mut self, name: &str, options: &DeleteOptions) -> Answer<Arc<Pod>> {
-        let there = self.get_pod(name)?;
-        let meta = &there.metadata;
+        let existing = self.get_pod(name)?;
+        let meta = &existing.metadata;
         let revision = (options.revision, &*meta.resource_version);
         refusal::preconditions(POD, name, (options.uid.as_ref(), &meta.uid), revision)?;
         let (until, grace) = match meta.deletion_timestamp {
             None => {
-                let own = there.spec.termination_grace_period_seconds.unwrap_or(0);
-                let asked = options.grace.map_or(own, i64::from).max(0);
-                let at_once = there.spec.node_name.is_none() || containers::finished(&there);
-                let grace = if at_once { 0 } else { asked };
+                let default_grace = existing.spec.termination_grace_period_seconds.unwrap_or(0);
+                let requested = options.grace.map_or(default_grace, i64::from).max(0);
+                let immediate =
+                    existing.spec.node_name.is_none() || containers::is_finished(&existing);
+                let grace = if immediate { 0 } else { requested };
                 (self.wall_second_in(grace), grace)
             }
             Some(until) => {
@@ -111,7 +118,7 @@ impl World {
                 let shorter = options.grace.map(i64::from);
                 let Some(shorter) = shorter.filter(|shorter| *shorter < grace) else {
                     // Only a shorter grace changes a deletion that is under way.
-                    return Ok(there);
+                    return Ok(existing);
                 };
                 let now = self.wall_second();
                 let moved = until.as_second() - grace + shorter;
@@ -122,94 +129,97 @@ impl World {
                 }
             }
         };
-        let mut pod = Pod::clone(&there);
+        let mut pod = Pod::clone(&existing);
         pod.metadata.deletion_timestamp = Some(until);
         pod.metadata.deletion_grace_period_seconds = Some(grace);
-        let pod = self.put(pod);
+        let pod = self.write_pod(pod);
         if grace == 0 && pod.metadata.finalizers.is_empty() {
             return Ok(self.drop_pod(name).unwrap_or(pod));
         }
         if grace == 0 && pod.spec.node_name.is_none() {
-            self.plan_unplaced(&pod);
+            self.plan_unscheduled_collection(&pod);
         }
         Ok(pod)
     }
 
     /// Deletes a pod that is there, without any grace.
-    pub(super) fn delete_at_once(&mut self, name: &str) {
-        let gone = self.delete_pod(name, &DeleteOptions::at_once());
-        debug_assert!(gone.is_ok(), "{gone:?}");
+    pub(super) fn delete_immediately(&mut self, name: &str) {
+        let deleted = self.delete_pod(name, &DeleteOptions::immediate());
+        debug_assert!(deleted.is_ok(), "{deleted:?}");
     }
 
     pub(super) fn patch_pod(&mut self, name: &str, patch: &Patch) -> Answer<Arc<Pod>> {
-        let there = self.get_pod(name)?;
-        let meta = &there.metadata;
+        let existing = self.get_pod(name)?;
+        let meta = &existing.metadata;
         if let Some(revision) = patch.revision.map(|revision| revision.to_string())
             && revision != meta.resource_version
         {
             return Err(refusal::modified(PODS, name));
         }
-        let mut pod = Pod::clone(&there);
+        let mut pod = Pod::clone(&existing);
         merge(&mut pod.metadata.labels, &patch.labels);
         merge(&mut pod.metadata.annotations, &patch.annotations);
-        let mut wrong = checks::labels(&pod.metadata);
-        wrong.extend(Wrong::other_uid(patch.uid.as_ref(), meta));
+        let mut errors = checks::label_errors(&pod.metadata);
+        errors.extend(FieldError::changed_uid(patch.uid.as_ref(), meta));
         if let Some(finalizers) = &patch.finalizers {
             let new = finalizers.iter().filter(|f| !meta.finalizers.contains(f));
             let new: Vec<String> = new.map(|finalizer| format!("{finalizer:?}")).collect();
             if !new.is_empty() && meta.deletion_timestamp.is_some() {
-                let why = format!(
+                let message = format!(
                     "no new finalizers can be added if the object is being deleted, found new finalizers []string{{{}}}",
                     new.join(", ")
                 );
-                wrong.push(Wrong::forbidden("metadata.finalizers", &why));
+                errors.push(FieldError::forbidden("metadata.finalizers", &message));
             }
             pod.metadata.finalizers.clone_from(finalizers);
         }
-        if !wrong.is_empty() {
-            return Err(refusal::invalid(POD, name, &wrong));
+        if !errors.is_empty() {
+            return Err(refusal::invalid(POD, name, &errors));
         }
-        let going = meta.deletion_timestamp.is_some()
+        let is_removable = meta.deletion_timestamp.is_some()
             && meta.deletion_grace_period_seconds.unwrap_or(0) == 0
             && pod.metadata.finalizers.is_empty();
-        if going {
+        if is_removable {
             // The object goes with its last finalizer; the answer has a revision older than its going.
             self.drop_pod(name);
             return Ok(Arc::new(pod));
         }
-        if pod == *there {
+        if pod == *existing {
             // A write that changes nothing makes no revision.
-            return Ok(there);
+            return Ok(existing);
         }
-        Ok(self.put(pod))
+        Ok(self.write_pod(pod))
     }
 
     pub(super) fn write_status(&mut self, name: &str, status: PodStatus) -> Answer<Arc<Pod>> {
-        let there = self.get_pod(name)?;
-        Ok(self.change(&there, |pod| pod.status = status))
+        let existing = self.get_pod(name)?;
+        Ok(self.update_pod(&existing, |pod| pod.status = status))
     }
 
     pub(super) fn bind_pod(&mut self, name: &str, node: &str) -> Answer<Arc<Pod>> {
-        let there = self.get_pod(name)?;
-        let refused = |why: &str| {
-            let why = format!("pod {name} {why}");
-            Err(refusal::conflict("pods/binding", name, &why))
+        let existing = self.get_pod(name)?;
+        let refused = |message: &str| {
+            let message = format!("pod {name} {message}");
+            Err(refusal::conflict("pods/binding", name, &message))
         };
-        if there.metadata.deletion_timestamp.is_some() {
+        if existing.metadata.deletion_timestamp.is_some() {
             return refused("is being deleted, cannot be assigned to a host");
         }
-        if let Some(node) = &there.spec.node_name {
+        if let Some(node) = &existing.spec.node_name {
             return refused(&format!("is already assigned to node {node:?}"));
         }
-        let mut pod = Pod::clone(&there);
+        let mut pod = Pod::clone(&existing);
         Arc::make_mut(&mut pod.spec).node_name = Some(node.to_owned());
-        let zone = self.nodes.get(node).and_then(|room| room.zone.as_ref());
+        let zone = self
+            .nodes
+            .get(node)
+            .and_then(|node_state| node_state.zone.as_ref());
         if let Some(zone) = zone {
             let labels = Arc::make_mut(&mut pod.metadata.labels);
             labels.insert(ZONE.to_owned(), zone.to_string());
         }
-        containers::condition(&mut pod.status, "PodScheduled", "True", None, None);
-        Ok(self.put(pod))
+        containers::set_condition(&mut pod.status, "PodScheduled", "True", None, None);
+        Ok(self.write_pod(pod))
     }
 
     /// Sets the condition that such a reason stands in, and in the next revision the deletion timestamp.
@@ -220,16 +230,16 @@ impl World {
         message: &str,
         options: &DeleteOptions,
     ) -> Answer<Arc<Pod>> {
-        let there = self.get_pod(name)?;
-        let uid = (options.uid.as_ref(), &*there.metadata.uid);
+        let existing = self.get_pod(name)?;
+        let uid = (options.uid.as_ref(), &*existing.metadata.uid);
         refusal::preconditions(POD, name, uid, (None, ""))?;
         let kind = match ends::is_by_queue(reason) {
             true => "TerminationTarget",
             false => "DisruptionTarget",
         };
-        self.change(&there, |pod| {
+        self.update_pod(&existing, |pod| {
             let status = &mut pod.status;
-            containers::condition(status, kind, "True", Some(reason), Some(message));
+            containers::set_condition(status, kind, "True", Some(reason), Some(message));
         });
         let options = DeleteOptions {
             revision: None,
@@ -241,10 +251,10 @@ impl World {
     pub(super) fn list_pods(&self, options: &ListOptions) -> Result<PodList, ListRefused> {
         let selector = Selector::parse(&options.selector)?;
         let newest = self.store.revision();
-        if let Some(asked) = options.resource_version
-            && asked > newest
+        if let Some(requested) = options.resource_version
+            && requested > newest
         {
-            return Err(refusal::too_new(asked, newest).into());
+            return Err(refusal::too_new(requested, newest).into());
         }
         let (revision, after) = match &options.continue_token {
             None => (newest, None),
@@ -274,10 +284,10 @@ impl World {
             .take(limit.unwrap_or(usize::MAX))
             .collect();
         // Whatever comes after the last one: whether it is selected is found out when the next page is asked for.
-        let more = pods.next().is_some();
+        let has_more = pods.next().is_some();
         let next = items
             .last()
-            .filter(|_| more)
+            .filter(|_| has_more)
             .map(|last| format!("{revision}/{}", last.metadata.name));
         Ok(PodList {
             revision,

@@ -49,23 +49,23 @@ impl Random {
     /// An exponential draw by von Neumann's method, which needs only comparisons: runs of falling draws are counted
     /// until one of odd length is met; its first draw is the fraction.
     pub fn until_next(&mut self, count: u32, per: Span) -> Span {
-        let mut whole: u64 = 0;
+        let mut integer_part: u64 = 0;
         let fraction = loop {
             let first = self.next() >> 32;
             let (mut last, mut odd) = (first, true);
             loop {
-                let draw = self.next() >> 32;
-                if draw >= last {
+                let sample = self.next() >> 32;
+                if sample >= last {
                     break;
                 }
-                (last, odd) = (draw, !odd);
+                (last, odd) = (sample, !odd);
             }
             if odd {
                 break first;
             }
-            whole += 1;
+            integer_part += 1;
         };
-        let scaled = (u128::from(whole) << 32) | u128::from(fraction);
+        let scaled = (u128::from(integer_part) << 32) | u128::from(fraction);
         let wait = (scaled * u128::from(per.0) / u128::from(count.max(1))) >> 32;
         Span(u64::try_from(wait).unwrap_or(u64::MAX).max(1))
     }
@@ -84,7 +84,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn waits_have_the_mean_that_was_asked_for() {
+    fn intervals_have_the_requested_mean() {
         let mut random = Random::new(7, 0);
         let sum: u64 = (0..20_000)
             .map(|_| random.until_next(2, Span::seconds(60)).0)
@@ -94,15 +94,15 @@ mod tests {
     }
 
     #[test]
-    fn draws_stay_in_their_bounds_and_repeat_with_the_seed() {
-        let draws = |seed| {
+    fn samples_stay_in_range_and_repeat_for_the_same_seed() {
+        let samples = |seed| {
             let mut random = Random::new(seed, 3);
             (0..1000).map(|_| random.between(5, 9)).collect::<Vec<_>>()
         };
-        assert_eq!(draws(1), draws(1));
-        assert_ne!(draws(1), draws(2));
-        assert!((5..=9).all(|n| draws(1).contains(&n)));
-        assert!(draws(1).iter().all(|n| (5..=9).contains(n)));
+        assert_eq!(samples(1), samples(1));
+        assert_ne!(samples(1), samples(2));
+        assert!((5..=9).all(|n| samples(1).contains(&n)));
+        assert!(samples(1).iter().all(|n| (5..=9).contains(n)));
         assert!(matches!(
             evenkeel_core::Uid::from(Random::new(1, 1).uuid().as_str()),
             evenkeel_core::Uid::Uuid(_)

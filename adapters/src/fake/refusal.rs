@@ -29,8 +29,8 @@ pub(super) fn already_exists(resource: &str, name: &str, deleting: bool) -> Refu
         true => "object is being deleted: ",
         false => "",
     };
-    let words = format!("{prefix}{resource} {name:?} already exists");
-    refused(409, "AlreadyExists", words)
+    let message = format!("{prefix}{resource} {name:?} already exists");
+    refused(409, "AlreadyExists", message)
 }
 
 /// The preconditions of a write: the UID and the revision that it names, each with that of the object. `kind` as the server puts it
@@ -41,8 +41,8 @@ pub(super) fn preconditions(
     uid: (Option<&Uid>, &str),
     revision: (Option<Revision>, &str),
 ) -> Answer<()> {
-    let revision = (revision.0.map(|it| it.to_string()), revision.1);
-    for ((wanted, is), what, happened) in [
+    let revision = (revision.0.map(|revision| revision.to_string()), revision.1);
+    for ((expected, actual), field, happened) in [
         (
             (uid.0.map(Uid::to_string), uid.1),
             "UID",
@@ -50,12 +50,12 @@ pub(super) fn preconditions(
         ),
         (revision, "ResourceVersion", "modified"),
     ] {
-        if let Some(wanted) = wanted.filter(|wanted| wanted != is) {
-            let why = format!(
-                "the {what} in the precondition ({wanted}) does not match the {what} in record ({is}). \
+        if let Some(expected) = expected.filter(|expected| expected != actual) {
+            let explanation = format!(
+                "the {field} in the precondition ({expected}) does not match the {field} in record ({actual}). \
                  The object might have been {happened}"
             );
-            return Err(conflict(kind, name, &why));
+            return Err(conflict(kind, name, &explanation));
         }
     }
     Ok(())
@@ -71,12 +71,12 @@ pub(super) fn modified(resource: &str, name: &str) -> Refused {
 }
 
 /// An update's UID is not the object's, or there is none: `is` is empty. The words are those of the store.
-pub(super) fn update_of_other_uid(
+pub(super) fn uid_mismatch(
     resource: &str,
     namespace: &str,
     name: &str,
-    wanted: &str,
-    is: &str,
+    expected: &str,
+    actual: &str,
 ) -> Refused {
     let key = resource.split('.').next().unwrap_or(resource);
     conflict(
@@ -84,52 +84,56 @@ pub(super) fn update_of_other_uid(
         name,
         &format!(
             "StorageError: invalid object, Code: 4, Key: /registry/{key}/{namespace}/{name}, ResourceVersion: 0, \
-             AdditionalErrorMsg: Precondition failed: UID in precondition: {wanted}, UID in object meta: {is}"
+             AdditionalErrorMsg: Precondition failed: UID in precondition: {expected}, UID in object meta: {actual}"
         ),
     )
 }
 
-pub(super) fn conflict(what: &str, name: &str, why: &str) -> Refused {
-    let words = format!("Operation cannot be fulfilled on {what} {name:?}: {why}");
-    refused(409, "Conflict", words)
+pub(super) fn conflict(resource: &str, name: &str, explanation: &str) -> Refused {
+    let message = format!("Operation cannot be fulfilled on {resource} {name:?}: {explanation}");
+    refused(409, "Conflict", message)
 }
 
 /// A field that is not as it must be.
-pub(super) struct Wrong {
+pub(super) struct FieldError {
     /// The field's path.
     pub field: String,
     /// What is wrong with it, as the server puts it.
-    pub why: String,
+    pub explanation: String,
     /// The cause's reason, as `FieldValueInvalid`.
     pub cause: &'static str,
 }
 
-impl Wrong {
-    fn new(field: impl Into<String>, cause: &'static str, why: String) -> Self {
+impl FieldError {
+    fn new(field: impl Into<String>, cause: &'static str, explanation: String) -> Self {
         let field = field.into();
-        Self { field, why, cause }
+        Self {
+            field,
+            explanation,
+            cause,
+        }
     }
 
     pub fn required(field: impl Into<String>, detail: &str) -> Self {
         let colon = if detail.is_empty() { "" } else { ": " };
-        let why = format!("Required value{colon}{detail}");
-        Self::new(field, "FieldValueRequired", why)
+        let explanation = format!("Required value{colon}{detail}");
+        Self::new(field, "FieldValueRequired", explanation)
     }
 
     pub fn invalid(field: impl Into<String>, value: &str, detail: &str) -> Self {
-        let why = format!("Invalid value: {value:?}: {detail}");
-        Self::new(field, "FieldValueInvalid", why)
+        let explanation = format!("Invalid value: {value:?}: {detail}");
+        Self::new(field, "FieldValueInvalid", explanation)
     }
 
     /// A patch names another UID than the object's.
-    pub fn other_uid(asked: Option<&Uid>, is: &Metadata) -> Option<Self> {
-        let uid = asked?.to_string();
-        (uid != is.uid).then(|| Self::invalid("metadata.uid", &uid, "field is immutable"))
+    pub fn changed_uid(requested: Option<&Uid>, actual: &Metadata) -> Option<Self> {
+        let uid = requested?.to_string();
+        (uid != actual.uid).then(|| Self::invalid("metadata.uid", &uid, "field is immutable"))
     }
 
     pub fn duplicate(field: impl Into<String>, value: &str) -> Self {
-        let why = format!("Duplicate value: {value:?}");
-        Self::new(field, "FieldValueDuplicate", why)
+        let explanation = format!("Duplicate value: {value:?}");
+        Self::new(field, "FieldValueDuplicate", explanation)
     }
 
     pub fn forbidden(field: impl Into<String>, detail: &str) -> Self {
@@ -138,19 +142,19 @@ impl Wrong {
 }
 
 /// 403, by admission.
-pub(super) fn forbidden(resource: &str, name: &str, why: &str) -> Refused {
-    let words = format!("{resource} {name:?} is forbidden: {why}");
-    refused(403, "Forbidden", words)
+pub(super) fn forbidden(resource: &str, name: &str, explanation: &str) -> Refused {
+    let message = format!("{resource} {name:?} is forbidden: {explanation}");
+    refused(403, "Forbidden", message)
 }
 
 /// 403: the namespace is on its way out.
 pub(super) fn terminating(resource: &str, name: &str, namespace: &str) -> Refused {
-    let why = format!(
+    let explanation = format!(
         "unable to create new content in namespace {namespace} because it is being terminated"
     );
     Refused {
         causes: vec!["NamespaceTerminating".to_owned()],
-        ..forbidden(resource, name, &why)
+        ..forbidden(resource, name, &explanation)
     }
 }
 
@@ -165,62 +169,62 @@ pub(super) fn not_permitted(
     let object = qualified
         .split_once('/')
         .map_or(qualified, |(object, _)| object);
-    let which = match verb {
+    let object_name = match verb {
         Verb::Create | Verb::List | Verb::Watch => String::new(),
         Verb::Delete | Verb::Get | Verb::Patch | Verb::Update => format!(" {name:?}"),
     };
     let verb = verb.name();
-    let words = format!(
-        "{object}{which} is forbidden: User {user:?} cannot {verb} resource {resource:?} in API group {group:?} in the namespace {namespace:?}"
+    let message = format!(
+        "{object}{object_name} is forbidden: User {user:?} cannot {verb} resource {resource:?} in API group {group:?} in the namespace {namespace:?}"
     );
-    refused(403, "Forbidden", words)
+    refused(403, "Forbidden", message)
 }
 
 /// 422; `wrong` is not empty.
-pub(super) fn invalid(kind: &str, name: &str, wrong: &[Wrong]) -> Refused {
-    let said: Vec<String> = wrong
+pub(super) fn invalid(kind: &str, name: &str, errors: &[FieldError]) -> Refused {
+    let details: Vec<String> = errors
         .iter()
-        .map(|wrong| format!("{}: {}", wrong.field, wrong.why))
+        .map(|error| format!("{}: {}", error.field, error.explanation))
         .collect();
-    let said = match said.as_slice() {
+    let details = match details.as_slice() {
         [one] => one.clone(),
         all => format!("[{}]", all.join(", ")),
     };
     Refused {
-        causes: wrong.iter().map(|wrong| wrong.cause.to_owned()).collect(),
+        causes: errors.iter().map(|error| error.cause.to_owned()).collect(),
         ..refused(
             422,
             "Invalid",
-            format!("{kind} {name:?} is invalid: {said}"),
+            format!("{kind} {name:?} is invalid: {details}"),
         )
     }
 }
 
 /// 410 for a watch: the history from `from` is forgotten; it begins after `oldest`.
 pub(super) fn too_old(from: u64, oldest: u64) -> Refused {
-    let words = format!("too old resource version: {from} ({oldest})");
-    refused(410, "Expired", words)
+    let message = format!("too old resource version: {from} ({oldest})");
+    refused(410, "Expired", message)
 }
 
 /// 410 for a further page of a list.
 pub(super) fn continue_expired() -> Refused {
-    let words = "The provided continue parameter is too old to display a consistent list result. \
+    let message = "The provided continue parameter is too old to display a consistent list result. \
         You can start a new list without the continue parameter, or use the continue token in this \
         response to retrieve the remainder of the results. Continuing with the provided token \
         results in an inconsistent list - objects that were created, modified, or deleted between \
         the time the first chunk was returned and now may show up in the list.";
-    refused(410, "Expired", words.to_owned())
+    refused(410, "Expired", message.to_owned())
 }
 
 /// 504 for a list from a revision that is still to come.
-pub(super) fn too_new(asked: u64, current: u64) -> Refused {
+pub(super) fn too_new(requested: u64, current: u64) -> Refused {
     Refused {
         causes: vec!["ResourceVersionTooLarge".to_owned()],
         retry_after_ms: Some(1000),
         ..refused(
             504,
             "Timeout",
-            format!("Timeout: Too large resource version: {asked}, current: {current}"),
+            format!("Timeout: Too large resource version: {requested}, current: {current}"),
         )
     }
 }

@@ -1,7 +1,8 @@
 //! The subresource `resize`: more memory for a container where it runs, as far as its node has it.
 
 use super::{
-    Answer, admission, agenda::Turn, audit::Kind, containers, refusal, refusal::Wrong, world::World,
+    Answer, admission, audit::Kind, containers, refusal, refusal::FieldError, timers::PodStep,
+    world::World,
 };
 use crate::api::{
     answer::Refused,
@@ -12,7 +13,7 @@ use evenkeel_core::{Name, Span, Uid};
 use std::sync::Arc;
 
 /// A kubelet takes about this long to carry a resize out, or to say that it can't.
-const RESIZED_AFTER: Span = Span(200);
+const RESIZE_DELAY: Span = Span(200);
 /// The condition of a pod whose node can't give what is asked for: not now (`Deferred`), or never (`Infeasible`).
 const PENDING: &str = "PodResizePending";
 
@@ -30,89 +31,90 @@ pub struct Resize {
 }
 
 impl World {
-    pub(super) fn resize_pod(&mut self, name: &str, asked: &Resize) -> Answer<Arc<Pod>> {
-        let there = self.get_pod(name)?;
-        let uid = Wrong::other_uid(asked.uid.as_ref(), &there.metadata);
-        let mut wrong: Vec<Wrong> = uid.into_iter().collect();
-        let mut pod = Pod::clone(&there);
+    pub(super) fn resize_pod(&mut self, name: &str, resize: &Resize) -> Answer<Arc<Pod>> {
+        let existing = self.get_pod(name)?;
+        let uid = FieldError::changed_uid(resize.uid.as_ref(), &existing.metadata);
+        let mut errors: Vec<FieldError> = uid.into_iter().collect();
+        let mut pod = Pod::clone(&existing);
         let mut containers = Arc::make_mut(&mut pod.spec).containers.iter_mut();
-        let Some(container) = containers.find(|it| it.name == asked.container) else {
-            let image = format!("spec.containers[{}].image", there.spec.containers.len());
-            let why = "containers may not be added or removed on resize";
-            wrong.push(Wrong::required(image, ""));
-            wrong.push(Wrong::forbidden("spec.containers", why));
-            return Err(refusal::invalid("Pod", name, &wrong));
+        let Some(container) = containers.find(|container| container.name == resize.container)
+        else {
+            let image = format!("spec.containers[{}].image", existing.spec.containers.len());
+            let message = "containers may not be added or removed on resize";
+            errors.push(FieldError::required(image, ""));
+            errors.push(FieldError::forbidden("spec.containers", message));
+            return Err(refusal::invalid("Pod", name, &errors));
         };
         let resources = &mut container.resources;
-        for (side, bytes) in [
-            (&mut resources.requests, asked.request),
-            (&mut resources.limits, asked.limit),
+        for (quantities, bytes) in [
+            (&mut resources.requests, resize.request),
+            (&mut resources.limits, resize.limit),
         ] {
-            side.insert("memory".to_owned(), binary(bytes));
+            quantities.insert("memory".to_owned(), binary(bytes));
         }
-        if asked.request > asked.limit {
-            let why = format!(
+        if resize.request > resize.limit {
+            let message = format!(
                 "must be less than or equal to memory limit of {}",
-                binary(asked.limit)
+                binary(resize.limit)
             );
-            wrong.push(Wrong::invalid(
+            errors.push(FieldError::invalid(
                 "spec.containers[0].resources.requests",
-                &binary(asked.request),
-                &why,
+                &binary(resize.request),
+                &message,
             ));
         }
-        let is = quality(&there);
-        if is != quality(&pod) {
-            let why = "Pod QOS Class may not change as a result of resizing";
-            wrong.push(Wrong::invalid("spec", is, why));
+        let old_class = qos_class(&existing);
+        if old_class != qos_class(&pod) {
+            let message = "Pod QOS Class may not change as a result of resizing";
+            errors.push(FieldError::invalid("spec", old_class, message));
         }
-        if silent(&there) {
-            let why = "Pod running on node without support for resize";
-            wrong.push(Wrong::forbidden("spec", why));
+        if lacks_resize_support(&existing) {
+            let message = "Pod running on node without support for resize";
+            errors.push(FieldError::forbidden("spec", message));
         }
-        if !wrong.is_empty() {
-            return Err(refusal::invalid("Pod", name, &wrong));
+        if !errors.is_empty() {
+            return Err(refusal::invalid("Pod", name, &errors));
         }
-        self.node_can_hold(&pod)?;
-        self.within_limit_range(&pod)?;
-        self.quota_for_pod(&pod, Some(&there))?;
-        if pod == *there {
-            return Ok(there);
+        self.check_node_capacity(&pod)?;
+        self.check_limit_range(&pod)?;
+        self.check_pod_quota(&pod, Some(&existing))?;
+        if pod == *existing {
+            return Ok(existing);
         }
-        let pod = self.put(pod);
+        let pod = self.write_pod(pod);
         if pod.spec.node_name.is_none() {
-            self.hold_memory(&name.into(), admission::memory(&pod));
+            self.reserve_memory(&name.into(), admission::memory_request(&pod));
         }
         self.plan_resize(&pod);
         Ok(pod)
     }
 
     /// The pod's node is there, and would have as much if it had nothing else.
-    fn node_can_hold(&self, pod: &Pod) -> Answer<()> {
+    fn check_node_capacity(&self, pod: &Pod) -> Answer<()> {
         let Some(node) = pod.spec.node_name.as_deref() else {
             return Ok(());
         };
         let forbidden =
-            |why: &str| refusal::forbidden(Kind::Pods.resource(), &pod.metadata.name, why);
-        let Some(room) = self.nodes.get(node) else {
+            |message: &str| refusal::forbidden(Kind::Pods.resource(), &pod.metadata.name, message);
+        let Some(node_state) = self.nodes.get(node) else {
             return Err(forbidden(&format!("node {node:?} not found")));
         };
-        let (wanted, has) = (admission::memory(pod), room.memory);
-        if !self.config.checks_capacity || wanted <= has {
+        let (requested, allocatable) = (admission::memory_request(pod), node_state.memory);
+        if !self.config.checks_capacity || requested <= allocatable {
             return Ok(());
         }
-        let why = format!(
-            "node didn't have enough allocatable resources: memory, requested: {wanted}, allocatable: {has}"
+        let message = format!(
+            "node didn't have enough allocatable resources: memory, requested: {requested}, allocatable: {allocatable}"
         );
         Err(Refused {
             causes: vec!["NodeCapacity".to_owned()],
-            ..forbidden(&why)
+            ..forbidden(&message)
         })
     }
 
     /// The kubelet looks at what the pod asks for, and what it has.
     pub(super) fn plan_resize(&mut self, pod: &Pod) {
-        self.turn_later(RESIZED_AFTER, pod, Turn::Resize);
+        self.plan_pod_step(RESIZE_DELAY, pod, PodStep::Resize);
     }
 
     /// Room came free: what had to wait for it is looked at again.
@@ -124,84 +126,102 @@ impl World {
         }
     }
 
-    pub(super) fn resize(&mut self, there: &Pod) {
-        if there.status.phase != "Running" {
+    pub(super) fn apply_resize(&mut self, existing: &Pod) {
+        if existing.status.phase != "Running" {
             return;
         }
-        let name: Name = there.metadata.name.as_str().into();
-        let behind = self.behind.get(&name);
-        let node = there.spec.node_name.as_deref().unwrap_or_default();
-        let (Some(behind), Some(room)) = (behind, self.nodes.get(node)) else {
+        let name: Name = existing.metadata.name.as_str().into();
+        let runtime = self.runtimes.get(&name);
+        let node = existing.spec.node_name.as_deref().unwrap_or_default();
+        let (Some(runtime), Some(node_state)) = (runtime, self.nodes.get(node)) else {
             return;
         };
-        let (had, wanted) = (behind.memory, admission::memory(there));
-        let others = room.memory_taken.saturating_sub(had);
-        let why = |what: &str, used: &str| {
-            let most = room.memory;
+        let (allocated, requested) = (runtime.memory, admission::memory_request(existing));
+        let used_by_others = node_state.memory_taken.saturating_sub(allocated);
+        let message = |kind: &str, used: &str| {
+            let capacity = node_state.memory;
             format!(
-                "Node didn't have enough {what}: memory, requested: {wanted}{used}, capacity: {most}"
+                "Node didn't have enough {kind}: memory, requested: {requested}{used}, capacity: {capacity}"
             )
         };
-        let refusal = if wanted > room.memory {
-            Some(("Infeasible", why("capacity", "")))
-        } else if wanted > had && others.saturating_add(wanted) > room.memory {
-            Some(("Deferred", why("resource", &format!(", used: {others}"))))
+        let refusal = if requested > node_state.memory {
+            Some(("Infeasible", message("capacity", "")))
+        } else if requested > allocated
+            && used_by_others.saturating_add(requested) > node_state.memory
+        {
+            Some((
+                "Deferred",
+                message("resource", &format!(", used: {used_by_others}")),
+            ))
         } else {
             None
         };
-        let mut pod = there.clone();
+        let mut pod = existing.clone();
         match refusal {
-            Some((reason, why)) => {
-                containers::condition(&mut pod.status, PENDING, "True", Some(reason), Some(&why));
+            Some((reason, message)) => {
+                containers::set_condition(
+                    &mut pod.status,
+                    PENDING,
+                    "True",
+                    Some(reason),
+                    Some(&message),
+                );
                 if reason == "Deferred" {
                     self.deferred.insert(name);
                 }
             }
             None => {
-                pod.status.conditions.retain(|it| it.kind != PENDING);
-                containers::give_resources(&mut pod);
-                self.hold_memory(&name, wanted);
+                pod.status
+                    .conditions
+                    .retain(|condition| condition.kind != PENDING);
+                containers::allocate_resources(&mut pod);
+                self.reserve_memory(&name, requested);
             }
         }
-        if pod != *there {
-            self.put(pod);
+        if pod != *existing {
+            self.write_pod(pod);
         }
     }
 
     /// From here on the pod holds so much of its node's memory.
-    fn hold_memory(&mut self, name: &Name, wanted: u64) {
-        let Some(behind) = self.behind.get_mut(name) else {
+    fn reserve_memory(&mut self, name: &Name, requested: u64) {
+        let Some(runtime) = self.runtimes.get_mut(name) else {
             return;
         };
-        let had = std::mem::replace(&mut behind.memory, wanted);
-        let node = behind.room.clone();
-        if let Some(room) = node.and_then(|node| self.nodes.get_mut(&node)) {
-            room.memory_taken = room.memory_taken.saturating_sub(had).saturating_add(wanted);
+        let allocated = std::mem::replace(&mut runtime.memory, requested);
+        let node = runtime.reserved_node.clone();
+        if let Some(node_state) = node.and_then(|node| self.nodes.get_mut(&node)) {
+            node_state.memory_taken = node_state
+                .memory_taken
+                .saturating_sub(allocated)
+                .saturating_add(requested);
         }
-        if wanted < had {
-            self.room_came_free();
+        if requested < allocated {
+            self.retry_unschedulable();
         }
     }
 }
 
 /// Whether the pod's node does not say what its containers have: then it is taken for one that can't resize.
-fn silent(pod: &Pod) -> bool {
+fn lacks_resize_support(pod: &Pod) -> bool {
     let mut running = pod.status.container_statuses.iter();
     let running = running.find(|status| status.state.running.is_some());
     running.is_some_and(|status| status.resources.is_none())
 }
 
 /// A pod's quality of service.
-fn quality(pod: &Pod) -> &'static str {
+fn qos_class(pod: &Pod) -> &'static str {
     let containers = &pod.spec.containers;
     let all = |test: fn(&Container) -> bool| containers.iter().all(test);
-    if all(|it| it.resources.requests.is_empty() && it.resources.limits.is_empty()) {
+    if all(|container| {
+        container.resources.requests.is_empty() && container.resources.limits.is_empty()
+    }) {
         "BestEffort"
-    } else if all(|it| {
-        let (requests, limits) = (&it.resources.requests, &it.resources.limits);
-        ["cpu", "memory"]
-            .iter()
-            .all(|what| limits.contains_key(*what) && requests.get(*what) == limits.get(*what))
+    } else if all(|container| {
+        let (requests, limits) = (&container.resources.requests, &container.resources.limits);
+        ["cpu", "memory"].iter().all(|resource| {
+            limits.contains_key(*resource) && requests.get(*resource) == limits.get(*resource)
+        })
     }) {
         "Guaranteed"
     } else {

@@ -13,12 +13,12 @@ pub(super) struct Selector(Vec<Requirement>);
 struct Requirement {
     key: String,
     value: Option<String>,
-    is: bool,
+    positive: bool,
 }
 
 impl Requirement {
     fn parse(part: &str) -> Option<Self> {
-        let (key, value, is) = if let Some((key, value)) = part.split_once("!=") {
+        let (key, value, positive) = if let Some((key, value)) = part.split_once("!=") {
             (key, Some(value), false)
         } else if let Some((key, value)) = part.split_once('=') {
             (key, Some(value.strip_prefix('=').unwrap_or(value)), true)
@@ -27,20 +27,21 @@ impl Requirement {
         } else {
             (part, None, true)
         };
-        let plain = |c: char| c.is_ascii_alphanumeric() || "-_./".contains(c);
-        let word = |word: &str| {
-            word.trim()
+        let is_allowed = |c: char| c.is_ascii_alphanumeric() || "-_./".contains(c);
+        let parse_token = |token: &str| {
+            token
+                .trim()
                 .chars()
-                .all(plain)
-                .then(|| word.trim().to_owned())
+                .all(is_allowed)
+                .then(|| token.trim().to_owned())
         };
         Some(Self {
-            key: word(key).filter(|key| !key.is_empty())?,
+            key: parse_token(key).filter(|key| !key.is_empty())?,
             value: match value {
-                Some(value) => Some(word(value)?),
+                Some(value) => Some(parse_token(value)?),
                 None => None,
             },
-            is,
+            positive,
         })
     }
 }
@@ -54,22 +55,27 @@ impl Selector {
         if text.trim().is_empty() {
             return Ok(Self::default());
         }
-        let read = |part: &str| {
+        let parse_requirement = |part: &str| {
             let part = part.trim();
-            let wrong = || refusal::bad_request(format!("unable to parse requirement: {part:?}"));
-            Requirement::parse(part).ok_or_else(wrong)
+            let error = || refusal::bad_request(format!("unable to parse requirement: {part:?}"));
+            Requirement::parse(part).ok_or_else(error)
         };
         text.split(',')
-            .map(read)
+            .map(parse_requirement)
             .collect::<Result<_, _>>()
             .map(Self)
     }
 
     /// Whether an object with these labels is selected.
     pub fn matches(&self, labels: &BTreeMap<String, String>) -> bool {
-        self.0.iter().all(|it| {
-            let has = labels.get(&it.key);
-            has.is_some_and(|has| it.value.as_ref().is_none_or(|value| value == has)) == it.is
+        self.0.iter().all(|requirement| {
+            let actual = labels.get(&requirement.key);
+            actual.is_some_and(|actual| {
+                requirement
+                    .value
+                    .as_ref()
+                    .is_none_or(|value| value == actual)
+            }) == requirement.positive
         })
     }
 }
@@ -79,7 +85,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn selectors_select_as_the_server_does() {
+    fn selectors_match_like_the_api_server() {
         let labels = BTreeMap::from([("a".to_owned(), "1".to_owned()), ("b".into(), "".into())]);
         for (text, selected) in [
             ("", true),

@@ -1,6 +1,6 @@
 //! What etcd and the watch cache keep of the pods, with one counter of revisions for all kinds.
 
-use super::shelf::Shelf;
+use super::versioned_store::VersionedStore;
 use crate::api::pod::Pod;
 use evenkeel_core::Name;
 use im::{OrdMap, OrdSet};
@@ -9,9 +9,9 @@ use std::sync::Arc;
 #[derive(Clone, Debug)]
 pub(super) struct Store {
     revision: u64,
-    pub pods: Shelf<Arc<Pod>>,
+    pub pods: VersionedStore<Arc<Pod>>,
     /// What the API server shows of the history begins after this revision.
-    forgotten: u64,
+    discarded: u64,
     /// Watches go on from this revision or later: the watch cache holds what came after it.
     cached: u64,
     /// etcd has compacted what was before this revision.
@@ -21,11 +21,11 @@ pub(super) struct Store {
 }
 
 impl Store {
-    pub fn new(keep: usize) -> Self {
+    pub fn new(max_history: usize) -> Self {
         Self {
             revision: 1,
-            pods: Shelf::new(keep),
-            forgotten: 1,
+            pods: VersionedStore::new(max_history),
+            discarded: 1,
             cached: 1,
             compacted: 0,
             to_lose: OrdSet::new(),
@@ -38,29 +38,29 @@ impl Store {
 
     /// The revision from which on watches can be resumed.
     pub fn cached(&self) -> u64 {
-        self.cached.max(self.pods.kept())
+        self.cached.max(self.pods.history_start())
     }
 
     /// Whether the API server still knows all that happened after this revision.
-    pub fn remembers(&self, revision: u64) -> bool {
-        revision >= self.forgotten.max(self.pods.kept())
+    pub fn has_history_after(&self, revision: u64) -> bool {
+        revision >= self.discarded.max(self.pods.history_start())
     }
 
     /// Writes the pod at the next revision.
     pub fn write(&mut self, mut pod: Pod) -> Arc<Pod> {
-        let revision = self.bump();
+        let revision = self.next_revision();
         pod.metadata.resource_version = revision.to_string();
         let name: Name = pod.metadata.name.as_str().into();
         let lost = self.to_lose.remove(&name).is_some();
-        let now = Arc::new(pod);
-        self.pods.write(revision, name, Arc::clone(&now), lost);
-        now
+        let stored = Arc::new(pod);
+        self.pods.write(revision, name, Arc::clone(&stored), lost);
+        stored
     }
 
     /// Removes the pod at the next revision: what is left of it carries that revision.
     pub fn remove(&mut self, name: &str) -> Option<Arc<Pod>> {
         let mut last = Pod::clone(self.pods.get(name)?);
-        let revision = self.bump();
+        let revision = self.next_revision();
         last.metadata.resource_version = revision.to_string();
         let lost = self.to_lose.remove(name).is_some();
         let last = Arc::new(last);
@@ -69,7 +69,7 @@ impl Store {
     }
 
     /// The revision of the next change, of whatever kind.
-    pub fn bump(&mut self) -> u64 {
+    pub fn next_revision(&mut self) -> u64 {
         self.revision += 1;
         self.revision
     }
@@ -77,8 +77,8 @@ impl Store {
     /// All pods as they were at that revision, if the API server can still tell.
     pub fn at(&self, revision: u64) -> Option<OrdMap<Name, Arc<Pod>>> {
         let readable = revision >= self.compacted || revision >= self.cached();
-        let tells = readable && self.remembers(revision);
-        tells.then(|| self.kept_at(revision)).flatten()
+        let can_serve = readable && self.has_history_after(revision);
+        can_serve.then(|| self.kept_at(revision)).flatten()
     }
 
     /// All pods as they were at that revision, if it is not still to come, and the history goes back so far.
@@ -105,20 +105,20 @@ impl Store {
     }
 
     /// The watch cache has wrapped around.
-    pub fn forget(&mut self) {
-        self.forgotten = self.revision;
+    pub fn discard_history(&mut self) {
+        self.discarded = self.revision;
         self.cached = self.revision;
     }
 
     /// Goes back to how the pods were at that revision, its number included: what came after it never was. Returns
     /// the pods as they were last; None where that revision is still to come, or the history does not go back so far.
-    pub fn go_back(&mut self, revision: u64) -> Option<OrdMap<Name, Arc<Pod>>> {
+    pub fn roll_back(&mut self, revision: u64) -> Option<OrdMap<Name, Arc<Pod>>> {
         if revision > self.revision {
             return None;
         }
-        let last = self.pods.go_back(revision)?;
+        let last = self.pods.roll_back(revision)?;
         self.revision = revision;
-        self.forgotten = self.forgotten.min(revision);
+        self.discarded = self.discarded.min(revision);
         self.cached = self.cached.min(revision);
         self.compacted = self.compacted.min(revision);
         Some(last)

@@ -2,7 +2,7 @@
 
 use super::{
     Answer, DeleteOptions,
-    containers::{Exit, disrupted, end, not_ready},
+    containers::{Exit, set_disrupted, set_not_ready, set_terminated},
     world::World,
 };
 use crate::api::{claim::Claim, pod::Pod, view::NoView};
@@ -23,7 +23,7 @@ pub enum Disruption {
 
 impl Disruption {
     /// The condition's reason and message.
-    pub(super) const fn words(self) -> (&'static str, &'static str) {
+    pub(super) const fn reason_and_message(self) -> (&'static str, &'static str) {
         match self {
             Self::Eviction => ("EvictionByEvictionAPI", "Eviction API: evicting"),
             Self::Preemption => (
@@ -45,7 +45,7 @@ impl Disruption {
 impl World {
     /// All pods, by name.
     pub fn pods(&self) -> impl Iterator<Item = &Arc<Pod>> {
-        self.store.pods.now().values()
+        self.store.pods.current().values()
     }
 
     /// The pod of that name.
@@ -56,7 +56,7 @@ impl World {
 
     /// All persistent volume claims, by name.
     pub fn claims(&self) -> impl Iterator<Item = &Arc<Claim>> {
-        self.claims.now().values()
+        self.claims.current().values()
     }
 
     /// The persistent volume claim of that name.
@@ -88,23 +88,23 @@ impl World {
     /// A container ends now: any, with all that it leaves. Nothing happens where it does not run.
     pub fn end_container(&mut self, name: &str, exit: &Exit) -> Answer<()> {
         let pod = self.get_pod(name)?;
-        self.exit(&pod, exit);
+        self.exit_container(&pod, exit);
         Ok(())
     }
 
     /// The pod of that name that starts next has a container end so long after it has started.
     pub fn plan_exit(&mut self, name: &str, after: Span, exit: Exit) {
-        let of = self.exits.entry(name.into()).or_default();
-        of.push_back((after, exit));
+        let planned = self.exits.entry(name.into()).or_default();
+        planned.push_back((after, exit));
     }
 
     /// Puts a pod out.
-    pub fn disrupt(&mut self, name: &str, how: Disruption) -> Answer<()> {
-        let (reason, message) = how.words();
-        self.put_out(name, reason, message)
+    pub fn disrupt(&mut self, name: &str, disruption: Disruption) -> Answer<()> {
+        let (reason, message) = disruption.reason_and_message();
+        self.disrupt_with(name, reason, message)
     }
 
-    pub(super) fn put_out(&mut self, name: &str, reason: &str, message: &str) -> Answer<()> {
+    pub(super) fn disrupt_with(&mut self, name: &str, reason: &str, message: &str) -> Answer<()> {
         self.disrupt_pod(name, reason, message, &DeleteOptions::default())
             .map(drop)
     }
@@ -115,16 +115,16 @@ impl World {
         let message = "The node was low on resource: memory.";
         for status in &mut pod.status.container_statuses {
             if status.state.terminated.is_none() {
-                end(status, &Exit::with_code(137));
+                set_terminated(status, &Exit::with_code(137));
             }
         }
         let status = &mut pod.status;
         "Failed".clone_into(&mut status.phase);
         status.reason = Some("Evicted".to_owned());
         status.message = Some(message.to_owned());
-        not_ready(status, "PodFailed");
-        disrupted(status, "TerminationByKubelet", message);
-        self.put(pod);
+        set_not_ready(status, "PodFailed");
+        set_disrupted(status, "TerminationByKubelet", message);
+        self.write_pod(pod);
         Ok(())
     }
 
@@ -136,7 +136,7 @@ impl World {
     /// The API server forgets its history: what was not read yet can't be any more, and every resume from before now
     /// is 410.
     pub fn forget_history(&mut self) {
-        self.store.forget();
+        self.store.discard_history();
         self.signals += 1;
     }
 
@@ -160,12 +160,12 @@ impl World {
 
     /// Stops the kubelets, or lets them go on with the pods as they find them.
     pub fn set_kubelet(&mut self, runs: bool) {
-        let anew = runs && !self.config.kubelet;
+        let is_resuming = runs && !self.config.kubelet;
         self.config.kubelet = runs;
-        if anew {
+        if is_resuming {
             let pods: Vec<Arc<Pod>> = self.pods().cloned().collect();
             for pod in pods {
-                self.kubelet_hears_anew(&pod);
+                self.kubelet_resync(&pod);
             }
         }
     }

@@ -14,23 +14,23 @@ use jiff::Timestamp;
 use std::{collections::HashMap, sync::Arc};
 
 /// No more are kept. Those of pods that are gone are forgotten, but an API server that is behind may show such again.
-const MOST: usize = 10_000;
+const MAX_CACHED: usize = 10_000;
 
 /// For one fleet, the one that looked last: worlds seldom have several.
 #[derive(Debug, Default)]
-pub(super) struct Views {
+pub(super) struct ViewCache {
     fleet: Name,
-    made: HashMap<Name, (Arc<Pod>, PodView)>,
+    cache: HashMap<Name, (Arc<Pod>, PodView)>,
 }
 
 /// A clone begins without any: it is made to be cheap, and they are soon made again.
-impl Clone for Views {
+impl Clone for ViewCache {
     fn clone(&self) -> Self {
         Self::default()
     }
 }
 
-impl Views {
+impl ViewCache {
     /// What [`view`] says of that pod.
     pub fn view(
         &mut self,
@@ -38,33 +38,33 @@ impl Views {
         fleet: &str,
         server_now: Timestamp,
     ) -> Result<PodView, NoView> {
-        if *self.fleet != *fleet || self.made.len() >= MOST {
-            self.made.clear();
+        if *self.fleet != *fleet || self.cache.len() >= MAX_CACHED {
+            self.cache.clear();
             self.fleet = fleet.into();
         }
-        if let Some((of, made)) = self.made.get(pod.metadata.name.as_str())
-            && Arc::ptr_eq(of, pod)
+        if let Some((source, cached)) = self.cache.get(pod.metadata.name.as_str())
+            && Arc::ptr_eq(source, pod)
         {
             return Ok(PodView {
                 age_ms: pod.metadata.age_ms(server_now),
-                ..made.clone()
+                ..cached.clone()
             });
         }
-        let made = view(pod, fleet, server_now)?;
-        let entry = (Arc::clone(pod), made.clone());
-        self.made.insert(made.name.clone(), entry);
-        Ok(made)
+        let pod_view = view(pod, fleet, server_now)?;
+        let entry = (Arc::clone(pod), pod_view.clone());
+        self.cache.insert(pod_view.name.clone(), entry);
+        Ok(pod_view)
     }
 
     /// That pod is gone.
-    pub fn forget(&mut self, name: &str) {
-        self.made.remove(name);
+    pub fn evict(&mut self, name: &str) {
+        self.cache.remove(name);
     }
 }
 
 impl World {
     /// Adds what the fleet sees of those pods to a listing.
-    pub(super) fn see_pods<'a>(
+    pub(super) fn add_pod_views<'a>(
         &mut self,
         pods: impl Iterator<Item = &'a Arc<Pod>>,
         fleet: &str,
@@ -80,7 +80,7 @@ impl World {
     }
 
     /// The same for claims.
-    pub(super) fn see_claims<'a>(
+    pub(super) fn add_claim_views<'a>(
         &self,
         claims: impl Iterator<Item = &'a Arc<Claim>>,
         listing: &mut Listing,
@@ -98,7 +98,7 @@ impl World {
 }
 
 /// A listing with nothing in it yet.
-pub(super) fn nothing(revision: Revision) -> Listing {
+pub(super) fn empty_listing(revision: Revision) -> Listing {
     Listing {
         revision,
         pods: Vec::new(),

@@ -31,7 +31,7 @@ pub(super) struct Watch {
     pub selector: Selector,
     pub from: u64,
     pub cursor: u64,
-    pub ends: Time,
+    pub deadline: Time,
     /// A bookmark that was not yet taken.
     pub bookmark: Option<u64>,
     /// It says nothing any more, not even that it ended.

@@ -1,10 +1,10 @@
 //! Watches: history from a revision on, bookmarks, and how they end.
 
 use super::{
-    agenda::Due,
     refusal,
     selector::Selector,
-    shelf::Change,
+    timers::Timer,
+    versioned_store::Change,
     watch::{Event, Watch, WatchId},
     world::World,
 };
@@ -13,7 +13,7 @@ use evenkeel_core::{Span, Time};
 use std::sync::Arc;
 
 /// A server sends a bookmark about once a minute (measured: 59.1 to 60.6 s).
-const BOOKMARK_EVERY: (u64, u64) = (59_100, 60_600);
+const BOOKMARK_INTERVAL_MS: (u64, u64) = (59_100, 60_600);
 /// The last bookmark comes this long before a watch's own time-out.
 const LAST_BOOKMARK: Span = Span::seconds(1);
 /// A watch is closed after 5 to 10 minutes: what clients ask for.
@@ -26,22 +26,22 @@ impl World {
         self.last_watch += 1;
         let id = WatchId(self.last_watch);
         let expired = from < self.store.cached();
-        let timeout = self.chance.watch.between(WATCH_TIMEOUT.0, WATCH_TIMEOUT.1);
+        let timeout = self.rng.watch.between(WATCH_TIMEOUT.0, WATCH_TIMEOUT.1);
         let watch = Watch {
             selector,
             from,
             cursor: from,
-            ends: self.now.after(Span(timeout)),
+            deadline: self.now.after(Span(timeout)),
             bookmark: None,
             stalled: false,
             end: expired.then(|| {
-                let why = refusal::too_old(from, self.store.cached());
-                (from, Event::Error(why))
+                let error = refusal::too_old(from, self.store.cached());
+                (from, Event::Error(error))
             }),
         };
         if !expired {
-            self.agenda.plan(watch.ends, Due::WatchEnd(id));
-            self.plan_bookmark(id, watch.ends);
+            self.timers.plan(watch.deadline, Timer::WatchEnd(id));
+            self.plan_bookmark(id, watch.deadline);
         }
         self.watches.insert(id, watch);
         Ok(id)
@@ -55,9 +55,12 @@ impl World {
         if watch.stalled {
             return None;
         }
-        if !self.store.remembers(watch.cursor) {
+        if !self.store.has_history_after(watch.cursor) {
             // Expired from the start, or too slow a reader: servers cut such off.
-            let end = watch.end.take().map_or(Event::Closed, |(_, how)| how);
+            let end = watch
+                .end
+                .take()
+                .map_or(Event::Closed, |(_, final_event)| final_event);
             self.watches.remove(&id);
             return Some(end);
         }
@@ -68,7 +71,7 @@ impl World {
                 break;
             }
             watch.cursor = change.revision;
-            if let Some(event) = shown(&watch.selector, change) {
+            if let Some(event) = event_for(&watch.selector, change) {
                 return Some(event);
             }
         }
@@ -92,15 +95,15 @@ impl World {
         self.watches.len()
     }
 
-    fn plan_bookmark(&mut self, id: WatchId, ends: Time) {
+    fn plan_bookmark(&mut self, id: WatchId, deadline: Time) {
         let every = self
-            .chance
+            .rng
             .watch
-            .between(BOOKMARK_EVERY.0, BOOKMARK_EVERY.1);
-        let last = ends.before(LAST_BOOKMARK);
+            .between(BOOKMARK_INTERVAL_MS.0, BOOKMARK_INTERVAL_MS.1);
+        let last = deadline.before(LAST_BOOKMARK);
         if self.now < last {
-            self.agenda
-                .plan(self.now.after(Span(every)).min(last), Due::Bookmark(id));
+            self.timers
+                .plan(self.now.after(Span(every)).min(last), Timer::Bookmark(id));
         }
     }
 
@@ -114,16 +117,16 @@ impl World {
             watch.bookmark = Some(revision);
             self.signals += 1;
         }
-        let ends = watch.ends;
-        self.plan_bookmark(id, ends);
+        let deadline = watch.deadline;
+        self.plan_bookmark(id, deadline);
     }
 
-    pub(super) fn end_watch(&mut self, id: WatchId, how: Event) {
+    pub(super) fn end_watch(&mut self, id: WatchId, final_event: Event) {
         let revision = self.store.revision();
         if let Some(watch) = self.watches.get_mut(&id)
             && watch.end.is_none()
         {
-            watch.end = Some((revision, how));
+            watch.end = Some((revision, final_event));
             self.signals += 1;
         }
     }
@@ -152,21 +155,21 @@ impl World {
 }
 
 /// How a change looks through a selector.
-fn shown(selector: &Selector, change: &Change<Arc<Pod>>) -> Option<Event> {
+fn event_for(selector: &Selector, change: &Change<Arc<Pod>>) -> Option<Event> {
     if change.lost {
         return None;
     }
     let selected = |pod: &Pod| selector.matches(&pod.metadata.labels);
-    let was = change.before.as_deref().is_some_and(selected);
-    let is = !change.removed && selected(&change.now);
-    match (was, is, &change.before) {
-        (false, true, _) => Some(Event::Added(Arc::clone(&change.now))),
-        (true, true, _) => Some(Event::Modified(Arc::clone(&change.now))),
-        (true, false, _) if change.removed => Some(Event::Deleted(Arc::clone(&change.now))),
+    let matched_before = change.before.as_deref().is_some_and(selected);
+    let matches_now = !change.removed && selected(&change.after);
+    match (matched_before, matches_now, &change.before) {
+        (false, true, _) => Some(Event::Added(Arc::clone(&change.after))),
+        (true, true, _) => Some(Event::Modified(Arc::clone(&change.after))),
+        (true, false, _) if change.removed => Some(Event::Deleted(Arc::clone(&change.after))),
         (true, false, Some(before)) => {
-            let mut left = Pod::clone(before);
-            left.metadata.resource_version = change.revision.to_string();
-            Some(Event::Deleted(Arc::new(left)))
+            let mut unselected = Pod::clone(before);
+            unselected.metadata.resource_version = change.revision.to_string();
+            Some(Event::Deleted(Arc::new(unselected)))
         }
         _ => None,
     }

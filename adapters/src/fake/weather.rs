@@ -141,10 +141,10 @@ impl Rate {
 
 /// What was given is no rate, duration or share.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{text:?} is no {what}")]
+#[error("{text:?} is no {expected}")]
 pub struct NotUnderstood {
     text: String,
-    what: &'static str,
+    expected: &'static str,
 }
 
 impl FromStr for Rate {
@@ -153,20 +153,20 @@ impl FromStr for Rate {
     fn from_str(text: &str) -> Result<Self, NotUnderstood> {
         let rate = text.split_once('/').and_then(|(count, per)| {
             let count = count.trim().parse().ok()?;
-            let (_, per) = Self::UNITS.into_iter().find(|it| it.0 == per.trim())?;
+            let (_, per) = Self::UNITS.into_iter().find(|unit| unit.0 == per.trim())?;
             Some(Self { count, per })
         });
         rate.ok_or_else(|| NotUnderstood {
             text: text.to_owned(),
-            what: "rate: a whole number per s, min or h, as in 2/min",
+            expected: "rate: a whole number per s, min or h, as in 2/min",
         })
     }
 }
 
 impl fmt::Display for Rate {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let unit = Self::UNITS.iter().find(|it| it.1 == self.per);
-        write!(f, "{}/{}", self.count, unit.map_or("h", |it| it.0))
+        let unit = Self::UNITS.iter().find(|unit| unit.1 == self.per);
+        write!(f, "{}/{}", self.count, unit.map_or("h", |unit| unit.0))
     }
 }
 
@@ -214,7 +214,7 @@ impl<'de> Deserialize<'de> for Percent {
 }
 
 /// An amount or a duration as a fleet file has it: a bare number may stand where it needs no unit.
-fn written<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {
+fn scalar_text<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {
     Ok(match Value::deserialize(deserializer)? {
         Value::String(text) => text,
         other => other.to_string(),
@@ -223,27 +223,28 @@ fn written<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Erro
 
 /// Quantities in fleet files.
 mod amount {
-    use super::{NotUnderstood, Quantity, written};
+    use super::{NotUnderstood, Quantity, scalar_text};
     use serde::{Deserializer, Serializer, de::Error as _};
 
-    pub fn serialize<S: Serializer>(of: &Quantity, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.collect_str(of)
+    pub fn serialize<S: Serializer>(quantity: &Quantity, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_str(quantity)
     }
 
     pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Quantity, D::Error> {
-        let text = written(deserializer)?;
-        let read = text.parse::<Quantity>().ok();
-        read.filter(|quantity| !quantity.is_negative())
+        let text = scalar_text(deserializer)?;
+        let parsed = text.parse::<Quantity>().ok();
+        parsed
+            .filter(|quantity| !quantity.is_negative())
             .ok_or_else(|| {
-                let what = "amount: a number with a unit or without, as 500m, 2, 1Gi";
-                D::Error::custom(NotUnderstood { text, what })
+                let expected = "amount: a number with a unit or without, as 500m, 2, 1Gi";
+                D::Error::custom(NotUnderstood { text, expected })
             })
     }
 }
 
 /// Durations in fleet files.
 mod span {
-    use super::{NotUnderstood, written};
+    use super::{NotUnderstood, scalar_text};
     use evenkeel_core::Span;
     use serde::{Deserializer, Serializer, de::Error as _};
 
@@ -258,15 +259,15 @@ mod span {
     }
 
     pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Span, D::Error> {
-        let text = written(deserializer)?;
+        let text = scalar_text(deserializer)?;
         let end = text.find(|c: char| !c.is_ascii_digit());
         let (number, unit) = text.split_at(end.unwrap_or(text.len()));
         let size = UNITS.iter().find(|(name, _)| *name == unit);
         let span = size.and_then(|(_, size)| number.parse::<u64>().ok()?.checked_mul(*size));
         let span = span.or_else(|| (text == "0").then_some(0));
         span.map(Span).ok_or_else(|| {
-            let what = "duration: a whole number of ms, s, m or h, as in 90s";
-            D::Error::custom(NotUnderstood { text, what })
+            let expected = "duration: a whole number of ms, s, m or h, as in 90s";
+            D::Error::custom(NotUnderstood { text, expected })
         })
     }
 }
@@ -276,7 +277,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn weather_is_read_as_it_is_written() {
+    fn settings_parse_and_round_trip() {
         let text = r#"{"seed": 7, "crash_rate": "2/min", "node_loss": "1/h", "start": "500ms", "node_return": "10m",
             "node_cpu": 4, "node_memory": "8Gi", "pull_errors": 5, "stop": 0}"#;
         let weather: Weather = serde_json::from_str(text).expect("weather");
@@ -286,15 +287,12 @@ mod tests {
         assert_eq!(weather.node_return, Span::seconds(600));
         assert_eq!(weather.node_cpu, Quantity::units(4));
         assert_eq!((weather.nodes, weather.stop), (10, Span(0)));
-        let written = serde_json::to_string(&weather).expect("text");
-        assert_eq!(
-            serde_json::from_str::<Weather>(&written).ok(),
-            Some(weather)
-        );
+        let json = serde_json::to_string(&weather).expect("text");
+        assert_eq!(serde_json::from_str::<Weather>(&json).ok(), Some(weather));
     }
 
     #[test]
-    fn what_is_no_weather_is_refused() {
+    fn invalid_settings_are_rejected() {
         for text in [
             r#"{"rain": 1}"#,
             r#"{"crash_rate": "2/day"}"#,

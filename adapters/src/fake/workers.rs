@@ -11,9 +11,9 @@ use std::{collections::BTreeMap, panic::AssertUnwindSafe, sync::Arc, time::Durat
 use tokio::{task::JoinSet, time::sleep};
 
 /// How often it is looked who runs.
-const LOOKS: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// The exit code of a program that panicked.
-const PANICKED: i32 = 101;
+const PANIC_EXIT_CODE: i32 = 101;
 
 impl FakeCluster {
     /// Plays the workers of this fleet, for as long as this future is polled: best in a task of its own. For each executor that runs,
@@ -33,21 +33,21 @@ impl FakeCluster {
     where
         W: Future<Output = i32> + Send + 'static,
     {
-        let mut plays = BTreeMap::new();
+        let mut abort_handles = BTreeMap::new();
         let mut workers = JoinSet::new();
         loop {
-            let running = self.world(|world| running(world, self.fleet()));
-            plays.retain(|pod, worker: &mut tokio::task::AbortHandle| {
-                let stays = running.contains_key(pod);
-                if !stays {
+            let running = self.world(|world| running_executors(world, self.fleet()));
+            abort_handles.retain(|pod, worker: &mut tokio::task::AbortHandle| {
+                let is_running = running.contains_key(pod);
+                if !is_running {
                     worker.abort();
                 }
-                stays
+                is_running
             });
             for ((name, uid), executor) in running {
-                plays.entry((name.clone(), uid)).or_insert_with(|| {
+                abort_handles.entry((name.clone(), uid)).or_insert_with(|| {
                     let worker = AssertUnwindSafe(worker(executor)).catch_unwind();
-                    workers.spawn(async move { (name, worker.await.unwrap_or(PANICKED)) })
+                    workers.spawn(async move { (name, worker.await.unwrap_or(PANIC_EXIT_CODE)) })
                 });
             }
             tokio::select! {
@@ -55,21 +55,21 @@ impl FakeCluster {
                     // Its pod may be gone by now.
                     let _ = self.world(|world| world.kill_container(&name, exit_code, None));
                 }
-                () = sleep(LOOKS) => {}
+                () = sleep(POLL_INTERVAL) => {}
             }
         }
     }
 }
 
 /// The fleet's executors whose main container runs on a node that is there, by their pods' names and UIDs.
-fn running(world: &World, fleet: &str) -> BTreeMap<(String, String), ExecutorId> {
-    let runs = |pod: &&Arc<Pod>| {
+fn running_executors(world: &World, fleet: &str) -> BTreeMap<(String, String), ExecutorId> {
+    let is_running = |pod: &&Arc<Pod>| {
         let node = pod.spec.node_name.as_deref();
         pod.metadata.labels.get(labels::FLEET).map(String::as_str) == Some(fleet)
             && pod.status.phase == "Running"
             && node.is_some_and(|node| world.nodes().contains_key(node))
     };
-    let pods = world.pods().filter(runs).filter_map(|pod| {
+    let pods = world.pods().filter(is_running).filter_map(|pod| {
         let meta = &pod.metadata;
         let executor = meta.labels.get(labels::EXECUTOR)?.parse().ok()?;
         Some(((meta.name.clone(), meta.uid.clone()), executor))

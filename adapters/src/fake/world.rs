@@ -2,16 +2,16 @@
 
 use super::{
     Weather,
-    agenda::{Agenda, Due, Key, Turn},
     audit::{Entry, Kind, Verb},
+    capacity::{PodRuntime, Room},
     containers::Exit,
+    overrides::Overrides,
     placement::Placement,
     random::Random,
-    room::{Behind, Room},
-    shelf::Shelf,
-    standing::Standing,
     store::Store,
-    views::Views,
+    timers::{ObjectKey, PodStep, Timer, TimerQueue},
+    versioned_store::VersionedStore,
+    views::ViewCache,
     watch::{Event, Watch, WatchId},
 };
 use crate::{
@@ -78,20 +78,20 @@ impl Default for WorldConfig {
 
 /// A stream of chance for each concern.
 #[derive(Clone, Debug)]
-pub(super) struct Chance {
+pub(super) struct RandomStreams {
     pub names: Random,
     pub node: Random,
-    pub storm: Random,
+    pub faults: Random,
     pub api: Random,
     pub watch: Random,
 }
 
-impl Chance {
+impl RandomStreams {
     fn new(seed: u64) -> Self {
         Self {
             names: Random::new(seed, 1),
             node: Random::new(seed, 2),
-            storm: Random::new(seed, 3),
+            faults: Random::new(seed, 3),
             api: Random::new(seed, 4),
             watch: Random::new(seed, 5),
         }
@@ -104,12 +104,12 @@ impl Chance {
 pub struct World {
     pub(super) config: WorldConfig,
     pub(super) now: Time,
-    pub(super) chance: Chance,
-    pub(super) agenda: Agenda,
+    pub(super) rng: RandomStreams,
+    pub(super) timers: TimerQueue,
     pub(super) store: Store,
-    pub(super) views: Views,
-    pub(super) leases: Shelf<Arc<Lease>>,
-    pub(super) claims: Shelf<Arc<Claim>>,
+    pub(super) views: ViewCache,
+    pub(super) leases: VersionedStore<Arc<Lease>>,
+    pub(super) claims: VersionedStore<Arc<Claim>>,
     pub(super) watches: OrdMap<WatchId, Watch>,
     pub(super) last_watch: u64,
     /// Counts what a watch may have to show: whoever waits looks again when it has changed.
@@ -118,10 +118,10 @@ pub struct World {
     pub(super) calls: OrdMap<(Name, Verb), u64>,
     // The node side.
     pub(super) nodes: OrdMap<Name, Room>,
-    pub(super) nodes_made: u32,
+    pub(super) nodes_created: u32,
     /// Counts the outages of nodes.
     pub(super) outages: u64,
-    pub(super) behind: OrdMap<Name, Behind>,
+    pub(super) runtimes: OrdMap<Name, PodRuntime>,
     /// Where the pod that is being made may go.
     pub(super) placement: Option<Arc<Placement>>,
     pub(super) admitted: u64,
@@ -139,9 +139,9 @@ pub struct World {
     /// The pods and claims that have an owner of that UID.
     pub(super) dependents: OrdMap<Name, OrdSet<(Kind, Name)>>,
     /// What goes wrong until it is put right.
-    pub(super) standing: Standing,
+    pub(super) overrides: Overrides,
     /// Numbers the weathers, so that trouble planned by an earlier one does not strike.
-    pub(super) season: u64,
+    pub(super) fault_generation: u64,
 }
 
 impl World {
@@ -150,21 +150,21 @@ impl World {
     pub fn new(config: WorldConfig) -> Self {
         let mut world = Self {
             now: Time(0),
-            chance: Chance::new(config.weather.seed),
-            agenda: Agenda::default(),
+            rng: RandomStreams::new(config.weather.seed),
+            timers: TimerQueue::default(),
             store: Store::new(config.history),
-            views: Views::default(),
-            leases: Shelf::new(config.history),
-            claims: Shelf::new(config.history),
+            views: ViewCache::default(),
+            leases: VersionedStore::new(config.history),
+            claims: VersionedStore::new(config.history),
             watches: OrdMap::new(),
             last_watch: 0,
             signals: 0,
             audit: Vector::new(),
             calls: OrdMap::new(),
             nodes: OrdMap::new(),
-            nodes_made: 0,
+            nodes_created: 0,
             outages: 0,
-            behind: OrdMap::new(),
+            runtimes: OrdMap::new(),
             placement: None,
             numbered: OrdMap::new(),
             admitted: 0,
@@ -175,14 +175,14 @@ impl World {
             deferred: OrdSet::new(),
             owners: OrdSet::new(),
             dependents: OrdMap::new(),
-            standing: Standing::default(),
-            season: 0,
+            overrides: Overrides::default(),
+            fault_generation: 0,
             config,
         };
         for _ in 0..world.config.weather.nodes {
             world.add_next_node();
         }
-        world.begin_season();
+        world.restart_random_faults();
         world
     }
 
@@ -194,9 +194,9 @@ impl World {
 
     /// Lets time pass: all that is due by then happens, in order. Time never goes back.
     pub fn advance(&mut self, to: Time) {
-        while let Some((at, what)) = self.agenda.take(to) {
+        while let Some((at, timer)) = self.timers.pop_due(to) {
             self.now = self.now.max(at);
-            self.run(what);
+            self.fire(timer);
         }
         self.now = self.now.max(to);
     }
@@ -204,7 +204,7 @@ impl World {
     /// When something is due next; always later than now, after an [`advance`](World::advance).
     #[must_use]
     pub fn next_due(&self) -> Option<Time> {
-        self.agenda.next()
+        self.timers.next_due()
     }
 
     /// Changes whenever a watch may have something more to show.
@@ -234,74 +234,76 @@ impl World {
     }
 
     /// The moment of this world that a timestamp means.
-    pub(super) fn moment(at: Timestamp) -> Time {
+    pub(super) fn time_of(at: Timestamp) -> Time {
         Time(u64::try_from(at.as_millisecond() - EPOCH_MS).unwrap_or(0))
     }
 
     /// That happens so long from now.
-    pub(super) fn later(&mut self, after: Span, what: Due) {
-        self.agenda.plan(self.now.after(after), what);
+    pub(super) fn set_timer(&mut self, after: Span, timer: Timer) {
+        self.timers.plan(self.now.after(after), timer);
     }
 
     /// The same, of a pod.
-    pub(super) fn turn_later(&mut self, after: Span, pod: &Pod, turn: Turn) {
-        self.later(after, Due::Pod(Key::of(&pod.metadata), turn));
+    pub(super) fn plan_pod_step(&mut self, after: Span, pod: &Pod, step: PodStep) {
+        self.set_timer(after, Timer::Pod(ObjectKey::of(&pod.metadata), step));
     }
 
-    fn run(&mut self, what: Due) {
-        match what {
-            Due::Schedule => self.schedule_next(),
-            Due::Queue => self.run_queue(),
-            Due::Pod(key, turn) => {
-                if let Some(pod) = self.same(&key) {
-                    self.turn(&pod, turn);
+    fn fire(&mut self, timer: Timer) {
+        match timer {
+            Timer::Schedule => self.schedule_next(),
+            Timer::Queue => self.run_queue(),
+            Timer::Pod(key, step) => {
+                if let Some(pod) = self.pod_by_key(&key) {
+                    self.run_pod_step(&pod, step);
                 }
             }
-            Due::Unprotect(key) => self.unprotect(&key),
-            Due::CollectOrphans(node) => self.collect_orphans(&node),
-            Due::CollectDependent(kind, key) => self.collect_dependent(kind, &key),
-            Due::Unreachable(node, outage) => self.unreachable(&node, outage),
-            Due::NotTolerated(node, outage) => self.not_tolerated(&node, outage),
-            Due::NodeReturn => self.add_next_node(),
-            Due::Bookmark(id) => self.send_bookmark(id),
-            Due::WatchEnd(id) => self.end_watch(id, Event::Closed),
-            Due::Trouble(trouble, season) => self.strike(trouble, season),
+            Timer::Unprotect(key) => self.remove_claim_if_unused(&key),
+            Timer::CollectOrphans(node) => self.collect_orphans(&node),
+            Timer::CollectDependent(kind, key) => self.collect_dependent(kind, &key),
+            Timer::Unreachable(node, outage) => self.mark_unreachable(&node, outage),
+            Timer::TolerationExpired(node, outage) => {
+                self.evict_from_unreachable_node(&node, outage)
+            }
+            Timer::NodeReturn => self.add_next_node(),
+            Timer::Bookmark(id) => self.send_bookmark(id),
+            Timer::WatchEnd(id) => self.end_watch(id, Event::Closed),
+            Timer::RandomFault(fault, generation) => self.inject_random_fault(fault, generation),
         }
     }
 
     /// Writes a pod, and lets everyone who minds know of it. All changes of pods come through here or
     /// [`drop_pod`](Self::drop_pod).
-    pub(super) fn put(&mut self, pod: Pod) -> Arc<Pod> {
-        let now = self.store.write(pod);
+    pub(super) fn write_pod(&mut self, pod: Pod) -> Arc<Pod> {
+        let stored = self.store.write(pod);
         self.signals += 1;
-        self.admit(&now);
-        self.take_room(&now);
-        self.kubelet_hears(&now);
+        self.admit(&stored);
+        self.update_reservation(&stored);
+        self.kubelet_sync(&stored);
         self.wake_queue();
-        now
+        stored
     }
 
     /// Removes a pod from the store: what is left of it carries the revision of its going.
     pub(super) fn drop_pod(&mut self, name: &str) -> Option<Arc<Pod>> {
         let last = self.store.remove(name)?;
-        self.views.forget(name);
+        self.views.evict(name);
         self.signals += 1;
-        if let Some(behind) = self.behind.remove(name) {
-            self.queue.remove(&behind.number);
-            self.parked.remove(&behind.number);
-            self.numbered.remove(&behind.number);
-            self.give_room_back(&behind);
+        if let Some(runtime) = self.runtimes.remove(name) {
+            self.queue.remove(&runtime.number);
+            self.parked.remove(&runtime.number);
+            self.numbered.remove(&runtime.number);
+            self.release_capacity(&runtime);
         }
         self.deferred.remove(name);
         self.forget_claim_user(&last);
-        self.forget_owners(Kind::Pods, &last.metadata);
+        self.unregister_dependent(Kind::Pods, &last.metadata);
         self.delete_owner(&last.metadata.uid);
         self.wake_queue();
         Some(last)
     }
 
     /// The pod of that key, if it is still the same one.
-    pub(super) fn same(&self, key: &Key) -> Option<Arc<Pod>> {
+    pub(super) fn pod_by_key(&self, key: &ObjectKey) -> Option<Arc<Pod>> {
         self.store
             .pods
             .get(&key.name)
@@ -320,7 +322,7 @@ impl World {
     pub fn calls(&self, by: &str) -> std::collections::BTreeMap<&'static str, u64> {
         self.calls
             .iter()
-            .filter(|((who, _), _)| &**who == by)
+            .filter(|((client_name, _), _)| &**client_name == by)
             .map(|((_, verb), count)| (verb.name(), *count))
             .collect()
     }
@@ -329,7 +331,7 @@ impl World {
         *self.calls.entry((by.clone(), verb)).or_insert(0) += 1;
     }
 
-    pub(super) fn note(&mut self, entry: Entry) {
+    pub(super) fn record_request(&mut self, entry: Entry) {
         self.count_call(&entry.by, entry.verb);
         self.audit.push_back(entry);
         if self.audit.len() > self.config.audit {

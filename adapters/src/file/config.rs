@@ -3,9 +3,9 @@
 use super::{
     group::GroupKeys,
     keys::keys,
-    words::{
-        Amount, Bound, Duration, OrNever, Share, at_least_one, number, stands_for, switch,
-        word_or_map,
+    values::{
+        Amount, Bound, Duration, OrNever, Share, at_least_one, keyword_or_map, number, stands_for,
+        switch,
     },
 };
 use crate::{api::owner::Owner, defaults};
@@ -206,7 +206,7 @@ impl<'de> Deserialize<'de> for MaxDeletes {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let none = |text: &str| (text == "none").then_some(Self(None));
         let expects = "a map, as {size: 10, every: 1m}, or none";
-        word_or_map(deserializer, expects, none, |keys: BudgetKeys| {
+        keyword_or_map(deserializer, expects, none, |keys: BudgetKeys| {
             Self(Some(DeleteBudget {
                 size: keys.size,
                 every: keys.every.0,
@@ -233,7 +233,7 @@ impl<'de> Deserialize<'de> for AvoidNodesKey {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let never = |text: &str| (text == "never").then_some(Self(None));
         let expects = "a map, as {failures: 3, window: 10m, duration: 30m, max_nodes: 3}, or never";
-        word_or_map(deserializer, expects, never, |keys: AvoidNodesKeys| {
+        keyword_or_map(deserializer, expects, never, |keys: AvoidNodesKeys| {
             Self(Some(AvoidNodes {
                 after: keys.failures,
                 within: keys.window.0,
@@ -263,19 +263,19 @@ struct AvoidNodesKeys {
 
 impl Default for AvoidNodesKeys {
     fn default() -> Self {
-        let usual = defaults::avoid_nodes();
+        let default = defaults::avoid_nodes();
         Self {
-            failures: usual.after,
-            window: Duration(usual.within),
-            duration: Duration(usual.lasts),
-            max_nodes: usual.most,
+            failures: default.after,
+            window: Duration(default.within),
+            duration: Duration(default.lasts),
+            max_nodes: default.most,
         }
     }
 }
 
 /// LIVE-3: what the executors are collected with.
 fn owner<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Owner>, D::Error> {
-    let word = |text: &str| match text {
+    let keyword = |text: &str| match text {
         "driver" => Some(Owner::Driver),
         "none" => Some(Owner::None),
         _ => None,
@@ -286,7 +286,7 @@ fn owner<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Owner>, D:
         kind: object.kind,
         name: object.name,
     };
-    word_or_map(deserializer, expects, word, object).map(Some)
+    keyword_or_map(deserializer, expects, keyword, object).map(Some)
 }
 
 #[derive(Deserialize)]

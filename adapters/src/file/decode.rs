@@ -2,9 +2,9 @@
 
 use super::{
     error::{FileError, Position},
-    keys::{instead, old_name, standard},
+    keys::{current_name, foreign_key_hint, old_name},
     node::{Content, Key, Node},
-    words::whole_of,
+    values::exact_integer,
 };
 use crate::template::path::{FieldPath, Step};
 use serde::{
@@ -20,51 +20,51 @@ use std::fmt;
 
 /// What is wrong with a value, found while it was decoded.
 #[derive(Debug)]
-pub(super) struct Wrong {
+pub(super) struct DecodeError {
     at: Option<Position>,
     /// The steps to the field, the last one first.
     steps: Vec<Step>,
-    what: String,
+    message: String,
     /// It is about the key itself, and not what stands around it.
-    of_key: bool,
+    locate_by_path: bool,
 }
 
-impl Wrong {
-    fn here(mut self, at: Position) -> Self {
+impl DecodeError {
+    fn with_position(mut self, at: Position) -> Self {
         self.at.get_or_insert(at);
         self
     }
 
-    fn under(mut self, step: Step) -> Self {
+    fn with_parent(mut self, step: Step) -> Self {
         self.steps.push(step);
         self
     }
 
-    pub fn in_file(self, name: &str, tree: &Node) -> FileError {
+    pub fn into_file_error(self, name: &str, tree: &Node) -> FileError {
         let path = FieldPath(self.steps.into_iter().rev().collect());
-        let at = match self.of_key {
+        let at = match self.locate_by_path {
             true => Some(tree.locate(&path).0),
             false => self.at,
         };
-        FileError::new(name, at, path, &self.what)
+        FileError::new(name, at, path, &self.message)
     }
 }
 
-impl fmt::Display for Wrong {
+impl fmt::Display for DecodeError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.what)
+        f.write_str(&self.message)
     }
 }
 
-impl std::error::Error for Wrong {}
+impl std::error::Error for DecodeError {}
 
-impl de::Error for Wrong {
-    fn custom<T: fmt::Display>(what: T) -> Self {
+impl de::Error for DecodeError {
+    fn custom<T: fmt::Display>(message: T) -> Self {
         Self {
             at: None,
             steps: Vec::new(),
-            what: what.to_string(),
-            of_key: false,
+            message: message.to_string(),
+            locate_by_path: false,
         }
     }
 
@@ -72,7 +72,11 @@ impl de::Error for Wrong {
         let expected = expected.to_string();
         // An environment has secrets: what should be text, or hold some, is not repeated.
         let may_be_secret = ["a string", "a sequence", "a map"].contains(&&*expected);
-        let shown = if may_be_secret { sort } else { show };
+        let describe = if may_be_secret {
+            describe_type
+        } else {
+            describe_value
+        };
         let expected = match expected.as_str() {
             "a string" => match found {
                 Unexpected::Bool(_)
@@ -93,7 +97,7 @@ impl de::Error for Wrong {
             Unexpected::Unit | Unexpected::Option => {
                 format!("nothing is given here; write {expected}")
             }
-            found => format!("{} is not {expected}", shown(found)),
+            found => format!("{} is not {expected}", describe(found)),
         })
     }
 
@@ -102,45 +106,47 @@ impl de::Error for Wrong {
     }
 
     fn unknown_variant(found: &str, known: &'static [&'static str]) -> Self {
-        Self::custom(match meant(found, known) {
-            Some(meant) => format!("{found:?} is not known here; did you mean {meant}?"),
-            None => format!("{found:?} is not one of {}", listed(known)),
+        Self::custom(match suggest(found, known) {
+            Some(suggestion) => format!("{found:?} is not known here; did you mean {suggestion}?"),
+            None => format!("{found:?} is not one of {}", join_names(known)),
         })
     }
 
     fn unknown_field(found: &str, known: &'static [&'static str]) -> Self {
-        let what = match (instead(found, known), meant(found, known)) {
-            (Some(what), _) => what.to_owned(),
-            (None, Some(meant)) => format!("did you mean {meant}?"),
-            (None, None) => format!("the keys are {}", listed(known)),
+        let message = match (foreign_key_hint(found, known), suggest(found, known)) {
+            (Some(message), _) => message.to_owned(),
+            (None, Some(suggestion)) => format!("did you mean {suggestion}?"),
+            (None, None) => format!("the keys are {}", join_names(known)),
         };
-        let what = format!("there is no such key here; {what}");
-        Self::custom(what).under(found.into())
+        let message = format!("there is no such key here; {message}");
+        Self::custom(message).with_parent(found.into())
     }
 
     fn missing_field(field: &'static str) -> Self {
-        Self::custom("this is missing, and must be given").under(field.into())
+        Self::custom("this is missing, and must be given").with_parent(field.into())
     }
 
     fn duplicate_field(field: &'static str) -> Self {
-        let what = match old_name(field) {
+        let message = match old_name(field) {
             Some(old) => format!("this is the new name of {old}, and both are given; keep one"),
             None => "this is given twice; keep one of them".to_owned(),
         };
-        let mut twice = Self::custom(what).under(field.into());
-        twice.of_key = true;
-        twice
+        let mut error = Self::custom(message).with_parent(field.into());
+        error.locate_by_path = true;
+        error
     }
 }
 
 /// The words that are known, without older names.
-fn listed(known: &[&str]) -> String {
-    let new = known.iter().filter(|name| standard(name, known) == **name);
-    new.copied().collect::<Vec<_>>().join(", ")
+fn join_names(known: &[&str]) -> String {
+    let current = known
+        .iter()
+        .filter(|name| current_name(name, known) == **name);
+    current.copied().collect::<Vec<_>>().join(", ")
 }
 
 /// What was found, as the file shows it.
-fn show(found: Unexpected<'_>) -> String {
+fn describe_value(found: Unexpected<'_>) -> String {
     match found {
         Unexpected::Bool(value) => value.to_string(),
         Unexpected::Signed(value) => value.to_string(),
@@ -154,39 +160,39 @@ fn show(found: Unexpected<'_>) -> String {
 }
 
 /// What sort of thing was found.
-fn sort(found: Unexpected<'_>) -> String {
+fn describe_type(found: Unexpected<'_>) -> String {
     match found {
         Unexpected::Bool(_) => "true or false".to_owned(),
         Unexpected::Signed(_) | Unexpected::Unsigned(_) | Unexpected::Float(_) => {
             "a number".to_owned()
         }
         Unexpected::Str(_) | Unexpected::Other(_) => "text".to_owned(),
-        found => show(found),
+        found => describe_value(found),
     }
 }
 
 /// The same, by its name of now.
-fn meant<'a>(found: &str, known: &[&'a str]) -> Option<&'a str> {
-    closest(found, known).map(|word| standard(word, known))
+fn suggest<'a>(found: &str, known: &[&'a str]) -> Option<&'a str> {
+    closest(found, known).map(|name| current_name(name, known))
 }
 
 /// The known word that was probably meant.
 pub(super) fn closest<'a>(found: &str, known: &[&'a str]) -> Option<&'a str> {
-    let wanted = found.to_lowercase().replace('-', "_");
+    let normalized = found.to_lowercase().replace('-', "_");
     known
         .iter()
-        .map(|word| (strsim::damerau_levenshtein(&wanted, word), *word))
-        .filter(|(distance, word)| *distance <= word.len().max(wanted.len()) / 3)
+        .map(|name| (strsim::damerau_levenshtein(&normalized, name), *name))
+        .filter(|(distance, name)| *distance <= name.len().max(normalized.len()) / 3)
         .min()
-        .map(|(_, word)| word)
+        .map(|(_, name)| name)
 }
 
 /// Whole numbers, in quotes or without.
 macro_rules! numbers {
     ($($name:ident)*) => {$(
-        fn $name<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Wrong> {
+        fn $name<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, DecodeError> {
             match self.quoted_number() {
-                Some(number) => visitor.visit_u64(number).map_err(|wrong: Wrong| wrong.here(self.at)),
+                Some(number) => visitor.visit_u64(number).map_err(|wrong: DecodeError| wrong.with_position(self.at)),
                 None => self.deserialize_any(visitor),
             }
         }
@@ -197,7 +203,9 @@ impl Node {
     /// The whole number that is written as text here, or as 10.0.
     fn quoted_number(&self) -> Option<u64> {
         match &self.content {
-            Content::Real(value) => whole_of(*value).and_then(|number| number.try_into().ok()),
+            Content::Float(value) => {
+                exact_integer(*value).and_then(|number| number.try_into().ok())
+            }
             Content::Text(text) => {
                 let number: u64 = text.parse().ok()?;
                 // 010 is 8 to some, and 10 to others.
@@ -209,23 +217,23 @@ impl Node {
 }
 
 impl<'de> Deserializer<'de> for &'de Node {
-    type Error = Wrong;
+    type Error = DecodeError;
 
-    fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Wrong> {
+    fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, DecodeError> {
         match &self.content {
             Content::Null => visitor.visit_unit(),
             Content::Bool(value) => visitor.visit_bool(*value),
-            Content::Whole(value) => visitor.visit_u64(*value),
+            Content::Unsigned(value) => visitor.visit_u64(*value),
             Content::Negative(value) => visitor.visit_i64(*value),
-            Content::Real(value) => visitor.visit_f64(*value),
+            Content::Float(value) => visitor.visit_f64(*value),
             Content::Text(text) => visitor.visit_borrowed_str(text),
-            Content::List(nodes) => visitor.visit_seq(Elements { nodes, at: 0 }),
-            Content::Map(entries) => visitor.visit_map(Entries { entries, at: 0 }),
+            Content::List(nodes) => visitor.visit_seq(Elements { nodes, index: 0 }),
+            Content::Map(entries) => visitor.visit_map(Entries { entries, index: 0 }),
         }
-        .map_err(|wrong| wrong.here(self.at))
+        .map_err(|error| error.with_position(self.at))
     }
 
-    fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Wrong> {
+    fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, DecodeError> {
         match self.content {
             Content::Null => visitor.visit_none(),
             _ => visitor.visit_some(self),
@@ -236,7 +244,7 @@ impl<'de> Deserializer<'de> for &'de Node {
         self,
         _name: &'static str,
         visitor: V,
-    ) -> Result<V::Value, Wrong> {
+    ) -> Result<V::Value, DecodeError> {
         visitor.visit_newtype_struct(self)
     }
 
@@ -245,18 +253,18 @@ impl<'de> Deserializer<'de> for &'de Node {
         _name: &'static str,
         variants: &'static [&'static str],
         visitor: V,
-    ) -> Result<V::Value, Wrong> {
+    ) -> Result<V::Value, DecodeError> {
         match &self.content {
             Content::Text(text) => visitor.visit_enum(text.as_str().into_deserializer()),
             Content::Map(entries) if entries.len() == 1 => {
-                visitor.visit_enum(MapAccessDeserializer::new(Entries { entries, at: 0 }))
+                visitor.visit_enum(MapAccessDeserializer::new(Entries { entries, index: 0 }))
             }
             _ => Err(de::Error::custom(format_args!(
                 "this is not one of {}",
-                listed(variants)
+                join_names(variants)
             ))),
         }
-        .map_err(|wrong: Wrong| wrong.here(self.at))
+        .map_err(|error: DecodeError| error.with_position(self.at))
     }
 
     fn deserialize_struct<V: Visitor<'de>>(
@@ -264,23 +272,23 @@ impl<'de> Deserializer<'de> for &'de Node {
         _name: &'static str,
         _fields: &'static [&'static str],
         visitor: V,
-    ) -> Result<V::Value, Wrong> {
+    ) -> Result<V::Value, DecodeError> {
         match self.content {
             // A derived type would take a list as its fields in order.
             Content::List(_) => {
-                let wrong: Wrong = de::Error::invalid_type(Unexpected::Seq, &visitor);
-                Err(wrong.here(self.at))
+                let error: DecodeError = de::Error::invalid_type(Unexpected::Seq, &visitor);
+                Err(error.with_position(self.at))
             }
             _ => self.deserialize_any(visitor),
         }
     }
 
     // Spreadsheets and other tools put what they write in quotes.
-    fn deserialize_bool<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Wrong> {
+    fn deserialize_bool<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, DecodeError> {
         match &self.content {
             Content::Text(text) if text == "true" || text == "false" => visitor
                 .visit_bool(text == "true")
-                .map_err(|wrong: Wrong| wrong.here(self.at)),
+                .map_err(|error: DecodeError| error.with_position(self.at)),
             _ => self.deserialize_any(visitor),
         }
     }
@@ -297,54 +305,60 @@ impl<'de> Deserializer<'de> for &'de Node {
 
 struct Elements<'de> {
     nodes: &'de [Node],
-    at: usize,
+    index: usize,
 }
 
 impl<'de> SeqAccess<'de> for Elements<'de> {
-    type Error = Wrong;
+    type Error = DecodeError;
 
     fn next_element_seed<T: DeserializeSeed<'de>>(
         &mut self,
         seed: T,
-    ) -> Result<Option<T::Value>, Wrong> {
-        let Some(node) = self.nodes.get(self.at) else {
+    ) -> Result<Option<T::Value>, DecodeError> {
+        let Some(node) = self.nodes.get(self.index) else {
             return Ok(None);
         };
-        let index = self.at;
-        self.at += 1;
+        let index = self.index;
+        self.index += 1;
         seed.deserialize(node)
             .map(Some)
-            .map_err(|wrong| wrong.here(node.at).under(index.into()))
+            .map_err(|error| error.with_position(node.at).with_parent(index.into()))
     }
 }
 
 struct Entries<'de> {
     entries: &'de [(Key, Node)],
-    at: usize,
+    index: usize,
 }
 
 impl<'de> MapAccess<'de> for Entries<'de> {
-    type Error = Wrong;
+    type Error = DecodeError;
 
     fn next_key_seed<K: DeserializeSeed<'de>>(
         &mut self,
         seed: K,
-    ) -> Result<Option<K::Value>, Wrong> {
-        let Some((key, _)) = self.entries.get(self.at) else {
+    ) -> Result<Option<K::Value>, DecodeError> {
+        let Some((key, _)) = self.entries.get(self.index) else {
             return Ok(None);
         };
-        let name: StrDeserializer<'de, Wrong> = key.name.as_str().into_deserializer();
+        let name: StrDeserializer<'de, DecodeError> = key.name.as_str().into_deserializer();
         seed.deserialize(name)
             .map(Some)
-            .map_err(|wrong| wrong.here(key.at))
+            .map_err(|error| error.with_position(key.at))
     }
 
-    fn next_value_seed<V: DeserializeSeed<'de>>(&mut self, seed: V) -> Result<V::Value, Wrong> {
-        let Some((key, node)) = self.entries.get(self.at) else {
+    fn next_value_seed<V: DeserializeSeed<'de>>(
+        &mut self,
+        seed: V,
+    ) -> Result<V::Value, DecodeError> {
+        let Some((key, node)) = self.entries.get(self.index) else {
             return Err(de::Error::custom("a value was read where none is"));
         };
-        self.at += 1;
-        seed.deserialize(node)
-            .map_err(|wrong| wrong.here(node.at).under(key.name.as_str().into()))
+        self.index += 1;
+        seed.deserialize(node).map_err(|error| {
+            error
+                .with_position(node.at)
+                .with_parent(key.name.as_str().into())
+        })
     }
 }

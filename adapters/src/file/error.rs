@@ -26,19 +26,19 @@ pub struct FileError {
 }
 
 impl FileError {
-    pub(super) fn new(file: &str, at: Option<Position>, field: FieldPath, what: &str) -> Self {
+    pub(super) fn new(file: &str, at: Option<Position>, field: FieldPath, message: &str) -> Self {
         Self {
             file: file.to_owned(),
             at: at.filter(|at| at.line > 0),
             field,
             // One line, whatever was quoted from the file.
-            what: what.split_whitespace().collect::<Vec<_>>().join(" "),
+            what: message.split_whitespace().collect::<Vec<_>>().join(" "),
         }
     }
 
     /// About the text, and none of its fields.
-    pub(super) fn of_text(file: &str, at: Option<Position>, what: &str) -> Self {
-        Self::new(file, at, FieldPath::default(), what)
+    pub(super) fn without_field(file: &str, at: Option<Position>, message: &str) -> Self {
+        Self::new(file, at, FieldPath::default(), message)
     }
 }
 

@@ -1,9 +1,9 @@
 //! NEXT: the keys of a group that say on which nodes it runs, and what it runs on where there are none.
 
 use super::{
-    check::Remark,
+    check::Diagnostic,
     group::{GroupKeys, ResourceKeys},
-    words::Duration,
+    values::Duration,
 };
 use crate::template::{FieldPath, PodTemplate, TemplateProblem};
 use evenkeel_core::{
@@ -73,57 +73,57 @@ impl GroupKeys {
     /// The templates of the group's fallbacks, beside its own. `finish` does what is done to each template of the fleet.
     pub(super) fn fallback_templates(
         &self,
-        own: &PodTemplate,
-        at: &FieldPath,
-        finish: impl Fn(PodTemplate) -> Result<PodTemplate, Remark>,
-    ) -> Result<Vec<PodTemplate>, Remark> {
-        let mut all: Vec<PodTemplate> = Vec::new();
-        for (nth, keys) in self.fallbacks.iter().enumerate() {
-            let whole = at.then("template");
-            let at = at.then("fallbacks").then(nth);
-            let (whole, template) = match &keys.template {
-                None => (whole, own.clone()),
+        base: &PodTemplate,
+        path: &FieldPath,
+        finish: impl Fn(PodTemplate) -> Result<PodTemplate, Diagnostic>,
+    ) -> Result<Vec<PodTemplate>, Diagnostic> {
+        let mut templates: Vec<PodTemplate> = Vec::new();
+        for (index, keys) in self.fallbacks.iter().enumerate() {
+            let template_path = path.then("template");
+            let path = path.then("fallbacks").then(index);
+            let (template_path, template) = match &keys.template {
+                None => (template_path, base.clone()),
                 Some(value) => {
-                    let whole = at.then("template");
+                    let template_path = path.then("template");
                     let template = PodTemplate::from_value(value.clone()).map_err(|error| {
-                        let field = error.field.below(&whole);
+                        let field = error.field.below(&template_path);
                         (field, error.problem.to_string())
                     })?;
-                    (whole, finish(template)?)
+                    (template_path, finish(template)?)
                 }
             };
             let template = template
                 .with_parts(
                     &keys.node_selector,
                     &keys.tolerations,
-                    &keys.resources.short(),
+                    &keys.resources.to_short_resources(),
                 )
-                .and_then(|template| keys.resources.limited(template))
+                .and_then(|template| keys.resources.apply_cpu_limit(template))
                 .map_err(|error| match error.problem {
                     // That is so without this fallback's keys.
                     TemplateProblem::NotAMap => {
-                        (error.field.below(&whole), error.problem.to_string())
+                        (error.field.below(&template_path), error.problem.to_string())
                     }
-                    _ => (at.clone(), error.to_string()),
+                    _ => (path.clone(), error.to_string()),
                 })?;
-            let same = {
-                let mut before = [own].into_iter().chain(&all);
-                before.position(|it| it.hash() == template.hash())
+            let duplicate = {
+                let mut earlier = [base].into_iter().chain(&templates);
+                earlier.position(|other| other.hash() == template.hash())
             };
-            if let Some(same) = same {
-                let same = match same {
+            if let Some(duplicate) = duplicate {
+                let duplicate = match duplicate {
                     0 => "the group's own template".to_owned(),
-                    nth => format!("fallbacks[{}]", nth - 1),
+                    index => format!("fallbacks[{}]", index - 1),
                 };
                 return Err((
-                    at,
+                    path,
                     format!(
-                        "this is the same as {same}, and would find no place either; write what is different, as node_selector: {{capacity: on-demand}}"
+                        "this is the same as {duplicate}, and would find no place either; write what is different, as node_selector: {{capacity: on-demand}}"
                     ),
                 ));
             }
-            all.push(template);
+            templates.push(template);
         }
-        Ok(all)
+        Ok(templates)
     }
 }

@@ -1,8 +1,8 @@
 //! The keys of a fleet file, and the checked whole that is made of them.
 
 use super::{
-    check, config::ConfigKeys, error::FileError, fields, group::GroupKeys, keys::as_written,
-    node::Node, text::found, words::Duration,
+    check, config::ConfigKeys, error::FileError, fields, group::GroupKeys,
+    keys::with_names_as_written, node::Node, text::found, values::Duration,
 };
 use crate::{
     api::owner::Owner,
@@ -53,7 +53,7 @@ pub struct FleetKeys {
     #[serde(default)]
     pub namespace: Option<String>,
     /// LIVE-4: `delete` (the default), `drain` or `leave`: what becomes of the executors at the end.
-    #[serde(default = "delete")]
+    #[serde(default = "default_shutdown")]
     pub shutdown: Shutdown,
     /// How long `evenkeel run` runs the fleet. Until it is stopped.
     #[serde(default, rename = "for")]
@@ -68,7 +68,7 @@ pub struct FleetKeys {
     pub weather: Option<Weather>,
 }
 
-fn delete() -> Shutdown {
+fn default_shutdown() -> Shutdown {
     Shutdown::Delete
 }
 
@@ -116,8 +116,8 @@ impl FleetFile {
     /// What is wanted of all groups.
     #[must_use]
     pub fn wishes(&self) -> BTreeMap<Group, GroupWish> {
-        let wish = |(name, group): (&Group, &GroupFile)| (name.clone(), group.wish.clone());
-        self.groups.iter().map(wish).collect()
+        let entry = |(name, group): (&Group, &GroupFile)| (name.clone(), group.wish.clone());
+        self.groups.iter().map(entry).collect()
     }
 
     /// The templates of all groups.
@@ -161,7 +161,7 @@ impl FleetFile {
 }
 
 /// Checks what was read, and puts it together.
-pub(super) fn checked(
+pub(super) fn validate(
     mut keys: FleetKeys,
     tree: &Node,
     name: &str,
@@ -170,36 +170,38 @@ pub(super) fn checked(
     let cluster = cluster.unwrap_or(keys.cluster);
     for group in keys.groups.values_mut() {
         let fallbacks = group.fallbacks.iter_mut();
-        let fallbacks = fallbacks.filter_map(|it| it.template.as_mut());
+        let fallbacks = fallbacks.filter_map(|fallback| fallback.template.as_mut());
         let templates = group.template.iter_mut().chain(fallbacks);
-        templates.for_each(fields::settle);
-        let folder = group.working_dir.as_mut();
-        if let Some(folder) = folder.filter(|_| cluster == ClusterKind::Process) {
-            *folder = beside(name, folder);
+        templates.for_each(fields::coerce_scalars);
+        let dir = group.working_dir.as_mut();
+        if let Some(dir) = dir.filter(|_| cluster == ClusterKind::Process) {
+            *dir = resolve_dir(name, dir);
         }
     }
-    let remark = |(path, what): (FieldPath, String)| {
+    let to_file_error = |(path, message): (FieldPath, String)| {
         let (at, path) = tree.locate(&path);
-        let what = as_written(&what, |key| tree.has(key));
-        FileError::new(name, Some(at), path, &what)
+        let message = with_names_as_written(&message, |key| tree.has_key(key));
+        FileError::new(name, Some(at), path, &message)
     };
-    let mut remarks = check::fleet(&keys, cluster);
-    if !remarks.errors.is_empty() {
-        return Err(remark(remarks.errors.swap_remove(0)));
+    let mut diagnostics = check::check_fleet(&keys, cluster);
+    if !diagnostics.errors.is_empty() {
+        return Err(to_file_error(diagnostics.errors.swap_remove(0)));
     }
     let mut config = keys.config.config(&keys.groups, seed(&keys.fleet));
     let mut groups = BTreeMap::new();
     for (group, group_keys) in &keys.groups {
-        let template = template(group, group_keys, &keys.config, cluster).map_err(remark)?;
-        let wish = group_keys.wish(template.hash());
+        let template =
+            build_template(group, group_keys, &keys.config, cluster).map_err(to_file_error)?;
+        let desired = group_keys.wish(template.hash());
         let at = FieldPath::default().then("groups").then(&**group);
-        let odd = check::of_template(&template, group_keys, &at, cluster);
-        remarks.warnings.extend(odd);
+        let warnings = check::template_warnings(&template, group_keys, &at, cluster);
+        diagnostics.warnings.extend(warnings);
         let finish = |template| with_main_container(group, template, &keys.config);
         let fallbacks = group_keys.fallback_templates(&template, &at, finish);
-        let fallbacks = fallbacks.map_err(remark)?;
-        if let Some(knobs) = config.groups.get_mut(group) {
-            knobs.fallbacks = group_keys.fallbacks_of(fallbacks.iter().map(PodTemplate::hash));
+        let fallbacks = fallbacks.map_err(to_file_error)?;
+        if let Some(group_config) = config.groups.get_mut(group) {
+            group_config.fallbacks =
+                group_keys.fallbacks_of(fallbacks.iter().map(PodTemplate::hash));
         }
         let claim_path = group_keys.claims.as_ref().map(|claims| claims.path.clone());
         if let Some(path) = &claim_path {
@@ -207,21 +209,21 @@ pub(super) fn checked(
             templates
                 .try_for_each(|template| template.check_claim_path(path))
                 .map_err(|error| {
-                    remark((at.then("claims").then("mount_path"), error.to_string()))
+                    to_file_error((at.then("claims").then("mount_path"), error.to_string()))
                 })?;
         }
         groups.insert(
             group.clone(),
             GroupFile {
-                wish,
+                wish: desired,
                 template,
                 fallbacks,
                 claim_path,
             },
         );
     }
-    if let AtRest::End(how) = &mut config.costs.on_max_idle {
-        *how = keys.shutdown;
+    if let AtRest::End(mode) = &mut config.costs.on_max_idle {
+        *mode = keys.shutdown;
     }
     Ok(FleetFile {
         config,
@@ -234,16 +236,20 @@ pub(super) fn checked(
         owner: keys.config.owner,
         groups,
         weather: keys.weather,
-        warnings: remarks.warnings.into_iter().map(remark).collect(),
+        warnings: diagnostics
+            .warnings
+            .into_iter()
+            .map(to_file_error)
+            .collect(),
     })
 }
 
-fn template(
+fn build_template(
     group: &Group,
     keys: &GroupKeys,
     config: &ConfigKeys,
     cluster: ClusterKind,
-) -> Result<PodTemplate, check::Remark> {
+) -> Result<PodTemplate, check::Diagnostic> {
     let at = FieldPath::default().then("groups").then(&**group);
     let template = match cluster {
         ClusterKind::Process => keys.process_template(),
@@ -267,7 +273,7 @@ fn with_main_container(
     group: &Group,
     template: PodTemplate,
     config: &ConfigKeys,
-) -> Result<PodTemplate, check::Remark> {
+) -> Result<PodTemplate, check::Diagnostic> {
     match &config.main_container {
         None => Ok(template),
         Some(main) => template.with_main_container(main).map_err(|error| {
@@ -278,10 +284,10 @@ fn with_main_container(
 }
 
 /// The whole path of a folder that is named in that file.
-fn beside(file: &str, folder: &str) -> String {
-    let meant = |path: &str| found(path.into()).unwrap_or_else(|_| path.into());
-    let parent = meant(file).parent().map(Path::to_owned);
-    let path = parent.unwrap_or_default().join(meant(folder));
+fn resolve_dir(file: &str, dir: &str) -> String {
+    let expand = |path: &str| found(path.into()).unwrap_or_else(|_| path.into());
+    let parent = expand(file).parent().map(Path::to_owned);
+    let path = parent.unwrap_or_default().join(expand(dir));
     let path = std::path::absolute(&path).unwrap_or(path);
     path.display().to_string()
 }

@@ -3,7 +3,7 @@
 use super::{
     fallback::FallbackKeys,
     keys::keys,
-    words::{
+    values::{
         Amount, Bound, Bytes, Duration, Factor, OrNever, QuantityText, at_least_one, number,
         target, tasks,
     },
@@ -106,10 +106,13 @@ keys! {
 const NO_IMAGE: &str = "none";
 
 /// That template of a process, whose container may have no image.
-fn with_images(mut template: Value) -> Value {
+fn with_placeholder_images(mut template: Value) -> Value {
     let containers = template.pointer_mut("/spec/containers");
     let containers = containers.and_then(Value::as_array_mut).into_iter();
-    for container in containers.flatten().filter(|it| it.is_object()) {
+    for container in containers
+        .flatten()
+        .filter(|container| container.is_object())
+    {
         if container["image"].is_null() {
             container["image"] = NO_IMAGE.into();
         }
@@ -135,14 +138,17 @@ pub struct ResourceKeys {
 
 impl ResourceKeys {
     /// That template with the limits that not all have.
-    pub(super) fn limited(&self, template: PodTemplate) -> Result<PodTemplate, TemplateError> {
+    pub(super) fn apply_cpu_limit(
+        &self,
+        template: PodTemplate,
+    ) -> Result<PodTemplate, TemplateError> {
         match &self.cpu_limit {
             Some(limit) => template.with_cpu_limit(&limit.0),
             None => Ok(template),
         }
     }
 
-    pub(super) fn short(&self) -> ShortResources {
+    pub(super) fn to_short_resources(&self) -> ShortResources {
         let text = |quantity: &Option<QuantityText>| quantity.as_ref().map(|text| text.0.clone());
         ShortResources {
             cpu: text(&self.cpu),
@@ -184,21 +190,21 @@ pub struct ClaimKeys {
     #[serde(default, rename = "storage_class", alias = "class")]
     pub class: Option<String>,
     /// Where the main container finds it, unless the template mounts the volume `evenkeel-claim` for itself. /data.
-    #[serde(default = "data", rename = "mount_path", alias = "path")]
+    #[serde(default = "default_mount_path", rename = "mount_path", alias = "path")]
     pub path: String,
     /// One that is free is used again, or, with false, deleted. true.
-    #[serde(default = "yes")]
+    #[serde(default = "default_true")]
     pub reuse: bool,
     /// No claim is made beyond the group's target: an executor waits for one to come free. false.
     #[serde(default)]
     pub wait: bool,
 }
 
-fn data() -> String {
+fn default_mount_path() -> String {
     CLAIM_PATH.to_owned()
 }
 
-fn yes() -> bool {
+fn default_true() -> bool {
     true
 }
 
@@ -295,7 +301,7 @@ impl<'de> Deserialize<'de> for InheritEnv {
             Value::String(text) if text == "all" => return Ok(Self::All),
             _ => return Err(D::Error::custom(format!("this is not {expects}"))),
         };
-        let read = names.iter().map(|name| match name.as_str() {
+        let parsed = names.iter().map(|name| match name.as_str() {
             Some(name) if !name.is_empty() && !name.contains([',', '=']) => Ok(name.to_owned()),
             Some(name) => Err(D::Error::custom(format!("{name:?} is no variable's name"))),
             // It may have a value that is secret.
@@ -303,7 +309,7 @@ impl<'de> Deserialize<'de> for InheritEnv {
                 "each is a variable's name alone, as PYTHONPATH",
             )),
         });
-        read.collect::<Result<_, _>>().map(Self::Names)
+        parsed.collect::<Result<_, _>>().map(Self::Names)
     }
 }
 
@@ -368,7 +374,9 @@ impl GroupKeys {
     /// The same for a process, which has no image; None where neither `template` nor `command` is given.
     pub(super) fn process_template(&self) -> Option<Result<PodTemplate, TemplateError>> {
         let template = if let Some(template) = &self.template {
-            Some(PodTemplate::from_value(with_images(template.clone())))
+            Some(PodTemplate::from_value(with_placeholder_images(
+                template.clone(),
+            )))
         } else {
             let image = self.image.clone().unwrap_or_else(|| NO_IMAGE.to_owned());
             (!self.command.is_empty()).then(|| self.short_template(image))
@@ -395,7 +403,7 @@ impl GroupKeys {
             command: self.command.clone(),
             args: self.args.clone(),
             env: self.env.clone(),
-            resources: self.resources.short(),
+            resources: self.resources.to_short_resources(),
             run_as_root: self.run_as_root,
         };
         let template = if self.restricted {
@@ -405,8 +413,8 @@ impl GroupKeys {
         };
         let template = template.with_change(|pod| {
             let spec = &mut pod["spec"];
-            if let Some(folder) = &self.working_dir {
-                spec["containers"][0]["workingDir"] = folder.as_str().into();
+            if let Some(dir) = &self.working_dir {
+                spec["containers"][0]["workingDir"] = dir.as_str().into();
             }
             if let Some(Duration(grace)) = self.grace_period {
                 spec["terminationGracePeriodSeconds"] = (grace.0 / 1000).into();
@@ -416,7 +424,7 @@ impl GroupKeys {
         let labels = labels.map(|(label, value)| (label.clone(), Some(value.clone())));
         let resources = ShortResources::default();
         let template = template.with_parts(&labels.collect(), &self.tolerations, &resources)?;
-        self.resources.limited(template)
+        self.resources.apply_cpu_limit(template)
     }
 
     /// The keys of the short form that are given.
@@ -435,7 +443,7 @@ impl GroupKeys {
             ("run_as_root", self.run_as_root),
         ]
         .into_iter()
-        .filter_map(|(key, given)| given.then_some(key))
+        .filter_map(|(key, is_set)| is_set.then_some(key))
         .collect()
     }
 }

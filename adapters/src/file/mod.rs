@@ -12,8 +12,6 @@
 //! # Ok::<(), evenkeel::file::FileError>(())
 //! ```
 
-#[cfg(test)]
-mod as_saved;
 mod check;
 mod config;
 mod decode;
@@ -21,6 +19,8 @@ mod error;
 mod fallback;
 mod fields;
 mod fleet;
+#[cfg(test)]
+mod formatting_tests;
 mod group;
 pub mod keys;
 mod node;
@@ -29,11 +29,11 @@ mod node;
     allow(dead_code, reason = "only the control API is told of such groups")
 )]
 pub(crate) mod running;
-mod spaces;
 #[cfg(test)]
 mod tests;
 mod text;
-mod words;
+mod values;
+mod whitespace;
 
 pub use config::{ConfigKeys, FixedRamp, MaxDeletes, OnMaxIdle, RampKey};
 pub use error::{FileError, Position};
@@ -43,7 +43,7 @@ pub use group::{
     ClaimKeys, GroupKeys, InheritEnv, MoreKeys, ResizeKeys, ResourceKeys, RollKeys, ShrinkKey,
 };
 pub use text::{decoded, found, text};
-pub use words::{
+pub use values::{
     Amount, Bound, Bytes, Duration, Factor, MOST_EXECUTORS, OrNever, QuantityText, Share,
 };
 
@@ -98,9 +98,9 @@ pub fn parse_with_keys(
     name: &str,
     cluster: Option<ClusterKind>,
 ) -> Result<(FleetFile, FleetKeys), FileError> {
-    let tree = Node::read(text, name)?.without_own();
+    let tree = Node::read(text, name)?.without_extension_keys();
     let keys: FleetKeys = decode(&tree, name)?;
-    let file = fleet::checked(keys.clone(), &tree, name, cluster)?;
+    let file = fleet::validate(keys.clone(), &tree, name, cluster)?;
     Ok((file, keys))
 }
 
@@ -157,11 +157,11 @@ impl Document {
 
     /// An error about that field of it.
     #[must_use]
-    pub fn error(&self, field: FieldPath, what: &str) -> FileError {
-        FileError::new(&self.name, Some(self.tree.locate(&field).0), field, what)
+    pub fn error(&self, field: FieldPath, message: &str) -> FileError {
+        FileError::new(&self.name, Some(self.tree.locate(&field).0), field, message)
     }
 }
 
 fn decode<T: DeserializeOwned>(tree: &Node, name: &str) -> Result<T, FileError> {
-    T::deserialize(tree).map_err(|wrong| wrong.in_file(name, tree))
+    T::deserialize(tree).map_err(|error| error.into_file_error(name, tree))
 }

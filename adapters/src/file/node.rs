@@ -3,7 +3,7 @@
 use super::{
     error::{FileError, Position},
     keys::old_name,
-    spaces,
+    whitespace,
 };
 use crate::template::path::{FieldPath, Step};
 use serde::{
@@ -14,14 +14,14 @@ use serde_saphyr::{Budget, Location, Options, Spanned};
 use std::{borrow::Cow, fmt};
 
 /// Deeper documents are refused: no fleet file needs it, and reading them takes stack.
-const DEEPEST: usize = 32;
+const MAX_DEPTH: usize = 32;
 
 /// A value, and where it was written.
 #[derive(Clone, Debug)]
 pub(super) struct Node {
     pub at: Position,
     /// Where its text begins, in bytes.
-    begin: usize,
+    offset: usize,
     pub content: Content,
 }
 
@@ -30,9 +30,9 @@ pub(super) struct Node {
 pub(super) enum Content {
     Null,
     Bool(bool),
-    Whole(u64),
+    Unsigned(u64),
     Negative(i64),
-    Real(f64),
+    Float(f64),
     Text(String),
     List(Vec<Node>),
     Map(Vec<(Key, Node)>),
@@ -47,11 +47,11 @@ pub(super) struct Key {
 
 impl Node {
     /// A map that has this below one key.
-    pub fn under(self, name: &str) -> Self {
+    pub fn nest_under(self, name: &str) -> Self {
         let (at, name) = (Position::default(), name.to_owned());
         Self {
             at,
-            begin: 0,
+            offset: 0,
             content: Content::Map(vec![(Key { at, name }, self)]),
         }
     }
@@ -61,7 +61,7 @@ impl Node {
         let mut documents = Self::read_all(text, name)?.into_iter();
         let mut first = documents.next().unwrap_or(Self {
             at: Position::default(),
-            begin: 0,
+            offset: 0,
             content: Content::Null,
         });
         // What is empty is nowhere.
@@ -69,15 +69,15 @@ impl Node {
         match documents.next() {
             None => Ok(first),
             Some(second) => {
-                let what = "another document begins here; write one document to a file";
-                Err(FileError::of_text(name, Some(second.at), what))
+                let message = "another document begins here; write one document to a file";
+                Err(FileError::without_field(name, Some(second.at), message))
             }
         }
     }
 
     /// Without the user's own keys, `x-…`: places for what the file refers to more than once.
     #[must_use]
-    pub fn without_own(mut self) -> Self {
+    pub fn without_extension_keys(mut self) -> Self {
         if let Content::Map(entries) = &mut self.content {
             entries.retain(|(key, _)| !key.name.starts_with("x-"));
         }
@@ -86,61 +86,73 @@ impl Node {
 
     /// Reads all documents of `text` that say something.
     pub fn read_all(text: &str, name: &str) -> Result<Vec<Self>, FileError> {
-        let read = Self::parsed(text, name);
-        let Cow::Owned(plain) = spaces::plain(text) else {
-            return read;
+        let result = Self::parse_documents(text, name);
+        let Cow::Owned(normalized) = whitespace::normalize(text) else {
+            return result;
         };
-        match read {
-            Ok(documents) if !documents.iter().any(|it| it.hides_a_key(text)) => Ok(documents),
-            Ok(documents) => Ok(Self::parsed(&plain, name).unwrap_or(documents)),
-            Err(_) => Self::parsed(&plain, name),
+        match result {
+            Ok(documents)
+                if !documents
+                    .iter()
+                    .any(|document| document.has_hidden_key(text)) =>
+            {
+                Ok(documents)
+            }
+            Ok(documents) => Ok(Self::parse_documents(&normalized, name).unwrap_or(documents)),
+            Err(_) => Self::parse_documents(&normalized, name),
         }
     }
 
     /// Whether a space that only looks like one keeps a key from being told. Then it begins a line of its own, below another key.
-    fn hides_a_key(&self, text: &str) -> bool {
+    fn has_hidden_key(&self, text: &str) -> bool {
         let begins_a_line = |before: &str| {
             let before = before.trim_end_matches(' ');
             before.is_empty() || before.ends_with(":\n")
         };
         match &self.content {
-            Content::Text(read) => {
-                spaces::hide_a_key(read) && text.get(..self.begin).is_some_and(begins_a_line)
+            Content::Text(string) => {
+                whitespace::is_hidden_key(string)
+                    && text.get(..self.offset).is_some_and(begins_a_line)
             }
-            Content::List(nodes) => nodes.iter().any(|node| node.hides_a_key(text)),
+            Content::List(nodes) => nodes.iter().any(|node| node.has_hidden_key(text)),
             Content::Map(entries) => entries.iter().any(|(key, node)| {
-                key.name.starts_with(spaces::odd)
-                    || spaces::hide_a_key(&key.name)
-                    || node.hides_a_key(text)
+                key.name.starts_with(whitespace::is_unicode_space)
+                    || whitespace::is_hidden_key(&key.name)
+                    || node.has_hidden_key(text)
             }),
             _ => false,
         }
     }
 
-    fn parsed(text: &str, name: &str) -> Result<Vec<Self>, FileError> {
-        let read = serde_saphyr::from_multiple_with_options(text, options());
-        let mut documents: Vec<Self> = read.map_err(|error| {
+    fn parse_documents(text: &str, name: &str) -> Result<Vec<Self>, FileError> {
+        let result = serde_saphyr::from_multiple_with_options(text, options());
+        let mut documents: Vec<Self> = result.map_err(|error| {
             let at = error.location().as_ref().and_then(position);
             let line = at.and_then(|at| usize::try_from(at.line).ok());
             let line = line.and_then(|line| text.lines().nth(line.saturating_sub(1)));
-            let said = words(&error);
-            let what = copied(line.unwrap_or_default(), &said).unwrap_or(&said);
-            FileError::of_text(name, at, what)
+            let parser_message = error_message(&error);
+            let message =
+                paste_hint(line.unwrap_or_default(), &parser_message).unwrap_or(&parser_message);
+            FileError::without_field(name, at, message)
         })?;
         documents
             .iter_mut()
-            .for_each(|document| document.keep(text));
+            .for_each(|document| document.trim_unicode_spaces(text));
         Ok(documents)
     }
 
     /// A word that was copied with a space that no editor shows is that word.
-    fn keep(&mut self, text: &str) {
-        let written = text.get(self.begin..).unwrap_or_default();
+    fn trim_unicode_spaces(&mut self, text: &str) {
+        let written = text.get(self.offset..).unwrap_or_default();
         match &mut self.content {
-            Content::List(nodes) => nodes.iter_mut().for_each(|node| node.keep(text)),
-            Content::Map(entries) => entries.iter_mut().for_each(|(_, node)| node.keep(text)),
+            Content::List(nodes) => nodes
+                .iter_mut()
+                .for_each(|node| node.trim_unicode_spaces(text)),
+            Content::Map(entries) => entries
+                .iter_mut()
+                .for_each(|(_, node)| node.trim_unicode_spaces(text)),
             Content::Text(value) => {
-                let word = value.trim_matches(spaces::odd);
+                let word = value.trim_matches(whitespace::is_unicode_space);
                 if word.len() < value.len()
                     && word.bytes().all(|byte| byte.is_ascii_graphic())
                     && written.starts_with(&**value)
@@ -153,12 +165,12 @@ impl Node {
     }
 
     /// Whether any map in it has that key.
-    pub fn has(&self, name: &str) -> bool {
+    pub fn has_key(&self, name: &str) -> bool {
         match &self.content {
             Content::Map(entries) => entries
                 .iter()
-                .any(|(key, below)| key.name == name || below.has(name)),
-            Content::List(nodes) => nodes.iter().any(|below| below.has(name)),
+                .any(|(key, child)| key.name == name || child.has_key(name)),
+            Content::List(nodes) => nodes.iter().any(|child| child.has_key(name)),
             _ => false,
         }
     }
@@ -170,24 +182,24 @@ impl Node {
         let mut nearest = self.at;
         let mut written = path.clone();
         for step in &mut written.0 {
-            let below = match (&node.content, &mut *step) {
+            let child = match (&node.content, &mut *step) {
                 (Content::Map(entries), Step::Key(name)) => {
-                    let called = |name: &str| entries.iter().find(|(key, _)| key.name == name);
-                    let found = called(name).or_else(|| called(old_name(name)?));
-                    found.map(|(key, below)| {
+                    let find_entry = |name: &str| entries.iter().find(|(key, _)| key.name == name);
+                    let found = find_entry(name).or_else(|| find_entry(old_name(name)?));
+                    found.map(|(key, child)| {
                         name.clone_from(&key.name);
-                        (key.at, below)
+                        (key.at, child)
                     })
                 }
                 (Content::List(nodes), Step::Index(index)) => {
-                    nodes.get(*index).map(|below| (below.at, below))
+                    nodes.get(*index).map(|child| (child.at, child))
                 }
                 _ => None,
             };
-            let Some((at, below)) = below else {
+            let Some((at, child)) = child else {
                 return (nearest, written);
             };
-            (nearest, node) = (at, below);
+            (nearest, node) = (at, child);
         }
         let at = match &node.content {
             // What is wrong with a scalar is its value; with a whole map, what it is the value of.
@@ -200,8 +212,8 @@ impl Node {
 
 fn options() -> Options {
     let mut budget = Budget::default();
-    budget.max_depth = DEEPEST;
-    budget.flow_nesting_limit = DEEPEST;
+    budget.max_depth = MAX_DEPTH;
+    budget.flow_nesting_limit = MAX_DEPTH;
     // People turn whole groups into comments.
     budget.max_buffered_comment_events = usize::MAX;
     // One anchor may stand for what all groups share. What aliases come to has bounds of its own.
@@ -217,10 +229,10 @@ fn options() -> Options {
 }
 
 /// What a line that is no YAML came along with, where that can be told.
-fn copied(line: &str, said: &str) -> Option<&'static str> {
+fn paste_hint(line: &str, parser_message: &str) -> Option<&'static str> {
     if line.trim_start().starts_with("```") {
         Some("this line is of the page that the file was copied from; take it out")
-    } else if line.starts_with([' ', '\t']) && said.contains("tabs disallowed") {
+    } else if line.starts_with([' ', '\t']) && parser_message.contains("tabs disallowed") {
         Some("this line is indented by a tab, and YAML takes spaces only; write two for each tab")
     } else {
         None
@@ -228,7 +240,7 @@ fn copied(line: &str, said: &str) -> Option<&'static str> {
 }
 
 /// What the parser says, in the words of this file, or its first line without the place, which is told otherwise.
-fn words(error: &serde_saphyr::Error) -> String {
+fn error_message(error: &serde_saphyr::Error) -> String {
     let error = error.without_snippet();
     match error {
         serde_saphyr::Error::DuplicateMappingKey { key, .. } => {
@@ -252,10 +264,10 @@ fn position(location: &Location) -> Option<Position> {
 impl<'de> Deserialize<'de> for Node {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let spanned = Spanned::<Content>::deserialize(deserializer)?;
-        let begin = spanned.defined.span().byte_offset();
+        let offset = spanned.defined.span().byte_offset();
         Ok(Self {
             at: position(&spanned.referenced).unwrap_or_default(),
-            begin: begin
+            offset: offset
                 .and_then(|at| at.try_into().ok())
                 .unwrap_or(usize::MAX),
             content: spanned.value,
@@ -275,13 +287,13 @@ impl<'de> Deserialize<'de> for Key {
 
 impl<'de> Deserialize<'de> for Content {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        deserializer.deserialize_any(Anything)
+        deserializer.deserialize_any(ContentVisitor)
     }
 }
 
-struct Anything;
+struct ContentVisitor;
 
-impl<'de> Visitor<'de> for Anything {
+impl<'de> Visitor<'de> for ContentVisitor {
     type Value = Content;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -301,11 +313,11 @@ impl<'de> Visitor<'de> for Anything {
     }
 
     fn visit_u64<E: Error>(self, value: u64) -> Result<Content, E> {
-        Ok(Content::Whole(value))
+        Ok(Content::Unsigned(value))
     }
 
     fn visit_f64<E: Error>(self, value: f64) -> Result<Content, E> {
-        Ok(Content::Real(value))
+        Ok(Content::Float(value))
     }
 
     fn visit_str<E: Error>(self, value: &str) -> Result<Content, E> {

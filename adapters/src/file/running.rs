@@ -3,14 +3,14 @@
 use super::{
     ClusterKind, ConfigKeys, FileError, FleetKeys, GroupKeys, decode, fleet,
     node::{Content, Node},
-    words::Bound,
+    values::Bound,
 };
 use crate::{shell::GroupSpec, template::path::Step};
 use evenkeel_core::{Config, Group, input::Shutdown};
 use std::collections::BTreeMap;
 
 /// What a group is to go with.
-pub(crate) struct Within<'a> {
+pub(crate) struct FleetContext<'a> {
     /// The knobs of its fleet.
     pub config: &'a Config,
     /// The main container in every group (SEE-1), where the fleet says so.
@@ -23,8 +23,12 @@ pub(crate) struct Within<'a> {
 ///
 /// # Errors
 /// Says which key is wrong, and what to write.
-pub(crate) fn group(text: &str, name: &Group, within: Within<'_>) -> Result<GroupSpec, String> {
-    let said = |error: FileError| {
+pub(crate) fn parse_group(
+    text: &str,
+    name: &Group,
+    context: FleetContext<'_>,
+) -> Result<GroupSpec, String> {
+    let to_message = |error: FileError| {
         let mut field = error.field;
         if field.0.first() == Some(&Step::from("groups")) {
             field.0.drain(..2.min(field.0.len()));
@@ -34,35 +38,35 @@ pub(crate) fn group(text: &str, name: &Group, within: Within<'_>) -> Result<Grou
             false => format!("{field}: {}", error.what),
         }
     };
-    let tree = Node::read(text, "").map_err(said)?;
-    let keys: GroupKeys = decode(&tree, "").map_err(said)?;
-    let is_given = |key: &str| matches!(&tree.content, Content::Map(all) if all.iter().any(|it| it.0.name == key));
-    let target = is_given("target").then_some(keys.target);
+    let tree = Node::read(text, "").map_err(to_message)?;
+    let keys: GroupKeys = decode(&tree, "").map_err(to_message)?;
+    let is_set = |key: &str| matches!(&tree.content, Content::Map(entries) if entries.iter().any(|entry| entry.0.name == key));
+    let target = is_set("target").then_some(keys.target);
     // As in a fleet file, where what is wrong is named as it is written.
-    let tree = tree.under(name).under("groups");
-    let cluster = match within.processes {
+    let tree = tree.nest_under(name).nest_under("groups");
+    let cluster = match context.processes {
         true => ClusterKind::Process,
         false => ClusterKind::Fake,
     };
-    let growing = &within.config.growing;
-    let whole = FleetKeys {
+    let growing = &context.config.growing;
+    let fleet_keys = FleetKeys {
         fleet: "fleet".to_owned(),
         cluster,
         namespace: None,
         shutdown: Shutdown::Delete,
         run_for: None,
         config: ConfigKeys {
-            engine: within.config.engine,
+            engine: context.config.engine,
             max_pending: Bound(growing.max_pending),
             max_executors: Bound(growing.max_executors),
-            main_container: within.main_container,
+            main_container: context.main_container,
             ..ConfigKeys::default()
         },
         groups: BTreeMap::from([(name.clone(), keys)]),
         weather: None,
     };
-    let whole = fleet::checked(whole, &tree, "", None).map_err(said)?;
-    let spec = whole.spec(name);
+    let file = fleet::validate(fleet_keys, &tree, "", None).map_err(to_message)?;
+    let spec = file.spec(name);
     let spec = spec.ok_or_else(|| "there is no such group".to_owned())?;
     Ok(GroupSpec { target, ..spec })
 }
@@ -73,28 +77,28 @@ mod tests {
     use evenkeel_core::config::Shrink;
 
     fn read(text: &str, processes: bool) -> Result<GroupSpec, String> {
-        let within = Within {
+        let context = FleetContext {
             config: &crate::defaults::config(),
             main_container: None,
             processes,
         };
-        group(text, &"gpu".into(), within)
+        parse_group(text, &"gpu".into(), context)
     }
 
     #[test]
-    fn a_group_has_the_keys_of_a_fleet_file() {
+    fn group_accepts_fleet_file_keys() {
         let text = r#"{"image": "worker:1", "target": 2, "scale_down": "idle", "claims": {"size": "1Gi", "mount_path": "/spill"}}"#;
         let spec = read(text, false).expect("a group");
         assert_eq!((spec.target, spec.maximum), (Some(2), None));
         assert_eq!(spec.claim_path.as_deref(), Some("/spill"));
-        assert!(matches!(spec.knobs.shrink, Shrink::Idle { .. }));
-        assert_eq!(spec.knobs.claims.expect("it has them").bytes, 1 << 30);
+        assert!(matches!(spec.config.shrink, Shrink::Idle { .. }));
+        assert_eq!(spec.config.claims.expect("it has them").bytes, 1 << 30);
         let process = read(r#"{"command": ["worker"]}"#, true).expect("a group");
         assert_eq!(process.target, None);
     }
 
     #[test]
-    fn older_names_come_to_the_same() {
+    fn older_key_names_are_equivalent() {
         let [old, new] = [
             r#"{"image": "i", "shrink": "idle", "before_loss": false, "roll": {"at_once": 2}, "claims": {"size": "1Gi", "class": "fast", "path": "/spill"}}"#,
             r#"{"image": "i", "scale_down": "idle", "replace_before_disruption": false, "roll": {"max_surge": 2}, "claims": {"size": "1Gi", "storage_class": "fast", "mount_path": "/spill"}}"#,
@@ -104,7 +108,7 @@ mod tests {
     }
 
     /// Keys of a group, of pods or processes, and what is said of them.
-    const WRONG: &str = r#"
+    const INVALID_GROUPS: &str = r#"
 pod | {"traget": 1} | traget: there is no such key here; did you mean target?
 pod | {"target": 1} | neither image nor template is given
 process | {"image": "a"} | no command is given
@@ -117,13 +121,13 @@ pod | [] | a list is not a map of the group's keys
 "#;
 
     #[test]
-    fn what_is_wrong_is_named_by_its_key() {
-        for row in WRONG.trim().lines() {
-            let (of, row) = row.split_once(" | ").expect("three cells");
-            let (text, says) = row.split_once(" | ").expect("three cells");
-            let processes = of == "process";
-            let why = read(text, processes).expect_err("refused");
-            assert!(why.starts_with(says), "{text}: {why}");
+    fn errors_name_the_invalid_key() {
+        for row in INVALID_GROUPS.trim().lines() {
+            let (kind, row) = row.split_once(" | ").expect("three cells");
+            let (text, expected) = row.split_once(" | ").expect("three cells");
+            let processes = kind == "process";
+            let error = read(text, processes).expect_err("refused");
+            assert!(error.starts_with(expected), "{text}: {error}");
         }
     }
 }

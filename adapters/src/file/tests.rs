@@ -9,13 +9,13 @@ use evenkeel_core::{
 };
 use serde_json::json;
 
-const LEAST: &str = "fleet: demo\ngroups: {small: {image: worker}}\n";
+const MINIMAL: &str = "fleet: demo\ngroups: {small: {image: worker}}\n";
 
-fn good(text: &str) -> FleetFile {
+fn parse_ok(text: &str) -> FleetFile {
     parse(text, "fleet.yaml").unwrap_or_else(|error| panic!("{error}\n{text}"))
 }
 
-fn line(text: &str) -> String {
+fn error_line(text: &str) -> String {
     match parse(text, "fleet.yaml") {
         Ok(_) => panic!("this was taken:\n{text}"),
         Err(error) => error.to_string(),
@@ -33,14 +33,14 @@ fn group(keys: &str) -> String {
 }
 
 #[test]
-fn amounts_are_read_up_to_what_can_be_counted() {
-    let file = good(&config("max_cost: 10000000000"));
+fn large_amounts_are_parsed_exactly() {
+    let file = parse_ok(&config("max_cost: 10000000000"));
     assert_eq!(file.config.costs.max_cost, Some(10_000_000_000_000_000));
 }
 
 #[test]
-fn the_least_file_has_all_defaults() {
-    let file = good(LEAST);
+fn minimal_file_has_all_defaults() {
+    let file = parse_ok(MINIMAL);
     assert_eq!(&*file.fleet, "demo");
     assert_eq!(file.cluster, ClusterKind::Fake);
     assert_eq!(file.namespace, None);
@@ -81,14 +81,15 @@ fn the_least_file_has_all_defaults() {
 }
 
 #[test]
-fn a_group_is_as_its_security_keys_say() {
+fn security_keys_set_contexts_and_keep_template_hashes() {
     let group = |keys: &str| {
         let text = format!(
             "fleet: demo\ngroups: {{small: {{image: 'busybox:1', command: [sleep, '86400']{keys}}}}}\n"
         );
-        let template = good(&text).groups["small"].template.clone();
+        let template = parse_ok(&text).groups["small"].template.clone();
         let spec = &template.value()["spec"];
-        let contexts = [spec, &spec["containers"][0]].map(|it| it.get("securityContext").is_some());
+        let contexts =
+            [spec, &spec["containers"][0]].map(|object| object.get("securityContext").is_some());
         (contexts, template.hash())
     };
     let (contexts, hash) = group("");
@@ -111,8 +112,8 @@ fn a_group_is_as_its_security_keys_say() {
 }
 
 #[test]
-fn every_key_is_taken() {
-    let file = good(
+fn every_key_is_accepted() {
+    let file = parse_ok(
         "fleet: demo
 cluster: kube
 namespace: spark
@@ -208,18 +209,18 @@ groups:
 }
 
 #[test]
-fn a_fallback_is_a_knob_with_its_template() {
+fn fallback_config_has_its_template_hash() {
     let text = "fleet: a\ngroups: {small: {image: i, fallbacks: [{node_selector: {a: b}}]}}\n";
     let file = parse(text, "f").expect("a good file");
-    let [knob] = &file.config.group("small").fallbacks[..] else {
+    let [fallback] = &file.config.group("small").fallbacks[..] else {
         panic!("{:?}", file.config);
     };
-    assert_eq!(knob.template, file.groups["small"].fallbacks[0].hash());
+    assert_eq!(fallback.template, file.groups["small"].fallbacks[0].hash());
 }
 
 #[test]
 fn idle_groups_have_their_timeout() {
-    let shrink = |keys: &str| good(&group(keys)).config.group("small").shrink;
+    let shrink = |keys: &str| parse_ok(&group(keys)).config.group("small").shrink;
     let idle = |n| Shrink::Idle {
         timeout: Span::seconds(n),
     };
@@ -244,13 +245,13 @@ fn cases(text: &str) -> Vec<(String, &str)> {
 }
 
 #[test]
-fn every_error_is_one_line_that_says_where_what_and_the_way_out() {
-    for (text, expected) in cases(WRONG) {
-        assert_eq!(line(&text), expected, "of\n{text}");
+fn errors_are_one_line_with_position_problem_and_remedy() {
+    for (text, expected) in cases(ERROR_CASES) {
+        assert_eq!(error_line(&text), expected, "of\n{text}");
     }
 }
 
-const WRONG: &str = r#"
+const ERROR_CASES: &str = r#"
 group target: -3, image: i
     fleet.yaml:3:19: groups.small.target: -3 is negative; a target is a whole number from 0 to 1073741824
 group target: 1073741825, image: i
@@ -466,15 +467,15 @@ fleet: [\n
 "#;
 
 #[test]
-fn what_is_probably_not_meant_is_a_warning() {
-    for (text, expected) in cases(ODD) {
-        let warnings = good(&text).warnings;
+fn likely_mistakes_produce_warnings() {
+    for (text, expected) in cases(WARNING_CASES) {
+        let warnings = parse_ok(&text).warnings;
         let lines: Vec<_> = warnings.iter().map(ToString::to_string).collect();
         assert_eq!(lines, [expected], "of\n{text}");
     }
 }
 
-const ODD: &str = r#"
+const WARNING_CASES: &str = r#"
 config watch_idle_timeout: 60s
     fleet.yaml:2:30: config.watch_idle_timeout: 1m is under 75s: servers say something once a minute only, so that a good watch will be replaced now and then
 config max_pending: 0
@@ -551,21 +552,24 @@ fleet: demo\ncluster: kube\nweather: {}\ngroups: {}\n
 
 #[cfg(feature = "process")]
 #[test]
-fn what_of_a_template_is_for_pods_only_is_a_warning() {
+fn pod_only_fields_produce_warnings_for_processes() {
     let spec = "{securityContext: {runAsUser: 65534}, containers: [{name: a, image: i, command: [sh], livenessProbe: {exec: {}}}]}";
     let text =
         format!("fleet: demo\ncluster: process\ngroups: {{a: {{template: {{spec: {spec}}}}}}}\n");
-    let warnings = good(&text).warnings;
-    let fields: Vec<_> = warnings.iter().map(|it| it.field.to_string()).collect();
+    let warnings = parse_ok(&text).warnings;
+    let fields: Vec<_> = warnings
+        .iter()
+        .map(|warning| warning.field.to_string())
+        .collect();
     let expected = ["containers[0].livenessProbe", "securityContext"];
     assert_eq!(
         fields,
-        expected.map(|it| format!("groups.a.template.spec.{it}"))
+        expected.map(|field| format!("groups.a.template.spec.{field}"))
     );
 }
 
 #[test]
-fn what_is_odd_only_at_first_sight_is_let_be() {
+fn unusual_but_valid_settings_produce_no_warnings() {
     for text in [
         // A run that ends by itself may count all its failures.
         "fleet: demo\nfor: 1h\nconfig: {max_failures: 3, failure_window: never}\ngroups: {}\n"
@@ -584,22 +588,23 @@ fn what_is_odd_only_at_first_sight_is_let_be() {
         ),
         group("image: i, resources: {memory: 4Gi}, resize: {max: 4Gi, threshold: 99}"),
     ] {
-        let warnings = good(&text).warnings;
+        let warnings = parse_ok(&text).warnings;
         assert!(warnings.is_empty(), "{warnings:?} of\n{text}");
     }
 }
 
 #[test]
-fn a_cpu_limit_is_there_only_where_it_is_given() {
+fn cpu_limit_is_set_only_if_configured() {
     let resources = |keys: &str| {
         let fallback = "fallbacks: [{node_selector: {a: b}}, {resources: {cpu_limit: 3}}]";
-        let file = good(&group(&format!(
+        let file = parse_ok(&group(&format!(
             "image: i, resources: {{{keys}}}, {fallback}"
         )));
         let group = &file.groups["small"];
         let all = [&group.template].into_iter().chain(&group.fallbacks);
-        let of = |it: &PodTemplate| it.value()["spec"]["containers"][0]["resources"].clone();
-        all.map(of).collect::<Vec<_>>()
+        let resources_of =
+            |template: &PodTemplate| template.value()["spec"]["containers"][0]["resources"].clone();
+        all.map(resources_of).collect::<Vec<_>>()
     };
     let both = |limit: u32| json!({"requests": {"cpu": "1"}, "limits": {"cpu": limit.to_string()}});
     let none = json!({"requests": {"cpu": "1"}});
@@ -611,47 +616,49 @@ fn a_cpu_limit_is_there_only_where_it_is_given() {
 }
 
 #[test]
-fn an_executor_has_its_folder_and_time_to_end() {
+fn working_dir_and_grace_period_are_applied() {
     let spec = |text: &str, name: &str| {
         let file = parse(text, name).unwrap_or_else(|error| panic!("{error}"));
         let spec = file.groups["small"].template.value()["spec"].clone();
-        let folder = spec["containers"][0]["workingDir"].clone();
-        (folder, spec["terminationGracePeriodSeconds"].clone())
+        let dir = spec["containers"][0]["workingDir"].clone();
+        (dir, spec["terminationGracePeriodSeconds"].clone())
     };
     let pod = group("image: i, working_dir: /srv, grace_period: 2m");
     assert_eq!(spec(&pod, "f"), ("/srv".into(), 120.into()));
-    let process = |folder: &str| {
+    let process = |dir: &str| {
         format!(
-            "fleet: a\ncluster: process\ngroups: {{small: {{command: [a], working_dir: {folder}}}}}\n"
+            "fleet: a\ncluster: process\ngroups: {{small: {{command: [a], working_dir: {dir}}}}}\n"
         )
     };
     // Wherever evenkeel is started.
     let here = std::env::current_dir().expect("there is one");
-    for (folder, file, whole) in [
+    for (dir, file, expected) in [
         ("app", "/srv/fleets/a.yaml", "/srv/fleets/app".to_owned()),
         ("/app", "/srv/fleets/a.yaml", "/app".to_owned()),
         (".", "fleets/a.yaml", format!("{}/fleets", here.display())),
         ("app", "a.yaml", format!("{}/app", here.display())),
     ] {
-        assert_eq!(spec(&process(folder), file).0, whole);
+        assert_eq!(spec(&process(dir), file).0, expected);
     }
 }
 
 #[test]
 fn a_process_needs_no_image() {
-    let of = |image: &str| {
+    let parse_with_image = |image: &str| {
         let text = format!(
             "fleet: a\ngroups: {{a: {{template: {{spec: {{containers: [{{name: a, command: [a]{image}}}]}}}}}}}}\n"
         );
         parse_for(&text, "f", Some(ClusterKind::Process))
     };
-    let without = of("").expect("a good file").groups["a"].template.hash();
-    let with = of(", image: none").expect("a good file");
+    let without = parse_with_image("").expect("a good file").groups["a"]
+        .template
+        .hash();
+    let with = parse_with_image(", image: none").expect("a good file");
     assert_eq!(with.groups["a"].template.hash(), without);
 }
 
 #[test]
-fn the_cluster_given_wins_over_the_files() {
+fn cluster_argument_overrides_cluster_key() {
     let text = config("lease: off");
     let file = parse_for(&text, "f", Some(ClusterKind::Fake)).expect("off is right on the fake");
     assert!(!file.lease);
@@ -660,16 +667,16 @@ fn the_cluster_given_wins_over_the_files() {
 }
 
 #[test]
-fn comments_are_as_long_as_people_write_them() {
+fn long_comment_blocks_are_accepted() {
     let comments = "# a line of many\n".repeat(1000);
     let fleet = "fleet: demo\n";
     let groups = "groups: {small: {image: worker}}\n";
-    good(&[&comments, fleet, &comments, groups, &comments].concat());
+    parse_ok(&[&comments, fleet, &comments, groups, &comments].concat());
 }
 
 #[test]
-fn anchors_and_merges_are_yaml_too() {
-    let file = good(
+fn anchors_and_merge_keys_are_supported() {
+    let file = parse_ok(
         "fleet: demo\ngroups:\n  a: &base {image: i, target: 1}\n  b: {<<: *base, target: 2}\n",
     );
     assert_eq!(
@@ -680,16 +687,16 @@ fn anchors_and_merges_are_yaml_too() {
 }
 
 #[test]
-fn one_anchor_does_for_many_groups() {
+fn many_groups_can_share_one_anchor() {
     let groups: String = (0..150).map(|n| format!("  g{n}: *base\n")).collect();
-    let file = good(&format!(
+    let file = parse_ok(&format!(
         "fleet: demo\nx-base: &base {{image: i, target: 1}}\ngroups:\n{groups}"
     ));
     assert_eq!(file.groups.len(), 150);
 }
 
 #[test]
-fn a_file_that_is_not_there_is_said_so() {
+fn missing_file_and_directory_are_reported() {
     let error = read(Path::new("no/such/fleet.yaml")).expect_err("there is none");
     assert_eq!(
         error.to_string(),
@@ -703,18 +710,18 @@ fn a_file_that_is_not_there_is_said_so() {
 }
 
 #[test]
-fn keys_can_be_parts_of_other_files() {
+fn key_types_can_be_embedded_in_other_files() {
     #[derive(serde::Deserialize)]
-    struct Story {
+    struct Scenario {
         config: ConfigKeys,
         groups: std::collections::BTreeMap<evenkeel_core::Group, GroupKeys>,
     }
     let text = "config: {max_failures: 10}\ngroups: {default: {target: 3}}\n";
-    let story: Story = from_yaml(text, "story.yaml").expect("a good story");
-    let config = story.config.config(&story.groups, 7);
+    let scenario: Scenario = from_yaml(text, "story.yaml").expect("a good story");
+    let config = scenario.config.config(&scenario.groups, 7);
     assert_eq!((config.seed, config.failing.max_failures), (7, Some(10)));
-    assert!(story.groups["default"].pod_template().is_none());
-    let bad = from_yaml::<Story>("config: {max_failures: x}\ngroups: {}\n", "story.yaml");
+    assert!(scenario.groups["default"].pod_template().is_none());
+    let bad = from_yaml::<Scenario>("config: {max_failures: x}\ngroups: {}\n", "story.yaml");
     let line = bad.err().map(|error| error.to_string());
     assert_eq!(
         line.as_deref(),
@@ -725,7 +732,7 @@ fn keys_can_be_parts_of_other_files() {
 }
 
 #[test]
-fn a_deep_document_is_refused_and_not_a_crash() {
+fn deeply_nested_document_is_rejected_without_crash() {
     for deep in [
         "[".repeat(100_000),
         "{a: ".repeat(100_000),
@@ -737,19 +744,19 @@ fn a_deep_document_is_refused_and_not_a_crash() {
 
 /// Of anything, and of what YAML is made of: the same each time, as `tests/fuzz` looks for more.
 #[test]
-fn no_text_makes_it_panic() {
+fn random_input_never_panics() {
     const KEYS: [&str; 7] = [
         "fleet", "groups", "config", "weather", "for", "cluster", "abc",
     ];
     const YAML: &[u8] = b"-09az.:{}[],&*!<|>'\" \n";
     for seed in 0..250 {
-        let mut chance = fastrand::Rng::with_seed(seed);
-        let any: String = (0..chance.u8(..60)).map(|_| chance.char(..)).collect();
+        let mut rng = fastrand::Rng::with_seed(seed);
+        let any: String = (0..rng.u8(..60)).map(|_| rng.char(..)).collect();
         let mut yaml = String::new();
-        for _ in 0..chance.u8(..6) {
-            yaml += KEYS[chance.usize(..KEYS.len())];
+        for _ in 0..rng.u8(..6) {
+            yaml += KEYS[rng.usize(..KEYS.len())];
             yaml += ": ";
-            yaml.extend((0..chance.u8(..24)).map(|_| char::from(YAML[chance.usize(..YAML.len())])));
+            yaml.extend((0..rng.u8(..24)).map(|_| char::from(YAML[rng.usize(..YAML.len())])));
             yaml.push('\n');
         }
         for text in [any, yaml] {

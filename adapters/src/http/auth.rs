@@ -1,7 +1,7 @@
 //! Who may ask: whoever has the token; without one, programs of our own user on this machine, and no web page of another site. On a
 //! socket that is a file, whoever may open that.
 
-use super::{Api, ServeError, peer::Peer, problem::Problem, who::Who};
+use super::{Api, ServeError, executor_ref::ExecutorRef, peer::Peer, problem::Problem};
 use crate::{lock::lock, shell::ExecutorTokens};
 use axum::{
     extract::{ConnectInfo, Request, State},
@@ -19,16 +19,16 @@ use std::{
 #[derive(Debug)]
 pub(super) enum Auth {
     Token(Tokens),
-    ThisMachine,
+    LocalUser,
     /// The file system has looked already.
-    File,
+    UnixSocket,
 }
 
 /// The one that may all, those of executors, and those of a pool's users.
 pub(super) struct Tokens {
     fleet: Name,
-    all: String,
-    of_executors: ExecutorTokens,
+    admin_token: String,
+    executor_tokens: ExecutorTokens,
     users: Mutex<Vec<PoolUser>>,
 }
 
@@ -72,10 +72,10 @@ pub(super) struct User {
 
 /// What who is let in may do.
 #[derive(Clone, Debug)]
-pub(super) enum May {
+pub(super) enum Access {
     All,
     /// Look at how the server does, as whoever is on this machine.
-    Look,
+    ReadMetrics,
     /// Report on this one.
     Report(ExecutorId),
     /// Hire executors, and give them back.
@@ -85,17 +85,18 @@ pub(super) enum May {
 /// What an executor says of itself.
 const REPORTS: [&str; 6] = ["registered", "idle", "busy", "drained", "failed", "metrics"];
 
-impl May {
+impl Access {
     /// Whether that is among it.
-    fn ask(&self, api: &Api, request: &Request) -> Result<(), Problem> {
+    fn authorize(&self, api: &Api, request: &Request) -> Result<(), Problem> {
         let path = Some(request.uri().path()).filter(|_| request.method() == Method::POST);
-        let about = path.and_then(|path| path.strip_prefix("/v1/executors/")?.split_once('/'));
-        let (who, what) = about.unwrap_or_default();
-        let why = match self {
-            Self::All | Self::Look => return Ok(()),
+        let executor_route =
+            path.and_then(|path| path.strip_prefix("/v1/executors/")?.split_once('/'));
+        let (executor_ref, action) = executor_route.unwrap_or_default();
+        let reason = match self {
+            Self::All | Self::ReadMetrics => return Ok(()),
             Self::Report(executor) => {
-                let is_own = REPORTS.contains(&what) || what == "standby";
-                if is_own && Who::is_of(who, api, *executor) {
+                let is_own = REPORTS.contains(&action) || action == "standby";
+                if is_own && ExecutorRef::refers_to(executor_ref, api, *executor) {
                     return Ok(());
                 }
                 format!(
@@ -104,8 +105,10 @@ impl May {
                 )
             }
             Self::Hire(User { name, .. }) => {
-                let holds = |id| api.desk.read(|pool| pool.hirer(id) == Some(name));
-                if path == Some("/v1/hires") || (what == "kill" && who.parse().is_ok_and(holds)) {
+                let holds = |id| api.pool.read(|pool| pool.hirer(id) == Some(name));
+                if path == Some("/v1/hires")
+                    || (action == "kill" && executor_ref.parse().is_ok_and(holds))
+                {
                     return Ok(());
                 }
                 format!(
@@ -113,7 +116,7 @@ impl May {
                 )
             }
         };
-        Err(Problem::new(StatusCode::FORBIDDEN, why))
+        Err(Problem::new(StatusCode::FORBIDDEN, reason))
     }
 }
 
@@ -127,28 +130,28 @@ impl Tokens {
     fn new(token: String, fleet: &Name) -> Self {
         Self {
             fleet: fleet.clone(),
-            of_executors: ExecutorTokens::new(fleet, &token),
-            all: token,
+            executor_tokens: ExecutorTokens::new(fleet, &token),
+            admin_token: token,
             users: Mutex::default(),
         }
     }
 
     /// What may be done with that one.
-    fn let_do(&self, given: &[u8]) -> Option<May> {
-        let is_given = |token: &str| !token.is_empty() && is_same(given, token.as_bytes());
-        if let Some(user) = lock(&self.users).iter().find(|it| is_given(&it.token)) {
+    fn access_for(&self, given: &[u8]) -> Option<Access> {
+        let is_given = |token: &str| !token.is_empty() && constant_time_eq(given, token.as_bytes());
+        if let Some(user) = lock(&self.users).iter().find(|user| is_given(&user.token)) {
             // No fleet's name has a colon: a receipt is no executor's token.
-            let whose = format!("{}:{}", self.fleet, user.name);
-            return Some(May::Hire(User {
+            let scope = format!("{}:{}", self.fleet, user.name);
+            return Some(Access::Hire(User {
                 name: user.name.clone(),
                 limit: user.limit,
-                receipts: ExecutorTokens::new(&whose.into(), &self.all),
+                receipts: ExecutorTokens::new(&scope.into(), &self.admin_token),
             }));
         }
-        if is_given(&self.all) {
-            return Some(May::All);
+        if is_given(&self.admin_token) {
+            return Some(Access::All);
         }
-        self.of_executors.whose(given).map(May::Report)
+        self.executor_tokens.verify(given).map(Access::Report)
     }
 }
 
@@ -156,72 +159,79 @@ impl Auth {
     pub(super) fn new(
         token: Option<String>,
         fleet: &Name,
-        at: SocketAddr,
+        address: SocketAddr,
     ) -> Result<Self, ServeError> {
         match token {
-            None if !at.ip().is_loopback() => Err(ServeError::NoToken(at)),
+            None if !address.ip().is_loopback() => Err(ServeError::NoToken(address)),
             Some(token)
                 if token.is_empty() || !token.bytes().all(|byte| byte.is_ascii_graphic()) =>
             {
                 Err(ServeError::BadToken)
             }
             Some(token) => Ok(Self::Token(Tokens::new(token, fleet))),
-            None => Ok(Self::ThisMachine),
+            None => Ok(Self::LocalUser),
         }
     }
 
     /// These may hire from now on, where there are tokens at all.
-    pub(super) fn admit(&self, users: Vec<PoolUser>) {
+    pub(super) fn set_users(&self, users: Vec<PoolUser>) {
         if let Self::Token(tokens) = self {
             *lock(&tokens.users) = users;
         }
     }
 
     /// Whether who is let in may do all that our own user may.
-    pub(super) fn is_for_users(&self) -> bool {
-        !matches!(self, Self::ThisMachine)
+    pub(super) fn trusts_clients(&self) -> bool {
+        !matches!(self, Self::LocalUser)
     }
 
-    fn lets_in(&self, headers: &HeaderMap) -> Result<May, Problem> {
+    fn authenticate(&self, headers: &HeaderMap) -> Result<Access, Problem> {
         let tokens = match self {
             Self::Token(tokens) => tokens,
-            Self::ThisMachine => return from_this_machine(headers).map(|()| May::All),
-            Self::File => return Ok(May::All),
+            Self::LocalUser => return require_local_origin(headers).map(|()| Access::All),
+            Self::UnixSocket => return Ok(Access::All),
         };
         let given = headers.get(header::AUTHORIZATION);
         let given = given.and_then(|value| value.as_bytes().split_at_checked(7));
         let given = given.filter(|(scheme, _)| scheme.eq_ignore_ascii_case(b"Bearer "));
-        let may = given.and_then(|(_, given)| tokens.let_do(given));
-        may.ok_or_else(|| {
-            let why = "this needs the header Authorization: Bearer TOKEN, with the token that the server was started with";
-            Problem::new(StatusCode::UNAUTHORIZED, why)
+        let access = given.and_then(|(_, given)| tokens.access_for(given));
+        access.ok_or_else(|| {
+            let reason = "this needs the header Authorization: Bearer TOKEN, with the token that the server was started with";
+            Problem::new(StatusCode::UNAUTHORIZED, reason)
         })
     }
 }
 
-const ANOTHERS: &str = "without a token, the server answers programs of the user that runs it; others may ask for /healthz, /readyz and \
+const FOREIGN_USER_ERROR: &str = "without a token, the server answers programs of the user that runs it; others may ask for /healthz, /readyz and \
                         /metrics";
 
 /// Takes as long wherever they differ, so that a token can't be guessed byte by byte.
-pub(crate) fn is_same(given: &[u8], token: &[u8]) -> bool {
-    let differ = given.iter().zip(token).fold(0, |all, (a, b)| all | (a ^ b));
+pub(crate) fn constant_time_eq(given: &[u8], token: &[u8]) -> bool {
+    let differ = given
+        .iter()
+        .zip(token)
+        .fold(0, |bits, (a, b)| bits | (a ^ b));
     differ == 0 && given.len() == token.len()
 }
 
 /// A browser may be led here by any page: that shows in the name that it asks for, or in where the page is from.
-fn from_this_machine(headers: &HeaderMap) -> Result<(), Problem> {
+fn require_local_origin(headers: &HeaderMap) -> Result<(), Problem> {
     let text = |name| headers.get(name).and_then(|value| value.to_str().ok());
     let host = text(header::HOST).unwrap_or_default();
-    let own = |origin: &str| origin.split_once("://").is_some_and(|(_, of)| of == host);
+    let is_same_origin = |origin: &str| {
+        origin
+            .split_once("://")
+            .is_some_and(|(_, origin_host)| origin_host == host)
+    };
     // An image or a form of such a page comes without an origin.
-    let from_elsewhere = headers
+    let is_cross_site = headers
         .get("sec-fetch-site")
         .is_some_and(|site| site == "cross-site");
-    if is_local(host) && !from_elsewhere && text(header::ORIGIN).is_none_or(own) {
+    if is_local(host) && !is_cross_site && text(header::ORIGIN).is_none_or(is_same_origin) {
         return Ok(());
     }
-    let why = "without a token, only programs of this machine may ask, by the name localhost or its address";
-    Err(Problem::new(StatusCode::FORBIDDEN, why))
+    let reason = "without a token, only programs of this machine may ask, by the name localhost or its address";
+    Err(Problem::new(StatusCode::FORBIDDEN, reason))
 }
 
 fn is_local(host: &str) -> bool {
@@ -233,7 +243,7 @@ fn is_local(host: &str) -> bool {
 }
 
 /// Whoever is on this machine may look at how the server does.
-const FOR_ALL: &str = "/metrics";
+const PUBLIC_PATH: &str = "/metrics";
 
 pub(super) async fn guard(
     State((auth, api)): State<(Arc<Auth>, Api)>,
@@ -241,17 +251,17 @@ pub(super) async fn guard(
     mut request: Request,
     next: Next,
 ) -> Response {
-    let let_in = auth.lets_in(request.headers()).and_then(|may| {
-        may.ask(&api, &request)?;
-        match matches!(*auth, Auth::ThisMachine) && peer.is_foreign() {
-            true if request.uri().path() == FOR_ALL => Ok(May::Look),
-            true => Err(Problem::new(StatusCode::FORBIDDEN, ANOTHERS)),
-            false => Ok(may),
+    let authorized = auth.authenticate(request.headers()).and_then(|access| {
+        access.authorize(&api, &request)?;
+        match matches!(*auth, Auth::LocalUser) && peer.is_foreign() {
+            true if request.uri().path() == PUBLIC_PATH => Ok(Access::ReadMetrics),
+            true => Err(Problem::new(StatusCode::FORBIDDEN, FOREIGN_USER_ERROR)),
+            false => Ok(access),
         }
     });
-    match let_in {
-        Ok(may) => {
-            request.extensions_mut().insert(may);
+    match authorized {
+        Ok(access) => {
+            request.extensions_mut().insert(access);
             next.run(request).await
         }
         Err(problem) => problem.into_response(),
@@ -262,18 +272,18 @@ pub(super) async fn guard(
 mod tests {
     use super::*;
 
-    fn asked(auth: &Auth, headers: &[(&'static str, &str)]) -> bool {
+    fn is_allowed(auth: &Auth, headers: &[(&'static str, &str)]) -> bool {
         let headers = headers.iter().map(|(name, value)| {
             (
                 name.parse().expect("a name"),
                 value.parse().expect("a value"),
             )
         });
-        auth.lets_in(&headers.collect()).is_ok()
+        auth.authenticate(&headers.collect()).is_ok()
     }
 
     #[test]
-    fn without_a_token_only_this_machine_may_ask() {
+    fn without_token_only_local_requests_are_allowed() {
         let here = "127.0.0.1:7370".parse().expect("an address");
         let auth = Auth::new(None, &"demo".into(), here).expect("it may serve");
         for host in [
@@ -282,9 +292,9 @@ mod tests {
             "localhost:7370",
             "[::1]:7370",
         ] {
-            assert!(asked(&auth, &[("host", host)]), "{host}");
+            assert!(is_allowed(&auth, &[("host", host)]), "{host}");
         }
-        assert!(asked(
+        assert!(is_allowed(
             &auth,
             &[
                 ("host", "localhost:7370"),
@@ -292,16 +302,16 @@ mod tests {
             ]
         ));
         // A page of another site, and a name that was made to lead here.
-        assert!(!asked(
+        assert!(!is_allowed(
             &auth,
             &[
                 ("host", "localhost:7370"),
                 ("origin", "https://example.com")
             ]
         ));
-        for (site, may) in [("cross-site", false), ("same-origin", true), ("none", true)] {
+        for (site, allowed) in [("cross-site", false), ("same-origin", true), ("none", true)] {
             let headers = [("host", "localhost:7370"), ("sec-fetch-site", site)];
-            assert_eq!(asked(&auth, &headers), may, "{site}");
+            assert_eq!(is_allowed(&auth, &headers), allowed, "{site}");
         }
         for host in [
             "example.com:7370",
@@ -309,7 +319,7 @@ mod tests {
             "",
             "127.0.0.1.example.com",
         ] {
-            assert!(!asked(&auth, &[("host", host)]), "{host}");
+            assert!(!is_allowed(&auth, &[("host", host)]), "{host}");
         }
         let everywhere = "0.0.0.0:7370".parse().expect("an address");
         assert!(matches!(
@@ -319,11 +329,11 @@ mod tests {
     }
 
     #[test]
-    fn with_a_token_whoever_has_it_may() {
+    fn with_token_only_the_exact_token_is_accepted() {
         let everywhere = "0.0.0.0:7370".parse().expect("an address");
         let auth =
             Auth::new(Some("secret".to_owned()), &"demo".into(), everywhere).expect("it may serve");
-        assert!(asked(
+        assert!(is_allowed(
             &auth,
             &[("authorization", "Bearer secret"), ("host", "example.com")]
         ));
@@ -334,9 +344,9 @@ mod tests {
             "secret",
             "Basic secret",
         ] {
-            assert!(!asked(&auth, &[("authorization", wrong)]), "{wrong}");
+            assert!(!is_allowed(&auth, &[("authorization", wrong)]), "{wrong}");
         }
-        assert!(!asked(&auth, &[("host", "localhost")]));
+        assert!(!is_allowed(&auth, &[("host", "localhost")]));
         for token in ["", "two words", "ü"] {
             let auth = Auth::new(Some(token.to_owned()), &"demo".into(), everywhere);
             assert!(matches!(auth, Err(ServeError::BadToken)), "{token}");

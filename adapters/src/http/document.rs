@@ -9,7 +9,7 @@ pub(super) async fn show() -> impl IntoResponse {
 }
 
 #[cfg(feature = "openapi")]
-pub(super) mod made {
+pub(super) mod generated {
     use super::super::*;
     use axum::http::StatusCode;
     use serde_json::{Value, json};

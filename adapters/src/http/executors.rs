@@ -2,8 +2,8 @@
 
 use super::{
     Api,
-    problem::{Said, done},
-    who::{Named, id, leaver},
+    executor_ref::{PathParam, id, issued_id},
+    problem::{StatusResult, no_content},
 };
 use crate::shell::Disruption;
 use axum::{
@@ -16,8 +16,8 @@ use std::{collections::BTreeMap, time::Duration};
 
 /// An executor has registered with the engine
 #[cfg_attr(feature = "openapi", utoipa::path(post, path = "/v1/executors/{id}/registered", params(("id" = String, Path,)), responses((status = 204))))]
-pub(super) async fn registered(State(api): State<Api>, path: Named) -> Said {
-    done(api.handle.registered(id(&api, path)?))
+pub(super) async fn registered(State(api): State<Api>, path: PathParam) -> StatusResult {
+    no_content(api.handle.registered(id(&api, path)?))
 }
 
 /// Says how dear an idle executor is.
@@ -34,34 +34,34 @@ pub(super) struct Idle {
 #[cfg_attr(feature = "openapi", utoipa::path(post, path = "/v1/executors/{id}/idle", params(("id" = String, Path,)), request_body = Idle, responses((status = 204))))]
 pub(super) async fn idle(
     State(api): State<Api>,
-    path: Named,
+    path: PathParam,
     idle: Result<Json<Idle>, JsonRejection>,
-) -> Said {
-    done(api.handle.idle(id(&api, path)?, idle?.0.keep))
+) -> StatusResult {
+    no_content(api.handle.idle(id(&api, path)?, idle?.0.keep))
 }
 
 /// An executor has work again
 #[cfg_attr(feature = "openapi", utoipa::path(post, path = "/v1/executors/{id}/busy", params(("id" = String, Path,)), responses((status = 204))))]
-pub(super) async fn busy(State(api): State<Api>, path: Named) -> Said {
-    done(api.handle.busy(id(&api, path)?))
+pub(super) async fn busy(State(api): State<Api>, path: PathParam) -> StatusResult {
+    no_content(api.handle.busy(id(&api, path)?))
 }
 
 /// An executor that was to drain has drained
 #[cfg_attr(feature = "openapi", utoipa::path(post, path = "/v1/executors/{id}/drained", params(("id" = String, Path,)), responses((status = 204))))]
-pub(super) async fn drained(State(api): State<Api>, path: Named) -> Said {
-    done(api.handle.drained(id(&api, path)?))
+pub(super) async fn drained(State(api): State<Api>, path: PathParam) -> StatusResult {
+    no_content(api.handle.drained(id(&api, path)?))
 }
 
 /// Let an executor go: drained, then deleted; no target changes
 #[cfg_attr(feature = "openapi", utoipa::path(post, path = "/v1/executors/{id}/release", params(("id" = String, Path,)), responses((status = 204))))]
-pub(super) async fn release(State(api): State<Api>, path: Named) -> Said {
-    done(api.handle.release([leaver(&api, path).await?]))
+pub(super) async fn release(State(api): State<Api>, path: PathParam) -> StatusResult {
+    no_content(api.handle.release([issued_id(&api, path).await?]))
 }
 
 /// Delete an executor now; no target changes
 #[cfg_attr(feature = "openapi", utoipa::path(post, path = "/v1/executors/{id}/kill", params(("id" = String, Path,)), responses((status = 204))))]
-pub(super) async fn kill(State(api): State<Api>, path: Named) -> Said {
-    done(api.handle.kill([leaver(&api, path).await?]))
+pub(super) async fn kill(State(api): State<Api>, path: PathParam) -> StatusResult {
+    no_content(api.handle.kill([issued_id(&api, path).await?]))
 }
 
 /// Why the engine gives an executor up, and when.
@@ -81,12 +81,12 @@ pub(super) struct Failed {
 #[cfg_attr(feature = "openapi", utoipa::path(post, path = "/v1/executors/{id}/failed", params(("id" = String, Path,)), request_body = Failed, responses((status = 204))))]
 pub(super) async fn failed(
     State(api): State<Api>,
-    path: Named,
+    path: PathParam,
     failed: Result<Json<Failed>, JsonRejection>,
-) -> Said {
+) -> StatusResult {
     let (executor, Json(failed)) = (id(&api, path)?, failed?);
     let reason = failed.reason.as_str();
-    done(match failed.within_ms.map(Duration::from_millis) {
+    no_content(match failed.within_ms.map(Duration::from_millis) {
         Some(within) => api.handle.failed_within(executor, reason, within),
         None => api.handle.failed(executor, reason),
     })
@@ -106,13 +106,13 @@ pub(super) struct Disrupted {
 #[cfg_attr(feature = "openapi", utoipa::path(post, path = "/v1/executors/{id}/disrupted", params(("id" = String, Path,)), request_body = Disrupted, responses((status = 204))))]
 pub(super) async fn disrupted(
     State(api): State<Api>,
-    path: Named,
+    path: PathParam,
     disrupted: Result<Json<Disrupted>, JsonRejection>,
-) -> Said {
+) -> StatusResult {
     let Json(disrupted) = disrupted?;
     let within = disrupted.within_ms.map(Duration::from_millis);
     let executor = id(&api, path)?;
-    done(api.handle.disrupted(executor, disrupted.reason, within))
+    no_content(api.handle.disrupted(executor, disrupted.reason, within))
 }
 
 /// Report numbers of an executor's own, by name: `memory` in bytes, `tasks` done so far, or what a roll's policy looks at
@@ -120,9 +120,9 @@ pub(super) async fn disrupted(
     responses((status = 204))))]
 pub(super) async fn metrics(
     State(api): State<Api>,
-    path: Named,
+    path: PathParam,
     values: Result<Json<BTreeMap<String, i64>>, JsonRejection>,
-) -> Said {
+) -> StatusResult {
     let id = id(&api, path)?;
     for (name, value) in values?.0 {
         api.handle.metric(id, name.as_str(), value)?;

@@ -2,7 +2,7 @@
 
 use super::{
     Api,
-    problem::{Problem, Said, done},
+    problem::{Problem, StatusResult, no_content},
 };
 use crate::status::FleetStatus;
 use axum::{
@@ -33,16 +33,16 @@ pub(super) struct Suspend {
     responses((status = 204), (status = 410, body = Problem, description = "The fleet has ended"))))]
 pub(super) async fn suspend(
     State(api): State<Api>,
-    wish: Result<Json<Suspend>, JsonRejection>,
-) -> Said {
-    done(api.handle.suspend(wish?.0.suspended))
+    request: Result<Json<Suspend>, JsonRejection>,
+) -> StatusResult {
+    no_content(api.handle.suspend(request?.0.suspended))
 }
 
 /// Create executors again, after too many failures have halted the fleet
 #[cfg_attr(feature = "openapi", utoipa::path(post, path = "/v1/fleet/resume",
     responses((status = 204), (status = 410, body = Problem, description = "The fleet has ended"))))]
-pub(super) async fn resume(State(api): State<Api>) -> Said {
-    done(api.handle.resume())
+pub(super) async fn resume(State(api): State<Api>) -> StatusResult {
+    no_content(api.handle.resume())
 }
 
 /// What becomes of the executors.
@@ -71,9 +71,9 @@ pub(super) struct End {
     responses((status = 204), (status = 410, body = Problem, description = "The fleet has ended"))))]
 pub(super) async fn shutdown(
     State(api): State<Api>,
-    end: Result<Json<End>, JsonRejection>,
-) -> Said {
-    done(api.handle.shutdown(match end?.0.executors {
+    request: Result<Json<End>, JsonRejection>,
+) -> StatusResult {
+    no_content(api.handle.shutdown(match request?.0.executors {
         How::Delete => Shutdown::Delete,
         How::Drain => Shutdown::Drain,
         How::Leave => Shutdown::Leave,
@@ -86,8 +86,8 @@ pub(super) async fn ready(State(api): State<Api>) -> Result<&'static str, Proble
     if snapshot.is_ok_and(|snapshot| snapshot.is_acting()) {
         return Ok("ok\n");
     }
-    let why = "it waits for the lease, or for its first listing, or has ended";
-    Err(Problem::new(StatusCode::SERVICE_UNAVAILABLE, why))
+    let reason = "it waits for the lease, or for its first listing, or has ended";
+    Err(Problem::new(StatusCode::SERVICE_UNAVAILABLE, reason))
 }
 
 /// Metrics, as Prometheus reads them

@@ -2,13 +2,13 @@
 
 use super::{
     Api,
+    executor_ref::{ExecutorRef, PathParam, ids},
     peer::Peer,
-    problem::{Problem, Said, done},
-    who::{Named, Who, ids},
+    problem::{Problem, StatusResult, no_content},
 };
 use crate::{
     file,
-    shell::{AddError, killed},
+    shell::{AddError, kill_requests},
 };
 use axum::{
     Json,
@@ -35,15 +35,15 @@ pub(super) struct Scale {
     /// These go: drained, then deleted. Each by its id, or its number.
     #[cfg_attr(feature = "openapi", schema(value_type = Vec<String>))]
     #[serde(default)]
-    release: Vec<Who>,
+    release: Vec<ExecutorRef>,
     /// These are deleted now.
     #[cfg_attr(feature = "openapi", schema(value_type = Vec<String>))]
     #[serde(default)]
-    kill: Vec<Who>,
+    kill: Vec<ExecutorRef>,
 }
 
-fn unprocessable(why: impl Into<String>) -> Problem {
-    Problem::new(StatusCode::UNPROCESSABLE_ENTITY, why)
+fn unprocessable(reason: impl Into<String>) -> Problem {
+    Problem::new(StatusCode::UNPROCESSABLE_ENTITY, reason)
 }
 
 /// Say what a group is to be: its target, who is to go, or all of it
@@ -52,40 +52,40 @@ fn unprocessable(why: impl Into<String>) -> Problem {
 pub(super) async fn set(
     State(api): State<Api>,
     ConnectInfo(peer): ConnectInfo<Peer>,
-    group: Named,
-    wish: Result<Json<Map<String, Value>>, JsonRejection>,
-) -> Said {
+    group: PathParam,
+    body: Result<Json<Map<String, Value>>, JsonRejection>,
+) -> StatusResult {
     let group = Group::from(group?.0);
-    let Json(mut wish) = wish?;
-    let take = |key: &str| Some((key.to_owned(), wish.remove(key)?));
-    let who: Map<_, _> = ["release", "kill"].into_iter().filter_map(take).collect();
-    let is_short = wish.keys().all(|key| key == "target");
-    if is_short && wish.is_empty() && who.is_empty() {
+    let Json(mut body) = body?;
+    let take = |key: &str| Some((key.to_owned(), body.remove(key)?));
+    let removal_keys: Map<_, _> = ["release", "kill"].into_iter().filter_map(take).collect();
+    let is_scale_only = body.keys().all(|key| key == "target");
+    if is_scale_only && body.is_empty() && removal_keys.is_empty() {
         return Err(unprocessable("target: this is missing, and must be given"));
     }
-    let read = |map: Map<String, Value>| {
-        let read = file::from_yaml::<Scale>(&Value::Object(map).to_string(), "");
-        read.map_err(|error| unprocessable(format!("{}: {}", error.field, error.what)))
+    let parse = |map: Map<String, Value>| {
+        let parsed = file::from_yaml::<Scale>(&Value::Object(map).to_string(), "");
+        parsed.map_err(|error| unprocessable(format!("{}: {}", error.field, error.what)))
     };
-    let Scale { release, kill, .. } = read(who)?;
-    let leavers = DesiredChange {
+    let Scale { release, kill, .. } = parse(removal_keys)?;
+    let removals = DesiredChange {
         release: ids(&api, release)?.into_iter().collect(),
-        kill: killed(ids(&api, kill)?),
+        kill: kill_requests(ids(&api, kill)?),
         ..DesiredChange::default()
     };
-    if is_short {
-        let is_given = !wish.is_empty();
-        let target = read(wish)?.target;
-        if is_given && target.is_none() {
+    if is_scale_only {
+        let has_target = !body.is_empty();
+        let target = parse(body)?.target;
+        if has_target && target.is_none() {
             return Err(unprocessable("target: null is no whole number"));
         }
-        return done(api.handle.scale_and(group, target, leavers));
+        return no_content(api.handle.scale_with_removals(group, target, removals));
     }
-    peer.must_be_ours(&api, "this decides what runs")?;
-    let keys = Value::Object(wish).to_string();
-    let spec = api.handle.read_group(&group, &keys);
+    peer.require_trusted(&api, "this decides what runs")?;
+    let keys = Value::Object(body).to_string();
+    let spec = api.handle.parse_group(&group, &keys);
     let spec = spec.map_err(unprocessable)?;
-    done(api.handle.set_group_and(group, spec, leavers))
+    no_content(api.handle.set_group_with_removals(group, spec, removals))
 }
 
 impl From<AddError> for Problem {
@@ -100,13 +100,13 @@ impl From<AddError> for Problem {
 /// Take a group out of the fleet: its executors are released
 #[cfg_attr(feature = "openapi", utoipa::path(delete, path = "/v1/groups/{group}", tag = "fleet", params(("group" = String, Path,)),
     responses((status = 204), (status = 410, body = Problem, description = "The fleet has ended"))))]
-pub(super) async fn remove(State(api): State<Api>, group: Named) -> Said {
-    done(api.handle.remove_group(group?.0.as_str()))
+pub(super) async fn remove(State(api): State<Api>, group: PathParam) -> StatusResult {
+    no_content(api.handle.remove_group(group?.0.as_str()))
 }
 
 /// Replace all executors of a group by new ones, one after another
 #[cfg_attr(feature = "openapi", utoipa::path(post, path = "/v1/groups/{group}/roll", tag = "fleet", params(("group" = String, Path,)),
     responses((status = 204), (status = 404, body = Problem, description = "There is no such group"))))]
-pub(super) async fn roll(State(api): State<Api>, group: Named) -> Said {
-    done(api.handle.roll(group?.0.as_str()))
+pub(super) async fn roll(State(api): State<Api>, group: PathParam) -> StatusResult {
+    no_content(api.handle.roll(group?.0.as_str()))
 }

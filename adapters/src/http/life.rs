@@ -1,6 +1,6 @@
 //! The executors: all that are there, and all that is known of one.
 
-use super::{Api, past, peer::Peer, problem::Problem, who};
+use super::{Api, executor_ref, past, peer::Peer, problem::Problem};
 use crate::{
     json::variant_name,
     page::{End, Page},
@@ -57,9 +57,9 @@ struct Happening {
 pub(super) async fn one(
     State(api): State<Api>,
     ConnectInfo(peer): ConnectInfo<Peer>,
-    path: who::Named,
+    path: executor_ref::PathParam,
 ) -> Result<Json<Life>, Problem> {
-    let id = who::id(&api, path)?;
+    let id = executor_ref::id(&api, path)?;
     let now = Instant::now();
     let snapshot = api.handle.snapshot().await?;
     let executor = snapshot.executor(id);
@@ -70,8 +70,8 @@ pub(super) async fn one(
     let name = id.to_string();
     let lane = page.as_ref().ok().and_then(|page| {
         let mut lanes = page.lanes.iter().enumerate();
-        let (which, lane) = lanes.find(|(_, lane)| lane.id == name)?;
-        Some((page, which, lane))
+        let (lane_index, lane) = lanes.find(|(_, lane)| lane.id == name)?;
+        Some((page, lane_index, lane))
     });
     let group = match (&executor, lane) {
         (Some(executor), _) => executor.group().to_string(),
@@ -83,7 +83,7 @@ pub(super) async fn one(
         }
     };
     let class = executor.as_ref().and_then(|executor| executor.class());
-    let log = match peer.is_ours(&api) {
+    let log = match peer.is_trusted(&api) {
         true => api.handle.log_tail(id).await,
         false => None,
     };
@@ -97,7 +97,7 @@ pub(super) async fn one(
         memory: executor.and_then(|executor| executor.memory().or(executor.grant().memory)),
         disk_percent: executor.and_then(|executor| executor.grant().disk),
         node: lane.and_then(|(_, _, lane)| Some(lane.node.as_ref()?.to_string())),
-        life: lane.map_or_else(Vec::new, |(page, which, _)| happenings(page, which)),
+        life: lane.map_or_else(Vec::new, |(page, lane_index, _)| history(page, lane_index)),
         end: lane.and_then(|(_, _, lane)| lane.end.clone()),
         waits: api.handle.waits_for(id),
         log,
@@ -105,29 +105,32 @@ pub(super) async fn one(
 }
 
 /// An executor's marks, and between them what it became.
-fn happenings(page: &Page, which: usize) -> Vec<Happening> {
-    let marks = page.marks.iter().filter(|mark| mark.lane == Some(which));
-    let happened = |at: Time, says: &str, rule| Happening {
+fn history(page: &Page, lane_index: usize) -> Vec<Happening> {
+    let marks = page
+        .marks
+        .iter()
+        .filter(|mark| mark.lane == Some(lane_index));
+    let event = |at: Time, message: &str, rule| Happening {
         at: at.0,
-        says: says.to_owned(),
+        says: message.to_owned(),
         rule,
     };
-    let marks = marks.map(|mark| happened(mark.at, &mark.says, mark.rule));
-    let mut all: Vec<Happening> = marks.collect();
+    let marks = marks.map(|mark| event(mark.at, &mark.says, mark.rule));
+    let mut events: Vec<Happening> = marks.collect();
     let (mut class, mut registered) = ("", false);
-    for change in &page.lanes[which].changes {
-        let mut becomes = |says: &str| all.push(happened(change.at, says, None));
+    for change in &page.lanes[lane_index].changes {
+        let mut push_change = |message: &str| events.push(event(change.at, message, None));
         let state = change.state;
         if state.class() != class {
-            becomes(state.class());
+            push_change(state.class());
         }
         if state.is_registered() && !registered {
-            becomes("registered");
+            push_change("registered");
         }
         (class, registered) = (state.class(), state.is_registered());
     }
-    all.sort_by_key(|happening| happening.at);
-    all
+    events.sort_by_key(|event| event.at);
+    events
 }
 
 /// An executor that is not gone.
@@ -166,7 +169,7 @@ pub(super) struct Executors {
 pub(super) async fn all(State(api): State<Api>) -> Result<Json<Executors>, Problem> {
     let snapshot = api.handle.snapshot().await?;
     let now = api.handle.now();
-    let there = snapshot.executors().filter_map(|(id, executor)| {
+    let listed = snapshot.executors().filter_map(|(id, executor)| {
         Some(Executor {
             id: id.to_string(),
             number: api.handle.number_to_tell(id),
@@ -176,11 +179,11 @@ pub(super) async fn all(State(api): State<Api>) -> Result<Json<Executors>, Probl
             registered: executor.is_registered(),
             counting: executor.counts(),
             leaves_by: executor.leaves_by().map(Why::rule),
-            hired_by: api.desk.read(|pool| Some(pool.hirer(id)?.to_string())),
+            hired_by: api.pool.read(|pool| Some(pool.hirer(id)?.to_string())),
         })
     });
     Ok(Json(Executors {
         now: now.0,
-        executors: there.collect(),
+        executors: listed.collect(),
     }))
 }

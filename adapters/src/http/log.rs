@@ -1,6 +1,6 @@
 //! What an executor writes, as plain text. Of one whose pod is gone, what was told with its end.
 
-use super::{Api, notices::Board, peer::Peer, problem::Problem, who};
+use super::{Api, executor_ref, notices::NoticeBuffer, peer::Peer, problem::Problem};
 use crate::port::{LogError, LogText, LogWish};
 use axum::{
     body::Body,
@@ -18,9 +18,9 @@ use std::{sync::Arc, time::Duration};
 use tokio::time::sleep;
 
 /// Says what is to be known of the text, where it is not the whole log.
-const NOTE: &str = "evenkeel-note";
+const NOTE_HEADER: &str = "evenkeel-note";
 /// When nothing more comes for so long of an executor that is lost, that is its log's end: a node that is dead does not tell it.
-const LAST_WORDS: Duration = Duration::from_secs(10);
+const LOST_LOG_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// What an executor writes, as plain text
 ///
@@ -36,77 +36,81 @@ const LAST_WORDS: Duration = Duration::from_secs(10);
 pub(super) async fn read(
     State(api): State<Api>,
     ConnectInfo(peer): ConnectInfo<Peer>,
-    path: who::Named,
+    path: executor_ref::PathParam,
     RawQuery(query): RawQuery,
 ) -> Result<Response, Problem> {
-    peer.must_be_ours(&api, "this tells all that an executor has written")?;
-    let id = who::id(&api, path)?;
-    let wish = wish(query.as_deref().unwrap_or_default())?;
-    let mut log = api.handle.log(id, wish).await;
+    peer.require_trusted(&api, "this tells all that an executor has written")?;
+    let id = executor_ref::id(&api, path)?;
+    let options = parse_query(query.as_deref().unwrap_or_default())?;
+    let mut log = api.handle.log(id, options).await;
     let mut note = None;
     if let Err(error @ LogError::NotFollowed) = &log {
         note = Some(format!("{error}; these are its last lines so far"));
         let follow = false;
-        log = api.handle.log(id, LogWish { follow, ..wish }).await;
+        log = api.handle.log(id, LogWish { follow, ..options }).await;
     }
     let text = match log {
-        Ok(text) if wish.follow => to_its_end(text, &api.board, id),
+        Ok(text) if options.follow => follow_until_end(text, &api.notices, id),
         Ok(text) => text,
         Err(error) => {
-            let (text, why) = instead(&api, id, error).await?;
-            note = Some(why);
+            let (text, reason) = fallback_text(&api, id, error).await?;
+            note = Some(reason);
             stream::iter([Ok(text.into_bytes())]).boxed()
         }
     };
     // Who hears nothing for long is still there, and so is who reads slowly.
-    let patient = peer.patience.begin();
-    let mut answer = plain(text.inspect(move |_| _ = &patient).boxed());
+    let stream_guard = peer.long_streams.begin();
+    let mut response = plain_text_response(text.inspect(move |_| _ = &stream_guard).boxed());
     // Whatever a server says, a header is one line of ASCII.
-    let ascii = |note: String| note.replace(|it: char| !(it == ' ' || it.is_ascii_graphic()), "?");
+    let ascii = |note: String| note.replace(|c: char| !(c == ' ' || c.is_ascii_graphic()), "?");
     if let Some(Ok(note)) = note.map(|note| HeaderValue::try_from(ascii(note))) {
-        answer.headers_mut().insert(NOTE, note);
+        response.headers_mut().insert(NOTE_HEADER, note);
     }
-    Ok(answer)
+    Ok(response)
 }
 
 /// What is still written, until there is no more to come.
-fn to_its_end(text: LogText, board: &Arc<Board>, id: ExecutorId) -> LogText {
-    let lost = board.lost(id).boxed().shared();
+fn follow_until_end(text: LogText, notices: &Arc<NoticeBuffer>, id: ExecutorId) -> LogText {
+    let lost = notices.wait_until_lost(id).boxed().shared();
     let text = stream::unfold((text, lost), |(mut text, lost)| async move {
-        let piece = tokio::select! {
+        let chunk = tokio::select! {
             biased;
-            piece = text.next() => piece?,
-            () = async { lost.clone().await; sleep(LAST_WORDS).await } => return None,
+            chunk = text.next() => chunk?,
+            () = async { lost.clone().await; sleep(LOST_LOG_TIMEOUT).await } => return None,
         };
-        Some((piece, (text, lost)))
+        Some((chunk, (text, lost)))
     });
-    text.take_until(board.closed()).boxed()
+    text.take_until(notices.closed()).boxed()
 }
 
-fn plain(text: LogText) -> Response {
-    let kind = [
+fn plain_text_response(text: LogText) -> Response {
+    let headers = [
         (header::CONTENT_TYPE, "text/plain; charset=utf-8"),
         // Whatever is in it, no browser takes it for a page.
         (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
     ];
-    (kind, Body::from_stream(text)).into_response()
+    (headers, Body::from_stream(text)).into_response()
 }
 
 /// What there is to say where the cluster has no log of it, and why.
-async fn instead(api: &Api, id: ExecutorId, error: LogError) -> Result<(String, String), Problem> {
+async fn fallback_text(
+    api: &Api,
+    id: ExecutorId,
+    error: LogError,
+) -> Result<(String, String), Problem> {
     if let LogError::Failed(_) = error {
         return Err(Problem::new(StatusCode::BAD_GATEWAY, error.to_string()));
     }
-    if let Some(end) = api.board.end_of(id) {
-        let words = end["evidence"]["message"].as_str().unwrap_or_default();
-        if !words.is_empty() {
+    if let Some(end) = api.notices.lost_notice(id) {
+        let message = end["evidence"]["message"].as_str().unwrap_or_default();
+        if !message.is_empty() {
             let note = format!("it has ended: {error}; this was told with its end");
-            let mut words = words.trim_end().to_owned();
+            let mut message = message.trim_end().to_owned();
             if end["cause"]["create_rejected"].is_object() {
                 // These are a server's, and no command to a terminal.
-                words = words.replace(|c: char| c.is_control() && c != '\n' && c != '\t', " ");
+                message = message.replace(|c: char| c.is_control() && c != '\n' && c != '\t', " ");
             }
-            return Ok((format!("{words}\n"), note));
+            return Ok((format!("{message}\n"), note));
         }
         let cause = match &end["cause"] {
             Value::Object(cause) => cause.keys().next().cloned(),
@@ -131,19 +135,19 @@ async fn instead(api: &Api, id: ExecutorId, error: LogError) -> Result<(String, 
 }
 
 /// What a query asks for.
-fn wish(query: &str) -> Result<LogWish, Problem> {
-    let mut wish = LogWish::default();
+fn parse_query(query: &str) -> Result<LogWish, Problem> {
+    let mut options = LogWish::default();
     for part in query.split('&').filter(|part| !part.is_empty()) {
         let (name, value) = part.split_once('=').unwrap_or((part, "true"));
-        let understood = match name {
-            "follow" => value.parse().map(|follow| wish.follow = follow).is_ok(),
-            "tail" => value.parse().map(|tail| wish.tail = Some(tail)).is_ok(),
+        let is_valid = match name {
+            "follow" => value.parse().map(|follow| options.follow = follow).is_ok(),
+            "tail" => value.parse().map(|tail| options.tail = Some(tail)).is_ok(),
             _ => false,
         };
-        if !understood {
-            let why = format!("{part:?} is neither follow=true nor tail=NUMBER");
-            return Err(Problem::new(StatusCode::BAD_REQUEST, why));
+        if !is_valid {
+            let reason = format!("{part:?} is neither follow=true nor tail=NUMBER");
+            return Err(Problem::new(StatusCode::BAD_REQUEST, reason));
         }
     }
-    Ok(wish)
+    Ok(options)
 }

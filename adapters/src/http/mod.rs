@@ -19,14 +19,15 @@
 //! ```
 
 mod auth;
+mod connections;
 mod dashboard;
 mod document;
+mod executor_ref;
 mod executors;
 mod fleet;
 mod groups;
-mod guests;
 mod life;
-mod load;
+mod limits;
 mod log;
 mod notices;
 mod past;
@@ -34,16 +35,15 @@ mod peer;
 mod pool;
 mod problem;
 mod reports;
-mod seats;
-mod who;
+mod slots;
 
 /// For the test that holds the file to it.
 #[cfg(feature = "openapi")]
 #[doc(hidden)]
-pub use document::made::document as openapi;
+pub use document::generated::document as openapi;
 
 pub use auth::PoolUser;
-pub(crate) use auth::is_same;
+pub(crate) use auth::constant_time_eq;
 
 use crate::{Event, Handle};
 use auth::Auth;
@@ -55,8 +55,8 @@ use axum::{
     routing::{get, post, put},
     serve::{IncomingStream, Listener},
 };
-use guests::Guests;
-use notices::Board;
+use connections::LimitedListener;
+use notices::NoticeBuffer;
 use peer::Peer;
 use problem::Problem;
 use std::{fmt, future::pending, io, net::SocketAddr, sync::Arc, time::Duration};
@@ -70,12 +70,12 @@ use tokio::{
 };
 
 /// How long clients are waited for at the end.
-const FAREWELL: Duration = Duration::from_secs(1);
+const SHUTDOWN_GRACE: Duration = Duration::from_secs(1);
 /// The most that a request may say, in bytes: some of it is kept.
-const LONGEST: usize = 1 << 14;
+const MAX_BODY_BYTES: usize = 1 << 14;
 
 /// The same for what may be about many executors, or hold a pod's template: no pod is larger.
-const LONGEST_WISH: usize = 3 << 19;
+const MAX_LARGE_BODY_BYTES: usize = 3 << 19;
 
 /// What gives the text for `/metrics`.
 type Metrics = Arc<dyn Fn() -> String + Send + Sync>;
@@ -132,13 +132,13 @@ pub struct Server {
 #[derive(Clone)]
 struct Api {
     handle: Handle,
-    board: Arc<Board>,
-    desk: Arc<pool::Desk>,
+    notices: Arc<NoticeBuffer>,
+    pool: Arc<pool::PoolService>,
     metrics: Option<Metrics>,
     /// Whoever asks has shown the token.
-    has_token: bool,
-    newest: past::Newest,
-    load: load::Load,
+    trusts_clients: bool,
+    page_cache: past::PageCache,
+    limits: limits::Limits,
 }
 
 impl fmt::Debug for Api {
@@ -159,11 +159,11 @@ impl Server {
         handle: Handle,
         options: Options,
     ) -> Result<Self, ServeError> {
-        let at = listener.local_addr()?;
-        let auth = Arc::new(Auth::new(options.token, handle.fleet(), at)?);
-        let mut server = Self::new(handle, Board::new(false), options.metrics);
+        let address = listener.local_addr()?;
+        let auth = Arc::new(Auth::new(options.token, handle.fleet(), address)?);
+        let mut server = Self::new(handle, NoticeBuffer::new(false), options.metrics);
         server.auth = Some(auth.clone());
-        server.open(listener, auth, pending());
+        server.spawn_listener(listener, auth, pending());
         Ok(server)
     }
 
@@ -172,7 +172,7 @@ impl Server {
     #[cfg(unix)]
     #[must_use]
     pub fn start_local(listener: UnixListener, handle: Handle, options: Options) -> Self {
-        let mut server = Self::new(handle, Board::new(true), options.metrics);
+        let mut server = Self::new(handle, NoticeBuffer::new(true), options.metrics);
         server.add_local(listener);
         server
     }
@@ -180,14 +180,14 @@ impl Server {
     /// Serves on such a socket, too.
     #[cfg(unix)]
     pub fn add_local(&mut self, listener: UnixListener) {
-        let (stays, left) = oneshot::channel();
-        self.local.push(stays);
-        let left = async {
-            let _ = left.await;
+        let (keep_open, removed) = oneshot::channel();
+        self.local.push(keep_open);
+        let removed = async {
+            let _ = removed.await;
             // Who came just before is still let in.
-            sleep(FAREWELL).await;
+            sleep(SHUTDOWN_GRACE).await;
         };
-        self.open(listener, Arc::new(Auth::File), left);
+        self.spawn_listener(listener, Arc::new(Auth::UnixSocket), removed);
     }
 
     /// Serves on such a socket in place of the one that came last, whose file is gone. What was begun there is brought to its end.
@@ -197,19 +197,19 @@ impl Server {
         self.add_local(listener);
     }
 
-    fn new(handle: Handle, board: Board, metrics: Option<Metrics>) -> Self {
-        let (desk, hires) = pool::Desk::new(handle.clone());
+    fn new(handle: Handle, notices: NoticeBuffer, metrics: Option<Metrics>) -> Self {
+        let (pool, hires) = pool::PoolService::new(handle.clone());
         Self {
             auth: None,
             hires,
             api: Api {
                 handle,
-                desk,
-                board: Arc::new(board),
+                pool,
+                notices: Arc::new(notices),
                 metrics,
-                has_token: false,
-                newest: past::Newest::default(),
-                load: load::Load::default(),
+                trusts_clients: false,
+                page_cache: past::PageCache::default(),
+                limits: limits::Limits::default(),
             },
             stop: watch::Sender::new(false),
             tasks: JoinSet::new(),
@@ -219,38 +219,42 @@ impl Server {
     }
 
     /// Serves there until it is left.
-    fn open<L>(
+    fn spawn_listener<L>(
         &mut self,
         listener: L,
         auth: Arc<Auth>,
-        left: impl Future<Output = ()> + Send + 'static,
+        removed: impl Future<Output = ()> + Send + 'static,
     ) where
         L: Listener<Addr: fmt::Debug>,
-        Peer: for<'a> Connected<IncomingStream<'a, Guests<L>>>,
+        Peer: for<'a> Connected<IncomingStream<'a, LimitedListener<L>>>,
     {
         let api = Api {
-            has_token: auth.is_for_users(),
+            trusts_clients: auth.trusts_clients(),
             ..self.api.clone()
         };
         let mut stopped = self.stop.subscribe();
         let router = router(api, auth).into_make_service_with_connect_info::<Peer>();
-        let serve = axum::serve(Guests::new(listener), router).with_graceful_shutdown(async move {
-            tokio::select! {
-                // An error says that the server was dropped.
-                _ = stopped.wait_for(|stop| *stop) => {}
-                () = left => {}
-            }
-        });
+        let serve = axum::serve(LimitedListener::new(listener), router).with_graceful_shutdown(
+            async move {
+                tokio::select! {
+                    // An error says that the server was dropped.
+                    _ = stopped.wait_for(|stop| *stop) => {}
+                    () = removed => {}
+                }
+            },
+        );
         self.tasks.spawn(serve.into_future());
     }
 
     /// Passes on what happened to the fleet.
     pub fn tell(&self, event: &Event) {
-        let Api { handle, board, .. } = &self.api;
+        let Api {
+            handle, notices, ..
+        } = &self.api;
         let number = |executor| handle.number_to_tell(executor);
-        board.tell(event, handle.now(), number);
+        notices.publish(event, handle.now(), number);
         if let Event::Notice(notice) = event {
-            self.api.desk.hear(notice);
+            self.api.pool.on_notice(notice);
         }
     }
 
@@ -258,7 +262,7 @@ impl Server {
     /// no effect on a server without a [token](Options::token).
     pub fn set_users(&self, users: Vec<PoolUser>) {
         if let Some(auth) = &self.auth {
-            auth.admit(users);
+            auth.set_users(users);
         }
     }
 
@@ -269,10 +273,10 @@ impl Server {
 
     /// Ends, when those who listen have heard everything, or after a second.
     pub async fn close(mut self) {
-        self.api.board.close();
+        self.api.notices.close();
         self.stop.send_replace(true);
         let all = async { while self.tasks.join_next().await.is_some() {} };
-        let _ = tokio::time::timeout(FAREWELL, all).await;
+        let _ = tokio::time::timeout(SHUTDOWN_GRACE, all).await;
     }
 }
 
@@ -288,14 +292,14 @@ fn router(api: Api, auth: Arc<Auth>) -> Router {
             "/v1/groups/{group}",
             put(groups::set)
                 .delete(groups::remove)
-                .layer(DefaultBodyLimit::max(LONGEST_WISH)),
+                .layer(DefaultBodyLimit::max(MAX_LARGE_BODY_BYTES)),
         )
         .route("/v1/groups/{group}/roll", post(groups::roll))
         .route(
             "/v1/executors",
             get(life::all)
                 .post(reports::all)
-                .layer(DefaultBodyLimit::max(LONGEST_WISH)),
+                .layer(DefaultBodyLimit::max(MAX_LARGE_BODY_BYTES)),
         )
         .route("/v1/executors/{id}", get(life::one))
         .route("/v1/executors/{id}/log", get(log::read))
@@ -311,13 +315,13 @@ fn router(api: Api, auth: Arc<Auth>) -> Router {
         .route("/v1/executors/{id}/standby", post(pool::standby))
         .route(
             "/v1/hires",
-            post(pool::hire).layer(DefaultBodyLimit::max(pool::LONGEST_HIRE)),
+            post(pool::hire).layer(DefaultBodyLimit::max(pool::MAX_HIRE_BYTES)),
         )
         .route("/v1/notices", get(notices::listen))
         .route("/v1/flight", get(past::download))
         .route("/v1/past", get(past::show))
-        .layer(DefaultBodyLimit::max(LONGEST))
-        .layer(middleware::from_fn_with_state(api.clone(), load::carry))
+        .layer(DefaultBodyLimit::max(MAX_BODY_BYTES))
+        .layer(middleware::from_fn_with_state(api.clone(), limits::enforce))
         .layer(middleware::from_fn_with_state(
             (auth, api.clone()),
             auth::guard,
@@ -329,13 +333,15 @@ fn router(api: Api, auth: Arc<Auth>) -> Router {
         .fallback(async || {
             Problem::not_found("there is nothing here; /openapi.json says what there is")
         })
-        .method_not_allowed_fallback(async || Problem::wrong_method())
+        .method_not_allowed_fallback(async || Problem::method_not_allowed())
         .layer(middleware::from_fn(
             async |ConnectInfo(peer): ConnectInfo<Peer>, request: Request, next: Next| {
-                peer.seat.asks();
+                peer.slot.mark_requested();
                 let mut response = next.run(request).await;
-                let never = HeaderValue::from_static("no-store");
-                response.headers_mut().insert(header::CACHE_CONTROL, never);
+                let no_store = HeaderValue::from_static("no-store");
+                response
+                    .headers_mut()
+                    .insert(header::CACHE_CONTROL, no_store);
                 response
             },
         ))

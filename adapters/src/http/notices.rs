@@ -25,28 +25,28 @@ use std::{
 use tokio::sync::watch;
 
 /// So many are kept for those who come back.
-const KEPT: usize = 10_000;
+const MAX_NOTICES: usize = 10_000;
 /// The same where only programs of our own user ask.
-const KEPT_LOCALLY: usize = 1_000;
+const MAX_LOCAL_NOTICES: usize = 1_000;
 
 /// The same as JSON, all together, in bytes: they may hold what servers and executors said.
-const LONGEST: usize = 16 << 20;
+const MAX_BUFFER_BYTES: usize = 16 << 20;
 
 /// The newest notices, each with its number.
 #[derive(Debug, Default)]
-struct Newest {
+struct RecentNotices {
     notices: VecDeque<(u64, Arc<Value>)>,
     bytes: usize,
 }
 
-impl Newest {
+impl RecentNotices {
     /// Keeps so many at most, of so many bytes. The number that it has now.
-    fn push(&mut self, notice: Value, most: usize, longest: usize) -> u64 {
+    fn push(&mut self, notice: Value, max_count: usize, max_bytes: usize) -> u64 {
         let number = self.last() + 1;
         self.bytes += notice.to_string().len();
         self.notices.push_back((number, Arc::new(notice)));
         // The newest one is always kept.
-        while self.notices.len() > most || (self.bytes > longest && self.notices.len() > 1) {
+        while self.notices.len() > max_count || (self.bytes > max_bytes && self.notices.len() > 1) {
             let oldest = self.notices.pop_front();
             self.bytes -= oldest.map_or(0, |(_, notice)| notice.to_string().len());
         }
@@ -61,38 +61,47 @@ impl Newest {
 
 /// The notices that were given so far.
 #[derive(Debug)]
-pub(super) struct Board {
+pub(super) struct NoticeBuffer {
     /// When this began, in milliseconds: another server has another.
-    life: u128,
-    newest: Mutex<Newest>,
-    most: usize,
+    epoch: u128,
+    recent: Mutex<RecentNotices>,
+    max_count: usize,
     /// The number of the last one; None: nothing more will come.
     last: watch::Sender<Option<u64>>,
 }
 
-impl Board {
+impl NoticeBuffer {
     /// One that keeps fewer where only programs of our own user ask.
     pub(super) fn new(local: bool) -> Self {
         let since = SystemTime::now().duration_since(UNIX_EPOCH);
         Self {
-            life: since.unwrap_or_default().as_millis(),
-            newest: Mutex::default(),
-            most: if local { KEPT_LOCALLY } else { KEPT },
+            epoch: since.unwrap_or_default().as_millis(),
+            recent: Mutex::default(),
+            max_count: if local {
+                MAX_LOCAL_NOTICES
+            } else {
+                MAX_NOTICES
+            },
             last: watch::Sender::new(Some(0)),
         }
     }
 
-    pub(super) fn tell(&self, event: &Event, at: Time, number: impl Fn(ExecutorId) -> Option<u32>) {
+    pub(super) fn publish(
+        &self,
+        event: &Event,
+        at: Time,
+        number: impl Fn(ExecutorId) -> Option<u32>,
+    ) {
         let mut notice = match event {
             Event::Notice(notice) => to_json::numbered_notice(notice, number),
-            Event::Trouble(trouble) => {
-                json!({"notice": "trouble", "trouble": trouble.to_string()})
+            Event::Trouble(warning) => {
+                json!({"notice": "trouble", "trouble": warning.to_string()})
             }
             Event::Action { .. } | Event::Answer { .. } => return,
         };
         notice["at"] = at.0.into();
-        let mut newest = lock(&self.newest);
-        let number = newest.push(notice, self.most, LONGEST);
+        let mut recent = lock(&self.recent);
+        let number = recent.push(notice, self.max_count, MAX_BUFFER_BYTES);
         self.last.send_if_modified(|last| {
             let open = last.is_some();
             *last = last.map(|_| number);
@@ -113,40 +122,40 @@ impl Board {
     }
 
     /// How that executor was lost, where that is kept.
-    pub(super) fn end_of(&self, executor: ExecutorId) -> Option<Arc<Value>> {
-        self.end_after(0, executor)
+    pub(super) fn lost_notice(&self, executor: ExecutorId) -> Option<Arc<Value>> {
+        self.lost_notice_after(0, executor)
     }
 
     /// The same, where it was told after that number.
-    fn end_after(&self, heard: u64, executor: ExecutorId) -> Option<Arc<Value>> {
+    fn lost_notice_after(&self, cursor: u64, executor: ExecutorId) -> Option<Arc<Value>> {
         let id = executor.to_string();
-        let newest = lock(&self.newest);
-        let lost = newest
+        let recent = lock(&self.recent);
+        let lost = recent
             .notices
             .iter()
             .rev()
-            .take_while(|(at, _)| *at > heard);
+            .take_while(|(number, _)| *number > cursor);
         let mut lost = lost.map(|(_, notice)| notice);
-        let of_it = lost.find(|it| it["notice"] == "lost" && it["executor"] == *id);
-        of_it.cloned()
+        let found = lost.find(|notice| notice["notice"] == "lost" && notice["executor"] == *id);
+        found.cloned()
     }
 
     /// Comes back when it is told that this executor was lost, or was told before; and when this is closed.
-    pub(super) fn lost(
+    pub(super) fn wait_until_lost(
         self: &Arc<Self>,
         executor: ExecutorId,
     ) -> impl Future<Output = ()> + Send + 'static {
-        let (board, mut last) = (Arc::clone(self), self.last.subscribe());
+        let (buffer, mut last) = (Arc::clone(self), self.last.subscribe());
         async move {
-            let mut heard = 0;
+            let mut cursor = 0;
             loop {
                 let Some(newest) = *last.borrow_and_update() else {
                     return;
                 };
-                if board.end_after(heard, executor).is_some() {
+                if buffer.lost_notice_after(cursor, executor).is_some() {
                     return;
                 }
-                heard = newest;
+                cursor = newest;
                 if last.changed().await.is_err() {
                     return;
                 }
@@ -155,27 +164,27 @@ impl Board {
     }
 
     /// The first one after that number.
-    fn after(&self, heard: u64) -> Option<(u64, Arc<Value>)> {
-        let newest = lock(&self.newest);
-        let notices = &newest.notices;
-        let place = notices.partition_point(|(number, _)| *number <= heard);
-        notices.get(place).cloned()
+    fn after(&self, cursor: u64) -> Option<(u64, Arc<Value>)> {
+        let recent = lock(&self.recent);
+        let notices = &recent.notices;
+        let index = notices.partition_point(|(number, _)| *number <= cursor);
+        notices.get(index).cloned()
     }
 
     /// The number in the id of a notice of this life that was given; None where it is another's.
-    fn number(&self, id: &str) -> Option<u64> {
-        let (life, number) = id.split_once('-')?;
+    fn parse_id(&self, id: &str) -> Option<u64> {
+        let (epoch, number) = id.split_once('-')?;
         let number = number.parse().ok()?;
-        (life.parse() == Ok(self.life) && number <= self.given()).then_some(number)
+        (epoch.parse() == Ok(self.epoch) && number <= self.last_number()).then_some(number)
     }
 
     /// The number of the newest one; 0: there was none yet.
-    fn given(&self) -> u64 {
-        lock(&self.newest).last()
+    fn last_number(&self) -> u64 {
+        lock(&self.recent).last()
     }
 
     fn id(&self, number: u64) -> String {
-        format!("{}-{number}", self.life)
+        format!("{}-{number}", self.epoch)
     }
 
     fn event(&self, number: u64, notice: &Value) -> sse::Event {
@@ -188,34 +197,34 @@ impl Board {
 }
 
 /// One who listens.
-struct Listener {
-    board: Arc<Board>,
+struct Subscriber {
+    buffer: Arc<NoticeBuffer>,
     last: watch::Receiver<Option<u64>>,
-    heard: u64,
+    cursor: u64,
     /// Some were given that this one can't hear any more.
     missed: bool,
 }
 
-impl Listener {
+impl Subscriber {
     async fn next(mut self) -> Option<(Result<sse::Event, Infallible>, Self)> {
         loop {
             let open = self.last.borrow_and_update().is_some();
-            let next = self.board.after(self.heard);
-            let number = next.as_ref().map_or(self.heard + 1, |(number, _)| *number);
+            let next = self.buffer.after(self.cursor);
+            let number = next.as_ref().map_or(self.cursor + 1, |(number, _)| *number);
             let notice = match next {
-                _ if self.missed || number > self.heard + 1 => {
+                _ if self.missed || number > self.cursor + 1 => {
                     self.missed = false;
-                    self.heard = number - 1;
+                    self.cursor = number - 1;
                     Arc::new(json!({"notice": "missed"}))
                 }
                 Some((_, notice)) => {
-                    self.heard = number;
+                    self.cursor = number;
                     notice
                 }
                 None if !open || self.last.changed().await.is_err() => return None,
                 None => continue,
             };
-            let event = self.board.event(self.heard, &notice);
+            let event = self.buffer.event(self.cursor, &notice);
             return Some((Ok(event), self));
         }
     }
@@ -235,26 +244,26 @@ pub(super) async fn listen(
     State(api): State<Api>,
     headers: HeaderMap,
 ) -> Result<impl IntoResponse, Problem> {
-    let last = api.board.last.subscribe();
+    let last = api.notices.last.subscribe();
     let id = headers.get("last-event-id").map(HeaderValue::to_str);
     let id = id.transpose().map_err(|_| {
-        let why = "Last-Event-ID is to be the id of a notice, or 0";
-        Problem::new(StatusCode::BAD_REQUEST, why)
+        let reason = "Last-Event-ID is to be the id of a notice, or 0";
+        Problem::new(StatusCode::BAD_REQUEST, reason)
     })?;
-    let newest = api.board.given();
-    let heard = match id {
+    let newest = api.notices.last_number();
+    let cursor = match id {
         None => Some(newest),
         Some("0") => Some(0),
-        Some(id) => api.board.number(id),
+        Some(id) => api.notices.parse_id(id),
     };
-    let newest = [("last-event-id", api.board.id(newest))];
-    let listener = Listener {
-        board: api.board,
+    let newest = [("last-event-id", api.notices.id(newest))];
+    let subscriber = Subscriber {
+        buffer: api.notices,
         last,
-        heard: heard.unwrap_or(0),
-        missed: heard.is_none(),
+        cursor: cursor.unwrap_or(0),
+        missed: cursor.is_none(),
     };
-    let notices = Sse::new(stream::unfold(listener, Listener::next));
+    let notices = Sse::new(stream::unfold(subscriber, Subscriber::next));
     Ok((newest, notices.keep_alive(KeepAlive::default())))
 }
 
@@ -263,11 +272,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn long_notices_are_kept_for_less_time() {
-        let mut newest = Newest::default();
+    fn buffer_is_bounded_by_count_and_size() {
+        let mut recent = RecentNotices::default();
         let mut push = |length| {
-            newest.push(json!("x".repeat(length)), 20, 1000);
-            (newest.notices.len(), newest.last(), newest.bytes)
+            recent.push(json!("x".repeat(length)), 20, 1000);
+            (recent.notices.len(), recent.last(), recent.bytes)
         };
         let last = (0..100).map(|_| push(98)).last();
         assert_eq!(last, Some((10, 100, 1000)));

@@ -10,31 +10,36 @@ use std::{
 use tokio::{sync::Mutex, task::spawn_blocking, time::sleep_until};
 
 /// For so long a page of the record does for whoever asks: making one takes about a second where the record is full.
-const FRESH: Duration = Duration::from_secs(1);
+const CACHE_TTL: Duration = Duration::from_secs(1);
 
 /// The newest page, of when its record is, and when it was made.
-pub(super) type Newest = Arc<Mutex<Option<(Instant, Instant, Arc<Page>)>>>;
+pub(super) type PageCache = Arc<Mutex<Option<(Instant, Instant, Arc<Page>)>>>;
 
-fn failed(error: impl std::fmt::Display) -> Problem {
+fn read_error(error: impl std::fmt::Display) -> Problem {
     Problem::internal(format!("the record can't be read: {error}"))
 }
 
 /// The newest part of the flight record.
 async fn record(api: &Api) -> Result<Vec<u8>, Problem> {
-    let none = || Problem::not_found("this program keeps no flight record in memory");
-    let flight = api.handle.flight().await?.ok_or_else(none)?;
+    let not_found = || Problem::not_found("this program keeps no flight record in memory");
+    let flight = api.handle.flight().await?.ok_or_else(not_found)?;
     let written = spawn_blocking(move || {
         let mut record = Vec::new();
         flight.write_to(&mut record).map(|()| record)
     });
-    written.await.map_err(failed)?.map_err(failed)
+    written.await.map_err(read_error)?.map_err(read_error)
 }
 
 /// What the record told after that moment: how an executor ended that was gone by then, too.
 pub(super) async fn page_after(api: &Api, moment: Instant) -> Result<Arc<Page>, Problem> {
-    let newest = api.newest.lock().await.as_ref().map(|it| (it.0, it.1));
-    if let Some((_, made)) = newest.filter(|(recorded, _)| *recorded < moment) {
-        sleep_until((made + FRESH).into()).await;
+    let cached = api
+        .page_cache
+        .lock()
+        .await
+        .as_ref()
+        .map(|entry| (entry.0, entry.1));
+    if let Some((_, built_at)) = cached.filter(|(recorded, _)| *recorded < moment) {
+        sleep_until((built_at + CACHE_TTL).into()).await;
     }
     page(api).await
 }
@@ -42,18 +47,18 @@ pub(super) async fn page_after(api: &Api, moment: Instant) -> Result<Arc<Page>, 
 /// What the record tells, not older than a second.
 pub(super) async fn page(api: &Api) -> Result<Arc<Page>, Problem> {
     // Who comes meanwhile waits for the same.
-    let mut newest = api.newest.lock().await;
-    if let Some((_, made, page)) = &*newest
-        && made.elapsed() < FRESH
+    let mut cached = api.page_cache.lock().await;
+    if let Some((_, built_at, page)) = &*cached
+        && built_at.elapsed() < CACHE_TTL
     {
         return Ok(page.clone());
     }
     let recorded = Instant::now();
     let (record, fleet) = (record(api).await?, api.handle.fleet().clone());
-    let made = spawn_blocking(move || page::of_flight(&fleet, &*record)).await;
-    let (page, _) = made.map_err(failed)?.map_err(failed)?;
+    let built = spawn_blocking(move || page::of_flight(&fleet, &*record)).await;
+    let (page, _) = built.map_err(read_error)?.map_err(read_error)?;
     let page = Arc::new(page);
-    *newest = Some((recorded, Instant::now(), page.clone()));
+    *cached = Some((recorded, Instant::now(), page.clone()));
     Ok(page)
 }
 
@@ -62,17 +67,17 @@ pub(super) async fn page(api: &Api) -> Result<Arc<Page>, Problem> {
     (status = 404, body = Problem, description = "The program keeps none in memory"))))]
 pub(super) async fn download(State(api): State<Api>) -> Result<impl IntoResponse, Problem> {
     // One at a time: each is a copy.
-    let turn = api.newest.lock().await;
+    let guard = api.page_cache.lock().await;
     let record = record(&api).await?;
-    drop(turn);
+    drop(guard);
     let fleet = api.handle.fleet();
     let name = format!("attachment; filename=\"{fleet}.flight.jsonl\"");
-    let kind = "application/x-ndjson".to_owned();
-    let head = [
-        (header::CONTENT_TYPE, kind),
+    let content_type = "application/x-ndjson".to_owned();
+    let headers = [
+        (header::CONTENT_TYPE, content_type),
         (header::CONTENT_DISPOSITION, name),
     ];
-    Ok((head, record))
+    Ok((headers, record))
 }
 
 /// What the record tells, as the page of `evenkeel report` has it
@@ -81,6 +86,6 @@ pub(super) async fn download(State(api): State<Api>) -> Result<impl IntoResponse
 pub(super) async fn show(State(api): State<Api>) -> Result<impl IntoResponse, Problem> {
     let page = page(&api).await?;
     let text = spawn_blocking(move || serde_json::to_string(&*page)).await;
-    let text = text.map_err(failed)?.map_err(failed)?;
+    let text = text.map_err(read_error)?.map_err(read_error)?;
     Ok(([(header::CONTENT_TYPE, "application/json")], text))
 }

@@ -2,9 +2,9 @@
 
 use super::{
     Api,
-    guests::{Guests, Patience},
+    connections::{LimitedListener, LongStreams},
     problem::Problem,
-    seats::Seat,
+    slots::Slot,
 };
 use axum::{extract::connect_info::Connected, http::StatusCode, serve::IncomingStream};
 use std::{
@@ -19,33 +19,33 @@ use tokio::net::TcpListener;
 #[derive(Clone, Debug)]
 pub(super) struct Peer {
     /// Theirs and ours, over TCP.
-    ends: Option<(SocketAddr, SocketAddr)>,
-    pub(super) patience: Patience,
-    pub(super) seat: Arc<Seat>,
+    addresses: Option<(SocketAddr, SocketAddr)>,
+    pub(super) long_streams: LongStreams,
+    pub(super) slot: Arc<Slot>,
     /// Whether its program is of our user, once somebody has looked: the kernel's tables may be long.
-    of_our_user: Arc<OnceLock<bool>>,
+    same_user: Arc<OnceLock<bool>>,
 }
 
-impl Connected<IncomingStream<'_, Guests<TcpListener>>> for Peer {
-    fn connect_info(stream: IncomingStream<'_, Guests<TcpListener>>) -> Self {
-        let ours = stream.io().stream().local_addr().ok();
+impl Connected<IncomingStream<'_, LimitedListener<TcpListener>>> for Peer {
+    fn connect_info(stream: IncomingStream<'_, LimitedListener<TcpListener>>) -> Self {
+        let server = stream.io().stream().local_addr().ok();
         Self {
-            ends: ours.map(|ours| (*stream.remote_addr(), ours)),
-            patience: stream.io().patience(),
-            seat: stream.io().seat(),
-            of_our_user: Arc::default(),
+            addresses: server.map(|server| (*stream.remote_addr(), server)),
+            long_streams: stream.io().long_streams(),
+            slot: stream.io().slot(),
+            same_user: Arc::default(),
         }
     }
 }
 
 #[cfg(unix)]
-impl Connected<IncomingStream<'_, Guests<tokio::net::UnixListener>>> for Peer {
-    fn connect_info(stream: IncomingStream<'_, Guests<tokio::net::UnixListener>>) -> Self {
+impl Connected<IncomingStream<'_, LimitedListener<tokio::net::UnixListener>>> for Peer {
+    fn connect_info(stream: IncomingStream<'_, LimitedListener<tokio::net::UnixListener>>) -> Self {
         Self {
-            ends: None,
-            patience: stream.io().patience(),
-            seat: stream.io().seat(),
-            of_our_user: Arc::default(),
+            addresses: None,
+            long_streams: stream.io().long_streams(),
+            slot: stream.io().slot(),
+            same_user: Arc::default(),
         }
     }
 }
@@ -55,82 +55,90 @@ const TABLES: [&str; 2] = ["/proc/self/net/tcp", "/proc/self/net/tcp6"];
 
 impl Peer {
     /// Refuses, for this reason, whoever may not do all that our own user may.
-    pub(super) fn must_be_ours(&self, api: &Api, why: &str) -> Result<(), Problem> {
-        if self.is_ours(api) {
+    pub(super) fn require_trusted(&self, api: &Api, reason: &str) -> Result<(), Problem> {
+        if self.is_trusted(api) {
             return Ok(());
         }
-        let unknown = match can_tell() {
+        let hint = match has_socket_tables() {
             true => "",
             false => "; whose client this is can't be told here, as there is no /proc",
         };
-        let why = format!(
-            "{why}, so it takes a client of the user that runs the server, or a server with a token{unknown}"
+        let reason = format!(
+            "{reason}, so it takes a client of the user that runs the server, or a server with a token{hint}"
         );
-        Err(Problem::new(StatusCode::FORBIDDEN, why))
+        Err(Problem::new(StatusCode::FORBIDDEN, reason))
     }
 
     /// Whether it may do all that our own user may.
-    pub(super) fn is_ours(&self, api: &Api) -> bool {
-        api.has_token || self.is_of_our_user()
+    pub(super) fn is_trusted(&self, api: &Api) -> bool {
+        api.trusts_clients || self.is_same_user()
     }
 
     /// Whether another user's program is there, as far as that can be told.
     pub(super) fn is_foreign(&self) -> bool {
-        can_tell() && !self.is_of_our_user()
+        has_socket_tables() && !self.is_same_user()
     }
 
     /// Whether its program is of the user that we are, or of root. Where that can't be told, as without `/proc`, it is not.
-    fn is_of_our_user(&self) -> bool {
+    fn is_same_user(&self) -> bool {
         // While sockets come and go, the kernel may leave one out of a table.
-        *self.of_our_user.get_or_init(|| self.look() || self.look())
+        *self
+            .same_user
+            .get_or_init(|| self.look_up_owner() || self.look_up_owner())
     }
 
-    fn look(&self) -> bool {
+    fn look_up_owner(&self) -> bool {
         let tables: String = TABLES
             .into_iter()
             .filter_map(|path| fs::read_to_string(path).ok())
             .collect();
-        let known = our_user().zip(self.ends);
-        known.is_some_and(|(user, ends)| is_of(&tables, ends, user) || is_of(&tables, ends, ROOT))
+        let known = effective_uid().zip(self.addresses);
+        known.is_some_and(|(user, addresses)| {
+            is_owned_by(&tables, addresses, user) || is_owned_by(&tables, addresses, ROOT)
+        })
     }
 }
 
 /// It may do all that our user may.
 const ROOT: u32 = 0;
 
-fn can_tell() -> bool {
+fn has_socket_tables() -> bool {
     TABLES.iter().any(|table| Path::new(table).exists())
 }
 
 #[cfg(unix)]
-fn our_user() -> Option<u32> {
+fn effective_uid() -> Option<u32> {
     Some(rustix::process::geteuid().as_raw())
 }
 
 #[cfg(not(unix))]
-fn our_user() -> Option<u32> {
+fn effective_uid() -> Option<u32> {
     None
 }
 
 /// Whether all sockets there that lead from the first address to the second are that user's. One that was closed has no user any
 /// more, and does not count as anybody's.
-fn is_of(table: &str, (theirs, ours): (SocketAddr, SocketAddr), user: u32) -> bool {
+fn is_owned_by(table: &str, (client, server): (SocketAddr, SocketAddr), user: u32) -> bool {
     const ESTABLISHED: &str = "01";
-    let plain = |it: SocketAddr| SocketAddr::new(it.ip().to_canonical(), it.port());
-    let ends = (plain(theirs), plain(ours));
+    let canonical =
+        |address: SocketAddr| SocketAddr::new(address.ip().to_canonical(), address.port());
+    let addresses = (canonical(client), canonical(server));
     let mut sockets = table.lines().filter_map(|line| {
         let fields: Vec<&str> = line.split_whitespace().collect();
-        let (local, remote) = (read(fields.get(1)?)?, read(fields.get(2)?)?);
-        let (state, its_user) = (fields.get(3)?, fields.get(7)?);
-        ((local, remote) == ends).then(|| *state == ESTABLISHED && its_user.parse() == Ok(user))
+        let (local, remote) = (
+            parse_address(fields.get(1)?)?,
+            parse_address(fields.get(2)?)?,
+        );
+        let (state, owner) = (fields.get(3)?, fields.get(7)?);
+        ((local, remote) == addresses).then(|| *state == ESTABLISHED && owner.parse() == Ok(user))
     });
-    sockets.next() == Some(true) && sockets.all(|ours| ours)
+    sockets.next() == Some(true) && sockets.all(|is_owned| is_owned)
 }
 
 /// An address as the kernel writes it: `0100007F:1CCA`, each four bytes as one number.
-fn read(text: &str) -> Option<SocketAddr> {
+fn parse_address(text: &str) -> Option<SocketAddr> {
     let (ip, port) = text.split_once(':')?;
-    let word = |at: usize| u32::from_str_radix(ip.get(at..at + 8)?, 16).ok();
+    let word = |offset: usize| u32::from_str_radix(ip.get(offset..offset + 8)?, 16).ok();
     let words: Option<Vec<u32>> = (0..ip.len()).step_by(8).map(word).collect();
     let bytes: Vec<u8> = words?.into_iter().flat_map(u32::to_ne_bytes).collect();
     let ip = match <[u8; 4]>::try_from(&*bytes) {
@@ -146,63 +154,63 @@ mod tests {
     use super::*;
     use std::net::{TcpListener, TcpStream};
 
-    fn nobody() -> Peer {
+    fn unknown_peer() -> Peer {
         Peer {
-            ends: None,
-            patience: Patience::default(),
-            seat: Arc::default(),
-            of_our_user: Arc::default(),
+            addresses: None,
+            long_streams: LongStreams::default(),
+            slot: Arc::default(),
+            same_user: Arc::default(),
         }
     }
 
     #[test]
-    fn only_our_own_programs_are_our_users() {
+    fn open_connection_is_attributed_to_its_user() {
         let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
-        let ours = listener.local_addr().expect("an address");
-        let stream = TcpStream::connect(ours).expect("connected");
-        let theirs = stream.local_addr().expect("an address");
+        let server = listener.local_addr().expect("an address");
+        let stream = TcpStream::connect(server).expect("connected");
+        let client = stream.local_addr().expect("an address");
         let peer = || Peer {
-            ends: Some((theirs, ours)),
-            ..nobody()
+            addresses: Some((client, server)),
+            ..unknown_peer()
         };
-        assert!(peer().is_of_our_user());
+        assert!(peer().is_same_user());
         // Whoever has said it and left is nobody.
         drop(stream);
-        assert!(!peer().is_of_our_user());
+        assert!(!peer().is_same_user());
     }
 
     #[cfg(feature = "process")]
     #[tokio::test]
-    async fn an_executors_last_lines_are_for_our_own_user() {
-        use super::super::{life, load::Load, notices::Board, past::Newest};
+    async fn log_tail_is_hidden_from_untrusted_clients() {
+        use super::super::{life, limits::Limits, notices::NoticeBuffer, past::PageCache};
         use crate::{Fleet, PodTemplate, process::ProcessCluster};
         use axum::extract::{ConnectInfo, Path, State};
         use evenkeel_core::input::Shutdown;
         use serde_json::{Value, json};
         use std::time::Duration;
 
-        let folder = tempfile::tempdir().expect("a folder");
-        let cluster = ProcessCluster::open(folder.path(), "demo").expect("a folder");
+        let dir = tempfile::tempdir().expect("a folder");
+        let cluster = ProcessCluster::open(dir.path(), "demo").expect("a folder");
         let command = ["sh", "-c", "echo canary; exec sleep 60"];
         let container = json!({"name": "main", "image": "none", "command": command});
         let template = PodTemplate::from_value(json!({"spec": {"containers": [container]}}));
         let fleet = Fleet::builder("demo").group("a", 1, template.expect("a good template"));
         let mut fleet = fleet.start(Arc::new(cluster)).expect("it starts");
         let handle = fleet.handle.clone();
-        let log = async |has_token| {
+        let log = async |trusts_clients| {
             let api = Api {
                 handle: handle.clone(),
-                board: Arc::new(Board::new(true)),
-                desk: super::super::pool::Desk::new(handle.clone()).0,
+                notices: Arc::new(NoticeBuffer::new(true)),
+                pool: super::super::pool::PoolService::new(handle.clone()).0,
                 metrics: None,
-                has_token,
-                newest: Newest::default(),
-                load: Load::default(),
+                trusts_clients,
+                page_cache: PageCache::default(),
+                limits: Limits::default(),
             };
-            let peer = nobody();
+            let peer = unknown_peer();
             let path = Path("1-1".to_owned());
-            let life = life::one(State(api), ConnectInfo(peer), Ok(path)).await;
-            life.ok().map(|life| json!(life.0)["log"].clone())
+            let details = life::one(State(api), ConnectInfo(peer), Ok(path)).await;
+            details.ok().map(|details| json!(details.0)["log"].clone())
         };
         let written = async {
             while log(true).await != Some("canary".into()) {
@@ -217,34 +225,36 @@ mod tests {
     }
 
     #[test]
-    fn a_table_says_whose_a_socket_is() {
-        let ours: SocketAddr = "127.0.0.1:7370".parse().expect("an address");
-        let is_of = |table: &str, theirs, user| is_of(table, (theirs, ours), user);
+    fn socket_owner_is_read_from_table() {
+        let server: SocketAddr = "127.0.0.1:7370".parse().expect("an address");
+        let is_owned_by = |table: &str, client, user| is_owned_by(table, (client, server), user);
         let line = |local: &str, state: &str, user: u32| {
             format!(
                 "   0: {local} 0100007F:1CCA {state} 00000000:00000000 00:00000000 00000000 {user} 0 7 1\n"
             )
         };
-        let at = |text: &str| text.parse().expect("an address");
-        let here = at("127.0.0.1:5000");
-        let mine = line("0100007F:1388", "01", 1000);
-        assert!(is_of(&mine, here, 1000));
-        assert!(!is_of(&mine, here, 0) && !is_of(&mine, at("127.0.0.2:5000"), 1000));
+        let address = |text: &str| text.parse().expect("an address");
+        let here = address("127.0.0.1:5000");
+        let owned = line("0100007F:1388", "01", 1000);
+        assert!(is_owned_by(&owned, here, 1000));
+        assert!(
+            !is_owned_by(&owned, here, 0) && !is_owned_by(&owned, address("127.0.0.2:5000"), 1000)
+        );
         // The same port had led elsewhere before.
         let before = line("0100007F:1388", "06", 0).replace("1CCA", "0050");
-        assert!(is_of(&(before + &mine), here, 1000));
+        assert!(is_owned_by(&(before + &owned), here, 1000));
         assert!(
-            !is_of(&line("0100007F:1388", "05", 0), here, 0),
+            !is_owned_by(&line("0100007F:1388", "05", 0), here, 0),
             "it was closed"
         );
-        assert!(!is_of(
-            &(mine + &line("0100007F:1388", "01", 7)),
+        assert!(!is_owned_by(
+            &(owned + &line("0100007F:1388", "01", 7)),
             here,
             1000
         ));
         let mapped = line("0000000000000000FFFF00000100007F:1388", "01", 7);
-        assert!(is_of(&mapped, here, 7));
-        let six = line("00000000000000000000000001000000:1388", "01", 7);
-        assert!(is_of(&six, at("[::1]:5000"), 7));
+        assert!(is_owned_by(&mapped, here, 7));
+        let ipv6 = line("00000000000000000000000001000000:1388", "01", 7);
+        assert!(is_owned_by(&ipv6, address("[::1]:5000"), 7));
     }
 }

@@ -38,18 +38,18 @@ impl Problem {
         Self::new(StatusCode::INTERNAL_SERVER_ERROR, detail)
     }
 
-    pub(super) fn wrong_method() -> Self {
-        let why = "this takes other methods; /openapi.json says which";
-        Self::new(StatusCode::METHOD_NOT_ALLOWED, why)
+    pub(super) fn method_not_allowed() -> Self {
+        let reason = "this takes other methods; /openapi.json says which";
+        Self::new(StatusCode::METHOD_NOT_ALLOWED, reason)
     }
 }
 
 /// The answer to who says something.
-pub(super) type Said = Result<StatusCode, Problem>;
+pub(super) type StatusResult = Result<StatusCode, Problem>;
 
 /// What was said is passed on, or the fleet does not take it.
-pub(super) fn done(said: Result<(), impl Into<Problem>>) -> Said {
-    match said {
+pub(super) fn no_content(result: Result<(), impl Into<Problem>>) -> StatusResult {
+    match result {
         Ok(()) => Ok(StatusCode::NO_CONTENT),
         Err(error) => Err(error.into()),
     }
@@ -58,10 +58,10 @@ pub(super) fn done(said: Result<(), impl Into<Problem>>) -> Said {
 impl IntoResponse for Problem {
     fn into_response(self) -> Response {
         let status = StatusCode::from_u16(self.status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
-        let kind = [(header::CONTENT_TYPE, "application/problem+json")];
-        let who =
+        let content_type = [(header::CONTENT_TYPE, "application/problem+json")];
+        let challenge =
             (status == StatusCode::UNAUTHORIZED).then_some([(header::WWW_AUTHENTICATE, "Bearer")]);
-        (status, kind, who, Json(self)).into_response()
+        (status, content_type, challenge, Json(self)).into_response()
     }
 }
 

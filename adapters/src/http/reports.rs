@@ -2,8 +2,8 @@
 
 use super::{
     Api,
-    problem::{Problem, Said},
-    who::{Who, ids},
+    executor_ref::{ExecutorRef, ids},
+    problem::{Problem, StatusResult},
 };
 use axum::{
     Json,
@@ -15,9 +15,9 @@ use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// With so many that the fleet never had, all of it is a mistake. Of fewer, each is a finding.
-const MOST_UNKNOWN: usize = 100;
+const MAX_UNKNOWN_IDS: usize = 100;
 /// So many are passed on at a time: all else that the fleet hears comes in between.
-const AT_ONCE: usize = 100;
+const BATCH_SIZE: usize = 100;
 
 /// What an engine knows of its executors: each by its id, as `1-17`, or its number, as 17.
 #[derive(Deserialize)]
@@ -27,19 +27,19 @@ pub(super) struct Reports {
     /// These have registered with the engine.
     #[cfg_attr(feature = "openapi", schema(value_type = Vec<String>))]
     #[serde(default)]
-    registered: Vec<Who>,
+    registered: Vec<ExecutorRef>,
     /// These have work again.
     #[cfg_attr(feature = "openapi", schema(value_type = Vec<String>))]
     #[serde(default)]
-    busy: Vec<Who>,
+    busy: Vec<ExecutorRef>,
     /// These have nothing to do; those with a higher number stay longer.
     #[cfg_attr(feature = "openapi", schema(value_type = BTreeMap<String, i32>))]
     #[serde(default)]
-    idle: BTreeMap<Who, i32>,
+    idle: BTreeMap<ExecutorRef, i32>,
     /// These were to drain, and have.
     #[cfg_attr(feature = "openapi", schema(value_type = Vec<String>))]
     #[serde(default)]
-    drained: Vec<Who>,
+    drained: Vec<ExecutorRef>,
 }
 
 /// Report on many executors at once: who has registered, is busy or idle, or has drained
@@ -48,24 +48,24 @@ pub(super) struct Reports {
 pub(super) async fn all(
     State(api): State<Api>,
     reports: Result<Json<Reports>, JsonRejection>,
-) -> Said {
+) -> StatusResult {
     let Json(reports) = reports?;
-    let each = |who| ids(&api, who).map(BTreeSet::from_iter);
-    let (registered, busy) = (each(reports.registered)?, each(reports.busy)?);
-    let drained = each(reports.drained)?;
+    let resolve = |refs| ids(&api, refs).map(BTreeSet::from_iter);
+    let (registered, busy) = (resolve(reports.registered)?, resolve(reports.busy)?);
+    let drained = resolve(reports.drained)?;
     let idle = reports.idle.into_iter();
-    let idle = idle.map(|(who, keep)| Ok((who.id(&api)?, keep)));
+    let idle = idle.map(|(executor, keep)| Ok((executor.id(&api)?, keep)));
     let idle = idle.collect::<Result<BTreeMap<_, _>, Problem>>()?;
     let named = [&registered, &busy, &drained].into_iter().flatten();
-    must_be_known(&api, named.chain(idle.keys())).await?;
+    check_ids_issued(&api, named.chain(idle.keys())).await?;
 
-    let mut said = Vec::from_iter(registered.into_iter().map(EngineReport::Registered));
-    said.extend(busy.into_iter().map(EngineReport::Busy));
+    let mut engine_reports = Vec::from_iter(registered.into_iter().map(EngineReport::Registered));
+    engine_reports.extend(busy.into_iter().map(EngineReport::Busy));
     let idle = idle.into_iter();
-    said.extend(idle.map(|(executor, keep)| EngineReport::Idle { executor, keep }));
-    said.extend(drained.into_iter().map(EngineReport::Drained));
-    for some in said.chunks(AT_ONCE) {
-        api.handle.report(some.iter().cloned())?;
+    engine_reports.extend(idle.map(|(executor, keep)| EngineReport::Idle { executor, keep }));
+    engine_reports.extend(drained.into_iter().map(EngineReport::Drained));
+    for batch in engine_reports.chunks(BATCH_SIZE) {
+        api.handle.report(batch.iter().cloned())?;
         // When it has heard all of them.
         api.handle.snapshot().await?;
     }
@@ -73,16 +73,19 @@ pub(super) async fn all(
 }
 
 /// An error where the fleet never had most of them.
-async fn must_be_known(api: &Api, named: impl Iterator<Item = &ExecutorId>) -> Result<(), Problem> {
+async fn check_ids_issued(
+    api: &Api,
+    named: impl Iterator<Item = &ExecutorId>,
+) -> Result<(), Problem> {
     let snapshot = api.handle.snapshot().await?;
     let mut unknown = named.filter(|id| snapshot.never_issued(**id));
     let Some(first) = unknown.next() else {
         return Ok(());
     };
     match 1 + unknown.count() {
-        ..=MOST_UNKNOWN => Ok(()),
-        many => Err(Problem::not_found(format!(
-            "this fleet never had {many} of these executors, such as {first}; nothing was taken in"
+        ..=MAX_UNKNOWN_IDS => Ok(()),
+        count => Err(Problem::not_found(format!(
+            "this fleet never had {count} of these executors, such as {first}; nothing was taken in"
         ))),
     }
 }

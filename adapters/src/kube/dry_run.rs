@@ -1,6 +1,6 @@
 //! What the server says of a pod that is not to be made: by a dry run.
 
-use super::{ConnectError, JSON, KubeCluster, creates};
+use super::{ConnectError, JSON, KubeCluster, create_path};
 use crate::api::answer::Refused;
 use http::{HeaderMap, Method, header::WARNING};
 
@@ -19,23 +19,28 @@ impl KubeCluster {
     /// # Errors
     /// There is no answer, or the server does not let us ask.
     pub async fn dry_run(&self, manifest: String) -> Result<Verdict, ConnectError> {
-        let path = format!("{}&dryRun=All", creates(&self.pods));
+        let path = format!("{}&dryRun=All", create_path(&self.pods_path));
         let content = Some((JSON, manifest.into_bytes()));
-        let lost = |lost| self.no_answer(&lost);
-        let answer = self.wire.send("create", Method::POST, &path, content).await;
-        let answer = answer.map_err(lost)?;
-        let warnings = answer.warnings.clone();
-        let refused = match answer.is_success() {
+        let error = |error| self.transport_error(&error);
+        let response = self
+            .transport
+            .send("create", Method::POST, &path, content)
+            .await;
+        let response = response.map_err(error)?;
+        let warnings = response.warnings.clone();
+        let refused = match response.is_success() {
             true => None,
-            false => Some(answer.refused().await.map_err(lost)?),
+            false => Some(response.into_refusal().await.map_err(error)?),
         };
         match refused {
-            Some(it) if it.code == 401 || (it.is_foreign() && it.code != 429) => {
-                Err(self.no_server(it.code))
+            Some(refused)
+                if refused.code == 401 || (refused.is_foreign() && refused.code != 429) =>
+            {
+                Err(self.status_error(refused.code))
             }
             // One of that name is there, which is found out last.
             refused => Ok(Verdict {
-                refused: refused.filter(|it| it.reason != "AlreadyExists"),
+                refused: refused.filter(|refused| refused.reason != "AlreadyExists"),
                 warnings,
             }),
         }

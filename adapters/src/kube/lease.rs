@@ -2,7 +2,7 @@
 
 use super::{
     JSON, delete_options,
-    wire::{Unread, Wire, encode},
+    transport::{RequestError, Transport, encode},
 };
 use crate::{
     api::labels,
@@ -17,7 +17,7 @@ use serde_json::{Map, Value, json};
 use std::{collections::BTreeMap, sync::Mutex};
 
 /// Annotations with this prefix are ours; others are kept as they are.
-const OURS: &str = "evenkeel.dev/";
+const ANNOTATION_PREFIX: &str = "evenkeel.dev/";
 
 /// The fleet's Lease object, and how it was last seen.
 pub(super) struct LeaseObject {
@@ -36,21 +36,21 @@ impl LeaseObject {
         );
         Self {
             fleet: fleet.to_owned(),
-            path: format!("{collection}/{}", encode(&name(fleet))),
+            path: format!("{collection}/{}", encode(&lease_name(fleet))),
             collection,
             last: Mutex::default(),
         }
     }
 
-    pub(super) async fn step(
+    pub(super) async fn execute(
         &self,
-        wire: &Wire,
+        wire: &Transport,
         request: LeaseRequest,
     ) -> Result<Option<Lease>, LeaseError> {
         let (verb, method, path, object) = match request {
             LeaseRequest::Get => return self.get(wire).await.map(|(lease, _)| Some(lease)),
             LeaseRequest::Create(spec) => {
-                let object = self.fresh(&spec);
+                let object = self.new_object(&spec);
                 ("create", Method::POST, &self.collection, object)
             }
             LeaseRequest::Replace {
@@ -58,7 +58,7 @@ impl LeaseObject {
                 revision,
                 spec,
             } => {
-                let (last, mut object) = match self.last_at(&uid, revision) {
+                let (last, mut object) = match self.cached_at(&uid, revision) {
                     Some(last) => last,
                     None => self.get(wire).await?,
                 };
@@ -79,54 +79,54 @@ impl LeaseObject {
         let path = format!("{path}?fieldManager=evenkeel");
         let object = object.to_string().into_bytes();
         let body = self.write(wire, verb, method, &path, object).await?;
-        self.remember(body).map(|(lease, _)| Some(lease))
+        self.parse_and_cache(body).map(|(lease, _)| Some(lease))
     }
 
     /// What Events name it by.
     pub(super) fn reference(&self) -> Value {
         let last = lock(&self.last);
         let uid = last.as_ref().map(|(lease, _)| lease.uid.to_string());
-        json!({"apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "name": name(&self.fleet), "uid": uid})
+        json!({"apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "name": lease_name(&self.fleet), "uid": uid})
     }
 
-    async fn get(&self, wire: &Wire) -> Result<(Lease, Value), LeaseError> {
-        let body = wire.ask("get", Method::GET, &self.path, None).await;
-        let body = body.map_err(|unread| error(&Method::GET, &unread))?;
-        self.remember(serde_json::from_slice(&body).unwrap_or_default())
+    async fn get(&self, wire: &Transport) -> Result<(Lease, Value), LeaseError> {
+        let body = wire.request("get", Method::GET, &self.path, None).await;
+        let body = body.map_err(|failure| lease_error(&Method::GET, &failure))?;
+        self.parse_and_cache(serde_json::from_slice(&body).unwrap_or_default())
     }
 
     async fn write(
         &self,
-        wire: &Wire,
+        wire: &Transport,
         verb: &'static str,
         method: Method,
         path: &str,
         object: Vec<u8>,
     ) -> Result<Value, LeaseError> {
         let content = Some((JSON, object));
-        let body = wire.ask(verb, method.clone(), path, content).await;
-        let body = body.map_err(|unread| error(&method, &unread))?;
+        let body = wire.request(verb, method.clone(), path, content).await;
+        let body = body.map_err(|failure| lease_error(&method, &failure))?;
         serde_json::from_slice(&body).map_err(|_| LeaseError::Failed(Failure::Undecodable))
     }
 
-    fn remember(&self, object: Value) -> Result<(Lease, Value), LeaseError> {
-        let lease = read(&object).ok_or(LeaseError::Failed(Failure::Undecodable))?;
+    fn parse_and_cache(&self, object: Value) -> Result<(Lease, Value), LeaseError> {
+        let lease = parse_lease(&object).ok_or(LeaseError::Failed(Failure::Undecodable))?;
         let mut last = lock(&self.last);
         *last = Some((lease.clone(), object.clone()));
         Ok((lease, object))
     }
 
-    fn last_at(&self, uid: &Uid, revision: Revision) -> Option<(Lease, Value)> {
+    fn cached_at(&self, uid: &Uid, revision: Revision) -> Option<(Lease, Value)> {
         let last = lock(&self.last);
         last.clone()
             .filter(|(lease, _)| lease.uid == *uid && lease.revision == revision)
     }
 
-    fn fresh(&self, spec: &LeaseSpec) -> Value {
+    fn new_object(&self, spec: &LeaseSpec) -> Value {
         let mut object = json!({
             "apiVersion": "coordination.k8s.io/v1", "kind": "Lease",
             "metadata": {
-                "name": name(&self.fleet),
+                "name": lease_name(&self.fleet),
                 "labels": {labels::FLEET: self.fleet, labels::MANAGED_BY.0: labels::MANAGED_BY.1},
             },
         });
@@ -136,18 +136,18 @@ impl LeaseObject {
 }
 
 /// The name of that fleet's Lease (LIVE-1).
-fn name(fleet: &str) -> String {
+fn lease_name(fleet: &str) -> String {
     format!("evenkeel-{fleet}")
 }
 
-fn error(method: &Method, unread: &Unread) -> LeaseError {
-    match unread {
-        Unread::Refused(refused) if refused.code == 409 => LeaseError::Conflict,
+fn lease_error(method: &Method, failure: &RequestError) -> LeaseError {
+    match failure {
+        RequestError::Refused(refused) if refused.code == 409 => LeaseError::Conflict,
         // Else the namespace is missing.
-        Unread::Refused(refused) if refused.is_absent() && *method != Method::POST => {
+        RequestError::Refused(refused) if refused.is_absent() && *method != Method::POST => {
             LeaseError::Absent
         }
-        _ => LeaseError::Failed(unread.failure()),
+        _ => LeaseError::Failed(failure.failure()),
     }
 }
 
@@ -176,11 +176,11 @@ struct Spec {
     renew_time: Option<Timestamp>,
 }
 
-fn read(object: &Value) -> Option<Lease> {
+fn parse_lease(object: &Value) -> Option<Lease> {
     let Object { metadata, spec } = Object::deserialize(object).ok()?;
     let spec = spec.unwrap_or_default();
     let annotations = metadata.annotations.unwrap_or_default();
-    let ours = |(key, _): &(String, String)| key.starts_with(OURS);
+    let has_prefix = |(key, _): &(String, String)| key.starts_with(ANNOTATION_PREFIX);
     Some(Lease {
         uid: Uid::from(metadata.uid.as_str()),
         revision: metadata.resource_version.parse().ok()?,
@@ -191,7 +191,7 @@ fn read(object: &Value) -> Option<Lease> {
             duration_s: spec.lease_duration_seconds.unwrap_or(0),
             acquired: spec.acquire_time,
             renewed: spec.renew_time,
-            annotations: annotations.into_iter().filter(ours).collect(),
+            annotations: annotations.into_iter().filter(has_prefix).collect(),
         },
     })
 }
@@ -199,23 +199,26 @@ fn read(object: &Value) -> Option<Lease> {
 /// Writes the spec and our annotations; leaves the rest as it is.
 fn write_into(object: &mut Value, spec: &LeaseSpec) {
     let micro = |time: Timestamp| json!(format!("{time:.6}"));
-    let wanted = [
-        ("holderIdentity", spec.holder.as_ref().map(|it| json!(it))),
+    let fields = [
+        (
+            "holderIdentity",
+            spec.holder.as_ref().map(|holder| json!(holder)),
+        ),
         ("leaseTransitions", Some(json!(spec.transitions))),
         ("leaseDurationSeconds", Some(json!(spec.duration_s))),
         ("acquireTime", spec.acquired.map(micro)),
         ("renewTime", spec.renewed.map(micro)),
     ];
-    let written = map(object, "spec");
-    for (key, value) in wanted {
+    let written = object_field(object, "spec");
+    for (key, value) in fields {
         match value {
             Some(value) => written.insert(key.into(), value),
             None => written.remove(key),
         };
     }
-    let mut metadata = Value::Object(std::mem::take(map(object, "metadata")));
-    let annotations = map(&mut metadata, "annotations");
-    annotations.retain(|key, _| !key.starts_with(OURS));
+    let mut metadata = Value::Object(std::mem::take(object_field(object, "metadata")));
+    let annotations = object_field(&mut metadata, "annotations");
+    annotations.retain(|key, _| !key.starts_with(ANNOTATION_PREFIX));
     for (key, value) in &spec.annotations {
         annotations.insert(key.clone(), json!(value));
     }
@@ -223,7 +226,7 @@ fn write_into(object: &mut Value, spec: &LeaseSpec) {
 }
 
 /// The object in that field, made where there is none.
-fn map<'a>(object: &'a mut Value, field: &str) -> &'a mut Map<String, Value> {
+fn object_field<'a>(object: &'a mut Value, field: &str) -> &'a mut Map<String, Value> {
     let value = &mut object[field];
     if !value.is_object() {
         *value = json!({});
@@ -250,7 +253,7 @@ mod tests {
     }
 
     #[test]
-    fn a_replace_keeps_what_is_not_ours() {
+    fn replace_preserves_foreign_fields() {
         let mut object = json!({
             "metadata": {"uid": "u", "resourceVersion": "4", "labels": {"a": "b"},
                 "annotations": {"theirs": "kept", "evenkeel.dev/old": "dropped"}},
@@ -266,7 +269,7 @@ mod tests {
                     "renewTime": "2026-11-22T21:00:00.500000Z"},
             })
         );
-        let lease = read(&object).expect("a lease");
+        let lease = parse_lease(&object).expect("a lease");
         assert_eq!(lease.spec, spec());
     }
 }

@@ -2,7 +2,7 @@
 
 use super::{
     KubeCluster,
-    wire::{Answer, Unread, encode},
+    transport::{RequestError, Response, encode},
 };
 use crate::{
     api::{pod::Pod, view::main_container, waits::one_line},
@@ -16,17 +16,19 @@ use std::{io, sync::Arc, time::Duration};
 use tokio::time::timeout;
 
 /// How long an answer is waited for.
-const PATIENCE: Duration = Duration::from_secs(8);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(8);
 /// The same for who follows: a kubelet sends the head with the first line, and that may take as long as it likes.
-const HEAD: Duration = Duration::from_secs(1);
+const FOLLOW_HEADERS_TIMEOUT: Duration = Duration::from_secs(1);
 
 impl KubeCluster {
     /// The log of that pod's main container.
-    pub(super) async fn read_log(&self, pod: &str, wish: LogWish) -> Result<LogText, LogError> {
-        let path = self.pod(pod);
-        let silent = |_| LogError::Failed(format!("no answer in {PATIENCE:?}"));
-        let read = timeout(PATIENCE, self.wire.read("get", &path)).await;
-        let (body, _) = read.map_err(silent)?.map_err(|it| why(&it))?;
+    pub(super) async fn read_log(&self, pod: &str, options: LogWish) -> Result<LogText, LogError> {
+        let path = self.pod_path(pod);
+        let timed_out = |_| LogError::Failed(format!("no answer in {REQUEST_TIMEOUT:?}"));
+        let read = timeout(REQUEST_TIMEOUT, self.transport.read("get", &path)).await;
+        let (body, _) = read
+            .map_err(timed_out)?
+            .map_err(|error| log_error(&error))?;
         let pod: Pod = serde_json::from_slice(&body)
             .map_err(|_| LogError::Failed("the pod can't be decoded".to_owned()))?;
         if pod.spec.node_name.is_none() {
@@ -35,54 +37,58 @@ impl KubeCluster {
         }
         let container = main_container(&pod).unwrap_or_default();
         let mut path = format!("{path}/log?container={}", encode(container));
-        if wish.follow {
+        if options.follow {
             path.push_str("&follow=true");
         }
-        if let Some(tail) = wish.tail {
+        if let Some(tail) = options.tail {
             path.push_str(&format!("&tailLines={tail}"));
         }
-        let wire = Arc::clone(&self.wire);
-        let mut asked = async move { wire.listen("get", &path).await }.boxed();
-        let patience = if wish.follow { HEAD } else { PATIENCE };
-        match timeout(patience, &mut asked).await {
-            Ok(answer) => Ok(text(answer.map_err(|it| why(&it))?)),
-            Err(_) if wish.follow => Ok(stream::once(asked).flat_map(late).boxed()),
-            Err(elapsed) => Err(silent(elapsed)),
+        let wire = Arc::clone(&self.transport);
+        let mut request = async move { wire.open_long_poll("get", &path).await }.boxed();
+        let time_limit = if options.follow {
+            FOLLOW_HEADERS_TIMEOUT
+        } else {
+            REQUEST_TIMEOUT
+        };
+        match timeout(time_limit, &mut request).await {
+            Ok(response) => Ok(body_stream(response.map_err(|error| log_error(&error))?)),
+            Err(_) if options.follow => Ok(stream::once(request).flat_map(late_stream).boxed()),
+            Err(elapsed) => Err(timed_out(elapsed)),
         }
     }
 }
 
 /// What comes after its head was waited for. Why there is no log can only be told as its text by then.
-fn late(answer: Result<Answer, Unread>) -> LogText {
-    match answer {
-        Ok(answer) => text(answer),
-        Err(unread) => stream::iter([Ok(format!("{}\n", why(&unread)).into_bytes())]).boxed(),
+fn late_stream(response: Result<Response, RequestError>) -> LogText {
+    match response {
+        Ok(response) => body_stream(response),
+        Err(error) => stream::iter([Ok(format!("{}\n", log_error(&error)).into_bytes())]).boxed(),
     }
 }
 
-fn text(answer: Answer) -> LogText {
-    let pieces = stream::unfold(Some(answer), |answer| async move {
-        let mut answer = answer?;
-        match answer.chunk().await {
+fn body_stream(response: Response) -> LogText {
+    let chunks = stream::unfold(Some(response), |response| async move {
+        let mut response = response?;
+        match response.chunk().await {
             Ok(None) => None,
-            Ok(Some(piece)) => Some((Ok(piece.to_vec()), Some(answer))),
+            Ok(Some(chunk)) => Some((Ok(chunk.to_vec()), Some(response))),
             Err(_) => Some((Err(io::ErrorKind::ConnectionReset.into()), None)),
         }
     });
-    pieces.boxed()
+    chunks.boxed()
 }
 
-fn why(unread: &Unread) -> LogError {
-    match unread {
-        Unread::Refused(refused) => match (refused.code, one_line(&refused.message)) {
+fn log_error(error: &RequestError) -> LogError {
+    match error {
+        RequestError::Refused(refused) => match (refused.code, one_line(&refused.message)) {
             (404, _) => LogError::Gone,
             // Its container waits to be started: the server says for what.
-            (400, says) => LogError::None(says),
-            (403, says) => LogError::Failed(format!(
-                "{says}; examples/kubernetes/driver-rights.yaml has the rights that a driver needs"
+            (400, message) => LogError::None(message),
+            (403, message) => LogError::Failed(format!(
+                "{message}; examples/kubernetes/driver-rights.yaml has the rights that a driver needs"
             )),
-            (code, says) => LogError::Failed(format!("the server answered {code}: {says}")),
+            (code, message) => LogError::Failed(format!("the server answered {code}: {message}")),
         },
-        Unread::Missing(_) => LogError::Failed("the cluster can't be reached".to_owned()),
+        RequestError::Transport(_) => LogError::Failed("the cluster can't be reached".to_owned()),
     }
 }

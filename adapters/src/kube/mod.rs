@@ -17,20 +17,20 @@
 //! # }
 //! ```
 
-mod access;
+mod client_manager;
 mod config;
 mod dry_run;
 mod events;
 mod lease;
 mod log;
-mod owned;
 mod owner;
+mod owner_migration;
 mod plugin;
 mod pod_events;
 mod proxy;
+mod transport;
 mod version;
 mod watch;
-mod wire;
 
 pub use config::{ConnectError, KubeOptions};
 pub use dry_run::Verdict;
@@ -39,10 +39,10 @@ pub use owner::{OwnerError, driver_pod};
 pub use version::lacks;
 
 use self::{
-    access::Line,
-    config::Found,
+    client_manager::ClientManager,
+    config::LoadedConfig,
     lease::LeaseObject,
-    wire::{NoAnswer, Unread, Wire, encode},
+    transport::{RequestError, Transport, TransportError, encode},
 };
 use crate::{
     api::{
@@ -79,12 +79,12 @@ use std::{
 };
 
 /// How many pods a page of a listing has: client-go's number.
-const PAGE: u32 = 500;
+const PAGE_SIZE: u32 = 500;
 /// How objects are written, and changes that put lists together.
 const JSON: &str = "application/json";
-const STRATEGIC: &str = "application/strategic-merge-patch+json";
+const STRATEGIC_MERGE_PATCH: &str = "application/strategic-merge-patch+json";
 /// How long [`KubeCluster::probe`] waits.
-const PROBE: Duration = Duration::from_secs(10);
+const PROBE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A Kubernetes cluster, seen from one fleet in one namespace.
 ///
@@ -99,12 +99,12 @@ pub struct KubeCluster {
     namespace: String,
     /// Where requests go, for messages.
     server: String,
-    pods: String,
-    claims: String,
-    wire: Arc<Wire>,
+    pods_path: String,
+    claims_path: String,
+    transport: Arc<Transport>,
     lease: LeaseObject,
     /// What keeps pods from running.
-    known: Arc<Mutex<Known>>,
+    pod_cache: Arc<Mutex<Known>>,
 }
 
 impl KubeCluster {
@@ -115,7 +115,7 @@ impl KubeCluster {
     pub fn from_client(client: kube::Client, namespace: &str, fleet: &str) -> Self {
         let server = "the API server".to_owned();
         Self::new(
-            Wire::new(Arc::new(Line::given(client))),
+            Transport::new(Arc::new(ClientManager::from_client(client))),
             server,
             namespace,
             fleet,
@@ -127,11 +127,11 @@ impl KubeCluster {
     /// # Errors
     /// No configuration, or one that can't be used.
     pub async fn connect(options: &KubeOptions, fleet: &str) -> Result<Self, ConnectError> {
-        let found = Found::by(options).await?;
-        let server = config::address(&found.config);
-        let namespace = found.config.default_namespace.clone();
-        let wire = Wire::new(Arc::new(Line::found(found).await?));
-        Ok(Self::new(wire, server, &namespace, fleet))
+        let loaded = LoadedConfig::load(options).await?;
+        let server = config::address(&loaded.config);
+        let namespace = loaded.config.default_namespace.clone();
+        let transport = Transport::new(Arc::new(ClientManager::from_config(loaded).await?));
+        Ok(Self::new(transport, server, &namespace, fleet))
     }
 
     /// The same cluster and namespace, seen from another fleet. Both share their connections: so many fleets of one program
@@ -139,22 +139,22 @@ impl KubeCluster {
     #[must_use]
     pub fn for_fleet(&self, fleet: &str) -> Self {
         let server = self.server.clone();
-        Self::new(self.wire.shared(), server, &self.namespace, fleet)
+        Self::new(self.transport.shared(), server, &self.namespace, fleet)
     }
 
-    fn new(wire: Wire, server: String, namespace: &str, fleet: &str) -> Self {
+    fn new(transport: Transport, server: String, namespace: &str, fleet: &str) -> Self {
         Self {
             fleet: fleet.into(),
             namespace: namespace.into(),
             server,
-            pods: format!("/api/v1/namespaces/{}/pods", encode(namespace)),
-            claims: format!(
+            pods_path: format!("/api/v1/namespaces/{}/pods", encode(namespace)),
+            claims_path: format!(
                 "/api/v1/namespaces/{}/persistentvolumeclaims",
                 encode(namespace)
             ),
-            wire: Arc::new(wire),
+            transport: Arc::new(transport),
             lease: LeaseObject::new(namespace, fleet),
-            known: Arc::default(),
+            pod_cache: Arc::default(),
         }
     }
 
@@ -172,20 +172,23 @@ impl KubeCluster {
     pub async fn probe(&self) -> Result<String, ConnectError> {
         let timed_out = |_| ConnectError::TimedOut {
             server: self.server.clone(),
-            seconds: PROBE.as_secs(),
+            seconds: PROBE_TIMEOUT.as_secs(),
         };
-        let read = tokio::time::timeout(PROBE, self.wire.read("get", "/version"));
-        let (body, _) = read.await.map_err(timed_out)?.map_err(|it| match it {
-            Unread::Missing(missing) => self.no_answer(&missing),
-            Unread::Refused(refused) => self.no_server(refused.code),
-        })?;
+        let read = tokio::time::timeout(PROBE_TIMEOUT, self.transport.read("get", "/version"));
+        let (body, _) = read
+            .await
+            .map_err(timed_out)?
+            .map_err(|error| match error {
+                RequestError::Transport(error) => self.transport_error(&error),
+                RequestError::Refused(refused) => self.status_error(refused.code),
+            })?;
         let version: Value = serde_json::from_slice(&body).unwrap_or_default();
         let version = version["gitVersion"].as_str().map(str::to_owned);
-        version.ok_or_else(|| self.no_server(200))
+        version.ok_or_else(|| self.status_error(200))
     }
 
     /// What answers with that code does not know us, or is no API server.
-    fn no_server(&self, code: u16) -> ConnectError {
+    fn status_error(&self, code: u16) -> ConnectError {
         let server = self.server.clone();
         match code {
             401 => ConnectError::Unauthorized { server },
@@ -198,7 +201,7 @@ impl KubeCluster {
     /// # Errors
     /// There is no such owner, or it can't be read.
     pub async fn resolve_owner(&self, owner: &Owner) -> Result<Option<OwnerReference>, OwnerError> {
-        owner::resolve(&self.wire, &self.namespace, owner).await
+        owner::resolve(&self.transport, &self.namespace, owner).await
     }
 
     /// The pod that this process runs in, as the executors' owner: they are deleted with it. None outside of a pod.
@@ -212,31 +215,32 @@ impl KubeCluster {
         }
     }
 
-    fn no_answer(&self, lost: &NoAnswer) -> ConnectError {
-        match lost {
-            NoAnswer::NotSent(Failure::Unauthorized) => ConnectError::Credentials,
-            NoAnswer::NotSent(_) | NoAnswer::Lost => ConnectError::Unreachable {
+    fn transport_error(&self, error: &TransportError) -> ConnectError {
+        match error {
+            TransportError::NotSent(Failure::Unauthorized) => ConnectError::Credentials,
+            TransportError::NotSent(_) | TransportError::Lost => ConnectError::Unreachable {
                 server: self.server.clone(),
-                why: self.wire.last_trouble(),
+                why: self.transport.last_error(),
             },
-            NoAnswer::TooLong => ConnectError::Unreachable {
+            TransportError::TooLong => ConnectError::Unreachable {
                 server: self.server.clone(),
-                why: NoAnswer::TOO_LONG.to_owned(),
+                why: TransportError::TOO_LONG.to_owned(),
             },
         }
     }
 
     /// Makes an object there.
-    async fn create(&self, objects: &str, manifest: String) -> Outcome {
-        self.write(Write::Create, &creates(objects), manifest).await
+    async fn create(&self, collection: &str, manifest: String) -> Outcome {
+        self.write(Write::Create, &create_path(collection), manifest)
+            .await
     }
 
-    fn pod(&self, name: &str) -> String {
-        format!("{}/{}", self.pods, encode(name))
+    fn pod_path(&self, name: &str) -> String {
+        format!("{}/{}", self.pods_path, encode(name))
     }
 
-    fn claim(&self, name: &str) -> String {
-        format!("{}/{}", self.claims, encode(name))
+    fn claim_path(&self, name: &str) -> String {
+        format!("{}/{}", self.claims_path, encode(name))
     }
 
     /// Changes the object there.
@@ -247,25 +251,25 @@ impl KubeCluster {
 
     /// One write, and what is known of its effect.
     async fn write(&self, write: Write, path: &str, body: String) -> Outcome {
-        let (verb, method, kind) = match write {
+        let (verb, method, content_type) = match write {
             Write::Create => ("create", Method::POST, JSON),
             Write::Delete => ("delete", Method::DELETE, JSON),
             Write::Patch => ("patch", Method::PATCH, "application/merge-patch+json"),
-            Write::Resize => ("patch", Method::PATCH, STRATEGIC),
+            Write::Resize => ("patch", Method::PATCH, STRATEGIC_MERGE_PATCH),
         };
-        let content = Some((kind, body.into_bytes()));
-        match self.wire.ask(verb, method, path, content).await {
+        let content = Some((content_type, body.into_bytes()));
+        match self.transport.request(verb, method, path, content).await {
             Ok(body) => decode::done(&body),
-            Err(unread) => missed(write, unread),
+            Err(error) => failed_write_outcome(write, error),
         }
     }
 
     /// Only one of the fleet's own: somebody may have made another of that name, or taken our labels off it to keep what it holds.
     async fn delete_claim(&self, path: &str) -> Outcome {
-        let read = tokio::time::timeout(LOOK, self.wire.read("get", path));
+        let read = tokio::time::timeout(PRE_WRITE_READ_TIMEOUT, self.transport.read("get", path));
         let claim = match read.await {
             Ok(Ok((claim, _))) => serde_json::from_slice::<Claim>(&claim),
-            Ok(Err(unread)) => return missed(Write::Delete, unread),
+            Ok(Err(error)) => return failed_write_outcome(Write::Delete, error),
             Err(_) => return Outcome::Refused(Refusal::TooLate),
         };
         match claim {
@@ -281,20 +285,24 @@ impl KubeCluster {
 
     /// Reads all pages of a list, each item as it comes and each page within that time, and gives the one revision that
     /// they have.
-    async fn pages(
+    async fn list_pages(
         &self,
-        objects: &str,
+        collection: &str,
         selector: &str,
-        within: Duration,
-        mut each: impl FnMut(&[u8], Timestamp),
+        page_timeout: Duration,
+        mut on_item: impl FnMut(&[u8], Timestamp),
     ) -> Result<Revision, Failure> {
-        let first = format!("{objects}?labelSelector={}&limit={PAGE}", encode(selector));
+        let first = format!(
+            "{collection}?labelSelector={}&limit={PAGE_SIZE}",
+            encode(selector)
+        );
         let (mut path, mut revision) = (first.clone(), None);
         loop {
-            let page = tokio::time::timeout(within, self.page(&path, &mut each)).await;
+            let page =
+                tokio::time::timeout(page_timeout, self.read_page(&path, &mut on_item)).await;
             let page = match page {
                 Ok(Ok(items)) => decode::page(items.rest())?,
-                Ok(Err(unread)) => return Err(unread.in_time().await),
+                Ok(Err(error)) => return Err(error.failure_after_retry_delay().await),
                 Err(_) => return Err(Failure::TimedOut),
             };
             // Two revisions are two listings, and half of each is none (SEE-2).
@@ -308,31 +316,35 @@ impl KubeCluster {
         }
     }
 
-    async fn page(
+    async fn read_page(
         &self,
         path: &str,
-        each: &mut impl FnMut(&[u8], Timestamp),
-    ) -> Result<Items, Unread> {
-        let mut answer = self.wire.open("list", path).await?;
+        on_item: &mut impl FnMut(&[u8], Timestamp),
+    ) -> Result<Items, RequestError> {
+        let mut response = self.transport.open("list", path).await?;
         let mut items = Items::default();
-        while let Some(chunk) = answer.chunk().await.map_err(Unread::Missing)? {
-            let pushed = items.push(&chunk, &mut |item| each(item, answer.clock.now()));
-            pushed.map_err(|TooLong| Unread::Missing(NoAnswer::TooLong))?;
+        while let Some(chunk) = response.chunk().await.map_err(RequestError::Transport)? {
+            let pushed = items.push(&chunk, &mut |item| on_item(item, response.clock.now()));
+            pushed.map_err(|TooLong| RequestError::Transport(TransportError::TooLong))?;
         }
         Ok(items)
     }
 
     /// What is there under a name that was taken (GROW-3), as `decode` says it.
-    async fn taken(&self, path: &str, decode: impl FnOnce(&[u8], Timestamp) -> Outcome) -> Outcome {
-        match self.wire.read("get", path).await {
+    async fn read_conflicting(
+        &self,
+        path: &str,
+        decode: impl FnOnce(&[u8], Timestamp) -> Outcome,
+    ) -> Outcome {
+        match self.transport.read("get", path).await {
             Ok((body, clock)) => decode(&body, clock.now()),
-            Err(Unread::Refused(refused)) if refused.is_absent() => Outcome::Exists(None),
-            Err(unread) => Outcome::Unclear(unread.failure()),
+            Err(RequestError::Refused(refused)) if refused.is_absent() => Outcome::Exists(None),
+            Err(error) => Outcome::Unclear(error.failure()),
         }
     }
 
-    fn decode_taken(&self, pod: &[u8], now: Timestamp) -> Outcome {
-        match decode::pod(pod, &self.fleet, now, &mut lock(&self.known)) {
+    fn decode_conflicting_pod(&self, pod: &[u8], now: Timestamp) -> Outcome {
+        match decode::pod(pod, &self.fleet, now, &mut lock(&self.pod_cache)) {
             Ok(view) => Outcome::Exists(Some(Box::new(view))),
             Err(_) => Outcome::Unclear(Failure::Undecodable),
         }
@@ -345,35 +357,39 @@ impl Cluster for KubeCluster {
         &self.fleet
     }
 
-    async fn list(&self, wish: ListWish) -> Result<Listing, Failure> {
-        self.list_within(wish, Duration::MAX).await
+    async fn list(&self, options: ListWish) -> Result<Listing, Failure> {
+        self.list_within(options, Duration::MAX).await
     }
 
-    async fn list_within(&self, wish: ListWish, each: Duration) -> Result<Listing, Failure> {
+    async fn list_within(
+        &self,
+        options: ListWish,
+        page_timeout: Duration,
+    ) -> Result<Listing, Failure> {
         let fleet = &*self.fleet;
         let (mut pods, mut claims, mut undecodable) = (Vec::new(), Vec::new(), Vec::new());
-        let selector = labels::selector(fleet, wish.all);
+        let selector = labels::selector(fleet, options.all);
         let revision = self
-            .pages(&self.pods, &selector, each, |item, now| {
-                match decode::pod(item, fleet, now, &mut lock(&self.known)) {
-                    Ok(view) => pods.push(view),
-                    Err(name) => undecodable.push(name),
-                }
-            })
-            .await?;
-        let there = pods.iter().map(|pod| &*pod.name);
-        lock(&self.known).keep(there);
-        if wish.claims {
-            let selector = labels::selector(fleet, true);
-            self.pages(
-                &self.claims,
+            .list_pages(
+                &self.pods_path,
                 &selector,
-                each,
-                |item, now| match decode::claim(item, now) {
-                    Ok(view) => claims.push(view),
+                page_timeout,
+                |item, now| match decode::pod(item, fleet, now, &mut lock(&self.pod_cache)) {
+                    Ok(view) => pods.push(view),
                     Err(name) => undecodable.push(name),
                 },
             )
+            .await?;
+        let listed = pods.iter().map(|pod| &*pod.name);
+        lock(&self.pod_cache).keep(listed);
+        if options.claims {
+            let selector = labels::selector(fleet, true);
+            self.list_pages(&self.claims_path, &selector, page_timeout, |item, now| {
+                match decode::claim(item, now) {
+                    Ok(view) => claims.push(view),
+                    Err(name) => undecodable.push(name),
+                }
+            })
             .await?;
         }
         Ok(Listing {
@@ -387,49 +403,52 @@ impl Cluster for KubeCluster {
     async fn watch(&self, from: Revision) -> Result<BoxStream<'static, WatchEvent>, WatchEnd> {
         let path = format!(
             "{}?watch=1&allowWatchBookmarks=true&resourceVersion={from}&labelSelector={}&timeoutSeconds={}",
-            self.pods,
+            self.pods_path,
             encode(&labels::selector(&self.fleet, false)),
             watch::timeout_s(),
         );
-        let lost = |lost: NoAnswer| WatchEnd::Failed(lost.failure());
-        let answer = self.wire.send("watch", Method::GET, &path, None).await;
-        let answer = answer.map_err(lost)?;
-        if !answer.is_success() {
-            return Err(decode::gone(&answer.refused().await.map_err(lost)?));
+        let error = |error: TransportError| WatchEnd::Failed(error.failure());
+        let response = self.transport.send("watch", Method::GET, &path, None).await;
+        let response = response.map_err(error)?;
+        if !response.is_success() {
+            return Err(decode::gone(&response.into_refusal().await.map_err(error)?));
         }
         Ok(watch::events(
-            answer,
+            response,
             self.fleet.clone(),
-            self.known.clone(),
+            self.pod_cache.clone(),
         ))
     }
 
     async fn ready(&self) {
-        self.wire.ready().await;
+        self.transport.ready().await;
     }
 
     async fn execute(&self, request: Request) -> Outcome {
         match request {
-            Request::Create { name, manifest } => match self.create(&self.pods, manifest).await {
-                Outcome::Exists(_) => {
-                    let decode = |pod: &[u8], now| self.decode_taken(pod, now);
-                    self.taken(&self.pod(&name), decode).await
+            Request::Create { name, manifest } => {
+                match self.create(&self.pods_path, manifest).await {
+                    Outcome::Exists(_) => {
+                        let decode = |pod: &[u8], now| self.decode_conflicting_pod(pod, now);
+                        self.read_conflicting(&self.pod_path(&name), decode).await
+                    }
+                    outcome => outcome,
                 }
-                outcome => outcome,
-            },
+            }
             Request::Delete {
                 name,
                 uid,
                 revision,
             } => {
                 let options = delete_options(uid, revision);
-                self.write(Write::Delete, &self.pod(&name), options).await
+                self.write(Write::Delete, &self.pod_path(&name), options)
+                    .await
             }
             Request::MarkFinished { name, uid } => {
                 let metadata =
                     json!({"uid": uid.to_string(), "labels": {labels::FINISHED: "true"}});
                 let patch = json!({"metadata": metadata});
-                self.patch(&self.pod(&name), &patch).await
+                self.patch(&self.pod_path(&name), &patch).await
             }
             Request::Resize {
                 name,
@@ -438,7 +457,7 @@ impl Cluster for KubeCluster {
                 request,
                 limit,
             } => {
-                let path = format!("{}/resize?fieldManager=evenkeel", self.pod(&name));
+                let path = format!("{}/resize?fieldManager=evenkeel", self.pod_path(&name));
                 let amount = |bytes: u64| json!({"memory": binary(bytes)});
                 let resources = json!({"requests": amount(request), "limits": amount(limit)});
                 let patch = json!({
@@ -448,20 +467,20 @@ impl Cluster for KubeCluster {
                 self.write(Write::Resize, &path, patch.to_string()).await
             }
             Request::CreateClaim { name, manifest } => {
-                match self.create(&self.claims, manifest).await {
+                match self.create(&self.claims_path, manifest).await {
                     Outcome::Exists(_) => {
                         let decode = |claim: &[u8], _| decode::own_claim(claim, &self.fleet);
-                        self.taken(&self.claim(&name), decode).await
+                        self.read_conflicting(&self.claim_path(&name), decode).await
                     }
                     outcome => outcome,
                 }
             }
-            Request::DeleteClaim { name } => self.delete_claim(&self.claim(&name)).await,
+            Request::DeleteClaim { name } => self.delete_claim(&self.claim_path(&name)).await,
         }
     }
 
     async fn resize_of(&self, pod: &str, limit: u64) -> Option<(Name, u64)> {
-        let (body, _) = self.wire.read("get", &self.pod(pod)).await.ok()?;
+        let (body, _) = self.transport.read("get", &self.pod_path(pod)).await.ok()?;
         resized(&serde_json::from_slice(&body).ok()?, limit)
     }
 
@@ -473,11 +492,11 @@ impl Cluster for KubeCluster {
     ) -> Outcome {
         let annotations: BTreeMap<_, _> = annotations.iter().copied().collect();
         let patch = json!({"metadata": {"uid": uid.to_string(), "annotations": annotations}});
-        self.patch(&self.pod(pod), &patch).await
+        self.patch(&self.pod_path(pod), &patch).await
     }
 
     fn zone_of(&self, node: &str) -> Option<String> {
-        lock(&self.known).zone_of(node).map(str::to_owned)
+        lock(&self.pod_cache).zone_of(node).map(str::to_owned)
     }
 
     fn place(&self) -> Option<String> {
@@ -485,49 +504,51 @@ impl Cluster for KubeCluster {
     }
 
     fn waits_for(&self, pod: &str) -> Option<Waits> {
-        lock(&self.known).of(pod).cloned()
+        lock(&self.pod_cache).of(pod).cloned()
     }
 
     async fn told_of(&self, pod: &str) -> Result<Option<Waits>, Failure> {
-        self.told(pod).await
+        self.reason_from_events(pod).await
     }
 
-    async fn log(&self, pod: &str, wish: LogWish) -> Result<LogText, LogError> {
-        self.read_log(pod, wish).await
+    async fn log(&self, pod: &str, options: LogWish) -> Result<LogText, LogError> {
+        self.read_log(pod, options).await
     }
 
     async fn own(&self, owner: &OwnerReference) -> Result<(), Failure> {
-        self.own_all(owner).await
+        self.set_owner_on_orphans(owner).await
     }
 
     async fn owner_now(&self, owner: &OwnerReference) -> Result<Option<OwnerReference>, Failure> {
-        owner::now(&self.wire, &self.namespace, owner).await
+        owner::refetch(&self.transport, &self.namespace, owner).await
     }
 
     async fn lease(&self, request: LeaseRequest) -> Result<Option<Lease>, LeaseError> {
-        self.lease.step(&self.wire, request).await
+        self.lease.execute(&self.transport, request).await
     }
 
     fn calls(&self) -> BTreeMap<&'static str, u64> {
-        self.wire.calls()
+        self.transport.calls()
     }
 }
 
 /// How long a look before a write may take: none begins when the lease is about to end (LIVE-1).
-const LOOK: Duration = Duration::from_secs(1);
+const PRE_WRITE_READ_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// What is known of a write that brought no success.
-fn missed(write: Write, unread: Unread) -> Outcome {
-    match unread {
-        Unread::Refused(refused) => answer::outcome(write, &refused),
-        Unread::Missing(NoAnswer::NotSent(failure)) => Outcome::Refused(Refusal::NotSent(failure)),
-        Unread::Missing(lost) => Outcome::Unclear(lost.failure()),
+fn failed_write_outcome(write: Write, error: RequestError) -> Outcome {
+    match error {
+        RequestError::Refused(refused) => answer::outcome(write, &refused),
+        RequestError::Transport(TransportError::NotSent(failure)) => {
+            Outcome::Refused(Refusal::NotSent(failure))
+        }
+        RequestError::Transport(error) => Outcome::Unclear(error.failure()),
     }
 }
 
 /// Where objects are made.
-fn creates(objects: &str) -> String {
-    format!("{objects}?fieldValidation=Strict&fieldManager=evenkeel")
+fn create_path(collection: &str) -> String {
+    format!("{collection}?fieldValidation=Strict&fieldManager=evenkeel")
 }
 
 /// With the object's own grace, never another.

@@ -2,7 +2,7 @@
 
 use super::{
     config,
-    wire::{Unread, Wire, encode},
+    transport::{RequestError, Transport, encode},
 };
 use crate::api::{owner::Owner, pod::OwnerReference};
 use evenkeel_core::input::Failure;
@@ -46,7 +46,7 @@ pub enum OwnerError {
     /// There is no such object.
     #[error(
         "there is no {kind} {name:?} in namespace {namespace:?} to own the executors{}",
-        way_out(kind, name)
+        pod_name_hint(kind, name)
     )]
     Missing {
         /// Its kind.
@@ -81,7 +81,7 @@ pub enum OwnerError {
 }
 
 /// Kinds that need no `api_version`: the kind, where it is, and its plural.
-const KNOWN: [(&str, &str, &str); 7] = [
+const KNOWN_KINDS: [(&str, &str, &str); 7] = [
     ("Pod", "v1", "pods"),
     ("ConfigMap", "v1", "configmaps"),
     ("Service", "v1", "services"),
@@ -92,7 +92,7 @@ const KNOWN: [(&str, &str, &str); 7] = [
 ];
 
 fn known_kinds() -> String {
-    KNOWN.map(|(kind, ..)| kind).join(", ")
+    KNOWN_KINDS.map(|(kind, ..)| kind).join(", ")
 }
 
 /// The name of the pod that this process runs in, by `POD_NAME` or else its host name; None outside a cluster.
@@ -103,25 +103,25 @@ pub fn driver_pod() -> Option<String> {
     if !config::in_cluster() {
         return None;
     }
-    variable(POD_NAME).or_else(host_name)
+    env_var(POD_NAME).or_else(host_name)
 }
 
 const POD_NAME: &str = "POD_NAME";
 
-fn variable(name: &str) -> Option<String> {
+fn env_var(name: &str) -> Option<String> {
     std::env::var(name).ok().filter(|value| !value.is_empty())
 }
 
 fn host_name() -> Option<String> {
-    variable("HOSTNAME").or_else(|| {
+    env_var("HOSTNAME").or_else(|| {
         let name = std::fs::read_to_string("/etc/hostname").ok()?;
         Some(name.trim().to_owned())
     })
 }
 
 /// What to do where the driver's own pod was looked for under its host's name.
-fn way_out(kind: &str, name: &str) -> &'static str {
-    if kind == "Pod" && variable(POD_NAME).is_none() && host_name().as_deref() == Some(name) {
+fn pod_name_hint(kind: &str, name: &str) -> &'static str {
+    if kind == "Pod" && env_var(POD_NAME).is_none() && host_name().as_deref() == Some(name) {
         "; that is the host's name, which with hostNetwork is the node's: set POD_NAME to the driver's pod, by a fieldRef to metadata.name"
     } else {
         ""
@@ -129,7 +129,7 @@ fn way_out(kind: &str, name: &str) -> &'static str {
 }
 
 pub(super) async fn resolve(
-    wire: &Wire,
+    transport: &Transport,
     namespace: &str,
     owner: &Owner,
 ) -> Result<Option<OwnerReference>, OwnerError> {
@@ -149,10 +149,10 @@ pub(super) async fn resolve(
             name,
         } => (api_version.as_deref(), kind.clone(), name.clone()),
     };
-    let (api_version, plural) = place(wire, api_version, &kind).await?;
-    let [within, plural, object] = [namespace, &plural, &name].map(encode);
-    let root = root(&api_version);
-    let path = format!("{root}/namespaces/{within}/{plural}/{object}");
+    let (api_version, plural) = discover_resource(transport, api_version, &kind).await?;
+    let [encoded_namespace, plural, object] = [namespace, &plural, &name].map(encode);
+    let root = api_root(&api_version);
+    let path = format!("{root}/namespaces/{encoded_namespace}/{plural}/{object}");
     let failed = |why| OwnerError::Failed {
         kind: kind.clone(),
         name: name.clone(),
@@ -163,10 +163,10 @@ pub(super) async fn resolve(
         name: name.clone(),
         namespace: namespace.to_owned(),
     };
-    let body = match wire.read("get", &path).await {
+    let body = match transport.read("get", &path).await {
         Ok((body, _)) => body,
-        Err(Unread::Refused(refused)) if refused.is_absent() => return Err(missing()),
-        Err(unread) if unread.failure() == Failure::Forbidden => {
+        Err(RequestError::Refused(refused)) if refused.is_absent() => return Err(missing()),
+        Err(error) if error.failure() == Failure::Forbidden => {
             let namespace = namespace.to_owned();
             return Err(OwnerError::Forbidden {
                 kind,
@@ -174,7 +174,7 @@ pub(super) async fn resolve(
                 namespace,
             });
         }
-        Err(unread) => return Err(failed(unread.failure())),
+        Err(error) => return Err(failed(error.failure())),
     };
     let object: Value = serde_json::from_slice(&body).unwrap_or_default();
     let uid = object["metadata"]["uid"].as_str();
@@ -192,8 +192,8 @@ pub(super) async fn resolve(
 }
 
 /// The same owner as it is now; None where there is none any more.
-pub(super) async fn now(
-    wire: &Wire,
+pub(super) async fn refetch(
+    transport: &Transport,
     namespace: &str,
     owner: &OwnerReference,
 ) -> Result<Option<OwnerReference>, Failure> {
@@ -203,7 +203,7 @@ pub(super) async fn now(
         name: owner.name.clone(),
     };
     let is_own_pod = owner.kind == "Pod" && driver_pod().as_ref() == Some(&owner.name);
-    match resolve(wire, namespace, &named).await {
+    match resolve(transport, namespace, &named).await {
         // That is the next driver's pod, and this one is on its way out.
         Ok(Some(found)) if found.uid != owner.uid && is_own_pod => Ok(None),
         Ok(found) => Ok(found),
@@ -216,45 +216,47 @@ pub(super) async fn now(
 }
 
 /// The kind's API version and plural: from the table, else by asking the server.
-async fn place(
-    wire: &Wire,
+async fn discover_resource(
+    transport: &Transport,
     api_version: Option<&str>,
     kind: &str,
 ) -> Result<(String, String), OwnerError> {
-    let known = KNOWN.iter().find(|(known, home, _)| {
-        *known == kind && api_version.is_none_or(|api_version| api_version == *home)
+    let known = KNOWN_KINDS.iter().find(|(known, known_version, _)| {
+        *known == kind && api_version.is_none_or(|api_version| api_version == *known_version)
     });
-    if let Some((_, home, plural)) = known {
-        return Ok(((*home).into(), (*plural).into()));
+    if let Some((_, known_version, plural)) = known {
+        return Ok(((*known_version).into(), (*plural).into()));
     }
     let api_version = api_version.ok_or_else(|| OwnerError::UnknownKind { kind: kind.into() })?;
     let no_such = || OwnerError::NoSuchKind {
         kind: kind.into(),
         api_version: api_version.into(),
     };
-    let (body, _) = match wire.read("get", &root(api_version)).await {
+    let (body, _) = match transport.read("get", &api_root(api_version)).await {
         Ok(read) => read,
-        Err(Unread::Refused(refused)) if refused.code == 404 => return Err(no_such()),
-        Err(unread) => {
+        Err(RequestError::Refused(refused)) if refused.code == 404 => return Err(no_such()),
+        Err(error) => {
             return Err(OwnerError::Failed {
                 kind: kind.into(),
                 name: api_version.into(),
-                why: unread.failure(),
+                why: error.failure(),
             });
         }
     };
-    let answer: Value = serde_json::from_slice(&body).map_err(|_| no_such())?;
-    let kinds = answer["resources"].as_array().into_iter().flatten();
-    let mut kinds = kinds.filter(|it| it["kind"] == kind && it["namespaced"] == true);
+    let discovery: Value = serde_json::from_slice(&body).map_err(|_| no_such())?;
+    let kinds = discovery["resources"].as_array().into_iter().flatten();
+    let mut kinds =
+        kinds.filter(|resource| resource["kind"] == kind && resource["namespaced"] == true);
     // `pods/status` has the kind Pod too.
-    let plural = kinds.find_map(|it| it["name"].as_str().filter(|name| !name.contains('/')));
+    let plural =
+        kinds.find_map(|resource| resource["name"].as_str().filter(|name| !name.contains('/')));
     plural
         .map(|name| (api_version.to_owned(), name.to_owned()))
         .ok_or_else(no_such)
 }
 
 /// `/api/v1`, or `/apis/apps/v1`.
-fn root(api_version: &str) -> String {
+fn api_root(api_version: &str) -> String {
     match api_version.split_once('/') {
         Some((group, version)) => format!("/apis/{}/{}", encode(group), encode(version)),
         None => format!("/api/{}", encode(api_version)),
@@ -266,7 +268,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn who_looked_for_the_host_is_told_of_the_pods_name() {
+    fn missing_pod_named_after_the_host_suggests_pod_name() {
         let missing = |kind: &str, name: String| {
             let (kind, namespace) = (kind.to_owned(), "engines".to_owned());
             let error = OwnerError::Missing {

@@ -15,48 +15,52 @@ use std::{
 use tokio::{io::AsyncReadExt, process::Command, time::timeout};
 
 /// How long a plugin may take.
-pub(super) const TAKES: Duration = Duration::from_secs(60);
+pub(super) const PLUGIN_TIMEOUT: Duration = Duration::from_secs(60);
 /// How long where it may ask a person, who has to log in.
-const ASKS: Duration = Duration::from_secs(300);
+const INTERACTIVE_TIMEOUT: Duration = Duration::from_secs(300);
 /// How long before credentials run out the next ones are asked for, where they last long enough for that.
-const AHEAD: SignedDuration = SignedDuration::from_secs(120);
+const REFRESH_MARGIN: SignedDuration = SignedDuration::from_secs(120);
 /// What is longer than this are no credentials.
-const LONGEST: u64 = 1 << 20;
+const MAX_OUTPUT_BYTES: u64 = 1 << 20;
 /// So many characters of what is said of a missing plugin are told.
-const LONGEST_HINT: usize = 1000;
+const MAX_HINT_CHARS: usize = 1000;
 
 /// What a plugin has given.
 #[derive(Clone)]
 pub(super) struct Credentials {
     /// Which plugin that was.
-    of: Value,
+    plugin_key: Value,
     token: Option<String>,
     /// A client's certificate and its key, in PEM.
     certificate: Option<(String, String)>,
     /// When they run out; None: the server says so.
-    pub until: Option<Timestamp>,
+    pub expires_at: Option<Timestamp>,
     /// When it is time for the next ones.
-    pub ages: Option<Timestamp>,
+    pub refresh_at: Option<Timestamp>,
 }
 
 /// Fills in what the user's plugin gives, where there is one and no other credentials go before it. `known` is used again
 /// where it is of the same plugin.
-pub(super) async fn fill_in(
+pub(super) async fn resolve_credentials(
     user: &mut AuthInfo,
-    known: Option<Credentials>,
+    cached: Option<Credentials>,
 ) -> Result<Option<Credentials>, ConnectError> {
-    let others = user.token.is_some()
+    let has_other_credentials = user.token.is_some()
         || user.token_file.is_some()
         || user.auth_provider.is_some()
         || user.client_certificate_data.is_some();
-    let basic = user.username.is_some() && user.password.is_some();
-    let Some(exec) = user.exec.take().filter(|_| !others && !basic) else {
+    let has_basic_auth = user.username.is_some() && user.password.is_some();
+    let Some(exec) = user
+        .exec
+        .take()
+        .filter(|_| !has_other_credentials && !has_basic_auth)
+    else {
         return Ok(None);
     };
-    let of = json!([exec, exec.cluster]);
-    let credentials = match known.filter(|known| known.of == of) {
-        Some(known) => known,
-        None => run(&exec, of)
+    let plugin_key = json!([exec, exec.cluster]);
+    let credentials = match cached.filter(|cached| cached.plugin_key == plugin_key) {
+        Some(cached) => cached,
+        None => run(&exec, plugin_key)
             .await
             .map_err(|why| ConnectError::Unreachable {
                 server: exec.command.unwrap_or_default(),
@@ -72,23 +76,27 @@ pub(super) async fn fill_in(
 }
 
 /// In words that hold nothing of what the plugin printed.
-async fn run(exec: &ExecConfig, of: Value) -> Result<Credentials, String> {
-    let there = io::stdin().is_terminal();
-    let asks = match exec.interactive_mode {
+async fn run(exec: &ExecConfig, plugin_key: Value) -> Result<Credentials, String> {
+    let has_terminal = io::stdin().is_terminal();
+    let interactive = match exec.interactive_mode {
         Some(ExecInteractiveMode::Never) => false,
-        Some(ExecInteractiveMode::Always) if !there => {
+        Some(ExecInteractiveMode::Always) if !has_terminal => {
             return Err("it has to ask somebody, and standard input is no terminal".to_owned());
         }
-        _ => there,
+        _ => has_terminal,
     };
-    let mut spec = json!({"interactive": asks});
+    let mut spec = json!({"interactive": interactive});
     if exec.provide_cluster_info {
         spec["cluster"] = json!(exec.cluster);
     }
     let info = json!({"apiVersion": exec.api_version, "kind": "ExecCredential", "spec": spec});
     let name = exec.command.as_deref().ok_or("it has no command")?;
     let mut command = Command::new(name);
-    let input = if asks { Stdio::inherit } else { Stdio::null };
+    let input = if interactive {
+        Stdio::inherit
+    } else {
+        Stdio::null
+    };
     command
         .args(exec.args.iter().flatten())
         .env("KUBERNETES_EXEC_INFO", info.to_string())
@@ -101,33 +109,45 @@ async fn run(exec: &ExecConfig, of: Value) -> Result<Credentials, String> {
         }
     }
     let mut child = command.spawn().map_err(|error| match error.kind() {
-        io::ErrorKind::NotFound => missing(exec.install_hint.as_deref()),
+        io::ErrorKind::NotFound => not_found_message(exec.install_hint.as_deref()),
         _ => format!("it can't be started: {error}"),
     })?;
-    let mut printed = Vec::new();
+    let mut output = Vec::new();
     let stdout = child.stdout.take().ok_or("it has no output")?;
-    let ended = async {
-        stdout.take(LONGEST).read_to_end(&mut printed).await?;
+    let finished = async {
+        stdout
+            .take(MAX_OUTPUT_BYTES)
+            .read_to_end(&mut output)
+            .await?;
         child.wait().await
     };
-    let most = if asks { ASKS } else { TAKES };
-    let status = timeout(most, ended)
+    let time_limit = if interactive {
+        INTERACTIVE_TIMEOUT
+    } else {
+        PLUGIN_TIMEOUT
+    };
+    let status = timeout(time_limit, finished)
         .await
-        .map_err(|_| format!("it took more than {} s, and was ended", most.as_secs()))?
+        .map_err(|_| {
+            format!(
+                "it took more than {} s, and was ended",
+                time_limit.as_secs()
+            )
+        })?
         .map_err(|error| format!("it can't be heard: {error}"))?;
     if !status.success() {
         return Err(format!("it failed: {status}"));
     }
-    read(&printed, of, Timestamp::now())
+    parse_output(&output, plugin_key, Timestamp::now())
 }
 
 /// There is no such program: how to get it, in the words of who wrote the kubeconfig.
-fn missing(hint: Option<&str>) -> String {
+fn not_found_message(hint: Option<&str>) -> String {
     let hint = hint.unwrap_or("install it, or mend PATH");
     let hint: Vec<&str> = hint
         .split(|c: char| c.is_whitespace() || c.is_control())
         .collect();
-    let hint: String = hint.join(" ").chars().take(LONGEST_HINT).collect();
+    let hint: String = hint.join(" ").chars().take(MAX_HINT_CHARS).collect();
     format!("there is no such program; {}", hint.trim())
 }
 
@@ -146,24 +166,26 @@ struct Status {
 }
 
 /// Some plugins print YAML, and kubectl reads that too.
-fn read(printed: &[u8], of: Value, now: Timestamp) -> Result<Credentials, String> {
-    let read = serde_saphyr::from_slice::<ExecCredential>(printed);
+fn parse_output(output: &[u8], plugin_key: Value, now: Timestamp) -> Result<Credentials, String> {
+    let parsed = serde_saphyr::from_slice::<ExecCredential>(output);
     // The parser's own words quote what was read.
-    let given = read.map_err(|_| "what it printed is no ExecCredential")?;
-    let status = given.status.ok_or("what it printed has no status")?;
-    let filled = |text: Option<String>| text.filter(|text| !text.is_empty());
-    let token = filled(status.token);
-    let certificate = filled(status.client_certificate_data).zip(filled(status.client_key_data));
+    let credential = parsed.map_err(|_| "what it printed is no ExecCredential")?;
+    let status = credential.status.ok_or("what it printed has no status")?;
+    let non_empty = |text: Option<String>| text.filter(|text| !text.is_empty());
+    let token = non_empty(status.token);
+    let certificate =
+        non_empty(status.client_certificate_data).zip(non_empty(status.client_key_data));
     if token.is_none() && certificate.is_none() {
         return Err("it gave neither a token nor a certificate with its key".to_owned());
     }
-    let until = status.expiration_timestamp;
+    let expires_at = status.expiration_timestamp;
     Ok(Credentials {
-        of,
+        plugin_key,
         token,
         certificate,
-        until,
-        ages: until.map(|until| until - AHEAD.min(now.duration_until(until) / 2)),
+        expires_at,
+        refresh_at: expires_at
+            .map(|expires_at| expires_at - REFRESH_MARGIN.min(now.duration_until(expires_at) / 2)),
     })
 }
 
@@ -175,38 +197,44 @@ mod tests {
         Timestamp::from_second(1_900_000_000 + seconds).expect("a moment")
     }
 
-    fn given(status: &Value) -> Result<Credentials, String> {
-        let printed = json!({"kind": "ExecCredential", "status": status}).to_string();
-        read(printed.as_bytes(), Value::Null, at(0))
+    fn parse_status(status: &Value) -> Result<Credentials, String> {
+        let output = json!({"kind": "ExecCredential", "status": status}).to_string();
+        parse_output(output.as_bytes(), Value::Null, at(0))
     }
 
     #[test]
-    fn the_next_ones_are_asked_for_ahead() {
-        for (lasts, ages) in [(3600, 3480), (100, 50), (4, 2)] {
-            let status = json!({"token": "t", "expirationTimestamp": at(lasts).to_string()});
-            let ages_at = given(&status).ok().and_then(|given| given.ages);
-            assert_eq!(ages_at, Some(at(ages)), "{lasts}");
+    fn credentials_are_refreshed_before_they_expire() {
+        for (lifetime, refresh_at) in [(3600, 3480), (100, 50), (4, 2)] {
+            let status = json!({"token": "t", "expirationTimestamp": at(lifetime).to_string()});
+            let actual = parse_status(&status)
+                .ok()
+                .and_then(|credentials| credentials.refresh_at);
+            assert_eq!(actual, Some(at(refresh_at)), "{lifetime}");
         }
-        let lasting = given(&json!({"token": "t"})).expect("a token");
-        assert!(lasting.ages.is_none() && lasting.until.is_none());
+        let lasting = parse_status(&json!({"token": "t"})).expect("a token");
+        assert!(lasting.refresh_at.is_none() && lasting.expires_at.is_none());
     }
 
     #[test]
-    fn what_is_no_credential_is_not_quoted() {
+    fn invalid_output_is_not_quoted_in_errors() {
         let key_alone = json!({"clientKeyData": "very-secret", "token": ""});
-        let nonsense = read(b"very-secret: [", Value::Null, at(0));
-        for refused in [given(&key_alone), given(&Value::Null), nonsense] {
-            let why = refused.err().expect("no credentials");
-            assert!(!why.contains("secret"), "{why}");
+        let nonsense = parse_output(b"very-secret: [", Value::Null, at(0));
+        for refused in [
+            parse_status(&key_alone),
+            parse_status(&Value::Null),
+            nonsense,
+        ] {
+            let message = refused.err().expect("no credentials");
+            assert!(!message.contains("secret"), "{message}");
         }
         let yaml = b"status:\n  token: t\n";
-        assert!(read(yaml, Value::Null, at(0)).is_ok());
+        assert!(parse_output(yaml, Value::Null, at(0)).is_ok());
     }
 
     #[tokio::test]
-    async fn a_plugin_is_told_and_heard_and_not_run_again_for_nothing() {
-        let folder = tempfile::tempdir().expect("a folder");
-        let runs = folder.path().join("runs");
+    async fn plugin_gets_exec_info_and_its_result_is_cached() {
+        let dir = tempfile::tempdir().expect("a folder");
+        let runs = dir.path().join("runs");
         let script = r#"echo >> "$RUNS"; echo "{status: {token: '$KUBERNETES_EXEC_INFO'}}""#;
         let user = || AuthInfo {
             exec: Some(ExecConfig {
@@ -225,22 +253,26 @@ mod tests {
             }),
             ..AuthInfo::default()
         };
-        let first = fill_in(&mut user(), None).await.expect("it works");
+        let first = resolve_credentials(&mut user(), None)
+            .await
+            .expect("it works");
         let token = first.as_ref().and_then(|first| first.token.clone());
-        let told: Value = serde_json::from_str(&token.expect("a token")).expect("JSON");
-        assert_eq!(told["spec"], json!({"interactive": false}));
+        let exec_info: Value = serde_json::from_str(&token.expect("a token")).expect("JSON");
+        assert_eq!(exec_info["spec"], json!({"interactive": false}));
         let mut again = user();
-        fill_in(&mut again, first).await.expect("it is known");
+        resolve_credentials(&mut again, first)
+            .await
+            .expect("it is known");
         assert!(again.token.is_some() && again.exec.is_none());
         assert_eq!(std::fs::read_to_string(&runs).expect("it ran"), "\n");
 
         let mut failing = user();
         failing.exec.as_mut().expect("a plugin").args = Some(vec!["-c".into(), "exit 3".into()]);
-        let refused = fill_in(&mut failing, None).await.err();
-        let told = refused.expect("it failed").to_string();
+        let refused = resolve_credentials(&mut failing, None).await.err();
+        let message = refused.expect("it failed").to_string();
         assert!(
-            told.contains("\"sh\"") && told.contains("exit status: 3"),
-            "{told}"
+            message.contains("\"sh\"") && message.contains("exit status: 3"),
+            "{message}"
         );
 
         let exec = ExecConfig {
@@ -252,9 +284,9 @@ mod tests {
             exec: Some(exec),
             ..AuthInfo::default()
         };
-        let refused = fill_in(&mut absent, None).await.err();
-        let told = refused.expect("it is not there").to_string();
+        let refused = resolve_credentials(&mut absent, None).await.err();
+        let message = refused.expect("it is not there").to_string();
         let hint = "\"no-such-cloud\" gives no credentials: there is no such program; Get it from  [1mthe cloud";
-        assert!(told.ends_with(hint), "{told}");
+        assert!(message.ends_with(hint), "{message}");
     }
 }

@@ -1,6 +1,6 @@
 //! What a pod's Events tell of it: read for one pod at a time, as `kubectl describe` does.
 
-use super::{KubeCluster, wire::encode};
+use super::{KubeCluster, transport::encode};
 use crate::api::waits::{PodEvent, Waits, of_events, of_pull};
 use evenkeel_core::input::Failure;
 use jiff::Timestamp;
@@ -8,44 +8,46 @@ use serde::Deserialize;
 use serde_json::Value;
 
 /// A pod that hangs has a few, each of them counted.
-const MOST: usize = 100;
+const MAX_EVENTS: usize = 100;
 
 /// When it was last seen, whoever counted that.
-fn last(event: &Value) -> Option<Timestamp> {
+fn last_seen(event: &Value) -> Option<Timestamp> {
     let times = [
         &event["series"]["lastObservedTime"],
         // The kubelet's own way of counting.
         &event["deprecatedLastTimestamp"],
         &event["eventTime"],
     ];
-    let times = times.into_iter().filter_map(|it| it.as_str()?.parse().ok());
+    let times = times
+        .into_iter()
+        .filter_map(|time| time.as_str()?.parse().ok());
     times.max()
 }
 
 impl KubeCluster {
     /// What that pod's Events say keeps it from running.
-    pub(super) async fn told(&self, pod: &str) -> Result<Option<Waits>, Failure> {
-        let which = format!("regarding.kind=Pod,regarding.name={pod}");
+    pub(super) async fn reason_from_events(&self, pod: &str) -> Result<Option<Waits>, Failure> {
+        let field_selector = format!("regarding.kind=Pod,regarding.name={pod}");
         let path = format!(
-            "/apis/events.k8s.io/v1/namespaces/{}/events?fieldSelector={}&limit={MOST}",
+            "/apis/events.k8s.io/v1/namespaces/{}/events?fieldSelector={}&limit={MAX_EVENTS}",
             encode(&self.namespace),
-            encode(&which)
+            encode(&field_selector)
         );
-        let read = self.wire.read("list", &path).await;
-        let (body, _) = read.map_err(|unread| unread.failure())?;
-        told(pod, &body)
+        let read = self.transport.read("list", &path).await;
+        let (body, _) = read.map_err(|error| error.failure())?;
+        parse_reason(pod, &body)
     }
 }
 
-fn told(pod: &str, body: &[u8]) -> Result<Option<Waits>, Failure> {
+fn parse_reason(pod: &str, body: &[u8]) -> Result<Option<Waits>, Failure> {
     let mut list: Value = serde_json::from_slice(body).map_err(|_| Failure::Undecodable)?;
     let items = list["items"].as_array_mut().ok_or(Failure::Undecodable)?;
-    items.sort_by_key(last);
-    let says = |event: &Value| PodEvent::deserialize(event).unwrap_or_default();
-    let pulls = items.last().and_then(|it| of_pull(&says(it)));
-    let warnings = items.iter().filter(|it| it["type"] != "Normal");
-    let warnings: Vec<PodEvent> = warnings.map(says).collect();
-    Ok(pulls.or_else(|| of_events(pod, &warnings)))
+    items.sort_by_key(last_seen);
+    let parse_event = |event: &Value| PodEvent::deserialize(event).unwrap_or_default();
+    let pulling = items.last().and_then(|event| of_pull(&parse_event(event)));
+    let warnings = items.iter().filter(|event| event["type"] != "Normal");
+    let warnings: Vec<PodEvent> = warnings.map(parse_event).collect();
+    Ok(pulling.or_else(|| of_events(pod, &warnings)))
 }
 
 #[cfg(test)]
@@ -54,7 +56,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn the_newest_event_is_told() {
+    fn newest_event_gives_the_reason() {
         let event = |secret: &str, at: &str| {
             let note = format!(
                 "MountVolume.SetUp failed for volume \"v\" : secret \"{secret}\" not found"
@@ -66,25 +68,25 @@ mod tests {
             event("old", "2026-01-01T00:00:00Z"),
         ];
         let list = json!({"kind": "EventList", "items": items}).to_string();
-        let says = |list: &str| {
-            told("p", list.as_bytes())
+        let reason = |list: &str| {
+            parse_reason("p", list.as_bytes())
                 .expect("a list")
-                .map(|it| it.says)
+                .map(|reason| reason.says)
         };
         assert_eq!(
-            says(&list).expect("a reason"),
+            reason(&list).expect("a reason"),
             "volume `v` can't be mounted: secret \"new\" not found"
         );
         let normal = |reason: &str, at: &str| json!({"type": "Normal", "reason": reason, "note": "Pulling image \"shop:2\"", "deprecatedLastTimestamp": at});
-        let pulls = normal("Pulling", "2026-01-01T00:00:11Z");
+        let pulling = normal("Pulling", "2026-01-01T00:00:11Z");
         let pulled = normal("Pulled", "2026-01-01T00:01:00Z");
         let failed = event("old", "2026-01-01T00:00:00Z");
         let list = |items: Value| json!({"items": items}).to_string();
-        let says_of = |items: Value| says(&list(items)).expect("a reason");
+        let reason_for = |items: Value| reason(&list(items)).expect("a reason");
         assert_eq!(
-            says_of(json!([pulls, failed])),
+            reason_for(json!([pulling, failed])),
             "image `shop:2` is being pulled"
         );
-        assert!(says_of(json!([pulls, failed, pulled])).starts_with("volume"));
+        assert!(reason_for(json!([pulling, failed, pulled])).starts_with("volume"));
     }
 }

@@ -5,33 +5,34 @@ use std::net::IpAddr;
 
 /// The proxy to a cluster at `server`: the one that its kubeconfig names, else what the environment says. An error says what is
 /// wrong, and holds no password.
-pub(super) fn between(
-    named: Option<&str>,
+pub(super) fn proxy_for(
+    configured: Option<&str>,
     server: &Uri,
-    variable: impl Fn(&str) -> Option<String>,
+    get_env: impl Fn(&str) -> Option<String>,
 ) -> Result<Option<Uri>, &'static str> {
-    if let Some(proxy) = named {
-        let proxy = url(proxy).filter(|_| proxy.contains("://"));
+    if let Some(proxy) = configured {
+        let proxy = parse_proxy_url(proxy).filter(|_| proxy.contains("://"));
         return match proxy {
             Some(proxy) => Ok(Some(proxy)),
             None => Err("the cluster's proxy-url is no URL as http://HOST:PORT"),
         };
     }
-    let either = |name: &str| {
-        let filled = |text: &String| !text.is_empty();
-        let upper = variable(name).filter(filled);
-        upper.or_else(|| variable(&name.to_lowercase()).filter(filled))
+    let get_either_case = |name: &str| {
+        let is_non_empty = |text: &String| !text.is_empty();
+        let upper = get_env(name).filter(is_non_empty);
+        upper.or_else(|| get_env(&name.to_lowercase()).filter(is_non_empty))
     };
     let (name, port) = match server.scheme_str() {
         Some("https") => ("HTTPS_PROXY", 443),
         _ => ("HTTP_PROXY", 80),
     };
     let port = server.port_u16().unwrap_or(port);
-    let direct = either("NO_PROXY").unwrap_or_default();
-    let Some(proxy) = either(name).filter(|_| !is_direct(server, port, &direct)) else {
+    let no_proxy = get_either_case("NO_PROXY").unwrap_or_default();
+    let Some(proxy) = get_either_case(name).filter(|_| !bypasses_proxy(server, port, &no_proxy))
+    else {
         return Ok(None);
     };
-    let found = url(&proxy);
+    let found = parse_proxy_url(&proxy);
     if found.is_none() {
         tracing::warn!("{name} is no URL, and is passed over");
     }
@@ -39,7 +40,7 @@ pub(super) fn between(
 }
 
 /// A proxy's address: without a scheme, it is one that speaks HTTP.
-fn url(proxy: &str) -> Option<Uri> {
+fn parse_proxy_url(proxy: &str) -> Option<Uri> {
     let (scheme, rest) = proxy.split_once("://").unwrap_or(("http", proxy));
     // The proxy looks up names in any case.
     let scheme = if scheme == "socks5h" {
@@ -59,58 +60,62 @@ fn url(proxy: &str) -> Option<Uri> {
 }
 
 /// Whether NO_PROXY has that server, or it is on this machine.
-fn is_direct(server: &Uri, port: u16, no_proxy: &str) -> bool {
+fn bypasses_proxy(server: &Uri, port: u16, no_proxy: &str) -> bool {
     let host = server.host().unwrap_or_default().to_lowercase();
     let host = host.trim_matches(['[', ']']);
     let ip = host.parse().ok().map(|ip: IpAddr| ip.to_canonical());
-    let here = host == "localhost" || ip.is_some_and(|ip| ip.is_loopback());
+    let is_local = host == "localhost" || ip.is_some_and(|ip| ip.is_loopback());
     let mut entries = no_proxy.split(',').map(|entry| entry.trim().to_lowercase());
-    here || entries.any(|entry| has(&entry, host, ip, port))
+    is_local || entries.any(|entry| entry_matches(&entry, host, ip, port))
 }
 
 /// Whether an entry of NO_PROXY has that host.
-fn has(entry: &str, host: &str, ip: Option<IpAddr>, port: u16) -> bool {
+fn entry_matches(entry: &str, host: &str, ip: Option<IpAddr>, port: u16) -> bool {
     if entry == "*" {
         return true;
     }
-    if let Some((first, bits)) = network(entry) {
-        return ip.is_some_and(|ip| is_within(ip, first, bits));
+    if let Some((base, bits)) = parse_cidr(entry) {
+        return ip.is_some_and(|ip| is_within(ip, base, bits));
     }
-    let (its, at) = match entry.rsplit_once(':') {
-        Some((its, at)) if !its.contains(':') => (its, at),
-        Some((its, at)) if its.starts_with('[') && its.ends_with(']') => {
-            (its.trim_matches(['[', ']']), at)
+    let (entry_host, entry_port) = match entry.rsplit_once(':') {
+        Some((entry_host, entry_port)) if !entry_host.contains(':') => (entry_host, entry_port),
+        Some((entry_host, entry_port))
+            if entry_host.starts_with('[') && entry_host.ends_with(']') =>
+        {
+            (entry_host.trim_matches(['[', ']']), entry_port)
         }
         _ => (entry, ""),
     };
-    if its.is_empty() || !(at.is_empty() || at == port.to_string()) {
+    if entry_host.is_empty() || !(entry_port.is_empty() || entry_port == port.to_string()) {
         return false;
     }
-    if let (Some(ip), its) = (ip, its.parse::<IpAddr>()) {
-        return its.is_ok_and(|its| its.to_canonical() == ip);
+    if let (Some(ip), entry_host) = (ip, entry_host.parse::<IpAddr>()) {
+        return entry_host.is_ok_and(|entry_host| entry_host.to_canonical() == ip);
     }
-    let domain = its.strip_prefix('*').filter(|rest| rest.starts_with('.'));
-    let domain = domain.unwrap_or(its);
-    let below = host.strip_suffix(domain);
+    let domain = entry_host
+        .strip_prefix('*')
+        .filter(|rest| rest.starts_with('.'));
+    let domain = domain.unwrap_or(entry_host);
+    let subdomain = host.strip_suffix(domain);
     // With a leading dot, it is about what is below alone.
-    below.is_some_and(|rest| domain.starts_with('.') || rest.is_empty() || rest.ends_with('.'))
+    subdomain.is_some_and(|rest| domain.starts_with('.') || rest.is_empty() || rest.ends_with('.'))
 }
 
 /// `10.0.0.0/8`.
-fn network(entry: &str) -> Option<(IpAddr, u32)> {
-    let (first, bits) = entry.split_once('/')?;
-    let (first, bits) = (first.parse::<IpAddr>().ok()?, bits.parse().ok()?);
-    let most = if first.is_ipv4() { 32 } else { 128 };
-    (bits <= most).then_some((first, bits))
+fn parse_cidr(entry: &str) -> Option<(IpAddr, u32)> {
+    let (base, bits) = entry.split_once('/')?;
+    let (base, bits) = (base.parse::<IpAddr>().ok()?, bits.parse().ok()?);
+    let max_bits = if base.is_ipv4() { 32 } else { 128 };
+    (bits <= max_bits).then_some((base, bits))
 }
 
-fn is_within(ip: IpAddr, first: IpAddr, bits: u32) -> bool {
-    let differ = match (ip, first) {
-        (IpAddr::V4(ip), IpAddr::V4(first)) => u128::from(ip.to_bits() ^ first.to_bits()) << 96,
-        (IpAddr::V6(ip), IpAddr::V6(first)) => ip.to_bits() ^ first.to_bits(),
+fn is_within(ip: IpAddr, base: IpAddr, bits: u32) -> bool {
+    let differing_bits = match (ip, base) {
+        (IpAddr::V4(ip), IpAddr::V4(base)) => u128::from(ip.to_bits() ^ base.to_bits()) << 96,
+        (IpAddr::V6(ip), IpAddr::V6(base)) => ip.to_bits() ^ base.to_bits(),
         _ => return false,
     };
-    differ.leading_zeros() >= bits
+    differing_bits.leading_zeros() >= bits
 }
 
 #[cfg(test)]
@@ -119,11 +124,11 @@ mod tests {
     use crate::kube::config::cases::table;
 
     #[test]
-    fn the_environments_proxy_is_that_of_kubectl() {
+    fn proxy_from_environment_matches_kubectl() {
         for case in table().proxies {
             let server = case["to"].parse().expect("a URL");
-            let found = between(None, &server, |name| case.get(name).cloned());
-            let found = found.expect("good").map(|it| it.to_string());
+            let found = proxy_for(None, &server, |name| case.get(name).cloned());
+            let found = found.expect("good").map(|uri| uri.to_string());
             let found = found.unwrap_or_default();
             let same = found.trim_end_matches('/') == case["of"].trim_end_matches('/');
             assert!(same, "{found}: {case:?}");
@@ -131,7 +136,7 @@ mod tests {
     }
 
     #[test]
-    fn what_the_kubeconfig_names_goes_before_all() {
+    fn kubeconfig_proxy_overrides_the_environment() {
         let server = "https://127.0.0.1:6443".parse().expect("a URL");
         let all = |name: &str| {
             let value = if name == "NO_PROXY" {
@@ -141,8 +146,8 @@ mod tests {
             };
             Some(value.to_owned())
         };
-        let found = between(Some("socks5://127.0.0.1:1080"), &server, all);
-        let found = found.expect("good").map(|it| it.to_string());
+        let found = proxy_for(Some("socks5://127.0.0.1:1080"), &server, all);
+        let found = found.expect("good").map(|uri| uri.to_string());
         assert_eq!(found.as_deref(), Some("socks5://127.0.0.1:1080/"));
     }
 }

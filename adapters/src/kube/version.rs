@@ -13,11 +13,11 @@ use serde_json::Value;
 use std::collections::BTreeMap;
 
 /// The first minor version that changes the memory of a running pod.
-const RESIZES: u32 = 33;
+const FIRST_MINOR_WITH_RESIZE: u32 = 33;
 /// The first one that tells pods the zone of their node.
-const TELLS_ZONES: u32 = 35;
+const FIRST_MINOR_WITH_ZONE_LABELS: u32 = 35;
 /// Those whose refusals are known by their words.
-const KNOWN: std::ops::RangeInclusive<u32> = 34..=37;
+const TESTED_MINORS: std::ops::RangeInclusive<u32> = 34..=37;
 
 /// What a fleet with these settings and templates does without on a server of that version, a sentence without its end for each.
 /// `version` is what [`probe`](super::KubeCluster::probe) says.
@@ -33,65 +33,65 @@ pub fn lacks<'a>(
     let Some(minor) = minor.and_then(|minor| minor.parse::<u32>().ok()) else {
         return Vec::new();
     };
-    let mut lacks = Vec::new();
-    if minor < RESIZES && config.every_group().any(|group| group.resize.is_some()) {
-        lacks.push(format!(
-            "Kubernetes {version} can't resize running pods, so `resize` does nothing; 1.{RESIZES} can"
+    let mut warnings = Vec::new();
+    if minor < FIRST_MINOR_WITH_RESIZE && config.every_group().any(|group| group.resize.is_some()) {
+        warnings.push(format!(
+            "Kubernetes {version} can't resize running pods, so `resize` does nothing; 1.{FIRST_MINOR_WITH_RESIZE} can"
         ));
     }
-    let (mut uneven, mut refused) = (false, BTreeMap::new());
+    let (mut needs_zones, mut unsupported) = (false, BTreeMap::new());
     for (group, template) in templates {
         // Else the engine says who goes.
-        let chooses = config.engine == EngineMode::None
+        let controller_chooses = config.engine == EngineMode::None
             || matches!(config.group(group).shrink, Shrink::Idle { .. });
-        uneven |= chooses && spreads_over_zones(template);
+        needs_zones |= controller_chooses && spreads_over_zones(template);
         let (value, top) = (template.value(), FieldPath::default());
-        look(minor, value, "PodTemplateSpec", &top, &mut refused);
+        find_unsupported_fields(minor, value, "PodTemplateSpec", &top, &mut unsupported);
     }
-    if minor < TELLS_ZONES && uneven {
-        lacks.push(format!(
-            "Kubernetes {version} doesn't tell pods their zone, so a lower target may leave the zones uneven; 1.{TELLS_ZONES} does"
+    if minor < FIRST_MINOR_WITH_ZONE_LABELS && needs_zones {
+        warnings.push(format!(
+            "Kubernetes {version} doesn't tell pods their zone, so a lower target may leave the zones uneven; 1.{FIRST_MINOR_WITH_ZONE_LABELS} does"
         ));
     }
-    lacks.extend(refused.iter().map(|(at, versions)| {
+    warnings.extend(unsupported.iter().map(|(path, versions)| {
         format!(
-            "Kubernetes {version} refuses every pod with the field `{at}`, which needs 1.{versions}"
+            "Kubernetes {version} refuses every pod with the field `{path}`, which needs 1.{versions}"
         )
     }));
-    if !KNOWN.contains(&minor) {
-        let (first, last) = (KNOWN.start(), KNOWN.end());
-        lacks.push(format!(
+    if !TESTED_MINORS.contains(&minor) {
+        let (first, last) = (TESTED_MINORS.start(), TESTED_MINORS.end());
+        warnings.push(format!(
             "Kubernetes {version} may word refusals otherwise than 1.{first} to 1.{last}; a full quota would then count as a failure"
         ));
     }
-    lacks
+    warnings
 }
 
 /// Finds the fields that a server of that minor version refuses, and others take, each with those that do.
-fn look(
+fn find_unsupported_fields(
     minor: u32,
     value: &Value,
-    of: &str,
-    at: &FieldPath,
+    type_name: &str,
+    path: &FieldPath,
     found: &mut BTreeMap<FieldPath, &'static str>,
 ) {
     for (index, item) in value.as_array().into_iter().flatten().enumerate() {
-        look(minor, item, of, &at.then(index), found);
+        find_unsupported_fields(minor, item, type_name, &path.then(index), found);
     }
-    let known = fields_of(of).unwrap_or_default();
+    let known = fields_of(type_name).unwrap_or_default();
     for (key, value) in value.as_object().into_iter().flatten() {
         let Some((field, versions)) = field_with_versions(known, key) else {
             continue;
         };
-        let at = at.then(key.as_str());
-        let has_it = match versions.strip_suffix('+') {
+        let path = path.then(key.as_str());
+        let is_supported = match versions.strip_suffix('+') {
             Some(first) => first.parse::<u32>().is_ok_and(|first| first <= minor),
             None => versions.is_empty() || versions.parse() == Ok(minor),
         };
-        if !has_it {
-            found.insert(at, versions);
-        } else if let Some((_, of)) = field.split_once(':') {
-            look(minor, value, of, &at, found);
+        if !is_supported {
+            found.insert(path, versions);
+        } else if let Some((_, type_name)) = field.split_once(':') {
+            find_unsupported_fields(minor, value, type_name, &path, found);
         }
     }
 }
@@ -111,7 +111,7 @@ mod tests {
     }
 
     #[test]
-    fn an_older_one_is_told_of() {
+    fn unsupported_versions_produce_warnings() {
         let (plain, name) = (crate::defaults::config(), Group::from("a"));
         let mut resizes = plain.clone();
         let mut group = plain.group(&name).clone();
@@ -122,7 +122,7 @@ mod tests {
         });
         resizes.groups.insert(name.clone(), group);
         let ordinary = template(&json!({}));
-        for (version, config, told) in [
+        for (version, config, expected) in [
             ("v1.34.4", &resizes, 0),
             ("v1.37.2+k3s1", &resizes, 0),
             ("v1.33.9-gke.1", &resizes, 1),
@@ -131,13 +131,13 @@ mod tests {
             ("v1.38+", &plain, 1),
             ("of nobody", &resizes, 0),
         ] {
-            let lacks = lacks(version, config, [(&name, &ordinary)]);
-            assert_eq!(lacks.len(), told, "{version}: {lacks:?}");
+            let warnings = lacks(version, config, [(&name, &ordinary)]);
+            assert_eq!(warnings.len(), expected, "{version}: {warnings:?}");
         }
     }
 
     #[test]
-    fn zones_matter_where_we_choose_who_goes() {
+    fn zone_warning_applies_only_if_the_controller_picks_executors_to_remove() {
         let name = Group::from("a");
         let spread = template(&json!({"topologySpreadConstraints": [
             {"maxSkew": 1, "topologyKey": "topology.kubernetes.io/zone", "whenUnsatisfiable": "ScheduleAnyway"}]}));
@@ -148,19 +148,19 @@ mod tests {
         idle.other_groups.shrink = Shrink::Idle {
             timeout: evenkeel_core::Span::seconds(60),
         };
-        for (version, config, told) in [
+        for (version, config, expected) in [
             ("v1.34.4", &registering, 0),
             ("v1.34.4", &none, 1),
             ("v1.34.4", &idle, 1),
             ("v1.35.0", &none, 0),
         ] {
-            let lacks = lacks(version, config, [(&name, &spread)]);
-            assert_eq!(lacks.len(), told, "{version}: {lacks:?}");
+            let warnings = lacks(version, config, [(&name, &spread)]);
+            assert_eq!(warnings.len(), expected, "{version}: {warnings:?}");
         }
     }
 
     #[test]
-    fn fields_of_other_versions_are_named_once() {
+    fn unsupported_fields_are_reported_once() {
         let (config, name) = (crate::defaults::config(), Group::from("a"));
         let spec = json!({
             "schedulingGroup": {"podGroupName": "a"}, "workloadRef": {"name": "a", "podGroup": "b"},
@@ -170,17 +170,17 @@ mod tests {
         let group = "`spec.schedulingGroup`, which needs 1.36+";
         let user = "`spec.volumes[1].secret.defaultUser`, which needs 1.37+";
         let gone = "`spec.workloadRef`, which needs 1.35";
-        for (version, told) in [
+        for (version, expected) in [
             ("v1.34.4", vec![group, user, gone]),
             ("v1.35.4", vec![group, user]),
             ("v1.36.3", vec![user, gone]),
             ("v1.37.2", vec![gone]),
         ] {
-            let lacks = lacks(version, &config, [(&name, &one), (&name, &other)]);
+            let warnings = lacks(version, &config, [(&name, &one), (&name, &other)]);
             let refuses =
-                |it| format!("Kubernetes {version} refuses every pod with the field {it}");
-            let expected: Vec<_> = told.into_iter().map(refuses).collect();
-            assert_eq!(lacks, expected);
+                |field| format!("Kubernetes {version} refuses every pod with the field {field}");
+            let expected_warnings: Vec<_> = expected.into_iter().map(refuses).collect();
+            assert_eq!(warnings, expected_warnings);
         }
     }
 }

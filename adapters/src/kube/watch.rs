@@ -1,6 +1,6 @@
 //! A watch's body as a stream of events: order kept, nothing dropped, one end.
 
-use super::wire::Answer;
+use super::transport::Response;
 use crate::{
     api::{decode, lines::Lines, waits::Known},
     lock::lock,
@@ -24,22 +24,22 @@ pub(super) fn timeout_s() -> u64 {
 }
 
 struct Reader {
-    answer: Answer,
+    response: Response,
     lines: Lines,
     fleet: Name,
-    known: Arc<Mutex<Known>>,
+    pod_cache: Arc<Mutex<Known>>,
 }
 
 pub(super) fn events(
-    answer: Answer,
+    response: Response,
     fleet: Name,
-    known: Arc<Mutex<Known>>,
+    pod_cache: Arc<Mutex<Known>>,
 ) -> BoxStream<'static, WatchEvent> {
     let reader = Reader {
-        answer,
+        response,
         lines: Lines::default(),
         fleet,
-        known,
+        pod_cache,
     };
     stream::unfold(Some(reader), async |reader| {
         let mut reader = reader?;
@@ -54,10 +54,10 @@ impl Reader {
     async fn next(&mut self) -> WatchEvent {
         loop {
             if let Some(line) = self.lines.next_line() {
-                let now = self.answer.clock.now();
-                return decode::event(&line, &self.fleet, now, &mut lock(&self.known));
+                let now = self.response.clock.now();
+                return decode::event(&line, &self.fleet, now, &mut lock(&self.pod_cache));
             }
-            match self.answer.chunk().await {
+            match self.response.chunk().await {
                 Ok(Some(chunk)) => {
                     if self.lines.push(&chunk).is_err() {
                         return WatchEvent::Ended(WatchEnd::Failed(Failure::Undecodable));

@@ -8,34 +8,34 @@ use std::collections::VecDeque;
 #[derive(Clone, Debug)]
 pub struct Bounded<T> {
     kept: VecDeque<(Time, T)>,
-    most: usize,
+    max_len: usize,
     /// What each weighs, what all do, and what they may.
     weigh: fn(&T) -> usize,
     weight: usize,
-    heaviest: usize,
+    max_weight: usize,
     /// What was forgotten.
     pub left_out: LeftOut,
 }
 
 impl<T> Bounded<T> {
-    pub fn new(what: &'static str, most: usize) -> Self {
-        Self::weighed(what, most, usize::MAX, |_| 0)
+    pub fn new(label: &'static str, max_len: usize) -> Self {
+        Self::with_weight_limit(label, max_len, usize::MAX, |_| 0)
     }
 
     /// One that is bounded by what its items weigh, too.
-    pub fn weighed(
-        what: &'static str,
-        most: usize,
-        heaviest: usize,
+    pub fn with_weight_limit(
+        label: &'static str,
+        max_len: usize,
+        max_weight: usize,
         weigh: fn(&T) -> usize,
     ) -> Self {
         Self {
             kept: VecDeque::new(),
-            most: most.max(1),
+            max_len: max_len.max(1),
             weigh,
             weight: 0,
-            heaviest,
-            left_out: LeftOut::none(what),
+            max_weight,
+            left_out: LeftOut::none(label),
         }
     }
 
@@ -43,16 +43,16 @@ impl<T> Bounded<T> {
     pub fn push(&mut self, at: Time, item: T) {
         self.weight += (self.weigh)(&item);
         self.kept.push_back((at, item));
-        while (self.kept.len() > self.most || self.weight > self.heaviest)
+        while (self.kept.len() > self.max_len || self.weight > self.max_weight)
             && let Some((at, oldest)) = self.kept.pop_front()
         {
             self.weight -= (self.weigh)(&oldest);
-            self.left_out.note(at);
+            self.left_out.record(at);
         }
     }
 
     /// The number that the next one gets. The first that is kept has as many before it as were forgotten.
-    pub fn next(&self) -> u64 {
+    pub fn next_index(&self) -> u64 {
         self.left_out.count + self.kept.len() as u64
     }
 

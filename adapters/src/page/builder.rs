@@ -2,13 +2,13 @@
 
 use super::{
     bounded::Bounded,
+    describe::{self, truncate},
     lanes::Lanes,
-    marks::{self, Found},
+    marks::{self, PendingMark},
     model::{
         End, GroupLine, Kind, Mark, Names, Page, Point, Request, Source, Standing, Step, Verdict,
     },
-    process::Watched,
-    words::{self, cut},
+    process::ReplayedProcess,
 };
 use crate::status::GroupView;
 use evenkeel_core::{
@@ -55,9 +55,9 @@ impl Default for Limits {
 }
 
 /// An input of more bytes is not shown as its record has it.
-const LONGEST_INPUT: usize = 3_000;
+const MAX_INPUT_BYTES: usize = 3_000;
 /// The most outputs of a step that are named there. Each mark has its own in any case.
-const MOST_OUTPUTS: usize = 40;
+const MAX_OUTPUTS: usize = 40;
 
 /// Builds a [`Page`]. Feed it processes and their steps in order of time; what struck may come at any time.
 pub struct Builder {
@@ -65,24 +65,24 @@ pub struct Builder {
     source: Source,
     fleet: Name,
     limits: Limits,
-    processes: BTreeMap<u32, Watched>,
+    processes: BTreeMap<u32, ReplayedProcess>,
     /// The process whose knowledge the lanes show.
-    eye: Option<u32>,
+    displayed_process: Option<u32>,
     lanes: Lanes,
     groups: BTreeMap<Group, Bounded<Point>>,
     findings: Bounded<(Time, Vec<String>)>,
-    shown: Option<Arc<Status>>,
+    last_status: Option<Arc<Status>>,
     requests: Bounded<Request>,
-    marks: Bounded<Found>,
-    faults: Bounded<Found>,
+    marks: Bounded<PendingMark>,
+    faults: Bounded<PendingMark>,
     steps: Bounded<Step>,
     /// One for each step.
     inputs: Bounded<Option<Box<RawValue>>>,
-    engine: bool,
-    calm: Option<Time>,
-    ends: Time,
+    has_engine: bool,
+    faults_ended: Option<Time>,
+    end_time: Time,
     verdict: Option<Verdict>,
-    differs: Option<(Time, String)>,
+    first_difference: Option<(Time, String)>,
 }
 
 impl Builder {
@@ -101,36 +101,41 @@ impl Builder {
             source,
             fleet,
             processes: BTreeMap::new(),
-            eye: None,
+            displayed_process: None,
             lanes: Lanes::new(limits.lanes),
             groups: BTreeMap::new(),
             findings: Bounded::new("changes of the findings", limits.points),
-            shown: None,
+            last_status: None,
             requests: Bounded::new("requests", limits.requests),
             marks: Bounded::new("marks", limits.marks),
             faults: Bounded::new("faults", limits.marks),
-            steps: Bounded::weighed("steps in words", limits.steps, limits.words, length),
-            inputs: Bounded::weighed(
+            steps: Bounded::with_weight_limit(
+                "steps in words",
+                limits.steps,
+                limits.words,
+                step_size,
+            ),
+            inputs: Bounded::with_weight_limit(
                 "inputs as records have them",
                 limits.steps,
                 limits.inputs,
                 bytes,
             ),
             limits,
-            engine: false,
-            calm: None,
-            ends: Time(0),
+            has_engine: false,
+            faults_ended: None,
+            end_time: Time(0),
             verdict: None,
-            differs: None,
+            first_difference: None,
         }
     }
 
     /// A process begins, with what its record begins with.
     pub fn begins(&mut self, process: u32, at: Time, head: Head) {
-        self.ends = self.ends.max(at);
-        self.engine |= head.config.engine == EngineMode::Registering;
+        self.end_time = self.end_time.max(at);
+        self.has_engine |= head.config.engine == EngineMode::Registering;
         self.processes
-            .insert(process, Watched::new(process, at, head));
+            .insert(process, ReplayedProcess::new(process, at, head));
     }
 
     /// What plays a process again: to give it other knobs before its next step.
@@ -140,118 +145,124 @@ impl Builder {
 
     /// A process dies.
     pub fn dies(&mut self, process: u32, at: Time) {
-        self.ends = self.ends.max(at);
-        if let Some(watched) = self.processes.get_mut(&process) {
-            watched.died = Some(at);
+        self.end_time = self.end_time.max(at);
+        if let Some(replayed) = self.processes.get_mut(&process) {
+            replayed.died = Some(at);
         }
     }
 
     /// A process takes a step, `at` by the page's clock. Nothing of one that has not begun.
     pub fn step(&mut self, process: u32, at: Time, step: &flight::Step) {
-        let Some(watched) = self.processes.get_mut(&process) else {
+        let Some(replayed) = self.processes.get_mut(&process) else {
             return;
         };
-        self.ends = self.ends.max(at);
-        let before = (self.eye == Some(process)).then(|| watched.controller().snapshot().clone());
-        if let Err(difference) = watched.play(at, step) {
-            self.differs
+        self.end_time = self.end_time.max(at);
+        let before = (self.displayed_process == Some(process))
+            .then(|| replayed.controller().snapshot().clone());
+        if let Err(difference) = replayed.replay_step(at, step) {
+            self.first_difference
                 .get_or_insert_with(|| (at, difference.to_string()));
         }
-        let number = self.steps.next();
-        let answered = watched.answered(step);
-        let found = marks::of(step, answered);
-        watched.note_requests(at, step, &mut self.requests);
-        let mut tells = self.look(process, at, number, before.as_ref());
-        self.note_lives(at, step);
-        for mut found in found {
-            tells = true;
-            (found.mark.at, found.mark.step) = (at, Some(number));
-            self.marks.push(at, found);
+        let number = self.steps.next_index();
+        let answered = replayed.answered_request(step);
+        let pending = marks::step_marks(step, answered);
+        replayed.track_requests(at, step, &mut self.requests);
+        let mut is_relevant = self.observe(process, at, number, before.as_ref());
+        self.record_starts_and_ends(at, step);
+        for mut pending in pending {
+            is_relevant = true;
+            (pending.mark.at, pending.mark.step) = (at, Some(number));
+            self.marks.push(at, pending);
         }
-        if tells {
-            self.keep(process, at, step);
+        if is_relevant {
+            self.store_step(process, at, step);
         }
     }
 
     /// Something strikes from outside: in words (its name, a colon, what that is), in detail, and how long it goes on.
-    pub fn struck(&mut self, at: Time, says: String, detail: String, lasts: Span) {
-        self.ends = self.ends.max(at);
-        let mut fault = Found::new(Kind::Fault, None, says);
-        (fault.mark.at, fault.mark.lasts) = (at, lasts);
-        fault.mark.detail = Some(cut(detail));
+    pub fn struck(&mut self, at: Time, summary: String, detail: String, duration: Span) {
+        self.end_time = self.end_time.max(at);
+        let mut fault = PendingMark::new(Kind::Fault, None, summary);
+        (fault.mark.at, fault.mark.lasts) = (at, duration);
+        fault.mark.detail = Some(truncate(detail));
         self.faults.push(at, fault);
     }
 
     /// Faults are over.
     pub fn calm(&mut self, at: Time) {
-        self.ends = self.ends.max(at);
-        self.calm = Some(at);
+        self.end_time = self.end_time.max(at);
+        self.faults_ended = Some(at);
     }
 
     /// What it all came to; without that the page says whether it came out as it was recorded.
     pub fn verdict(&mut self, verdict: Verdict) {
-        self.ends = self.ends.max(verdict.at.unwrap_or_default());
+        self.end_time = self.end_time.max(verdict.at.unwrap_or_default());
         self.verdict = Some(verdict);
     }
 
     /// Whether something else came out than was recorded: when first, and what.
     #[must_use]
     pub fn differs(&self) -> Option<&(Time, String)> {
-        self.differs.as_ref()
+        self.first_difference.as_ref()
     }
 
     /// Takes in what the process knows now. Whether that is anything new.
-    fn look(
+    fn observe(
         &mut self,
         process: u32,
         at: Time,
         number: u64,
         before: Option<&evenkeel_core::Snapshot>,
     ) -> bool {
-        let Some(watched) = self.processes.get(&process) else {
+        let Some(replayed) = self.processes.get(&process) else {
             return false;
         };
-        let now = watched.controller().snapshot();
+        let now = replayed.controller().snapshot();
         let changed = if let Some(before) = before {
             self.lanes
                 .update(at, number, now, now.changed_since(before))
         } else {
-            let seen_by = self.eye.and_then(|eye| self.processes.get(&eye));
-            let leads = seen_by.is_some_and(|eye| eye.leads_at(at));
-            let newer = self.eye.is_none_or(|eye| eye < process);
+            let displayed = self
+                .displayed_process
+                .and_then(|displayed_process| self.processes.get(&displayed_process));
+            let leads =
+                displayed.is_some_and(|displayed_process| displayed_process.is_leader_at(at));
+            let newer = self
+                .displayed_process
+                .is_none_or(|displayed_process| displayed_process < process);
             // Where two lead, as without a lease they may, the newer one is believed.
-            if self.eye.is_some() && !(watched.is_acting() && (newer || !leads)) {
+            if self.displayed_process.is_some() && !(replayed.is_acting() && (newer || !leads)) {
                 return false;
             }
-            self.eye = Some(process);
-            self.lanes.look_through(at, number, now)
+            self.displayed_process = Some(process);
+            self.lanes.resync(at, number, now)
         };
-        let status = Arc::clone(watched.controller().status());
+        let status = Arc::clone(replayed.controller().status());
         if self
-            .shown
+            .last_status
             .as_ref()
-            .is_none_or(|shown| !Arc::ptr_eq(shown, &status))
+            .is_none_or(|last_status| !Arc::ptr_eq(last_status, &status))
         {
-            self.note_status(at, &status);
-            self.shown = Some(status);
+            self.record_status(at, &status);
+            self.last_status = Some(status);
         }
         changed
     }
 
-    fn note_status(&mut self, at: Time, status: &Status) {
+    fn record_status(&mut self, at: Time, status: &Status) {
         for name in status.groups.keys() {
             let line = || Bounded::new("points of a group's lines", self.limits.points);
             self.groups.entry(name.clone()).or_insert_with(line);
         }
-        let gone = GroupStatus::default();
+        let removed_group = GroupStatus::default();
         for (name, line) in &mut self.groups {
-            let group = status.groups.get(name).unwrap_or(&gone);
+            let group = status.groups.get(name).unwrap_or(&removed_group);
             let point = Point {
                 at,
                 target: group.target,
                 counting: group.counting,
                 serving: group.serving,
-                unmet: words::why(&GroupView::new(group, None), None),
+                unmet: describe::why(&GroupView::new(group, None), None),
             };
             let since = line.last().map_or(at, |last| last.at);
             if line.last()
@@ -263,19 +274,19 @@ impl Builder {
                 line.push(at, point);
             }
         }
-        let mut findings: Vec<String> = status.findings.iter().map(words::finding).collect();
-        findings.truncate(MOST_OUTPUTS);
+        let mut findings: Vec<String> = status.findings.iter().map(describe::finding).collect();
+        findings.truncate(MAX_OUTPUTS);
         let before = self.findings.last().map(|(_, before)| before.as_slice());
         if before.unwrap_or_default() != findings {
             self.findings.push(at, (at, findings));
         }
     }
 
-    fn note_lives(&mut self, at: Time, step: &flight::Step) {
+    fn record_starts_and_ends(&mut self, at: Time, step: &flight::Step) {
         for output in &step.outputs {
             match output {
                 Output::Notice(Notice::Started { executor, node, .. }) => {
-                    self.lanes.started(*executor, node.as_ref());
+                    self.lanes.set_node(*executor, node.as_ref());
                 }
                 Output::Notice(Notice::Lost {
                     executor,
@@ -284,32 +295,32 @@ impl Builder {
                 }) => {
                     let end = End {
                         at,
-                        cause: cut(words::cause(cause)),
+                        cause: truncate(describe::cause(cause)),
                         failure: cause.is_failure(),
-                        evidence: cut(words::evidence(cause, evidence)),
+                        evidence: truncate(describe::evidence(cause, evidence)),
                     };
-                    self.lanes.ended(*executor, end);
+                    self.lanes.set_end(*executor, end);
                 }
                 _ => {}
             }
         }
     }
 
-    fn keep(&mut self, process: u32, at: Time, step: &flight::Step) {
+    fn store_step(&mut self, process: u32, at: Time, step: &flight::Step) {
         let json = serde_json::to_string(&step.input).ok();
-        let json = json.filter(|json| json.len() <= LONGEST_INPUT);
+        let json = json.filter(|json| json.len() <= MAX_INPUT_BYTES);
         let json = json.and_then(|json| RawValue::from_string(json).ok());
         self.inputs.push(at, json);
-        let outputs = step.outputs.iter().take(MOST_OUTPUTS);
+        let outputs = step.outputs.iter().take(MAX_OUTPUTS);
         let step = Step {
             process,
             at,
             own: step.at,
-            input: cut(words::input(&step.input)),
+            input: truncate(describe::input(&step.input)),
             outputs: outputs
-                .map(|output| (cut(words::output(output)), marks::rule(output)))
+                .map(|output| (truncate(describe::output(output)), marks::rule(output)))
                 .collect(),
-            more: step.outputs.len().saturating_sub(MOST_OUTPUTS),
+            more: step.outputs.len().saturating_sub(MAX_OUTPUTS),
         };
         self.steps.push(at, step);
     }
@@ -328,8 +339,8 @@ impl Builder {
         ];
         let mut processes = Vec::new();
         let mut requests: Vec<Request> = self.requests.into_kept().collect();
-        for watched in self.processes.into_values() {
-            let (process, open) = watched.finish(self.ends, &self.limits);
+        for replayed in self.processes.into_values() {
+            let (process, open) = replayed.finish(self.end_time, &self.limits);
             processes.push(process);
             requests.extend(open);
         }
@@ -340,7 +351,7 @@ impl Builder {
             let points = line.into_kept().collect();
             groups.push(GroupLine { name, points });
         }
-        let (lanes, which, gone) = self.lanes.finish(|group| {
+        let (lanes, lane_indices, omitted_lanes) = self.lanes.finish(|group| {
             let known = groups.iter().position(|line| line.name == *group);
             known.unwrap_or_else(|| {
                 groups.push(GroupLine {
@@ -350,25 +361,27 @@ impl Builder {
                 groups.len() - 1
             })
         });
-        left_out.push(gone);
-        left_out.retain(|it| it.count > 0);
+        left_out.push(omitted_lanes);
+        left_out.retain(|omitted| omitted.count > 0);
         let marks = self.faults.into_kept().chain(self.marks.into_kept());
-        let placed = marks.map(|found| Mark {
-            lane: found.executor.and_then(|id| which.get(&id).copied()),
-            ..found.mark
+        let placed = marks.map(|pending| Mark {
+            lane: pending
+                .executor
+                .and_then(|id| lane_indices.get(&id).copied()),
+            ..pending.mark
         });
         let mut marks: Vec<Mark> = placed.collect();
         marks.sort_by_key(|mark| mark.at);
-        let differs = self.differs;
-        let verdict = self.verdict.unwrap_or_else(|| as_recorded(differs));
+        let differs = self.first_difference;
+        let verdict = self.verdict.unwrap_or_else(|| replay_verdict(differs));
         Page {
             name: self.name,
             source: self.source,
             fleet: self.fleet,
-            engine: self.engine,
+            engine: self.has_engine,
             verdict,
-            ends: self.ends,
-            calm: self.calm,
+            ends: self.end_time,
+            calm: self.faults_ended,
             groups,
             processes,
             lanes,
@@ -385,29 +398,29 @@ impl Builder {
     }
 }
 
-fn as_recorded(differs: Option<(Time, String)>) -> Verdict {
-    let (standing, says) = match &differs {
+fn replay_verdict(differs: Option<(Time, String)>) -> Verdict {
+    let (standing, message) = match &differs {
         None => (
             Standing::Well,
             "played again, it comes out as it was recorded".to_owned(),
         ),
-        Some((_, how)) => (
+        Some((_, difference)) => (
             Standing::Differs,
             format!(
-                "played again by this version, it comes to something else than was recorded: {how}"
+                "played again by this version, it comes to something else than was recorded: {difference}"
             ),
         ),
     };
     Verdict {
         standing,
         invariant: None,
-        says,
+        says: message,
         at: differs.map(|(at, _)| at),
     }
 }
 
 /// What a step takes of a page.
-fn length(step: &Step) -> usize {
+fn step_size(step: &Step) -> usize {
     let outputs = step.outputs.iter().map(|(text, _)| text.len() + 16);
     step.input.len() + outputs.sum::<usize>() + 64
 }

@@ -9,7 +9,7 @@ fn state_of(lane: &Lane) -> Option<State> {
 }
 
 /// When something was last new; the end of time where its pod is not gone.
-fn ends(lane: &Lane) -> Time {
+fn gone_at(lane: &Lane) -> Time {
     match lane.changes.last() {
         Some(change) if change.state.is_gone() => change.at,
         Some(_) => Time::NEVER,
@@ -21,16 +21,16 @@ fn ends(lane: &Lane) -> Time {
 #[derive(Clone, Debug)]
 pub struct Lanes {
     /// Each with the name of its group: which of the page's that is, is known at the end.
-    all: BTreeMap<ExecutorId, (Group, Lane)>,
-    most: usize,
+    lanes: BTreeMap<ExecutorId, (Group, Lane)>,
+    max_lanes: usize,
     left_out: LeftOut,
 }
 
 impl Lanes {
-    pub fn new(most: usize) -> Self {
+    pub fn new(max_lanes: usize) -> Self {
         Self {
-            all: BTreeMap::new(),
-            most: most.max(1),
+            lanes: BTreeMap::new(),
+            max_lanes: max_lanes.max(1),
             left_out: LeftOut::none("executors"),
         }
     }
@@ -40,14 +40,14 @@ impl Lanes {
         &mut self,
         at: Time,
         step: u64,
-        now: &Snapshot,
+        snapshot: &Snapshot,
         ids: impl Iterator<Item = ExecutorId>,
     ) -> bool {
         let mut changed = false;
         for id in ids {
-            let executor = now.executor(id);
+            let executor = snapshot.executor(id);
             let state = executor.as_ref().map_or(State::GONE, State::of);
-            let lane = match (self.all.get_mut(&id), executor) {
+            let lane = match (self.lanes.get_mut(&id), executor) {
                 (Some((_, lane)), _) => lane,
                 (None, Some(executor)) => {
                     let lane = Lane {
@@ -58,62 +58,65 @@ impl Lanes {
                         end: None,
                     };
                     let lane = (executor.group().clone(), lane);
-                    &mut self.all.entry(id).or_insert(lane).1
+                    &mut self.lanes.entry(id).or_insert(lane).1
                 }
                 (None, None) => continue,
             };
             // What is forgotten of one that is gone is no news.
-            let is_news = match state_of(lane) {
+            let is_changed = match state_of(lane) {
                 Some(before) => before != state && !(before.is_gone() && state.is_gone()),
                 None => true,
             };
-            if is_news {
+            if is_changed {
                 lane.changes.push(Change { at, state, step });
                 changed = true;
             }
         }
-        if changed && self.all.len() > 2 * self.most {
-            self.forget_oldest();
+        if changed && self.lanes.len() > 2 * self.max_lanes {
+            self.drop_oldest();
         }
         changed
     }
 
     /// Takes in how all executors stand for another process.
-    pub fn look_through(&mut self, at: Time, step: u64, now: &Snapshot) -> bool {
-        let mut ids: Vec<ExecutorId> = now.executors().map(|(id, _)| id).collect();
-        let there = self.all.iter().filter(|(id, (_, lane))| {
-            !state_of(lane).is_some_and(State::is_gone) && now.executor(**id).is_none()
+    pub fn resync(&mut self, at: Time, step: u64, snapshot: &Snapshot) -> bool {
+        let mut ids: Vec<ExecutorId> = snapshot.executors().map(|(id, _)| id).collect();
+        let missing = self.lanes.iter().filter(|(id, (_, lane))| {
+            !state_of(lane).is_some_and(State::is_gone) && snapshot.executor(**id).is_none()
         });
-        ids.extend(there.map(|(id, _)| *id));
-        self.update(at, step, now, ids.into_iter())
+        ids.extend(missing.map(|(id, _)| *id));
+        self.update(at, step, snapshot, ids.into_iter())
     }
 
     /// It runs there.
-    pub fn started(&mut self, id: ExecutorId, node: Option<&Name>) {
-        if let Some((_, lane)) = self.all.get_mut(&id) {
+    pub fn set_node(&mut self, id: ExecutorId, node: Option<&Name>) {
+        if let Some((_, lane)) = self.lanes.get_mut(&id) {
             lane.node = node.cloned();
         }
     }
 
     /// END-1: once for each.
-    pub fn ended(&mut self, id: ExecutorId, end: End) {
-        if let Some((_, lane)) = self.all.get_mut(&id) {
+    pub fn set_end(&mut self, id: ExecutorId, end: End) {
+        if let Some((_, lane)) = self.lanes.get_mut(&id) {
             lane.end.get_or_insert(end);
         }
     }
 
     /// Those that are gone for longest go.
-    fn forget_oldest(&mut self) {
-        let many = self.all.len().saturating_sub(self.most);
-        if many == 0 {
+    fn drop_oldest(&mut self) {
+        let excess = self.lanes.len().saturating_sub(self.max_lanes);
+        if excess == 0 {
             return;
         }
-        let ends = self.all.iter().map(|(id, (_, lane))| (ends(lane), *id));
-        let mut by_age: Vec<(Time, ExecutorId)> = ends.collect();
+        let removal_times = self
+            .lanes
+            .iter()
+            .map(|(id, (_, lane))| (gone_at(lane), *id));
+        let mut by_age: Vec<(Time, ExecutorId)> = removal_times.collect();
         by_age.sort_unstable();
-        for (ends, id) in by_age.into_iter().take(many) {
-            self.all.remove(&id);
-            self.left_out.note(ends);
+        for (removed_at, id) in by_age.into_iter().take(excess) {
+            self.lanes.remove(&id);
+            self.left_out.record(removed_at);
         }
     }
 
@@ -122,13 +125,13 @@ impl Lanes {
         mut self,
         mut group: impl FnMut(&Group) -> usize,
     ) -> (Vec<Lane>, BTreeMap<ExecutorId, usize>, LeftOut) {
-        self.forget_oldest();
-        let which = self.all.keys().enumerate().map(|(n, id)| (*id, n));
-        let which = which.collect();
-        let lanes = self.all.into_values().map(|(of, mut lane)| {
-            lane.group = group(&of);
+        self.drop_oldest();
+        let indices = self.lanes.keys().enumerate().map(|(n, id)| (*id, n));
+        let indices = indices.collect();
+        let lanes = self.lanes.into_values().map(|(group_name, mut lane)| {
+            lane.group = group(&group_name);
             lane
         });
-        (lanes.collect(), which, self.left_out)
+        (lanes.collect(), indices, self.left_out)
     }
 }

@@ -1,8 +1,8 @@
 //! Which marks a step makes.
 
 use super::{
+    describe,
     model::{Kind, Mark, Request},
-    words,
 };
 use evenkeel_core::{
     ExecutorId, Input, Output, Span, Time,
@@ -12,68 +12,74 @@ use evenkeel_core::{
 };
 
 /// A mark, before it is known when it is and which lane its executor has.
-pub struct Found {
+pub struct PendingMark {
     pub executor: Option<ExecutorId>,
     pub mark: Mark,
 }
 
-impl Found {
-    pub fn new(kind: Kind, executor: Option<ExecutorId>, says: String) -> Self {
+impl PendingMark {
+    pub fn new(kind: Kind, executor: Option<ExecutorId>, text: String) -> Self {
         let mark = Mark {
             at: Time(0),
             kind,
             lane: None,
             step: None,
             rule: None,
-            says: words::cut(says),
+            says: describe::truncate(text),
             detail: None,
             lasts: Span(0),
         };
         Self { executor, mark }
     }
 
-    fn by(mut self, rule: Option<&'static str>) -> Self {
+    fn with_rule(mut self, rule: Option<&'static str>) -> Self {
         self.mark.rule = rule;
         self
     }
 }
 
 /// An effect that is under way: whose, and as what it was sent.
-pub type Sent = (Option<ExecutorId>, Request);
+pub type OpenRequest = (Option<ExecutorId>, Request);
 
 /// All marks of a step: of its input, which may answer that effect, then of its outputs. What only shows in the executors' states, or
 /// comes too often, has none.
-pub fn of(step: &Step, answered: Option<&Sent>) -> Vec<Found> {
-    let mut found = input(&step.input, answered);
-    found.extend(step.outputs.iter().filter_map(output));
-    found
+pub fn step_marks(step: &Step, answered: Option<&OpenRequest>) -> Vec<PendingMark> {
+    let mut marks = input_marks(&step.input, answered);
+    marks.extend(step.outputs.iter().filter_map(output_mark));
+    marks
 }
 
-fn input(input: &Input, answered: Option<&Sent>) -> Vec<Found> {
-    let one = |kind, says| vec![Found::new(kind, None, says)];
+fn input_marks(input: &Input, answered: Option<&OpenRequest>) -> Vec<PendingMark> {
+    let one = |kind, text| vec![PendingMark::new(kind, None, text)];
     match input {
-        Input::Desired(change) => wishes(change),
+        Input::Desired(change) => desired_change_marks(change),
         Input::Engine(
             report @ (EngineReport::Drained(id) | EngineReport::Disrupted { executor: id, .. }),
-        ) => vec![Found::new(Kind::Report, Some(*id), words::engine(report))],
-        Input::Lease(news @ (LeaseNews::Held { .. } | LeaseNews::Lost | LeaseNews::Gone)) => {
-            one(Kind::Lease, words::lease_news(news))
+        ) => vec![PendingMark::new(
+            Kind::Report,
+            Some(*id),
+            describe::engine(report),
+        )],
+        Input::Lease(result @ (LeaseNews::Held { .. } | LeaseNews::Lost | LeaseNews::Gone)) => {
+            one(Kind::Lease, describe::lease_result(result))
         }
-        Input::Lease(news @ LeaseNews::Failed(_)) => one(Kind::Trouble, words::lease_news(news)),
+        Input::Lease(result @ LeaseNews::Failed(_)) => {
+            one(Kind::Trouble, describe::lease_result(result))
+        }
         Input::Listed {
             outcome: Err(failure),
             ..
-        } => one(Kind::Trouble, words::listing_failed(failure)),
+        } => one(Kind::Trouble, describe::list_failure(failure)),
         Input::Watched {
             event: WatchEvent::Ended(end @ (WatchEnd::Expired | WatchEnd::Failed(_))),
             ..
-        } => one(Kind::Trouble, words::watch_end(end)),
+        } => one(Kind::Trouble, describe::watch_end(end)),
         Input::Answered { action, outcome } if !matches!(outcome, Outcome::Done { .. }) => {
-            let outcome = words::outcome(outcome);
+            let outcome = describe::outcome(outcome);
             match answered {
-                Some((executor, to)) => {
-                    let says = format!("{}: {outcome}", to.what);
-                    vec![Found::new(Kind::Answer, *executor, says).by(to.rule)]
+                Some((executor, request)) => {
+                    let text = format!("{}: {outcome}", request.what);
+                    vec![PendingMark::new(Kind::Answer, *executor, text).with_rule(request.rule)]
                 }
                 None => one(Kind::Answer, format!("action {}: {outcome}", action.0)),
             }
@@ -83,19 +89,23 @@ fn input(input: &Input, answered: Option<&Sent>) -> Vec<Found> {
 }
 
 /// What is wanted is the fleet's; who is to go is each executor's.
-fn wishes(change: &DesiredChange) -> Vec<Found> {
-    let mut all = vec![Found::new(Kind::Wish, None, words::desired(change))];
-    let gone = change.release.iter().map(|id| (id, "let go"));
-    let gone = gone.chain(change.kill.keys().map(|id| (id, "killed")));
-    all.extend(gone.map(|(id, how)| {
-        let says = format!("the engine wants {id} {how}");
-        Found::new(Kind::Wish, Some(*id), says)
+fn desired_change_marks(change: &DesiredChange) -> Vec<PendingMark> {
+    let mut marks = vec![PendingMark::new(
+        Kind::Wish,
+        None,
+        describe::desired(change),
+    )];
+    let removals = change.release.iter().map(|id| (id, "let go"));
+    let removals = removals.chain(change.kill.keys().map(|id| (id, "killed")));
+    marks.extend(removals.map(|(id, verb)| {
+        let text = format!("the engine wants {id} {verb}");
+        PendingMark::new(Kind::Wish, Some(*id), text)
     }));
-    all
+    marks
 }
 
-fn output(output: &Output) -> Option<Found> {
-    let found = match output {
+fn output_mark(output: &Output) -> Option<PendingMark> {
+    let mark = match output {
         Output::Execute { action, .. } => {
             let kind = match action {
                 Action::Create { .. } => Kind::Create,
@@ -104,7 +114,7 @@ fn output(output: &Output) -> Option<Found> {
                 Action::Resize { .. } => Kind::Resize,
                 Action::CreateClaim { .. } | Action::DeleteClaim { .. } => Kind::Claim,
             };
-            Found::new(kind, action.executor(), words::action(action))
+            PendingMark::new(kind, action.executor(), describe::action(action))
         }
         // It shows in the state.
         Output::Notice(Notice::Started { .. }) => return None,
@@ -116,11 +126,11 @@ fn output(output: &Output) -> Option<Found> {
                 }
                 _ => (Kind::Notice, None),
             };
-            Found::new(kind, executor, words::notice(notice))
+            PendingMark::new(kind, executor, describe::notice(notice))
         }
         _ => return None,
     };
-    Some(found.by(rule(output)))
+    Some(mark.with_rule(rule(output)))
 }
 
 /// The rule behind an output.

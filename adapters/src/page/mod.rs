@@ -19,11 +19,11 @@
 
 mod bounded;
 mod builder;
+mod describe;
 mod lanes;
 mod marks;
 mod model;
 mod process;
-mod words;
 mod write;
 
 pub use builder::{Builder, Limits};
@@ -43,10 +43,10 @@ const HTML: &str = include_str!("page.html");
 /// What is seen of a page: the dashboard shows the same.
 pub(crate) const BODY: &str = include_str!("body.html");
 /// Colours and type, as everywhere.
-pub(crate) const LOOK: &str = include_str!("look.css");
+pub(crate) const THEME_CSS: &str = include_str!("look.css");
 pub(crate) const STYLE: &str = include_str!("page.css");
 /// What a script of any page may need.
-pub(crate) const SHARED: [&str; 3] = [
+pub(crate) const SHARED_SCRIPTS: [&str; 3] = [
     include_str!("script/theme.js"),
     include_str!("script/elements.js"),
     include_str!("script/bars.js"),
@@ -62,7 +62,7 @@ pub(crate) const SCRIPTS: [&str; 6] = [
 ];
 
 /// The one process of a flight record.
-const ONLY: u32 = 1;
+const FLIGHT_PROCESS: u32 = 1;
 
 /// The page of a flight record, and whether the record breaks off in the middle of a line.
 ///
@@ -77,15 +77,15 @@ pub fn of_flight(name: &str, record: impl BufRead) -> Result<(Page, bool), Repla
     while let Some(step) = steps.next() {
         let (_, step) = step?;
         if let Some(head) = head.take() {
-            builder.begins(ONLY, step.at, head);
+            builder.begins(FLIGHT_PROCESS, step.at, head);
         }
-        if let Some(replay) = builder.replay(ONLY) {
+        if let Some(replay) = builder.replay(FLIGHT_PROCESS) {
             if let Some(config) = steps.config() {
                 replay.reconfigure(config.clone());
             }
             replay.configure(steps.knobs());
         }
-        builder.step(ONLY, step.at, &step);
+        builder.step(FLIGHT_PROCESS, step.at, &step);
     }
     Ok((builder.finish(), steps.is_truncated()))
 }
@@ -96,17 +96,17 @@ impl Page {
     /// # Errors
     /// The data can't be written as JSON.
     pub fn html(&self) -> serde_json::Result<String> {
-        let data = harmless(&serde_json::to_string(self)?);
+        let data = escape_json(&serde_json::to_string(self)?);
         // Who writes one string of a record does not know it, so no script of theirs would run even if it got in.
         let mut hasher = DefaultHasher::new();
         data.hash(&mut hasher);
         let nonce = format!("{:016x}", hasher.finish());
-        let scripts = [SHARED.concat(), SCRIPTS.concat()].concat();
+        let scripts = [SHARED_SCRIPTS.concat(), SCRIPTS.concat()].concat();
         // What strangers have said comes last, or has no braces.
         Ok(HTML
             .replace("{{nonce}}", &nonce)
-            .replace("{{title}}", &text(&self.name))
-            .replace("{{style}}", &[LOOK, STYLE].concat())
+            .replace("{{title}}", &escape_html(&self.name))
+            .replace("{{style}}", &[THEME_CSS, STYLE].concat())
             .replace("{{body}}", BODY)
             .replace("{{script}}", &scripts)
             .replace("{{data}}", &data))
@@ -114,7 +114,7 @@ impl Page {
 }
 
 /// JSON in which no markup can begin or end: these characters are only within its strings.
-fn harmless(json: &str) -> String {
+fn escape_json(json: &str) -> String {
     json.replace('<', "\\u003c")
         .replace('>', "\\u003e")
         .replace('&', "\\u0026")
@@ -123,7 +123,7 @@ fn harmless(json: &str) -> String {
 }
 
 /// As text of an HTML page.
-fn text(plain: &str) -> String {
+fn escape_html(plain: &str) -> String {
     plain
         .replace('&', "&amp;")
         .replace('<', "&lt;")

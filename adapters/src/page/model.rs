@@ -107,7 +107,7 @@ pub struct Point {
 }
 
 impl Serialize for Point {
-    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         (
             self.at,
             self.target,
@@ -115,7 +115,7 @@ impl Serialize for Point {
             self.serving,
             &self.unmet,
         )
-            .serialize(to)
+            .serialize(serializer)
     }
 }
 
@@ -159,8 +159,8 @@ pub struct Change {
 }
 
 impl Serialize for Change {
-    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
-        (self.at, self.state, self.step).serialize(to)
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        (self.at, self.state, self.step).serialize(serializer)
     }
 }
 
@@ -179,10 +179,10 @@ impl State {
     #[must_use]
     pub fn of(executor: &evenkeel_core::ExecutorState<'_>) -> Self {
         let class = executor.class().map_or(Self::GONE.0, |class| class as u32);
-        let bit = |which: u32, is: bool| u32::from(is) << which;
-        let rule = executor.leaves_by().and_then(|why| {
-            let at = RULES.iter().position(|rule| *rule == why)?;
-            u32::try_from(at + 1).ok()
+        let bit = |position: u32, is_set: bool| u32::from(is_set) << position;
+        let rule = executor.leaves_by().and_then(|reason| {
+            let index = RULES.iter().position(|rule| *rule == reason)?;
+            u32::try_from(index + 1).ok()
         });
         Self(
             class
@@ -244,8 +244,8 @@ pub struct Request {
 }
 
 impl Serialize for Request {
-    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
-        (self.process, self.sent, self.until, &self.what, self.rule).serialize(to)
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        (self.process, self.sent, self.until, &self.what, self.rule).serialize(serializer)
     }
 }
 
@@ -271,7 +271,7 @@ pub struct Mark {
 }
 
 impl Serialize for Mark {
-    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         (
             self.at,
             self.kind as u8,
@@ -282,7 +282,7 @@ impl Serialize for Mark {
             self.lasts,
             &self.detail,
         )
-            .serialize(to)
+            .serialize(serializer)
     }
 }
 
@@ -344,17 +344,17 @@ pub struct LeftOut {
 
 impl LeftOut {
     /// Nothing yet.
-    pub(super) fn none(what: &'static str) -> Self {
+    pub(super) fn none(label: &'static str) -> Self {
         let (count, before) = (0, Time(0));
         Self {
-            what,
+            what: label,
             count,
             before,
         }
     }
 
     /// One more, of that moment.
-    pub(super) fn note(&mut self, at: Time) {
+    pub(super) fn record(&mut self, at: Time) {
         self.count += 1;
         self.before = self.before.max(at);
     }

@@ -3,9 +3,9 @@
 use super::{
     Limits,
     bounded::Bounded,
-    marks::{self, Sent},
+    describe,
+    marks::{self, OpenRequest},
     model::{Process, Request},
-    words,
 };
 use evenkeel_core::{
     ActionId, Controller, Input, Output, RequestId, Time,
@@ -16,7 +16,7 @@ use std::collections::BTreeMap;
 
 /// What a request is answered by.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Key {
+enum RequestKey {
     Action(ActionId),
     Listing(RequestId),
     Watch(RequestId),
@@ -24,20 +24,20 @@ enum Key {
 }
 
 /// A process.
-pub struct Watched {
+pub struct ReplayedProcess {
     number: u32,
     began: Time,
     pub died: Option<Time>,
     pub replay: Replay,
     led: Vec<(Time, Time)>,
     /// Since when it leads, and until when the lease is its own, by the page's clock.
-    leads: Option<(Time, Time)>,
+    leadership: Option<(Time, Time)>,
     /// Its lease, by its own clock.
     held_until: Time,
-    open: BTreeMap<Key, Sent>,
+    open: BTreeMap<RequestKey, OpenRequest>,
 }
 
-impl Watched {
+impl ReplayedProcess {
     pub fn new(number: u32, began: Time, head: Head) -> Self {
         Self {
             number,
@@ -45,7 +45,7 @@ impl Watched {
             died: None,
             replay: Replay::new(head),
             led: Vec::new(),
-            leads: None,
+            leadership: None,
             held_until: Time::NEVER,
             open: BTreeMap::new(),
         }
@@ -60,67 +60,67 @@ impl Watched {
     }
 
     /// Whether it lives, and led when it was last heard of.
-    pub fn leads_at(&self, at: Time) -> bool {
-        self.died.is_none() && self.leads.is_some_and(|(_, until)| at <= until)
+    pub fn is_leader_at(&self, at: Time) -> bool {
+        self.died.is_none() && self.leadership.is_some_and(|(_, until)| at <= until)
     }
 
     /// Plays a step.
     ///
     /// # Errors
     /// Something else comes out than the record says.
-    pub fn play(&mut self, at: Time, step: &Step) -> Result<(), Difference> {
-        let played = self.replay.step(step);
+    pub fn replay_step(&mut self, at: Time, step: &Step) -> Result<(), Difference> {
+        let result = self.replay.step(step);
         if let Input::Lease(LeaseNews::Held { until, .. } | LeaseNews::Renewed { until }) =
             &step.input
         {
             self.held_until = *until;
         }
-        self.note_leading(at, step.at);
-        played
+        self.update_leadership(at, step.at);
+        result
     }
 
     /// While it stands still nobody knows that its lease has run out; so that is noted ahead.
-    fn note_leading(&mut self, at: Time, own: Time) {
-        let until = at.after(self.held_until.since(own));
-        self.leads = match (self.leads, self.is_acting()) {
+    fn update_leadership(&mut self, at: Time, process_time: Time) {
+        let until = at.after(self.held_until.since(process_time));
+        self.leadership = match (self.leadership, self.is_acting()) {
             (Some((since, before)), true) if before >= at => Some((since, until)),
-            (led, acts) => {
+            (led, is_acting) => {
                 self.led
                     .extend(led.map(|(since, before)| (since, before.min(at))));
-                acts.then_some((at, until))
+                is_acting.then_some((at, until))
             }
         };
     }
 
     /// The effect that is answered by this step, before it is closed.
-    pub fn answered(&self, step: &Step) -> Option<&Sent> {
+    pub fn answered_request(&self, step: &Step) -> Option<&OpenRequest> {
         match &step.input {
-            Input::Answered { action, .. } => self.open.get(&Key::Action(*action)),
+            Input::Answered { action, .. } => self.open.get(&RequestKey::Action(*action)),
             _ => None,
         }
     }
 
     /// Closes the request that the step answers, and opens those that it asks for.
-    pub fn note_requests(&mut self, at: Time, step: &Step, done: &mut Bounded<Request>) {
+    pub fn track_requests(&mut self, at: Time, step: &Step, done: &mut Bounded<Request>) {
         match &step.input {
-            Input::Answered { action, .. } => self.close(at, Key::Action(*action), done),
-            Input::Listed { request, .. } => self.close(at, Key::Listing(*request), done),
-            Input::Lease(_) => self.close(at, Key::Lease, done),
+            Input::Answered { action, .. } => self.close(at, RequestKey::Action(*action), done),
+            Input::Listed { request, .. } => self.close(at, RequestKey::Listing(*request), done),
+            Input::Lease(_) => self.close(at, RequestKey::Lease, done),
             Input::Watched {
                 request,
                 event: WatchEvent::Ended(_),
-            } => self.close(at, Key::Watch(*request), done),
+            } => self.close(at, RequestKey::Watch(*request), done),
             _ => {}
         }
         for output in &step.outputs {
             let (key, executor) = match output {
-                Output::Execute { id, action, .. } => (Key::Action(*id), action.executor()),
-                Output::List { request, .. } => (Key::Listing(*request), None),
-                Output::Watch { request, .. } => (Key::Watch(*request), None),
-                Output::Lease(_) => (Key::Lease, None),
+                Output::Execute { id, action, .. } => (RequestKey::Action(*id), action.executor()),
+                Output::List { request, .. } => (RequestKey::Listing(*request), None),
+                Output::Watch { request, .. } => (RequestKey::Watch(*request), None),
+                Output::Lease(_) => (RequestKey::Lease, None),
                 Output::Close { request } => {
-                    self.close(at, Key::Listing(*request), done);
-                    self.close(at, Key::Watch(*request), done);
+                    self.close(at, RequestKey::Listing(*request), done);
+                    self.close(at, RequestKey::Watch(*request), done);
                     continue;
                 }
                 Output::Notice(_) | Output::Status(_) | Output::Finished => continue,
@@ -130,8 +130,8 @@ impl Watched {
                 sent: at,
                 until: None,
                 what: match output {
-                    Output::Execute { action, .. } => words::action(action),
-                    output => words::output(output),
+                    Output::Execute { action, .. } => describe::action(action),
+                    output => describe::output(output),
                 },
                 rule: marks::rule(output),
             };
@@ -139,7 +139,7 @@ impl Watched {
         }
     }
 
-    fn close(&mut self, at: Time, key: Key, done: &mut Bounded<Request>) {
+    fn close(&mut self, at: Time, key: RequestKey, done: &mut Bounded<Request>) {
         if let Some((_, mut request)) = self.open.remove(&key) {
             request.until = Some(at);
             done.push(at, request);
@@ -147,10 +147,12 @@ impl Watched {
     }
 
     /// What is left of it at the end.
-    pub fn finish(mut self, ends: Time, limits: &Limits) -> (Process, Vec<Request>) {
-        let last = self.died.unwrap_or(ends);
-        self.led
-            .extend(self.leads.map(|(since, until)| (since, until.min(last))));
+    pub fn finish(mut self, end_time: Time, limits: &Limits) -> (Process, Vec<Request>) {
+        let last = self.died.unwrap_or(end_time);
+        self.led.extend(
+            self.leadership
+                .map(|(since, until)| (since, until.min(last))),
+        );
         self.led.truncate(limits.marks);
         let open = self.open.into_values().map(|(_, request)| Request {
             until: self.died,

@@ -8,7 +8,7 @@ use std::{
 };
 
 /// How every page begins: a file that does not is not written over.
-const BEGINS: &str = "<!doctype html>\n<!-- A page of Evenkeel. -->\n";
+const PAGE_PREFIX: &str = "<!doctype html>\n<!-- A page of Evenkeel. -->\n";
 
 /// A page's file could not be written.
 #[derive(Debug, thiserror::Error)]
@@ -28,9 +28,9 @@ impl Page {
     /// # Errors
     /// Something else is there, or it can't be written.
     pub fn write(&self, path: &Path) -> Result<(), NotWritten> {
-        let there = path.metadata().ok();
-        let full = there.is_some_and(|there| there.is_file() && there.len() > 0);
-        if full && !is_page(path) {
+        let metadata = path.metadata().ok();
+        let has_content = metadata.is_some_and(|metadata| metadata.is_file() && metadata.len() > 0);
+        if has_content && !is_page(path) {
             return Err(NotWritten::NoPage);
         }
         let html = self.html().map_err(io::Error::from)?;
@@ -52,7 +52,7 @@ impl Page {
 }
 
 fn is_page(path: &Path) -> bool {
-    let mut begins = [0; BEGINS.len()];
-    let read = File::open(path).and_then(|mut file| file.read_exact(&mut begins));
-    read.is_ok() && begins == *BEGINS.as_bytes()
+    let mut prefix = [0; PAGE_PREFIX.len()];
+    let read = File::open(path).and_then(|mut file| file.read_exact(&mut prefix));
+    read.is_ok() && prefix == *PAGE_PREFIX.as_bytes()
 }

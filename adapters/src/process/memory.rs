@@ -3,7 +3,7 @@
 //! What counts is what can't be dropped, as where a kernel keeps such a limit: their own pages and shared ones, not files that
 //! are mapped. Where there is no `/proc`, no limit is kept.
 
-use super::table::{group_of, processes};
+use super::procfs::{group_of, processes};
 use std::{
     collections::{BTreeMap, BTreeSet},
     fs,
@@ -11,27 +11,27 @@ use std::{
 
 /// What a process group may use, in bytes.
 #[derive(Debug, Default)]
-pub(super) struct Limits {
+pub(super) struct MemoryLimits {
     /// By the group's number.
     limits: BTreeMap<u32, u64>,
     /// The processes of these groups, as they were found last.
     members: BTreeMap<u32, BTreeSet<u32>>,
-    looks: u32,
+    check_count: u32,
     /// Somebody looks, as long as there are any.
-    pub watched: bool,
+    pub is_monitored: bool,
 }
 
 /// Who belongs to which group is looked for at every tenth look: that takes reading about all processes of the machine.
-const FINDS: u32 = 10;
+const RESCAN_EVERY: u32 = 10;
 
-impl Limits {
+impl MemoryLimits {
     /// That group has this limit from now on.
     pub fn add(&mut self, group: u32, limit: u64) {
         self.limits.insert(group, limit);
         self.members.insert(group, BTreeSet::from([group]));
         if group_of(group).is_none() {
             // Its first process has ended, and the others are not known yet.
-            self.looks = 0;
+            self.check_count = 0;
         }
     }
 
@@ -45,29 +45,32 @@ impl Limits {
     }
 
     /// The groups that use more than they may, with what they use and their limit.
-    pub fn look(&mut self) -> Vec<(u32, u64, u64)> {
-        if self.looks.is_multiple_of(FINDS) {
-            self.find();
+    pub fn find_exceeded(&mut self) -> Vec<(u32, u64, u64)> {
+        if self.check_count.is_multiple_of(RESCAN_EVERY) {
+            self.rescan_members();
         }
-        self.looks = self.looks.wrapping_add(1);
+        self.check_count = self.check_count.wrapping_add(1);
         let members = &self.members;
-        let over = self.limits.iter().filter_map(|(group, limit)| {
+        let exceeded = self.limits.iter().filter_map(|(group, limit)| {
             let members = members.get(group)?;
-            let sum: u64 = members.iter().filter_map(|pid| resident(*pid)).sum();
+            let sum: u64 = members.iter().filter_map(|pid| resident_bytes(*pid)).sum();
             if sum <= *limit {
                 return None;
             }
             // Processes that were forked from one another share pages, which each of them has in its count.
             let used = match members.len() {
                 1 => sum,
-                _ => members.iter().filter_map(|pid| share(*pid)).sum(),
+                _ => members
+                    .iter()
+                    .filter_map(|pid| proportional_bytes(*pid))
+                    .sum(),
             };
             (used > *limit).then_some((*group, used, *limit))
         });
-        over.collect()
+        exceeded.collect()
     }
 
-    fn find(&mut self) {
+    fn rescan_members(&mut self) {
         for members in self.members.values_mut() {
             members.clear();
         }
@@ -80,18 +83,18 @@ impl Limits {
 }
 
 /// What a process has in memory that is no file, in bytes.
-fn resident(pid: u32) -> Option<u64> {
-    sum(&format!("/proc/{pid}/status"), ["RssAnon:", "RssShmem:"])
+fn resident_bytes(pid: u32) -> Option<u64> {
+    sum_kb_fields(&format!("/proc/{pid}/status"), ["RssAnon:", "RssShmem:"])
 }
 
 /// The same, where what several processes share is divided by their number.
-fn share(pid: u32) -> Option<u64> {
+fn proportional_bytes(pid: u32) -> Option<u64> {
     let path = format!("/proc/{pid}/smaps_rollup");
-    sum(&path, ["Pss_Anon:", "Pss_Shmem:"]).or_else(|| resident(pid))
+    sum_kb_fields(&path, ["Pss_Anon:", "Pss_Shmem:"]).or_else(|| resident_bytes(pid))
 }
 
 /// The sum of two lines of kilobytes; None where neither is there.
-fn sum(path: &str, names: [&str; 2]) -> Option<u64> {
+fn sum_kb_fields(path: &str, names: [&str; 2]) -> Option<u64> {
     let text = fs::read_to_string(path).ok()?;
     let amounts = text.lines().filter_map(|line| {
         let (name, amount) = line.split_once(char::is_whitespace)?;
@@ -112,29 +115,32 @@ mod tests {
     };
 
     #[test]
-    fn who_uses_too_much_is_found_though_its_first_process_has_ended() {
-        let mut first = Command::new("sh");
-        first.args(["-c", "sleep 60 >/dev/null & echo $!"]);
-        let first = first.process_group(0).stdout(Stdio::piped()).spawn();
-        let first = first.expect("started");
-        let group = first.id();
-        let said = first.wait_with_output().expect("it has ended").stdout;
-        let said = String::from_utf8(said).expect("a number");
-        let left: u32 = said.trim().parse().expect("a number");
-        assert_eq!((group_of(group), group_of(left)), (None, Some(group)));
-        assert!(share(left).expect("it has some") <= 2 * resident(left).expect("the same"));
-        let mut limits = Limits::default();
-        limits.add(group, 1 << 50);
-        assert!(limits.look().is_empty());
-        limits.add(group, 4096);
-        let over = limits.look();
+    fn exceeded_limit_is_detected_after_the_group_leader_exits() {
+        let mut leader = Command::new("sh");
+        leader.args(["-c", "sleep 60 >/dev/null & echo $!"]);
+        let leader = leader.process_group(0).stdout(Stdio::piped()).spawn();
+        let leader = leader.expect("started");
+        let group = leader.id();
+        let output = leader.wait_with_output().expect("it has ended").stdout;
+        let output = String::from_utf8(output).expect("a number");
+        let child: u32 = output.trim().parse().expect("a number");
+        assert_eq!((group_of(group), group_of(child)), (None, Some(group)));
         assert!(
-            matches!(over[..], [(of, used, 4096)] if of == group && used > 4096),
-            "{over:?}"
+            proportional_bytes(child).expect("it has some")
+                <= 2 * resident_bytes(child).expect("the same")
+        );
+        let mut limits = MemoryLimits::default();
+        limits.add(group, 1 << 50);
+        assert!(limits.find_exceeded().is_empty());
+        limits.add(group, 4096);
+        let exceeded = limits.find_exceeded();
+        assert!(
+            matches!(exceeded[..], [(found, used, 4096)] if found == group && used > 4096),
+            "{exceeded:?}"
         );
         limits.remove(group);
-        assert!(limits.is_empty() && limits.look().is_empty());
-        let left = i32::try_from(left).ok().and_then(Pid::from_raw);
-        kill_process(left.expect("a process"), Signal::KILL).expect("killed");
+        assert!(limits.is_empty() && limits.find_exceeded().is_empty());
+        let child = i32::try_from(child).ok().and_then(Pid::from_raw);
+        kill_process(child.expect("a process"), Signal::KILL).expect("killed");
     }
 }

@@ -25,20 +25,20 @@
 //! # }
 //! ```
 
-mod charge;
-mod ending;
-mod folder;
-mod following;
+mod dir_lock;
+mod log_reader;
+mod log_stream;
 mod logs;
 mod memory;
 mod node;
-mod overseer;
 mod pods;
+mod procfs;
 mod program;
-mod reading;
-mod table;
+mod state_dir;
+mod supervisor;
+mod termination;
 
-use self::{folder::Folder, node::Node, program::Program};
+use self::{node::Node, program::Program, state_dir::StateDir};
 use crate::{
     api::waits::Waits,
     fake::{FakeCluster, Weather, World, WorldConfig},
@@ -69,7 +69,7 @@ impl ProcessCluster {
     /// # Errors
     /// The folder can't be made or written.
     pub fn open(state: &Path, fleet: &str) -> io::Result<Self> {
-        Self::with(state, fleet, false)
+        Self::open_with(state, fleet, false)
     }
 
     /// The same, but pods are started by nobody, as on a node that is cordoned: for those who play the node themselves.
@@ -77,7 +77,7 @@ impl ProcessCluster {
     /// # Errors
     /// The folder can't be made or written.
     pub fn cordoned(state: &Path, fleet: &str) -> io::Result<Self> {
-        Self::with(state, fleet, true)
+        Self::open_with(state, fleet, true)
     }
 
     /// The processes that live, by what is written down in that folder, and the fleet's lease. Only looks: nothing is made,
@@ -86,21 +86,23 @@ impl ProcessCluster {
     /// # Errors
     /// What is there makes no sense.
     pub async fn look(state: &Path, fleet: &str) -> Result<(Listing, Option<Lease>), Failure> {
-        let store = Self::empty(fleet);
-        let left = folder::pods_in(state).map_err(|_| Failure::Unreachable)?;
-        let left = left.into_iter().flatten();
-        for pod in left.filter(|pod| pod.process.can_be_seen() && ending::still_runs(pod)) {
-            let _ = pods::place(&store, &pod);
+        let store = Self::empty_store(fleet);
+        let stored = state_dir::scan_pods(state).map_err(|_| Failure::Unreachable)?;
+        let stored = stored.into_iter().flatten();
+        for pod in
+            stored.filter(|pod| pod.process.is_visible() && termination::is_still_running(pod))
+        {
+            let _ = pods::restore(&store, &pod);
         }
         let listing = store.list(ListWish::default()).await?;
-        Ok((listing, folder::lease_in(state, fleet)))
+        Ok((listing, state_dir::read_lease(state, fleet)))
     }
 
-    fn with(state: &Path, fleet: &str, cordoned: bool) -> io::Result<Self> {
+    fn open_with(state: &Path, fleet: &str, cordoned: bool) -> io::Result<Self> {
         // Before any file is opened.
-        overseer::users_files();
-        let store = Self::empty(fleet);
-        let node = Node::new(store.clone(), Folder::open(state)?, cordoned);
+        supervisor::raise_nofile_limit();
+        let store = Self::empty_store(fleet);
+        let node = Node::new(store.clone(), StateDir::open(state)?, cordoned);
         Ok(Self {
             store,
             node: Arc::new(node),
@@ -108,8 +110,8 @@ impl ProcessCluster {
     }
 
     /// A server that knows of this machine, and of nothing else.
-    fn empty(fleet: &str) -> FakeCluster {
-        let weather = Weather {
+    fn empty_store(fleet: &str) -> FakeCluster {
+        let faults = Weather {
             nodes: 0,
             api_latency: Span(0),
             ..Weather::default()
@@ -117,7 +119,7 @@ impl ProcessCluster {
         let mut world = World::new(WorldConfig {
             scheduler: false,
             kubelet: false,
-            weather,
+            weather: faults,
             ..WorldConfig::default()
         });
         // Pods of a node that is not there would be collected.
@@ -128,16 +130,16 @@ impl ProcessCluster {
     /// Why a template's pods can't be started here, as things stand; None: nothing speaks against it.
     #[must_use]
     pub fn lacks(template: &PodTemplate) -> Option<String> {
-        match Program::of(&template.value().to_string()) {
-            Ok(program) => program.lacks(),
-            Err(why) => Some(why),
+        match Program::from_manifest(&template.value().to_string()) {
+            Ok(program) => program.start_problem(),
+            Err(message) => Some(message),
         }
     }
 
     /// The fields of a template that have no effect on processes.
     #[must_use]
     pub fn ignores(template: &PodTemplate) -> Vec<FieldPath> {
-        Program::ignored(template.value())
+        Program::ignored_fields(template.value())
     }
 
     /// The same machine and folder, seen from another fleet.
@@ -158,15 +160,15 @@ impl ProcessCluster {
     /// Where the output of that pod's process is.
     #[must_use]
     pub fn log(&self, pod: &str) -> std::path::PathBuf {
-        self.node.folder.logs.path(pod)
+        self.node.state_dir.logs.path(pod)
     }
 }
 
 /// A pod without any grace would be gone before its process is, and another could come under its name.
-fn with_some_grace(manifest: String) -> String {
+fn ensure_grace_period(manifest: String) -> String {
     modify_manifest(manifest, |pod| {
         let grace = pod.pointer_mut("/spec/terminationGracePeriodSeconds");
-        if let Some(grace) = grace.filter(|it| **it == 0) {
+        if let Some(grace) = grace.filter(|seconds| **seconds == 0) {
             *grace = 1.into();
         }
     })
@@ -183,13 +185,13 @@ impl Cluster for ProcessCluster {
     }
 
     fn place(&self) -> Option<String> {
-        let state = self.node.folder.path().display();
+        let state = self.node.state_dir.path().display();
         Some(format!("this machine, with its state in {state}"))
     }
 
-    async fn list(&self, wish: ListWish) -> Result<Listing, Failure> {
-        let _ = self.node.takes_charge();
-        self.store.list(wish).await
+    async fn list(&self, options: ListWish) -> Result<Listing, Failure> {
+        let _ = self.node.ensure_locked();
+        self.store.list(options).await
     }
 
     async fn watch(&self, from: Revision) -> Result<BoxStream<'static, WatchEvent>, WatchEnd> {
@@ -197,21 +199,21 @@ impl Cluster for ProcessCluster {
     }
 
     async fn execute(&self, mut request: Request) -> Outcome {
-        if !self.node.takes_charge().unwrap_or(false) {
+        if !self.node.ensure_locked().unwrap_or(false) {
             return Outcome::Refused(Refusal::NotSent(Failure::Unreachable));
         }
         let program = match &request {
             Request::Create { manifest, .. } if !self.node.is_cordoned() => {
-                Program::of(manifest).map(Some)
+                Program::from_manifest(manifest).map(Some)
             }
             _ => Ok(None),
         };
         let program = match program {
             Ok(program) => program,
-            Err(why) => return Outcome::Refused(Refusal::Invalid(why.into())),
+            Err(message) => return Outcome::Refused(Refusal::Invalid(message.into())),
         };
         if let Request::Create { manifest, .. } = &mut request {
-            *manifest = with_some_grace(std::mem::take(manifest));
+            *manifest = ensure_grace_period(std::mem::take(manifest));
         }
         let outcome = self.store.execute(request.clone()).await;
         if let Outcome::Done { .. } = outcome {
@@ -227,9 +229,14 @@ impl Cluster for ProcessCluster {
     }
 
     async fn lease(&self, request: LeaseRequest) -> Result<Option<Lease>, LeaseError> {
-        match self.node.takes_charge() {
+        match self.node.ensure_locked() {
             Ok(true) => {}
-            Ok(false) => return self.node.folder.lease_of_another(self.fleet(), &request),
+            Ok(false) => {
+                return self
+                    .node
+                    .state_dir
+                    .handle_lease_while_locked_out(self.fleet(), &request);
+            }
             Err(error) => {
                 tracing::warn!(%error, "who has the state can't be told");
                 return Err(LeaseError::Failed(Failure::Unreachable));
@@ -237,9 +244,9 @@ impl Cluster for ProcessCluster {
         }
         let lease = self.store.lease(request).await?;
         let spec = lease.as_ref().map(|lease| &lease.spec);
-        let write = || self.node.folder.keep_lease(self.fleet(), spec);
+        let write = || self.node.state_dir.save_lease(self.fleet(), spec);
         // The folder may have been taken away just now.
-        let written = write().or_else(|error| match self.node.mends() {
+        let written = write().or_else(|error| match self.node.repair_state_dir() {
             true => write(),
             false => Err(error),
         });
@@ -248,14 +255,14 @@ impl Cluster for ProcessCluster {
             return Err(LeaseError::Failed(Failure::Unreachable));
         }
         let held = spec.is_some_and(|spec| spec.holder.is_some());
-        self.node.is_held(self.fleet(), held);
+        self.node.set_lease_held(self.fleet(), held);
         Ok(lease)
     }
 
     fn kept_by(&self) -> Option<String> {
-        let is_anothers = self.node.takes_charge().is_ok_and(|ours| !ours);
-        let state = self.node.folder.path().display();
-        is_anothers.then(|| format!("another driver, which has the folder {state},"))
+        let is_locked_by_other = self.node.ensure_locked().is_ok_and(|ours| !ours);
+        let state = self.node.state_dir.path().display();
+        is_locked_by_other.then(|| format!("another driver, which has the folder {state},"))
     }
 
     fn waits_for(&self, pod: &str) -> Option<Waits> {
@@ -263,11 +270,11 @@ impl Cluster for ProcessCluster {
     }
 
     async fn log_tail(&self, pod: &str) -> Option<String> {
-        self.node.folder.logs.tail(pod)
+        self.node.state_dir.logs.tail(pod)
     }
 
-    async fn log(&self, pod: &str, wish: LogWish) -> Result<LogText, LogError> {
-        following::read(&self.node, pod, wish)
+    async fn log(&self, pod: &str, options: LogWish) -> Result<LogText, LogError> {
+        log_stream::open(&self.node, pod, options)
     }
 
     fn calls(&self) -> BTreeMap<&'static str, u64> {

@@ -1,13 +1,12 @@
 //! The node of this machine: it starts the processes of pods, and says what became of them.
 
 use super::{
-    ending::{asked_of, still_runs, with_code},
-    folder::{Folder, Left, Process},
-    memory::Limits,
-    overseer::Overseer,
-    pods,
+    memory::MemoryLimits,
+    pods, procfs,
     program::{Container, Program},
-    table,
+    state_dir::{Process, StateDir, StoredPod},
+    supervisor::Supervisor,
+    termination::{is_still_running, remaining_signaled, terminated_with},
 };
 use crate::{
     api::pod::Terminated,
@@ -27,51 +26,51 @@ use tokio::{task::spawn_blocking, time::sleep};
 /// The name of the node.
 pub(super) const NODE: &str = "this-machine";
 /// What a container runtime says where there is nothing to start.
-const NOT_STARTED: i32 = 128;
+const START_ERROR_EXIT_CODE: i32 = 128;
 /// How often it is looked at what processes use that have a limit.
-const MEASURES: Duration = Duration::from_millis(100);
+const MEMORY_CHECK_INTERVAL: Duration = Duration::from_millis(100);
 /// How often a process that is no child of this driver is looked for, and logs are measured.
-pub(super) const LOOKS: Duration = Duration::from_millis(250);
-const ROTATES: Duration = Duration::from_secs(5);
+pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(250);
+const ROTATE_INTERVAL: Duration = Duration::from_secs(5);
 /// How often it is looked whether the folder is there; every so many times, its files are made to look new.
-const MENDS: Duration = Duration::from_secs(1);
-const FRESHENS: u32 = 10;
+const REPAIR_INTERVAL: Duration = Duration::from_secs(1);
+const REFRESH_EVERY: u32 = 10;
 /// What can't be started is tried again after so long, and later at most after so long.
-const RETRIES: (Duration, Duration) = (Duration::from_millis(500), Duration::from_secs(5));
+const START_BACKOFF: (Duration, Duration) = (Duration::from_millis(500), Duration::from_secs(5));
 
 #[derive(Debug)]
 pub(super) struct Node {
     pub(super) store: FakeCluster,
-    pub folder: Folder,
+    pub state_dir: StateDir,
     cordoned: bool,
     /// The folder is this driver's, and what was in it is in the store.
-    ours: Mutex<bool>,
+    holds_lock: Mutex<bool>,
     /// The fleets whose leases are held.
-    held: Mutex<BTreeSet<Name>>,
+    leased_fleets: Mutex<BTreeSet<Name>>,
     /// The processes that run, by pod.
-    pub(super) processes: Mutex<BTreeMap<Name, Runs>>,
+    pub(super) processes: Mutex<BTreeMap<Name, RunningProcess>>,
     /// What they may use.
-    pub(super) limits: Mutex<Limits>,
+    pub(super) limits: Mutex<MemoryLimits>,
 }
 
 /// A pod's process that runs.
 #[derive(Debug)]
-pub(super) struct Runs {
+pub(super) struct RunningProcess {
     pub process: Process,
     /// Why it is killed, where that is for its memory.
-    pub over: Option<String>,
+    pub oom_message: Option<String>,
     /// Who of its group was asked to end.
-    pub asked: Option<Vec<u32>>,
+    pub signaled: Option<Vec<u32>>,
 }
 
 impl Node {
-    pub fn new(store: FakeCluster, folder: Folder, cordoned: bool) -> Self {
+    pub fn new(store: FakeCluster, state_dir: StateDir, cordoned: bool) -> Self {
         Self {
             store,
-            folder,
+            state_dir,
             cordoned,
-            ours: Mutex::new(false),
-            held: Mutex::default(),
+            holds_lock: Mutex::new(false),
+            leased_fleets: Mutex::default(),
             processes: Mutex::default(),
             limits: Mutex::default(),
         }
@@ -85,48 +84,48 @@ impl Node {
     ///
     /// # Errors
     /// Who has it can't be told.
-    pub fn takes_charge(self: &Arc<Self>) -> io::Result<bool> {
-        let mut ours = lock(&self.ours);
-        if !*ours && self.folder.take()? {
-            if let Err(error) = self.take_over() {
-                self.folder.leave();
+    pub fn ensure_locked(self: &Arc<Self>) -> io::Result<bool> {
+        let mut holds_lock = lock(&self.holds_lock);
+        if !*holds_lock && self.state_dir.try_lock()? {
+            if let Err(error) = self.load_state() {
+                self.state_dir.unlock();
                 return Err(error);
             }
-            *ours = true;
-            tokio::spawn(keep(Arc::downgrade(self)));
+            *holds_lock = true;
+            tokio::spawn(maintain_state_dir(Arc::downgrade(self)));
         }
-        Ok(*ours)
+        Ok(*holds_lock)
     }
 
     /// Whether a fleet's lease is held. When none is any more, another driver may have the folder.
-    pub fn is_held(&self, fleet: &str, held: bool) {
-        let mut all = lock(&self.held);
+    pub fn set_lease_held(&self, fleet: &str, held: bool) {
+        let mut leased_fleets = lock(&self.leased_fleets);
         if held {
-            all.insert(fleet.into());
-        } else if all.remove(fleet) && all.is_empty() {
-            *lock(&self.ours) = false;
-            self.folder.leave();
+            leased_fleets.insert(fleet.into());
+        } else if leased_fleets.remove(fleet) && leased_fleets.is_empty() {
+            *lock(&self.holds_lock) = false;
+            self.state_dir.unlock();
         }
     }
 
     /// Makes again what somebody has taken away of the folder. Whether it still is this driver's.
-    pub fn mends(&self) -> bool {
-        let mut ours = lock(&self.ours);
-        if *ours {
-            match self.folder.mend() {
-                Ok(is_ours) => *ours = is_ours,
+    pub fn repair_state_dir(&self) -> bool {
+        let mut holds_lock = lock(&self.holds_lock);
+        if *holds_lock {
+            match self.state_dir.repair() {
+                Ok(is_ours) => *holds_lock = is_ours,
                 Err(error) => tracing::warn!(%error, "the folder can't be made again"),
             }
-            if !*ours {
-                self.folder.leave();
+            if !*holds_lock {
+                self.state_dir.unlock();
             }
         }
-        *ours
+        *holds_lock
     }
 
-    fn take_over(self: &Arc<Self>) -> io::Result<()> {
-        let pods = self.folder.pods()?;
-        for (fleet, spec) in self.folder.last_leases(&pods)? {
+    fn load_state(self: &Arc<Self>) -> io::Result<()> {
+        let pods = self.state_dir.load_pods()?;
+        for (fleet, spec) in self.state_dir.load_leases(&pods)? {
             self.store.world(|world| {
                 let name = World::lease_name(&fleet);
                 let mut api = world.api(NODE);
@@ -137,103 +136,109 @@ impl Node {
                 };
             });
         }
-        for left in pods {
+        for stored in pods {
             // It may have had the folder before.
-            let known = self.store.world(|world| world.api(NODE).get(&left.name));
+            let known = self.store.world(|world| world.api(NODE).get(&stored.name));
             if known.is_err() {
-                self.adopt(left);
+                self.adopt(stored);
             }
         }
         Ok(())
     }
 
-    fn adopt(self: &Arc<Self>, left: Left) {
-        let Some(container) = pods::place(&self.store, &left) else {
-            tracing::warn!(pod = left.name, "what was left of it makes no sense");
-            return self.remove(&left.name);
+    fn adopt(self: &Arc<Self>, stored: StoredPod) {
+        let Some(container) = pods::restore(&self.store, &stored) else {
+            tracing::warn!(pod = stored.name, "what was left of it makes no sense");
+            return self.remove_pod_dir(&stored.name);
         };
-        let runs = still_runs(&left);
+        let is_running = is_still_running(&stored);
         // Those who were asked are not asked once more.
-        let asked = left.asked.is_some() || !left.process.lives();
-        let asked = asked.then(|| asked_of(&left));
-        let (name, process, ends_by) = (Name::from(left.name), left.process, left.ends_by);
-        if !process.can_be_seen() {
-            return self.ended(&name, &container.name, None);
+        let signaled = stored.signaled.is_some() || !stored.process.is_alive();
+        let signaled = signaled.then(|| remaining_signaled(&stored));
+        let (name, process, deadline) = (Name::from(stored.name), stored.process, stored.deadline);
+        if !process.is_visible() {
+            return self.report_exit(&name, &container.name, None);
         }
-        self.note(&name, &process, &container, asked);
-        if !runs {
-            self.sweep(&name, &process);
-            return self.ended(&name, &container.name, None);
+        self.track_process(&name, &process, &container, signaled);
+        if !is_running {
+            self.kill_leftovers(&name, &process);
+            return self.report_exit(&name, &container.name, None);
         }
-        if ends_by.is_some() {
+        if deadline.is_some() {
             self.stop(&name);
         }
         let node = Arc::clone(self);
         tokio::spawn(async move {
-            while process.lives() {
-                sleep(LOOKS).await;
-                node.rotate(&name).await;
+            while process.is_alive() {
+                sleep(POLL_INTERVAL).await;
+                node.rotate_log(&name).await;
             }
-            node.finish(&name, &process, &container.name, None).await;
+            node.on_supervisor_exit(&name, &process, &container.name, None)
+                .await;
         });
     }
 
-    pub(super) async fn rotate(self: &Arc<Self>, name: &Name) {
-        if !self.folder.logs.is_long(name) {
+    pub(super) async fn rotate_log(self: &Arc<Self>, name: &Name) {
+        if !self.state_dir.logs.needs_rotation(name) {
             return;
         }
         let (node, pod) = (Arc::clone(self), name.clone());
-        let rotated = spawn_blocking(move || node.folder.logs.rotate(&pod)).await;
+        let rotated = spawn_blocking(move || node.state_dir.logs.rotate(&pod)).await;
         if let Ok(Err(error)) = rotated {
             tracing::warn!(%error, pod = &**name, "its log can't be moved aside");
         }
     }
 
-    fn note(
+    fn track_process(
         self: &Arc<Self>,
         name: &Name,
         process: &Process,
         container: &Container,
-        asked: Option<Vec<u32>>,
+        signaled: Option<Vec<u32>>,
     ) {
-        let runs = Runs {
+        let entry = RunningProcess {
             process: process.clone(),
-            over: None,
-            asked,
+            oom_message: None,
+            signaled,
         };
-        lock(&self.processes).insert(name.clone(), runs);
+        lock(&self.processes).insert(name.clone(), entry);
         if let Some(limit) = container.memory {
             let mut limits = lock(&self.limits);
             limits.add(process.pid, limit);
-            if !std::mem::replace(&mut limits.watched, true) {
-                tokio::spawn(Arc::clone(self).measure());
+            if !std::mem::replace(&mut limits.is_monitored, true) {
+                tokio::spawn(Arc::clone(self).enforce_memory_limits());
             }
         }
     }
 
     /// Ends those that use more memory than they may, as long as any process has a limit.
-    async fn measure(self: Arc<Self>) {
+    async fn enforce_memory_limits(self: Arc<Self>) {
         loop {
-            sleep(MEASURES).await;
+            sleep(MEMORY_CHECK_INTERVAL).await;
             let node = Arc::clone(&self);
-            let looked = spawn_blocking(move || {
+            let check = spawn_blocking(move || {
                 let mut limits = lock(&node.limits);
-                limits.watched = !limits.is_empty();
-                limits.watched.then(|| limits.look())
+                limits.is_monitored = !limits.is_empty();
+                limits.is_monitored.then(|| limits.find_exceeded())
             });
-            let Ok(Some(over)) = looked.await else { return };
-            for (pid, used, limit) in over {
+            let Ok(Some(exceeded)) = check.await else {
+                return;
+            };
+            for (pid, used, limit) in exceeded {
                 let (used, limit) = (used >> 20, limit >> 20);
-                let why = format!("killed: it used {used} MiB of memory, and may use {limit} MiB");
+                let message =
+                    format!("killed: it used {used} MiB of memory, and may use {limit} MiB");
                 let mut processes = lock(&self.processes);
-                let found = processes.iter_mut().find(|(_, it)| it.process.pid == pid);
-                let name = found.map(|(name, runs)| {
-                    runs.over = Some(why.clone());
+                let found = processes
+                    .iter_mut()
+                    .find(|(_, entry)| entry.process.pid == pid);
+                let name = found.map(|(name, entry)| {
+                    entry.oom_message = Some(message.clone());
                     name.clone()
                 });
                 drop(processes);
                 if let Some(name) = name {
-                    self.folder.goes_over(&name, &why);
+                    self.state_dir.record_oom(&name, &message);
                     self.signal(&name, Signal::KILL);
                 }
                 lock(&self.limits).remove(pid);
@@ -245,31 +250,34 @@ impl Node {
     pub fn start(self: &Arc<Self>, name: &Name, manifest: &str, program: Program) {
         let (node, name, manifest) = (Arc::clone(self), name.clone(), manifest.to_owned());
         tokio::spawn(async move {
-            let (mut after, longest) = RETRIES;
-            let mut told = String::new();
+            let (mut delay, max_delay) = START_BACKOFF;
+            let mut last_logged = String::new();
             loop {
                 let started = node.try_to_start(&name, &manifest, &program).await;
                 let Err(error) = started else { return };
                 // What was left of this try is in nobody's way.
-                node.remove(&name);
+                node.remove_pod_dir(&name);
                 let why = error.to_string();
-                if is_its_own(&error) {
+                if is_program_error(&error) {
                     let _ = node.store.world(|world| world.api(NODE).bind(&name, NODE));
-                    let how = Terminated {
+                    let terminated = Terminated {
                         reason: "StartError".to_owned(),
-                        ..with_code(NOT_STARTED, Some(format!("it can't be started: {why}")))
+                        ..terminated_with(
+                            START_ERROR_EXIT_CODE,
+                            Some(format!("it can't be started: {why}")),
+                        )
                     };
-                    return node.finished(&name, &program.container.name, how);
+                    return node.report_terminated(&name, &program.container.name, terminated);
                 }
-                if !pods::waits(&node.store, &name, &why) {
+                if !pods::set_unschedulable(&node.store, &name, &why) {
                     return;
                 }
-                if told != why {
+                if last_logged != why {
                     tracing::warn!(why, pod = &*name, "it can't be started now, and waits");
-                    told = why;
+                    last_logged = why;
                 }
-                sleep(after).await;
-                after = longest.min(after * 2);
+                sleep(delay).await;
+                delay = max_delay.min(delay * 2);
             }
         });
     }
@@ -284,77 +292,88 @@ impl Node {
         manifest: &str,
         program: &Program,
     ) -> io::Result<()> {
-        let folder = &self.folder;
-        let log = folder.begin(name, manifest)?;
-        let own = program.own_folder.then(|| folder.make_own(name));
-        let mut overseer = program.start(&folder.ended(name), log, own.transpose()?.as_deref())?;
-        overseer.is_ready().await?;
-        let process = Process::of(overseer.pid());
-        folder.has_process(name, manifest, &process)?;
-        self.note(name, &process, &program.container, None);
+        let state_dir = &self.state_dir;
+        let log = state_dir.create_pod(name, manifest)?;
+        let work_dir = program
+            .has_private_dir
+            .then(|| state_dir.create_work_dir(name));
+        let mut supervisor = program.start(
+            &state_dir.exit_code_path(name),
+            log,
+            work_dir.transpose()?.as_deref(),
+        )?;
+        supervisor.wait_until_ready().await?;
+        let process = Process::from_pid(supervisor.pid());
+        state_dir.save_process(name, manifest, &process)?;
+        self.track_process(name, &process, &program.container, None);
         let bound = self.store.world(|world| world.api(NODE).bind(name, NODE));
         if bound.is_err() {
             // It is deleted already, and does not begin.
             self.signal(name, Signal::KILL);
             lock(&self.processes).remove(name);
             lock(&self.limits).remove(process.pid);
-            self.remove(name);
+            self.remove_pod_dir(name);
             return Ok(());
         }
         let container = &program.container.name;
-        pods::runs(&self.store, name, container);
-        let code = self.attend(&mut overseer, name).await;
-        self.finish(name, &process, container, code).await;
+        pods::set_running(&self.store, name, container);
+        let code = self.run_to_exit(&mut supervisor, name).await;
+        self.on_supervisor_exit(name, &process, container, code)
+            .await;
         Ok(())
     }
 
     /// Lets the program begin, and waits for its end.
-    async fn attend(self: &Arc<Self>, overseer: &mut Overseer, name: &Name) -> Option<i32> {
-        overseer.begin().await;
-        let mut end = std::pin::pin!(overseer.end());
+    async fn run_to_exit(
+        self: &Arc<Self>,
+        supervisor: &mut Supervisor,
+        name: &Name,
+    ) -> Option<i32> {
+        supervisor.release_program().await;
+        let mut exit = std::pin::pin!(supervisor.wait_for_exit());
         loop {
             tokio::select! {
-                code = &mut end => return code,
-                () = sleep(ROTATES) => self.rotate(name).await,
+                code = &mut exit => return code,
+                () = sleep(ROTATE_INTERVAL) => self.rotate_log(name).await,
             }
         }
     }
 
     /// Whether a process of that pod is known to run.
-    pub fn runs_one(&self, name: &Name) -> bool {
+    pub fn is_running(&self, name: &Name) -> bool {
         self.process(name).is_some()
     }
 
     pub(super) fn process(&self, name: &Name) -> Option<Process> {
         let processes = lock(&self.processes);
-        processes.get(name).map(|it| it.process.clone())
+        processes.get(name).map(|entry| entry.process.clone())
     }
 }
 
 /// Whether a program can't be started anywhere. All else is the machine's trouble, and nobody's failure.
-fn is_its_own(error: &io::Error) -> bool {
+fn is_program_error(error: &io::Error) -> bool {
     use io::ErrorKind::{ArgumentListTooLong, InvalidInput};
     matches!(error.kind(), ArgumentListTooLong | InvalidInput)
 }
 
 /// Looks after the folder, as long as it is this driver's.
-async fn keep(node: Weak<Node>) {
-    let mut left_behind = Vec::new();
-    for nth in 1_u32.. {
-        sleep(MENDS).await;
+async fn maintain_state_dir(node: Weak<Node>) {
+    let mut zombies = Vec::new();
+    for tick in 1_u32.. {
+        sleep(REPAIR_INTERVAL).await;
         let Some(node) = node.upgrade() else { return };
-        let kept = spawn_blocking(move || {
-            let is_ours = node.mends();
-            if is_ours && nth.is_multiple_of(FRESHENS) {
-                node.folder.freshen();
+        let result = spawn_blocking(move || {
+            let is_ours = node.repair_state_dir();
+            if is_ours && tick.is_multiple_of(REFRESH_EVERY) {
+                node.state_dir.refresh_files();
             }
             if std::process::id() == 1 {
-                left_behind = bury(&left_behind);
+                zombies = reap_zombies(&zombies);
             }
-            (is_ours, left_behind)
+            (is_ours, zombies)
         });
-        match kept.await {
-            Ok((true, left)) => left_behind = left,
+        match result.await {
+            Ok((true, remaining)) => zombies = remaining,
             _ => return,
         }
     }
@@ -362,10 +381,10 @@ async fn keep(node: Weak<Node>) {
 
 /// The first process of a container has all orphans for its children, and is to hear of their ends. Those that were there at the last
 /// look are not waited for by anybody else. The others.
-fn bury(seen: &[u32]) -> Vec<u32> {
-    let (old, new): (Vec<_>, _) = table::left_behind()
+fn reap_zombies(seen: &[u32]) -> Vec<u32> {
+    let (old, new): (Vec<_>, _) = procfs::orphaned_zombies()
         .into_iter()
-        .partition(|it| seen.contains(it));
+        .partition(|pid| seen.contains(pid));
     for pid in old {
         let pid = i32::try_from(pid).ok().and_then(Pid::from_raw);
         let _ = waitpid(pid, WaitOptions::NOHANG);

@@ -1,6 +1,6 @@
 //! What a pod's one container is as a process.
 
-use super::overseer::Overseer;
+use super::supervisor::Supervisor;
 use crate::{
     api::{labels, quantity::Quantity},
     template::{
@@ -32,17 +32,17 @@ pub(super) struct Container {
 
 impl Container {
     /// That of a pod's manifest.
-    pub fn of(manifest: &str) -> Self {
+    pub fn from_manifest(manifest: &str) -> Self {
         let pod: Value = serde_json::from_str(manifest).unwrap_or_default();
-        Self::taken(&mut pod["spec"]["containers"][0].clone())
+        Self::take_from(&mut pod["spec"]["containers"][0].clone())
     }
 
-    fn taken(container: &mut Value) -> Self {
-        let memory = take(container, &["resources", "limits", "memory"]);
+    fn take_from(container: &mut Value) -> Self {
+        let memory = take_field(container, &["resources", "limits", "memory"]);
         let memory = memory.as_str().map_or(memory.to_string(), str::to_owned);
         let memory = memory.parse::<Quantity>().ok().and_then(Quantity::bytes);
         Self {
-            name: text(&take(container, &["name"])),
+            name: text(&take_field(container, &["name"])),
             memory: memory.filter(|bytes| *bytes > 0),
         }
     }
@@ -52,15 +52,15 @@ impl Container {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Program {
     pub container: Container,
-    words: Vec<OsString>,
+    argv: Vec<OsString>,
     env: BTreeMap<OsString, OsString>,
-    folder: Option<PathBuf>,
+    working_dir: Option<PathBuf>,
     /// It begins in a folder that is made for it.
-    pub own_folder: bool,
+    pub has_private_dir: bool,
 }
 
 /// What a pod says there. It is taken out, so that what is left in the end has no effect on a process.
-fn take(from: &mut Value, path: &[&str]) -> Value {
+fn take_field(from: &mut Value, path: &[&str]) -> Value {
     let Some((key, rest)) = path.split_first() else {
         return from.take();
     };
@@ -69,24 +69,29 @@ fn take(from: &mut Value, path: &[&str]) -> Value {
     }
     let map = from.as_object_mut();
     map.map_or(Value::Null, |map| {
-        take(map.entry(*key).or_insert(Value::Null), rest)
+        take_field(map.entry(*key).or_insert(Value::Null), rest)
     })
 }
 
 /// The fields of what was, of which nothing was taken.
-fn untouched(was: &Value, is: &Value, at: &FieldPath, found: &mut Vec<FieldPath>) {
-    let says_nothing = [Value::Null, Map::new().into(), Vec::<Value>::new().into()];
-    match was {
-        _ if says_nothing.contains(is) => {}
-        _ if was == is => found.push(at.clone()),
+fn collect_unused(
+    original: &Value,
+    remaining: &Value,
+    path: &FieldPath,
+    found: &mut Vec<FieldPath>,
+) {
+    let empty_values = [Value::Null, Map::new().into(), Vec::<Value>::new().into()];
+    match original {
+        _ if empty_values.contains(remaining) => {}
+        _ if original == remaining => found.push(path.clone()),
         Value::Object(map) => {
-            for (key, was) in map {
-                untouched(was, &is[key], &at.then(&**key), found);
+            for (key, original) in map {
+                collect_unused(original, &remaining[key], &path.then(&**key), found);
             }
         }
         _ => {
-            for (nth, was) in was.as_array().into_iter().flatten().enumerate() {
-                untouched(was, &is[nth], &at.then(nth), found);
+            for (index, original) in original.as_array().into_iter().flatten().enumerate() {
+                collect_unused(original, &remaining[index], &path.then(index), found);
             }
         }
     }
@@ -97,47 +102,47 @@ fn text(value: &Value) -> String {
 }
 
 /// What a program has of its driver's environment: what all have, and what its pod asks for.
-fn inherited(
-    asked: &str,
-    drivers: impl Iterator<Item = (OsString, OsString)>,
+fn inherited_env(
+    requested: &str,
+    driver_env: impl Iterator<Item = (OsString, OsString)>,
 ) -> BTreeMap<OsString, OsString> {
-    let is_named = |name: &OsStr| asked.split(',').any(|it| name == it.trim());
-    let is_usual = |name: &OsStr| INHERITED.iter().any(|it| name == *it);
-    let has = |name: &OsStr| asked == "all" || is_usual(name) || is_named(name);
-    drivers.filter(|(name, _)| has(name)).collect()
+    let is_named = |name: &OsStr| requested.split(',').any(|entry| name == entry.trim());
+    let is_default = |name: &OsStr| INHERITED.iter().any(|entry| name == *entry);
+    let is_inherited = |name: &OsStr| requested == "all" || is_default(name) || is_named(name);
+    driver_env.filter(|(name, _)| is_inherited(name)).collect()
 }
 
 impl Program {
     /// That of a pod's manifest; or why there is none, with the field.
-    pub fn of(manifest: &str) -> Result<Self, String> {
+    pub fn from_manifest(manifest: &str) -> Result<Self, String> {
         let mut pod = serde_json::from_str(manifest).map_err(|error| error.to_string())?;
-        Self::taken(&mut pod)
+        Self::take_from(&mut pod)
     }
 
     /// The fields of a pod's spec that have no effect on its process; none where there is none.
-    pub fn ignored(pod: &Value) -> Vec<FieldPath> {
+    pub fn ignored_fields(pod: &Value) -> Vec<FieldPath> {
         let (mut rest, mut found) = (pod.clone(), Vec::new());
-        if Self::taken(&mut rest).is_ok() {
-            let at = FieldPath::default().then("spec");
-            untouched(&pod["spec"], &rest["spec"], &at, &mut found);
+        if Self::take_from(&mut rest).is_ok() {
+            let path = FieldPath::default().then("spec");
+            collect_unused(&pod["spec"], &rest["spec"], &path, &mut found);
         }
         found
     }
 
-    fn taken(pod: &mut Value) -> Result<Self, String> {
-        let annotations = take(pod, &["metadata", "annotations"]);
+    fn take_from(pod: &mut Value) -> Result<Self, String> {
+        let annotations = take_field(pod, &["metadata", "annotations"]);
         for field in ["initContainers", "volumes"] {
-            let there = take(pod, &["spec", field]);
-            if !there.as_array().is_none_or(Vec::is_empty) {
+            let value = take_field(pod, &["spec", field]);
+            if !value.as_array().is_none_or(Vec::is_empty) {
                 return Err(format!("spec.{field}: there are none for processes"));
             }
         }
         // The node keeps to these.
         for field in ["restartPolicy", "terminationGracePeriodSeconds"] {
-            take(pod, &["spec", field]);
+            take_field(pod, &["spec", field]);
         }
         let containers = pod.pointer_mut("/spec/containers");
-        let containers = containers.and_then(|it| it.as_array_mut().map(Vec::as_mut_slice));
+        let containers = containers.and_then(|value| value.as_array_mut().map(Vec::as_mut_slice));
         let Some([container]) = containers else {
             return Err("spec.containers: a process is one container, and no more".to_owned());
         };
@@ -149,11 +154,15 @@ impl Program {
             &["resources", "requests"],
             &["terminationMessagePolicy"],
         ] {
-            take(container, path);
+            take_field(container, path);
         }
-        let asked = annotations[labels::INHERIT_ENV].as_str();
-        let mut env = inherited(asked.unwrap_or_default(), std::env::vars_os());
-        for variable in take(container, &["env"]).as_array().into_iter().flatten() {
+        let requested = annotations[labels::INHERIT_ENV].as_str();
+        let mut env = inherited_env(requested.unwrap_or_default(), std::env::vars_os());
+        for variable in take_field(container, &["env"])
+            .as_array()
+            .into_iter()
+            .flatten()
+        {
             let name = text(&variable["name"]);
             if !variable["valueFrom"].is_null() {
                 return Err(format!(
@@ -168,59 +177,59 @@ impl Program {
             let value = expand(&text(&variable["value"]), &env);
             env.insert(name.into(), value);
         }
-        let words = ["command", "args"].map(|key| take(container, &[key]));
-        let words = words.iter().filter_map(Value::as_array).flatten();
-        let words: Vec<_> = words.map(|word| expand(&text(word), &env)).collect();
-        if words.is_empty() {
+        let argv = ["command", "args"].map(|key| take_field(container, &[key]));
+        let argv = argv.iter().filter_map(Value::as_array).flatten();
+        let argv: Vec<_> = argv.map(|arg| expand(&text(arg), &env)).collect();
+        if argv.is_empty() {
             let known = fields_of("Container").unwrap_or_default();
             let mut keys = container.as_object().into_iter().flat_map(Map::keys);
             return Err(match keys.find(|key| field(known, key).is_none()) {
                 Some(key) => format!("spec.containers[0].{key}: a container has no such field"),
                 None => {
-                    let why = "a process needs one, as its image is not looked at";
-                    format!("spec.containers[0].command: {why}")
+                    let message = "a process needs one, as its image is not looked at";
+                    format!("spec.containers[0].command: {message}")
                 }
             });
         }
-        let folder = take(container, &["workingDir"]);
-        let folder = folder.as_str().map(PathBuf::from);
-        let own_folder = annotations[labels::OWN_FOLDER] == "true";
-        if folder.is_some() && own_folder {
-            let why = "this does not go with a folder of its own";
-            return Err(format!("spec.containers[0].workingDir: {why}"));
+        let working_dir = take_field(container, &["workingDir"]);
+        let working_dir = working_dir.as_str().map(PathBuf::from);
+        let has_private_dir = annotations[labels::OWN_FOLDER] == "true";
+        if working_dir.is_some() && has_private_dir {
+            let message = "this does not go with a folder of its own";
+            return Err(format!("spec.containers[0].workingDir: {message}"));
         }
         Ok(Self {
-            container: Container::taken(container),
-            words,
+            container: Container::take_from(container),
+            argv,
             env,
-            folder,
-            own_folder,
+            working_dir,
+            has_private_dir,
         })
     }
 
     /// What is not there as things stand, for it to start.
-    pub fn lacks(&self) -> Option<String> {
-        if let Err(why) = self.has_folder() {
-            return Some(why.to_string());
+    pub fn start_problem(&self) -> Option<String> {
+        if let Err(message) = self.check_working_dir() {
+            return Some(message.to_string());
         }
-        let program = self.words.first()?;
+        let program = self.argv.first()?;
         let name = &*program.to_string_lossy();
         if name.contains("$(") {
             return None;
         }
-        if self.own_folder && name.contains('/') && !name.starts_with('/') {
+        if self.has_private_dir && name.contains('/') && !name.starts_with('/') {
             return Some(format!(
                 "there is no {name} in an executor's own folder; write the whole path"
             ));
         }
-        let here = std::env::current_dir().unwrap_or_default();
-        let folder = self.folder.as_ref().unwrap_or(&here);
+        let current_dir = std::env::current_dir().unwrap_or_default();
+        let working_dir = self.working_dir.as_ref().unwrap_or(&current_dir);
         // Without a PATH, a shell has one of its own.
         let paths = self.env.get(OsStr::new("PATH"))?;
-        let paths = std::env::split_paths(paths).map(|path| folder.join(path));
+        let paths = std::env::split_paths(paths).map(|path| working_dir.join(path));
         let paths = std::env::join_paths(paths).ok()?;
-        which::which_in(program, Some(paths), folder).err()?;
-        let path = folder.join(name.strip_prefix("./").unwrap_or(name));
+        which::which_in(program, Some(paths), working_dir).err()?;
+        let path = working_dir.join(name.strip_prefix("./").unwrap_or(name));
         Some(if !name.contains('/') {
             format!("there is no program {name} in a folder of PATH")
         } else if path.exists() {
@@ -231,11 +240,14 @@ impl Program {
     }
 
     /// The folder that it begins in is there.
-    fn has_folder(&self) -> io::Result<()> {
-        let missing = self.folder.as_ref().filter(|folder| !folder.is_dir());
-        missing.map_or(Ok(()), |folder| {
-            let why = format!("there is no folder {}", folder.display());
-            Err(io::Error::new(io::ErrorKind::NotFound, why))
+    fn check_working_dir(&self) -> io::Result<()> {
+        let missing = self
+            .working_dir
+            .as_ref()
+            .filter(|working_dir| !working_dir.is_dir());
+        missing.map_or(Ok(()), |working_dir| {
+            let message = format!("there is no folder {}", working_dir.display());
+            Err(io::Error::new(io::ErrorKind::NotFound, message))
         })
     }
 
@@ -243,14 +255,19 @@ impl Program {
     ///
     /// # Errors
     /// `InvalidInput`: there is no such program.
-    pub fn start(&self, ended: &Path, log: File, own: Option<&Path>) -> io::Result<Overseer> {
-        self.has_folder()?;
-        if let Some(why) = self.lacks() {
-            return Err(io::Error::new(io::ErrorKind::InvalidInput, why));
+    pub fn start(
+        &self,
+        exit_code_path: &Path,
+        log: File,
+        private_dir: Option<&Path>,
+    ) -> io::Result<Supervisor> {
+        self.check_working_dir()?;
+        if let Some(message) = self.start_problem() {
+            return Err(io::Error::new(io::ErrorKind::InvalidInput, message));
         }
         let env = self.env.clone().into_iter();
-        let folder = own.or(self.folder.as_deref());
-        Overseer::start(&self.words, env, folder, ended, log)
+        let working_dir = private_dir.or(self.working_dir.as_deref());
+        Supervisor::start(&self.argv, env, working_dir, exit_code_path, log)
     }
 }
 
@@ -287,72 +304,82 @@ mod tests {
     use serde_json::json;
 
     fn program(container: Value) -> Result<Program, String> {
-        Program::of(&json!({"spec": {"containers": [container]}}).to_string())
+        Program::from_manifest(&json!({"spec": {"containers": [container]}}).to_string())
     }
 
     #[test]
-    fn words_have_the_values_of_variables() {
+    fn variables_are_expanded_in_arguments() {
         let env = json!([{"name": "ID", "value": "1-2"}, {"name": "URL", "value": "http://$(ID)/$$(ID)"}]);
-        let made = program(
+        let parsed = program(
             json!({"name": "main", "command": ["run", "$(URL)"], "args": ["$(NOT)", "5$"], "env": env}),
         );
-        let made = made.expect("a program");
-        assert_eq!(made.words, ["run", "http://1-2/$(ID)", "$(NOT)", "5$"]);
+        let parsed = parsed.expect("a program");
+        assert_eq!(parsed.argv, ["run", "http://1-2/$(ID)", "$(NOT)", "5$"]);
     }
 
     #[test]
-    fn the_environment_is_inherited_as_it_is_asked_for() {
-        let drivers = ["PATH", "PYTHONPATH", "TOKEN", "BASH_FUNC_f%%"];
-        let of = |asked: &str| {
-            let drivers = drivers.map(|name| (name.into(), "here".into()));
-            let names = inherited(asked, drivers.into_iter()).into_keys();
+    fn environment_is_inherited_as_requested() {
+        let driver_env = ["PATH", "PYTHONPATH", "TOKEN", "BASH_FUNC_f%%"];
+        let names_for = |requested: &str| {
+            let driver_env = driver_env.map(|name| (name.into(), "here".into()));
+            let names = inherited_env(requested, driver_env.into_iter()).into_keys();
             names.collect::<Vec<_>>()
         };
-        assert_eq!(of(""), ["PATH"]);
-        assert_eq!(of("PYTHONPATH, NOT_THERE"), ["PATH", "PYTHONPATH"]);
-        assert_eq!(of("all"), ["BASH_FUNC_f%%", "PATH", "PYTHONPATH", "TOKEN"]);
+        assert_eq!(names_for(""), ["PATH"]);
+        assert_eq!(names_for("PYTHONPATH, NOT_THERE"), ["PATH", "PYTHONPATH"]);
+        assert_eq!(
+            names_for("all"),
+            ["BASH_FUNC_f%%", "PATH", "PYTHONPATH", "TOKEN"]
+        );
     }
 
     #[test]
-    fn a_program_that_is_not_there_is_named() {
-        let lacks = |container: Value| program(container).expect("a program").lacks();
-        for there in ["sh", "/bin/sh", "$(EVENKEEL_GROUP)"] {
-            assert_eq!(lacks(json!({"name": "main", "command": [there]})), None);
+    fn missing_program_is_named_in_the_error() {
+        let start_problem =
+            |container: Value| program(container).expect("a program").start_problem();
+        for command in ["sh", "/bin/sh", "$(EVENKEEL_GROUP)"] {
+            assert_eq!(
+                start_problem(json!({"name": "main", "command": [command]})),
+                None
+            );
         }
-        let nowhere = lacks(json!({"name": "main", "command": ["no-such-worker"]}));
-        let why = "there is no program no-such-worker in a folder of PATH";
-        assert_eq!(nowhere.as_deref(), Some(why));
+        let nowhere = start_problem(json!({"name": "main", "command": ["no-such-worker"]}));
+        let message = "there is no program no-such-worker in a folder of PATH";
+        assert_eq!(nowhere.as_deref(), Some(message));
         let relative = json!({"name": "main", "command": ["./worker"], "workingDir": "/bin"});
-        assert_eq!(lacks(relative).as_deref(), Some("there is no /bin/worker"));
+        assert_eq!(
+            start_problem(relative).as_deref(),
+            Some("there is no /bin/worker")
+        );
         let nowhere = json!({"name": "main", "command": ["sh"], "workingDir": "/nowhere"});
-        let why = "there is no folder /nowhere";
-        assert_eq!(lacks(nowhere).as_deref(), Some(why));
+        let message = "there is no folder /nowhere";
+        assert_eq!(start_problem(nowhere).as_deref(), Some(message));
         let no_program = json!({"name": "main", "command": ["/etc/passwd"]});
-        let why = "/etc/passwd is no program that may be run";
-        assert_eq!(lacks(no_program).as_deref(), Some(why));
+        let message = "/etc/passwd is no program that may be run";
+        assert_eq!(start_problem(no_program).as_deref(), Some(message));
     }
 
     #[test]
-    fn what_has_no_effect_is_told() {
+    fn ignored_fields_are_listed() {
         let container = json!({"name": "main", "image": "i", "command": ["a"], "env": [{"name": "A", "value": "b"}], "ports": [{"containerPort": 1}],
             "resources": {"requests": {"cpu": 1}, "limits": {"cpu": 1, "memory": "1Gi"}}, "livenessProbe": {"exec": {}}, "securityContext": {}});
         let spec = json!({"restartPolicy": "Never", "securityContext": {"runAsUser": 1}, "volumes": [],
             "terminationGracePeriodSeconds": 5, "containers": [container], "activeDeadlineSeconds": 9});
         let pod = json!({"metadata": {"labels": {"a": "b"}}, "spec": spec});
-        let mut ignored = Program::ignored(&pod);
-        ignored.sort();
-        let ignored: Vec<_> = ignored.iter().map(ToString::to_string).collect();
+        let mut ignored_fields = Program::ignored_fields(&pod);
+        ignored_fields.sort();
+        let ignored_fields: Vec<_> = ignored_fields.iter().map(ToString::to_string).collect();
         let expected = [
             "spec.activeDeadlineSeconds",
             "spec.containers[0].livenessProbe",
             "spec.containers[0].resources.limits.cpu",
             "spec.securityContext",
         ];
-        assert_eq!(ignored, expected);
+        assert_eq!(ignored_fields, expected);
     }
 
     #[test]
-    fn what_no_process_has_is_refused_by_name() {
+    fn unsupported_fields_are_rejected_by_name() {
         let secret =
             json!([{"name": "KEY", "valueFrom": {"secretKeyRef": {"name": "a", "key": "b"}}}]);
         for (container, field) in [
@@ -367,12 +394,12 @@ mod tests {
                 "env[a=b].name",
             ),
         ] {
-            let why = program(container).expect_err("refused");
-            assert!(why.contains(field), "{why}");
+            let message = program(container).expect_err("refused");
+            assert!(message.contains(field), "{message}");
         }
         let volumes =
             json!({"spec": {"containers": [{"command": ["a"]}], "volumes": [{"name": "v"}]}});
-        let why = Program::of(&volumes.to_string()).expect_err("refused");
-        assert!(why.contains("spec.volumes"), "{why}");
+        let message = Program::from_manifest(&volumes.to_string()).expect_err("refused");
+        assert!(message.contains("spec.volumes"), "{message}");
     }
 }

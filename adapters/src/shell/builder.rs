@@ -4,19 +4,19 @@ use super::{
     Identity, LeaseKeeper, RequestMaker, Sink,
     clock::Clock,
     costs,
-    fallbacks::Next,
+    desired::{DesiredState, GroupError},
+    diagnostics::Diagnostics,
+    eviction_protection,
+    fallbacks::FallbackReporter,
     flight::Recorder,
-    grants::Grants,
+    grants::GrantReporter,
     handle::{Events, Handle, Running},
-    lost::Lost,
-    marks,
+    lost::LostExecutors,
     meter::Meter,
     numbers::Numbers,
-    owner::Owned,
-    task::{Done, Lease, Task},
-    trouble::Troubles,
-    waits::{self, Words},
-    wanted::{GroupError, Wanted},
+    owner::OwnerState,
+    pending_reasons::{self, PendingReasons},
+    task::{Lease, Task, TaskResult},
 };
 use crate::{
     api::pod::OwnerReference,
@@ -53,14 +53,14 @@ impl Fleet {
             url: None,
         };
         FleetBuilder {
-            wanted: Wanted::new(requests),
+            desired: DesiredState::new(requests),
             groups: BTreeMap::new(),
             fallbacks: BTreeMap::new(),
             lease: true,
             identity: None,
             effects: false,
             recorder: None,
-            in_memory: 0,
+            record_buffer_bytes: 0,
             #[cfg(any(feature = "http", feature = "kube"))]
             tokens: None,
         }
@@ -70,14 +70,14 @@ impl Fleet {
 /// Configures a fleet and starts it.
 #[must_use = "a builder does nothing until it is started"]
 pub struct FleetBuilder {
-    wanted: Wanted,
+    desired: DesiredState,
     groups: BTreeMap<Group, GroupConfig>,
     fallbacks: BTreeMap<Group, Vec<Fallback>>,
     lease: bool,
     identity: Option<Identity>,
     effects: bool,
     recorder: Option<Sink>,
-    in_memory: usize,
+    record_buffer_bytes: usize,
     #[cfg(any(feature = "http", feature = "kube"))]
     tokens: Option<super::token::ExecutorTokens>,
 }
@@ -110,7 +110,7 @@ pub enum StartError {
 impl FleetBuilder {
     /// The fleet's settings. Without this call, the [defaults](crate::defaults::config).
     pub fn config(mut self, config: Config) -> Self {
-        self.wanted.requests_mut().config = config;
+        self.desired.requests_mut().config = config;
         self
     }
 
@@ -123,13 +123,13 @@ impl FleetBuilder {
         template: impl Into<Template>,
     ) -> Self {
         let group = group.into();
-        let templates = &mut self.wanted.requests_mut().templates;
-        let wish = GroupWish {
+        let templates = &mut self.desired.requests_mut().templates;
+        let desired_group = GroupWish {
             target,
             maximum: None,
             template: templates.insert(group.clone(), template),
         };
-        self.wanted.wishes.insert(group, wish);
+        self.desired.groups.insert(group, desired_group);
         self
     }
 
@@ -142,7 +142,7 @@ impl FleetBuilder {
         template: impl Into<Template>,
     ) -> Self {
         let group = group.into();
-        let templates = &mut self.wanted.requests_mut().templates;
+        let templates = &mut self.desired.requests_mut().templates;
         let template = templates.also(group.clone(), template);
         let fallbacks = self.fallbacks.entry(group).or_default();
         fallbacks.push(Fallback { template, after });
@@ -159,38 +159,38 @@ impl FleetBuilder {
     /// The absolute path at which the main container of a group's pods mounts its persistent volume claim; `/data` by default. A
     /// template that mounts the volume `evenkeel-claim` itself overrides it.
     pub fn claim_path(mut self, group: impl Into<Group>, path: impl Into<String>) -> Self {
-        let paths = &mut self.wanted.requests_mut().claim_paths;
+        let paths = &mut self.desired.requests_mut().claim_paths;
         paths.insert(group.into(), path.into());
         self
     }
 
     /// The main container of groups that are added by the control API. Without this call, their template says it.
     pub fn main_container(mut self, name: impl Into<String>) -> Self {
-        self.wanted.main_container = Some(name.into());
+        self.desired.main_container = Some(name.into());
         self
     }
 
     /// Sets all templates at once.
     pub fn templates(mut self, templates: Templates) -> Self {
-        self.wanted.requests_mut().templates = templates;
+        self.desired.requests_mut().templates = templates;
         self
     }
 
     /// Sets the targets and templates of all groups at once.
-    pub fn wish(mut self, wishes: BTreeMap<Group, GroupWish>) -> Self {
-        self.wanted.wishes = wishes;
+    pub fn wish(mut self, groups: BTreeMap<Group, GroupWish>) -> Self {
+        self.desired.groups = groups;
         self
     }
 
     /// The Kubernetes object that owns the executors: when it is deleted, they are too.
     pub fn owner(mut self, owner: Option<OwnerReference>) -> Self {
-        self.wanted.requests_mut().owner = owner;
+        self.desired.requests_mut().owner = owner;
         self
     }
 
     /// The engine's address for executors: `EVENKEEL_URL` in their environment.
     pub fn url(mut self, url: impl Into<String>) -> Self {
-        self.wanted.requests_mut().url = Some(url.into());
+        self.desired.requests_mut().url = Some(url.into());
         self
     }
 
@@ -198,7 +198,7 @@ impl FleetBuilder {
     /// which it may report on itself and nothing else.
     #[cfg(any(feature = "http", feature = "kube"))]
     pub fn api_token(mut self, token: &str) -> Self {
-        let fleet = &self.wanted.requests.fleet;
+        let fleet = &self.desired.requests.fleet;
         self.tokens = Some(super::token::ExecutorTokens::new(fleet, token));
         self
     }
@@ -229,13 +229,13 @@ impl FleetBuilder {
 
     /// Keeps the newest part of the flight record in memory, up to so many bytes, for [`Handle::flight`]; 0: none.
     pub fn record_in_memory(mut self, bytes: usize) -> Self {
-        self.in_memory = bytes;
+        self.record_buffer_bytes = bytes;
         self
     }
 
     /// What `evenkeel stop` does with the executors unless told otherwise.
-    pub fn usual_shutdown(mut self, how: Shutdown) -> Self {
-        self.wanted.usual_shutdown = Some(how);
+    pub fn usual_shutdown(mut self, mode: Shutdown) -> Self {
+        self.desired.default_shutdown = Some(mode);
         self
     }
 
@@ -244,29 +244,29 @@ impl FleetBuilder {
     /// # Errors
     /// A value is invalid, or there is no tokio runtime.
     pub fn start(mut self, cluster: Arc<dyn Cluster>) -> Result<Running, StartError> {
-        let requests = self.wanted.requests_mut();
+        let requests = self.desired.requests_mut();
         let fleet = requests.fleet.clone();
         let span = tracing::info_span!("fleet", %fleet);
         let runtime = tokio::runtime::Handle::try_current().map_err(|_| StartError::NoRuntime)?;
         let config = &mut requests.config;
         config.groups.append(&mut self.groups);
         for (group, fallbacks) in std::mem::take(&mut self.fallbacks) {
-            let mut knobs = config.group(&group).clone();
-            knobs.fallbacks = fallbacks;
-            config.groups.insert(group, knobs);
+            let mut group_config = config.group(&group).clone();
+            group_config.fallbacks = fallbacks;
+            config.groups.insert(group, group_config);
         }
         let config = config.clone();
-        self.check()?;
+        self.validate()?;
         if *fleet != *cluster.fleet() {
             return Err(StartError::OtherFleet(cluster.fleet().to_owned()));
         }
         let head = Head::new(config.clone(), fleet.clone());
-        let recorder = Recorder::begin(self.recorder, self.in_memory, head)?;
+        let recorder = Recorder::begin(self.recorder, self.record_buffer_bytes, head)?;
         let controller = Controller::new(config.clone(), fleet.clone());
         let (inputs, inbox) = mpsc::unbounded_channel();
-        let (say_status, status) = watch::channel(controller.status().clone());
-        let (say_event, events) = mpsc::unbounded_channel();
-        let (alive, gone) = oneshot::channel();
+        let (status_tx, status) = watch::channel(controller.status().clone());
+        let (event_tx, events) = mpsc::unbounded_channel();
+        let (alive_tx, handles_dropped) = oneshot::channel();
         let (lease, numbers) = if self.lease {
             let numbers = Numbers::default();
             let identity = self.identity;
@@ -275,24 +275,38 @@ impl FleetBuilder {
             let keeper = keeper.with_numbers(numbers.clone());
             (Lease::On(Box::new(keeper)), numbers)
         } else {
-            (Lease::Off, Numbers::alone())
+            (Lease::Off, Numbers::without_lease())
         };
-        self.wanted.starts();
-        let first = DesiredChange {
-            whole: Some(self.wanted.wishes.clone()),
+        self.desired.record_initial_groups();
+        let initial = DesiredChange {
+            whole: Some(self.desired.groups.clone()),
             ..DesiredChange::default()
         };
         let clock = Clock::start();
-        let words = Words::new(fleet.clone(), cluster.clone(), config.failing.short_life);
+        let pending_reasons =
+            PendingReasons::new(fleet.clone(), cluster.clone(), config.failing.short_life);
         let mut tasks = tokio::task::JoinSet::new();
-        let (told, say) = (status.clone(), say_event.clone());
-        let look = waits::look(words.clone(), told, inputs.clone(), say);
-        let look = look.map(|()| Done::Nothing).instrument(span.clone());
-        tasks.spawn_on(look, &runtime);
+        let (status_rx, monitor_events) = (status.clone(), event_tx.clone());
+        let monitor = pending_reasons::monitor_pending(
+            pending_reasons.clone(),
+            status_rx,
+            inputs.clone(),
+            monitor_events,
+        );
+        let monitor = monitor
+            .map(|()| TaskResult::Nothing)
+            .instrument(span.clone());
+        tasks.spawn_on(monitor, &runtime);
         if config.shrinking.protect_busy {
-            let keep = marks::keep(fleet.clone(), cluster.clone(), inputs.clone());
-            let keep = keep.map(|()| Done::Nothing).instrument(span.clone());
-            tasks.spawn_on(keep, &runtime);
+            let annotator = eviction_protection::sync_annotations(
+                fleet.clone(),
+                cluster.clone(),
+                inputs.clone(),
+            );
+            let annotator = annotator
+                .map(|()| TaskResult::Nothing)
+                .instrument(span.clone());
+            tasks.spawn_on(annotator, &runtime);
         }
         let handle = Handle {
             fleet: fleet.clone(),
@@ -300,10 +314,10 @@ impl FleetBuilder {
             status,
             cluster: cluster.clone(),
             clock: clock.clone(),
-            words: words.clone(),
+            pending_reasons: pending_reasons.clone(),
             numbers: numbers.clone(),
-            wanted: Arc::new(Mutex::new(self.wanted)),
-            _alive: Arc::new(alive),
+            desired: Arc::new(Mutex::new(self.desired)),
+            _alive: Arc::new(alive_tx),
         };
         let mut task = Task {
             clock,
@@ -316,51 +330,55 @@ impl FleetBuilder {
             #[cfg(any(feature = "http", feature = "kube"))]
             tokens: self.tokens,
             numbers,
-            owned: Owned::default(),
-            left_out: Vec::new(),
-            next: Next::default(),
-            grants: Grants::default(),
-            forgets: false,
-            costs: costs::Told::default(),
+            owner_state: OwnerState::default(),
+            excluded_nodes: Vec::new(),
+            fallbacks: FallbackReporter::default(),
+            grants: GrantReporter::default(),
+            needs_group_cleanup: false,
+            costs: costs::CostReporter::default(),
             zones: BTreeMap::new(),
             lease: Some(lease),
             recorder,
-            effects: self.effects,
+            emit_actions: self.effects,
             inputs,
             inbox,
-            status: say_status,
-            events: say_event,
-            gone,
+            status: status_tx,
+            events: event_tx,
+            handles_dropped,
             tasks,
-            lost: Lost::default(),
+            lost: LostExecutors::default(),
             streams: BTreeMap::new(),
-            troubles: Troubles::default(),
+            diagnostics: Diagnostics::default(),
             meter: Meter::new(&fleet),
-            words,
+            pending_reasons,
         };
         // Before anybody can ask: the first status has the groups.
-        span.in_scope(|| task.take(Input::Desired(first)));
+        span.in_scope(|| task.handle_input(Input::Desired(initial)));
         let task = runtime.spawn(task.run().instrument(span));
         Ok(Running::new(handle, Events(events), task))
     }
 
-    fn check(&self) -> Result<(), StartError> {
-        let Wanted {
-            wishes, requests, ..
-        } = &self.wanted;
+    fn validate(&self) -> Result<(), StartError> {
+        let DesiredState {
+            groups: desired_groups,
+            requests,
+            ..
+        } = &self.desired;
         if !is_dns_label(&requests.fleet, 40) {
             return Err(StartError::Name(requests.fleet.to_string()));
         }
-        let wished = wishes.iter().map(|(group, wish)| (group, wish.template));
+        let primary = desired_groups
+            .iter()
+            .map(|(group, desired_group)| (group, desired_group.template));
         let groups = requests.config.groups.iter();
-        let fallbacks = groups.flat_map(|(group, knobs)| {
-            let fallbacks = knobs.fallbacks.iter();
+        let fallbacks = groups.flat_map(|(group, group_config)| {
+            let fallbacks = group_config.fallbacks.iter();
             fallbacks.map(move |fallback| (group, fallback.template))
         });
-        for (group, hash) in wished.chain(fallbacks) {
+        for (group, hash) in primary.chain(fallbacks) {
             let template = requests.templates.get(hash);
-            let none = || StartError::NoTemplate(group.clone(), hash);
-            requests.check(group, template.ok_or_else(none)?)?;
+            let missing_template = || StartError::NoTemplate(group.clone(), hash);
+            requests.validate(group, template.ok_or_else(missing_template)?)?;
         }
         Ok(())
     }

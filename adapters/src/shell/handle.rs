@@ -2,12 +2,12 @@
 
 use super::{
     clock::Clock,
+    desired::{DesiredState, GroupError},
+    diagnostics::Trouble,
     message::Message,
     numbers::Numbers,
+    pending_reasons::PendingReasons,
     rolls::Rolls,
-    trouble::Trouble,
-    waits::Words,
-    wanted::{GroupError, Wanted},
 };
 use crate::{
     lock::lock,
@@ -45,11 +45,11 @@ pub struct Running {
     pub handle: Handle,
     /// What happens to the fleet: every notice exactly once, in order.
     pub events: Events,
-    end: End,
+    end: Completion,
 }
 
 /// How the fleet ended, for any number of waiters.
-type End = Shared<BoxFuture<'static, Result<(), RunError>>>;
+type Completion = Shared<BoxFuture<'static, Result<(), RunError>>>;
 
 impl Running {
     pub(super) fn new(
@@ -57,8 +57,9 @@ impl Running {
         events: Events,
         task: JoinHandle<Result<(), RunError>>,
     ) -> Self {
-        let end = task
-            .map(|ended| ended.unwrap_or_else(|error| Err(RunError::Panicked(panic_text(error)))));
+        let end = task.map(|ended| {
+            ended.unwrap_or_else(|error| Err(RunError::Panicked(panic_message(error))))
+        });
         Self {
             handle,
             events,
@@ -87,7 +88,7 @@ impl Running {
     }
 }
 
-fn panic_text(error: tokio::task::JoinError) -> String {
+fn panic_message(error: tokio::task::JoinError) -> String {
     if !error.is_panic() {
         return "it was aborted".to_owned();
     }
@@ -189,7 +190,7 @@ pub struct NotReached;
 
 /// How long an executor that the engine has lost may take to end by itself, where the engine doesn't say that: a kubelet needs a
 /// second or two to tell of an end.
-const ENDS: Duration = Duration::from_secs(5);
+const DEFAULT_EXIT_WAIT: Duration = Duration::from_secs(5);
 
 /// Why an executor will soon be lost (SPOT): what it ends by, where nothing better is known.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
@@ -223,9 +224,9 @@ pub struct Handle {
     pub(super) status: watch::Receiver<Arc<Status>>,
     pub(super) cluster: Arc<dyn Cluster>,
     pub(super) clock: Clock,
-    pub(super) words: Words,
+    pub(super) pending_reasons: PendingReasons,
     pub(super) numbers: Numbers,
-    pub(super) wanted: Arc<Mutex<Wanted>>,
+    pub(super) desired: Arc<Mutex<DesiredState>>,
     /// Closes when the last handle goes.
     pub(super) _alive: Arc<oneshot::Sender<()>>,
 }
@@ -262,7 +263,7 @@ impl Handle {
     /// # Errors
     /// The fleet has ended.
     pub fn update(&self, change: DesiredChange) -> Result<(), Closed> {
-        self.change(&mut lock(&self.wanted), change)
+        self.change(&mut lock(&self.desired), change)
     }
 
     /// Sets how many executors a group is to have.
@@ -270,7 +271,7 @@ impl Handle {
     /// # Errors
     /// The fleet has ended, or has no such group; or no fleet can have that many.
     pub fn scale(&self, group: impl Into<Group>, target: u64) -> Result<(), ScaleError> {
-        self.scale_and(group.into(), Some(target), DesiredChange::default())
+        self.scale_with_removals(group.into(), Some(target), DesiredChange::default())
     }
 
     /// Adds a group, or gives an existing one another target and template. Executors of the older template are replaced, one after
@@ -285,22 +286,25 @@ impl Handle {
         template: impl Into<Template>,
     ) -> Result<(), AddError> {
         let (group, template) = (group.into(), template.into());
-        let mut wanted = lock(&self.wanted);
-        wanted.requests.check(&group, &template)?;
-        if !wanted.wishes.contains_key(&group) {
+        let mut desired = lock(&self.desired);
+        desired.requests.validate(&group, &template)?;
+        if !desired.groups.contains_key(&group) {
             // The controller may know one of that name that is gone, and forgotten here.
-            let requests = &wanted.requests;
-            let knobs = requests.config.group(&group).clone();
+            let requests = &desired.requests;
+            let group_config = requests.config.group(&group).clone();
             let path = requests.claim_paths.get(&group).cloned();
-            self.set_knobs(&mut wanted, &group, knobs, path)?;
+            self.set_group_config(&mut desired, &group, group_config, path)?;
         }
-        let wish = GroupWish {
+        let desired_group = GroupWish {
             target,
-            maximum: wanted.wishes.get(&group).and_then(|wish| wish.maximum),
+            maximum: desired
+                .groups
+                .get(&group)
+                .and_then(|desired_group| desired_group.maximum),
             template: template.hash(),
         };
-        self.derive_fallbacks(&mut wanted, &group, &template)?;
-        Ok(self.make_from(&mut wanted, group, template, wish)?)
+        self.derive_fallbacks(&mut desired, &group, &template)?;
+        Ok(self.submit_group(&mut desired, group, template, desired_group)?)
     }
 
     /// Replaces all executors of a group by new ones of the same template, one after another.
@@ -309,64 +313,74 @@ impl Handle {
     /// The fleet has ended, or has no such group.
     pub fn roll(&self, group: impl Into<Group>) -> Result<(), ScaleError> {
         let group = group.into();
-        let mut wanted = lock(&self.wanted);
-        let Some(own) = wanted.template(&group).cloned() else {
+        let mut desired = lock(&self.desired);
+        let Some(primary) = desired.template(&group).cloned() else {
             return Err(ScaleError::NoSuchGroup(group.to_string()));
         };
-        let fallbacks = wanted.fallbacks(&group);
+        let fallbacks = desired.fallbacks(&group);
         let fallbacks = fallbacks.iter().map(|(_, template)| template);
-        wanted.rolls.begin(group.clone(), fallbacks.chain([&own]));
-        Ok(self.say_again(&mut wanted, group)?)
+        desired
+            .rolls
+            .begin(group.clone(), fallbacks.chain([&primary]));
+        Ok(self.resubmit_group(&mut desired, group)?)
     }
 
     /// The Lease is ours: what another controller has rolled goes on.
-    pub(super) fn take_over(&self, rolls: Rolls) -> Result<(), Closed> {
-        let mut wanted = lock(&self.wanted);
-        let Wanted {
-            rolls: own, wishes, ..
-        } = &mut *wanted;
-        let mut groups = own.take_over(rolls, wishes).into_iter();
-        groups.try_for_each(|group| self.say_again(&mut wanted, group))
+    pub(super) fn resume_rollouts(&self, rolls: Rolls) -> Result<(), Closed> {
+        let mut desired = lock(&self.desired);
+        let DesiredState {
+            rolls: own_rolls,
+            groups: desired_groups,
+            ..
+        } = &mut *desired;
+        let mut groups = own_rolls.merge_newer(rolls, desired_groups).into_iter();
+        groups.try_for_each(|group| self.resubmit_group(&mut desired, group))
     }
 
     pub(super) fn rolls(&self) -> Rolls {
-        lock(&self.wanted).rolls.clone()
+        lock(&self.desired).rolls.clone()
     }
 
     /// Says again what a group is made from, which was rolled since.
-    fn say_again(&self, wanted: &mut Wanted, group: Group) -> Result<(), Closed> {
-        self.change_fallbacks(wanted, &group, Template::clone)?;
-        let wish = wanted.wishes.get(&group).cloned();
-        match wish.zip(wanted.template(&group).cloned()) {
-            Some((wish, template)) => self.make_from(wanted, group, template, wish),
+    fn resubmit_group(&self, desired: &mut DesiredState, group: Group) -> Result<(), Closed> {
+        self.map_fallbacks(desired, &group, Template::clone)?;
+        let desired_group = desired.groups.get(&group).cloned();
+        match desired_group.zip(desired.template(&group).cloned()) {
+            Some((desired_group, template)) => {
+                self.submit_group(desired, group, template, desired_group)
+            }
             None => Ok(()),
         }
     }
 
-    fn make_from(
+    fn submit_group(
         &self,
-        wanted: &mut Wanted,
+        desired: &mut DesiredState,
         group: Group,
         template: Template,
-        mut wish: GroupWish,
+        mut desired_group: GroupWish,
     ) -> Result<(), Closed> {
-        wish.template = wanted.add_template(&group, template);
+        desired_group.template = desired.add_template(&group, template);
         let mut change = DesiredChange::default();
-        change.groups.insert(group, wish);
-        self.change(wanted, change)
+        change.groups.insert(group, desired_group);
+        self.change(desired, change)
     }
 
     /// A change of one thing.
-    fn wish(&self, say: impl FnOnce(&mut DesiredChange)) -> Result<(), Closed> {
+    fn update_with(&self, edit: impl FnOnce(&mut DesiredChange)) -> Result<(), Closed> {
         let mut change = DesiredChange::default();
-        say(&mut change);
+        edit(&mut change);
         self.update(change)
     }
 
     /// Says it with the wishes locked: they are kept in the order in which they are said.
-    pub(super) fn change(&self, wanted: &mut Wanted, change: DesiredChange) -> Result<(), Closed> {
-        wanted.note(&change);
-        self.say(Input::Desired(wanted.rolls.change(change)))
+    pub(super) fn change(
+        &self,
+        desired: &mut DesiredState,
+        change: DesiredChange,
+    ) -> Result<(), Closed> {
+        desired.apply(&change);
+        self.send_input(Input::Desired(desired.rolls.apply_to_change(change)))
     }
 
     /// Drains these executors, then deletes them. The target stays, so they are replaced; to lower it in the same step, use
@@ -375,7 +389,7 @@ impl Handle {
     /// # Errors
     /// The fleet has ended.
     pub fn release(&self, executors: impl IntoIterator<Item = ExecutorId>) -> Result<(), Closed> {
-        self.wish(|it| it.release.extend(executors))
+        self.update_with(|change| change.release.extend(executors))
     }
 
     /// Deletes these executors now, with their pods' own grace period. The target stays, so they are replaced; to lower it in the same
@@ -384,7 +398,7 @@ impl Handle {
     /// # Errors
     /// The fleet has ended.
     pub fn kill(&self, executors: impl IntoIterator<Item = ExecutorId>) -> Result<(), Closed> {
-        self.wish(|it| it.kill = killed(executors))
+        self.update_with(|change| change.kill = kill_requests(executors))
     }
 
     /// Reports that the engine has lost an executor: its connection broke, or it hangs. If it has ended, or does within 5 seconds, its own end
@@ -394,7 +408,7 @@ impl Handle {
     /// # Errors
     /// The fleet has ended.
     pub fn failed(&self, executor: ExecutorId, reason: impl Into<Name>) -> Result<(), Closed> {
-        self.failed_within(executor, reason, ENDS)
+        self.failed_within(executor, reason, DEFAULT_EXIT_WAIT)
     }
 
     /// Like [`failed`](Self::failed), with another time limit than 5 seconds. With 0, the executor is killed at once.
@@ -419,7 +433,7 @@ impl Handle {
     /// # Errors
     /// The fleet has ended.
     pub fn remove_group(&self, group: impl Into<Group>) -> Result<(), Closed> {
-        self.wish(|it| it.remove.extend([group.into()]))
+        self.update_with(|change| change.remove.extend([group.into()]))
     }
 
     /// Suspends the fleet, which releases all executors, or resumes it.
@@ -427,7 +441,7 @@ impl Handle {
     /// # Errors
     /// The fleet has ended.
     pub fn suspend(&self, suspend: bool) -> Result<(), Closed> {
-        self.wish(|it| it.suspend = Some(suspend))
+        self.update_with(|change| change.suspend = Some(suspend))
     }
 
     /// Creates executors again after too many failures have halted the fleet.
@@ -435,45 +449,45 @@ impl Handle {
     /// # Errors
     /// The fleet has ended.
     pub fn resume(&self) -> Result<(), Closed> {
-        self.wish(|it| it.resume_after_halt = true)
+        self.update_with(|change| change.resume_after_halt = true)
     }
 
     /// Ends the fleet. `how` says what happens to its executors.
     ///
     /// # Errors
     /// It has ended already.
-    pub fn shutdown(&self, how: Shutdown) -> Result<(), Closed> {
-        self.wish(|it| it.shutdown = Some(how))
+    pub fn shutdown(&self, mode: Shutdown) -> Result<(), Closed> {
+        self.update_with(|change| change.shutdown = Some(mode))
     }
 
     /// What `evenkeel stop` does with the executors unless told otherwise
     /// ([`usual_shutdown`](super::FleetBuilder::usual_shutdown)).
     #[must_use]
     pub fn usual_shutdown(&self) -> Option<Shutdown> {
-        lock(&self.wanted).usual_shutdown
+        lock(&self.desired).default_shutdown
     }
 
     /// Changes what `evenkeel stop` does with the executors unless told otherwise.
-    pub fn set_usual_shutdown(&self, how: Shutdown) {
-        lock(&self.wanted).usual_shutdown = Some(how);
+    pub fn set_usual_shutdown(&self, mode: Shutdown) {
+        lock(&self.desired).default_shutdown = Some(mode);
     }
 
     /// How the fleet is ending, whoever asked for that; None: it is not ending.
     #[must_use]
     pub fn shutdown_asked(&self) -> Option<Shutdown> {
-        lock(&self.wanted).shutdown
+        lock(&self.desired).shutdown
     }
 
     /// Whether the fleet is ending because no executor had work for `max_idle`.
     #[must_use]
     pub fn has_idled_out(&self) -> bool {
-        lock(&self.wanted).idled_out
+        lock(&self.desired).idled_out
     }
 
-    pub(super) fn idles_out(&self, how: Option<Shutdown>) {
-        let mut wanted = lock(&self.wanted);
-        wanted.idled_out = wanted.shutdown.is_none();
-        wanted.shutdown = wanted.shutdown.max(how);
+    pub(super) fn record_idle_shutdown(&self, mode: Option<Shutdown>) {
+        let mut desired = lock(&self.desired);
+        desired.idled_out = desired.shutdown.is_none();
+        desired.shutdown = desired.shutdown.max(mode);
     }
 
     /// Reports on many executors in one call.
@@ -481,12 +495,12 @@ impl Handle {
     /// # Errors
     /// The fleet has ended.
     pub fn report(&self, reports: impl IntoIterator<Item = EngineReport>) -> Result<(), Closed> {
-        let by_engine = |report: &EngineReport| match report {
+        let is_allowed = |report: &EngineReport| match report {
             EngineReport::Metric { name, .. } => !name.starts_with(EngineReport::CLUSTER),
             _ => true,
         };
-        let mut reports = reports.into_iter().filter(by_engine);
-        reports.try_for_each(|report| self.say(Input::Engine(report)))
+        let mut reports = reports.into_iter().filter(is_allowed);
+        reports.try_for_each(|report| self.send_input(Input::Engine(report)))
     }
 
     /// Reports that an executor has connected to the engine, for the first time or again. If it is too late, since the executor is
@@ -495,7 +509,7 @@ impl Handle {
     /// # Errors
     /// The fleet has ended.
     pub fn registered(&self, executor: ExecutorId) -> Result<(), Closed> {
-        self.say(Input::Engine(EngineReport::Registered(executor)))
+        self.send_input(Input::Engine(EngineReport::Registered(executor)))
     }
 
     /// Reports that an executor has no work. Where a smaller target takes idle ones, those with a higher `keep` stay longer.
@@ -503,7 +517,7 @@ impl Handle {
     /// # Errors
     /// The fleet has ended.
     pub fn idle(&self, executor: ExecutorId, keep: i32) -> Result<(), Closed> {
-        self.say(Input::Engine(EngineReport::Idle { executor, keep }))
+        self.send_input(Input::Engine(EngineReport::Idle { executor, keep }))
     }
 
     /// Reports that an executor has work again.
@@ -511,7 +525,7 @@ impl Handle {
     /// # Errors
     /// The fleet has ended.
     pub fn busy(&self, executor: ExecutorId) -> Result<(), Closed> {
-        self.say(Input::Engine(EngineReport::Busy(executor)))
+        self.send_input(Input::Engine(EngineReport::Busy(executor)))
     }
 
     /// Reports that an executor has finished its work after [`Notice::Drain`], so that it can be deleted. Call it at once for an
@@ -520,7 +534,7 @@ impl Handle {
     /// # Errors
     /// The fleet has ended.
     pub fn drained(&self, executor: ExecutorId) -> Result<(), Closed> {
-        self.say(Input::Engine(EngineReport::Drained(executor)))
+        self.send_input(Input::Engine(EngineReport::Drained(executor)))
     }
 
     /// Reports a metric of an executor: `memory` in bytes for `resize`, `tasks` done so far, or one that the group's `roll.policy`
@@ -556,7 +570,7 @@ impl Handle {
             let millis = u64::try_from(within.as_millis()).unwrap_or(u64::MAX);
             self.clock.now().after(Span(millis))
         });
-        self.say(Input::Engine(EngineReport::Disrupted {
+        self.send_input(Input::Engine(EngineReport::Disrupted {
             executor,
             reason: reason.into(),
             deadline,
@@ -573,9 +587,9 @@ impl Handle {
     ///
     /// # Errors
     /// There is no output yet, or the cluster refuses it.
-    pub async fn log(&self, executor: ExecutorId, wish: LogWish) -> Result<LogText, LogError> {
+    pub async fn log(&self, executor: ExecutorId, options: LogWish) -> Result<LogText, LogError> {
         let pod = executor.pod_name(&self.fleet);
-        self.cluster.log(&pod, wish).await
+        self.cluster.log(&pod, options).await
     }
 
     /// The executor's number, below 2^31: `EVENKEEL_EXECUTOR_NUMBER` in its environment. No other executor of a fleet of this name
@@ -583,24 +597,24 @@ impl Handle {
     /// yet, or an older version created it.
     #[must_use]
     pub fn number_of(&self, executor: ExecutorId) -> Option<u32> {
-        self.numbers.ask();
-        self.numbers.of(executor)
+        self.numbers.mark_in_use();
+        self.numbers.number_of(executor)
     }
 
     /// Like [`number_of`](Self::number_of), for display only: the Lease is not kept after the fleet's end.
     #[must_use]
     pub fn number_to_tell(&self, executor: ExecutorId) -> Option<u32> {
-        self.numbers.of(executor)
+        self.numbers.number_of(executor)
     }
 
     /// The executor with this number.
     #[must_use]
     pub fn executor_of(&self, number: u32) -> Option<ExecutorId> {
-        self.numbers.ask();
+        self.numbers.mark_in_use();
         self.numbers.executor(number)
     }
 
-    fn say(&self, input: Input) -> Result<(), Closed> {
+    fn send_input(&self, input: Input) -> Result<(), Closed> {
         self.send(input.into())
     }
 
@@ -610,7 +624,7 @@ impl Handle {
 }
 
 /// Those are deleted, since somebody wants it.
-pub(crate) fn killed(
+pub(crate) fn kill_requests(
     executors: impl IntoIterator<Item = ExecutorId>,
 ) -> BTreeMap<ExecutorId, KillReason> {
     let executors = executors.into_iter();

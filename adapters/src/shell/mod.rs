@@ -37,28 +37,30 @@ mod builder;
 mod groups;
 mod handle;
 mod lease;
-mod look;
+mod query;
 mod record;
+mod reporting;
 mod task;
-mod telling;
 #[cfg(any(feature = "http", feature = "kube"))]
 mod token;
 
 // Each room's files are known by their own names here.
 use self::{
-    groups::{request, rolls, wanted},
-    lease::{identity, memory, numbers},
-    record::{black_box, brief, flight},
-    task::{clock, effects, lost, marks, message, owner},
-    telling::{costs, fallbacks, grants, meter, trouble, waits},
+    groups::{desired, request, rolls},
+    lease::{checkpoint, identity, numbers},
+    record::{buffer, flight, truncate},
+    reporting::{costs, diagnostics, fallbacks, grants, meter, pending_reasons},
+    task::{actions, clock, eviction_protection, lost, message, owner},
 };
 
-pub use black_box::Flight;
+pub use buffer::Flight;
 pub use builder::{Fleet, FleetBuilder, StartError};
+pub use desired::GroupError;
+pub use diagnostics::Trouble;
 pub use flight::{ReplayError, Replayed, Sink, is_record, replay};
 pub use groups::GroupSpec;
 #[cfg(feature = "http")]
-pub(crate) use handle::killed;
+pub(crate) use handle::kill_requests;
 pub use handle::{
     AddError, Closed, Disruption, Event, Events, Handle, NotReached, RunError, Running, ScaleError,
 };
@@ -66,21 +68,19 @@ pub use identity::Identity;
 #[cfg(any(feature = "kube", feature = "process"))]
 pub(crate) use identity::host_and_boot;
 #[cfg(feature = "process")]
-pub(crate) use identity::{boot, is_gone, process_namespace, process_start};
+pub(crate) use identity::{boot_id, is_gone, pid_namespace, process_start};
 #[cfg(feature = "process")]
-pub(crate) use numbers::NUMBERS;
+pub(crate) use numbers::NUMBERS_ANNOTATION;
+pub use pending_reasons::{Reasons, Said};
 #[cfg(feature = "http")]
 pub(crate) use token::ExecutorTokens;
-pub use trouble::Trouble;
-pub use waits::{Reasons, Said};
-pub use wanted::GroupError;
 
 // What the simulator and the command use beside engines' own.
 #[doc(hidden)]
 pub use self::{
+    checkpoint::memory_of,
     flight::{Steps, open as open_record},
     lease::{LeaseKeeper, LeaseStep, always_ours, keeper_of},
-    memory::memory_of,
     request::RequestMaker,
     rolls::as_said,
 };

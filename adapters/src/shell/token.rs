@@ -6,7 +6,7 @@ use rustls::crypto::ring::cipher_suite::TLS13_AES_128_GCM_SHA256;
 use std::fmt::{self, Write};
 
 /// Where an executor finds it in its environment.
-pub(super) const VARIABLE: &str = "EVENKEEL_EXECUTOR_TOKEN";
+pub(super) const TOKEN_ENV_VAR: &str = "EVENKEEL_EXECUTOR_TOKEN";
 
 /// Keeps this apart from whatever else is made of such a token.
 const PURPOSE: &[u8] = b"evenkeel executor token 1";
@@ -27,32 +27,32 @@ impl ExecutorTokens {
     }
 
     /// Its id, a dot, and what only who has the API's token can make.
-    pub fn of(&self, executor: ExecutorId) -> String {
+    pub fn token_for(&self, executor: ExecutorId) -> String {
         let mut text = format!("{executor}.");
-        for byte in self.proof(&executor.to_string()) {
+        for byte in self.derive_mac(&executor.to_string()) {
             let _ = write!(text, "{byte:02x}");
         }
         text
     }
 
     /// HKDF with SHA-256.
-    fn proof(&self, executor: &str) -> [u8; 32] {
+    fn derive_mac(&self, executor: &str) -> [u8; 32] {
         let suite = TLS13_AES_128_GCM_SHA256.tls13();
         let hkdf = suite.expect("it is one of TLS 1.3").hkdf_provider;
         let key = hkdf.extract_from_secret(Some(PURPOSE), self.token.as_bytes());
-        let mut proof = [0; 32];
-        let about = [self.fleet.as_bytes(), b"/", executor.as_bytes()];
-        let made = key.expand_slice(&about, &mut proof);
-        made.expect("it may be much longer");
-        proof
+        let mut mac = [0; 32];
+        let info = [self.fleet.as_bytes(), b"/", executor.as_bytes()];
+        let result = key.expand_slice(&info, &mut mac);
+        result.expect("it may be much longer");
+        mac
     }
 
     /// Whose token that is; None: nobody's.
     #[cfg(feature = "http")]
-    pub fn whose(&self, given: &[u8]) -> Option<ExecutorId> {
-        let (id, _) = std::str::from_utf8(given).ok()?.split_once('.')?;
+    pub fn verify(&self, presented: &[u8]) -> Option<ExecutorId> {
+        let (id, _) = std::str::from_utf8(presented).ok()?.split_once('.')?;
         let id = id.parse().ok()?;
-        crate::http::is_same(given, self.of(id).as_bytes()).then_some(id)
+        crate::http::constant_time_eq(presented, self.token_for(id).as_bytes()).then_some(id)
     }
 }
 
@@ -67,11 +67,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_token_is_one_executors_of_one_fleet() {
+    fn token_is_valid_for_one_executor_of_one_fleet() {
         let tokens = ExecutorTokens::new(&"demo".into(), "canary");
         let id = ExecutorId::new(2, 17);
-        let token = tokens.of(id);
-        assert_eq!(tokens.whose(token.as_bytes()), Some(id));
+        let token = tokens.token_for(id);
+        assert_eq!(tokens.verify(token.as_bytes()), Some(id));
         // Executors have it for as long as they run, whichever version made them.
         let known = "c296aa033708394508773d803c96804dee9f46d027571657d325772dc6857b31";
         assert_eq!(token, format!("2-17.{known}"));
@@ -80,11 +80,17 @@ mod tests {
             ExecutorTokens::new(&"demo".into(), "canary2"),
         ];
         for other in others {
-            assert_eq!(other.whose(token.as_bytes()), None);
+            assert_eq!(other.verify(token.as_bytes()), None);
         }
-        let of_another = token.replace("2-17.", "2-18.");
-        for wrong in [&*of_another, "2-17.", "2-17", "", &token[..token.len() - 1]] {
-            assert_eq!(tokens.whose(wrong.as_bytes()), None, "{wrong}");
+        let other_executor = token.replace("2-17.", "2-18.");
+        for wrong in [
+            &*other_executor,
+            "2-17.",
+            "2-17",
+            "",
+            &token[..token.len() - 1],
+        ] {
+            assert_eq!(tokens.verify(wrong.as_bytes()), None, "{wrong}");
         }
         assert!(!format!("{tokens:?}").contains("canary"));
     }

@@ -17,7 +17,7 @@ fn cluster(weather: Weather) -> FakeCluster {
     FakeCluster::new(world_in(weather), FLEET)
 }
 
-async fn newest(cluster: &FakeCluster) -> Revision {
+async fn latest_revision(cluster: &FakeCluster) -> Revision {
     cluster
         .list(ListWish::default())
         .await
@@ -26,13 +26,13 @@ async fn newest(cluster: &FakeCluster) -> Revision {
 }
 
 /// Reads on until a pod is shown that fits.
-async fn until(
+async fn next_matching(
     watch: &mut (impl futures::Stream<Item = WatchEvent> + Unpin),
-    fits: impl Fn(&PodView) -> bool,
+    predicate: impl Fn(&PodView) -> bool,
 ) -> PodView {
     loop {
         match watch.next().await.expect("an event") {
-            WatchEvent::Seen(view) | WatchEvent::Left(view) if fits(&view) => return view,
+            WatchEvent::Seen(view) | WatchEvent::Left(view) if predicate(&view) => return view,
             WatchEvent::Ended(end) => panic!("{end:?}"),
             _ => {}
         }
@@ -40,22 +40,22 @@ async fn until(
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_pod_is_made_seen_to_run_and_seen_to_go() {
+async fn watch_shows_pod_creation_start_and_deletion() {
     let cluster = cluster(Weather::default());
-    let from = newest(&cluster).await;
+    let from = latest_revision(&cluster).await;
     let mut watch = cluster.watch(from).await.expect("a watch");
     let begin = Instant::now();
     let Outcome::Done { revision, uid } = cluster.execute(create_request("a")).await else {
         panic!("not made")
     };
     assert!(begin.elapsed() >= Duration::from_millis(2), "it takes time");
-    let first = until(&mut watch, |_| true).await;
+    let first = next_matching(&mut watch, |_| true).await;
     assert_eq!(
         (Some(first.revision), Some(&first.uid)),
         (revision, uid.as_ref())
     );
     assert_eq!((first.phase, &first.node), (Phase::Pending, &None));
-    let running = until(&mut watch, |view| view.phase == Phase::Running).await;
+    let running = next_matching(&mut watch, |view| view.phase == Phase::Running).await;
     assert!(running.ready && running.node.is_some() && running.ip.is_some());
     assert_eq!(running.main, Some(ContainerView::Running));
     assert!(begin.elapsed() < Duration::from_secs(4));
@@ -67,12 +67,15 @@ async fn a_pod_is_made_seen_to_run_and_seen_to_go() {
     let Outcome::Done { revision, .. } = cluster.execute(delete.clone()).await else {
         panic!("not deleted")
     };
-    let going = until(&mut watch, |view| view.deleting.is_some()).await;
-    assert_eq!((Some(going.revision), going.deleting), (revision, Some(30)));
+    let terminating = next_matching(&mut watch, |view| view.deleting.is_some()).await;
+    assert_eq!(
+        (Some(terminating.revision), terminating.deleting),
+        (revision, Some(30))
+    );
     let gone = cluster.world(|world| world.pod("a").is_none());
     assert!(!gone);
     while cluster.world(|world| world.pod("a").is_some()) {
-        until(&mut watch, |_| true).await;
+        next_matching(&mut watch, |_| true).await;
     }
     assert_eq!(cluster.execute(delete).await, Outcome::Absent);
     let calls = BTreeMap::from([("create", 1), ("delete", 2), ("list", 1), ("watch", 1)]);
@@ -80,7 +83,7 @@ async fn a_pod_is_made_seen_to_run_and_seen_to_go() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn hours_pass_in_milliseconds_and_nothing_spins() {
+async fn virtual_hours_pass_quickly_without_busy_looping() {
     let real = std::time::Instant::now();
     let cluster = cluster(Weather {
         crash_rate: Rate::per_minute(2),
@@ -88,10 +91,10 @@ async fn hours_pass_in_milliseconds_and_nothing_spins() {
         evictions: Rate::per_hour(6),
         ..Weather::default()
     });
-    for at in 0..100 {
-        cluster.execute(create_request(&format!("a{at}"))).await;
+    for index in 0..100 {
+        cluster.execute(create_request(&format!("a{index}"))).await;
     }
-    let mut from = newest(&cluster).await;
+    let mut from = latest_revision(&cluster).await;
     let begin = Instant::now();
     let (mut events, mut watches) = (0u32, 0u32);
     while begin.elapsed() < Duration::from_secs(2 * 3600) {
@@ -114,7 +117,7 @@ async fn hours_pass_in_milliseconds_and_nothing_spins() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_world_moves_on_when_nobody_watches() {
+async fn world_advances_without_watches() {
     let cluster = cluster(Weather::default());
     cluster.execute(create_request("a")).await;
     sleep(Duration::from_secs(3600)).await;
@@ -125,9 +128,9 @@ async fn the_world_moves_on_when_nobody_watches() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_another_task_does_wakes_a_watch_that_waits() {
+async fn change_from_another_task_wakes_pending_watch() {
     let cluster = cluster(Weather::default());
-    let from = newest(&cluster).await;
+    let from = latest_revision(&cluster).await;
     let mut watch = cluster.watch(from).await.expect("a watch");
     let other = cluster.clone();
     let task = tokio::spawn(async move {
@@ -154,7 +157,7 @@ async fn what_another_task_does_wakes_a_watch_that_waits() {
 #[tokio::test(start_paused = true)]
 async fn a_quiet_watch_waits_for_its_bookmark() {
     let cluster = cluster(Weather::default());
-    let from = newest(&cluster).await;
+    let from = latest_revision(&cluster).await;
     let mut watch = cluster.watch(from).await.expect("a watch");
     let begin = Instant::now();
     assert_eq!(watch.next().await, Some(WatchEvent::Bookmark(from)));
@@ -165,7 +168,7 @@ async fn a_quiet_watch_waits_for_its_bookmark() {
 #[tokio::test(start_paused = true)]
 async fn a_watch_that_is_dropped_is_closed() {
     let cluster = cluster(Weather::default());
-    let from = newest(&cluster).await;
+    let from = latest_revision(&cluster).await;
     let watch = cluster.watch(from).await.expect("a watch");
     assert_eq!(cluster.world(|world| world.open_watches()), 1);
     drop(watch);
@@ -190,10 +193,10 @@ async fn fleets_share_a_cluster_and_see_their_own() {
         panic!("the name is taken")
     };
     assert_eq!(view.labels, Default::default(), "a stranger's pod");
-    let make = LeaseRequest::Create(lease("me", 1));
-    assert!(demo.lease(make.clone()).await.is_ok());
-    assert_eq!(demo.lease(make.clone()).await, Err(LeaseError::Conflict));
-    assert!(other.lease(make).await.is_ok());
+    let create = LeaseRequest::Create(lease("me", 1));
+    assert!(demo.lease(create.clone()).await.is_ok());
+    assert_eq!(demo.lease(create.clone()).await, Err(LeaseError::Conflict));
+    assert!(other.lease(create).await.is_ok());
     let calls = BTreeMap::from([("create", 2), ("get", 1), ("list", 1)]);
     assert_eq!(other.calls(), calls);
 }
@@ -223,10 +226,10 @@ async fn without_a_paused_clock_time_is_real() {
         start: Span(40),
         ..Weather::default()
     });
-    let from = newest(&cluster).await;
+    let from = latest_revision(&cluster).await;
     let mut watch = cluster.watch(from).await.expect("a watch");
     cluster.execute(create_request("a")).await;
-    let seen = until(&mut watch, |view| view.phase == Phase::Running);
+    let seen = next_matching(&mut watch, |view| view.phase == Phase::Running);
     timeout(Duration::from_secs(10), seen)
         .await
         .expect("in time");

@@ -7,7 +7,7 @@ use evenkeel::{
 };
 
 #[test]
-fn the_answer_to_removing_the_last_finalizer_is_older_than_the_end() {
+fn removing_last_finalizer_returns_revision_before_deletion() {
     let mut world = bare();
     let created = world
         .create_as_stranger(&with_finalizer("a"))
@@ -22,14 +22,14 @@ fn the_answer_to_removing_the_last_finalizer_is_older_than_the_end() {
         finalizers: Some(Vec::new()),
         ..Patch::default()
     };
-    let answer = world.api("test").patch("a", &free).expect("patched");
-    assert_eq!(revision(&answer), n + 1);
-    let events = told(&drain(&mut world, id));
+    let response = world.api("test").patch("a", &free).expect("patched");
+    assert_eq!(revision(&response), n + 1);
+    let events = summarize(&drain(&mut world, id));
     assert_eq!(events, [("MODIFIED", n + 1), ("DELETED", n + 2)]);
 }
 
 #[test]
-fn no_finalizer_is_added_to_a_pod_that_is_going() {
+fn finalizer_cannot_be_added_to_terminating_pod() {
     let mut world = bare();
     world
         .create_as_stranger(&with_finalizer("a"))
@@ -49,27 +49,27 @@ fn a_finalizer_holds_a_pod_that_its_kubelet_has_ended() {
     world
         .create_as_stranger(&with_finalizer("a"))
         .expect("made");
-    pass(&mut world, 10_000);
+    advance_ms(&mut world, 10_000);
     world.delete_as_stranger("a").expect("deleted");
-    pass(&mut world, 60_000);
+    advance_ms(&mut world, 60_000);
     assert_eq!(phase(&world, "a"), "Failed");
     let meta = &world.pod("a").expect("held").metadata;
     assert_eq!(meta.deletion_grace_period_seconds, Some(0));
 }
 
 #[test]
-fn kwok_ends_a_deleted_pod_while_it_runs_a_kubelet_after_it_has_failed() {
+fn deleted_pod_is_last_running_on_kwok_and_failed_on_kubelet() {
     for (endings, last) in [(Endings::Kwok, "Running"), (Endings::Kubelet, "Failed")] {
         let mut world = World::new(WorldConfig {
             endings,
             ..WorldConfig::default()
         });
         create(&mut world, "a");
-        pass(&mut world, 10_000);
+        advance_ms(&mut world, 10_000);
         let from = world.revision();
         let id = watch(&mut world, "", from);
         world.delete_as_stranger("a").expect("deleted");
-        pass(&mut world, 30_000);
+        advance_ms(&mut world, 30_000);
         let events = drain(&mut world, id);
         let Some(Event::Deleted(pod)) = events.last() else {
             panic!("{events:?}")
@@ -88,19 +88,19 @@ fn slow_to_stop() -> World {
         ..Weather::default()
     });
     create(&mut world, "a");
-    pass(&mut world, 10_000);
+    advance_ms(&mut world, 10_000);
     world
 }
 
 #[test]
-fn a_pod_that_needs_longer_than_its_grace_is_killed_at_its_end() {
+fn slow_pod_is_killed_when_grace_period_expires() {
     let mut world = slow_to_stop();
     let from = world.revision();
     let id = watch(&mut world, "", from);
     world.delete_as_stranger("a").expect("deleted");
-    pass(&mut world, 28_000);
+    advance_ms(&mut world, 28_000);
     assert!(world.pod("a").is_some());
-    pass(&mut world, 2_000);
+    advance_ms(&mut world, 2_000);
     assert!(world.pod("a").is_none());
     let events = drain(&mut world, id);
     let Some(Event::Deleted(pod)) = events.last() else {
@@ -111,30 +111,30 @@ fn a_pod_that_needs_longer_than_its_grace_is_killed_at_its_end() {
 }
 
 #[test]
-fn a_terminating_pod_goes_as_soon_as_its_containers_have_ended() {
+fn terminating_pod_is_removed_once_containers_exit() {
     let mut world = slow_to_stop();
     world.delete_as_stranger("a").expect("deleted");
-    pass(&mut world, 5_000);
+    advance_ms(&mut world, 5_000);
     world.kill_container("a", 0, None).expect("ended");
     assert_eq!(phase(&world, "a"), "Succeeded");
-    pass(&mut world, 1);
+    advance_ms(&mut world, 1);
     assert!(world.pod("a").is_none());
 }
 
 #[test]
-fn a_grace_that_would_have_passed_already_is_a_second() {
+fn already_expired_grace_period_becomes_one_second() {
     let mut world = World::new(WorldConfig {
         kubelet: false,
         ..WorldConfig::default()
     });
     create(&mut world, "a");
-    pass(&mut world, 10_000);
+    advance_ms(&mut world, 10_000);
     world.delete_as_stranger("a").expect("deleted");
-    pass(&mut world, 20_000);
-    let answer = world.api("test").delete("a", &grace(5)).expect("200");
-    assert_eq!(answer.metadata.deletion_grace_period_seconds, Some(1));
+    advance_ms(&mut world, 20_000);
+    let response = world.api("test").delete("a", &grace(5)).expect("200");
+    assert_eq!(response.metadata.deletion_grace_period_seconds, Some(1));
     assert_eq!(
-        answer.metadata.deletion_timestamp,
+        response.metadata.deletion_timestamp,
         Some(world.wall_second())
     );
     assert!(world.pod("a").is_some(), "a kubelet has still to end it");

@@ -27,7 +27,7 @@ fn already_exists_is_followed_by_one_get() {
 }
 
 #[test]
-fn scripted_faults_are_told_as_what_they_leave_known() {
+fn scripted_faults_map_to_unclear_outcomes() {
     let mut world = world();
     let faults = [
         (
@@ -46,11 +46,11 @@ fn scripted_faults_are_told_as_what_they_leave_known() {
             false,
         ),
     ];
-    for (at, (fault, outcome, effect)) in faults.into_iter().enumerate() {
-        let name = format!("a{at}");
+    for (index, (fault, outcome, is_applied)) in faults.into_iter().enumerate() {
+        let name = format!("a{index}");
         world.fail_next(Kind::Pods, Verb::Create, fault);
         assert_eq!(world.execute(FLEET, &create_request(&name)), outcome);
-        assert_eq!(world.pod(&name).is_some(), effect);
+        assert_eq!(world.pod(&name).is_some(), is_applied);
     }
     let log: Vec<(u16, bool)> = world
         .audit()

@@ -12,10 +12,10 @@ use std::{collections::BTreeMap, sync::Arc};
 pub const FLEET: &str = "demo";
 
 pub fn manifest(name: &str) -> String {
-    labelled(name, r#"{"evenkeel.dev/fleet": "demo"}"#)
+    labeled(name, r#"{"evenkeel.dev/fleet": "demo"}"#)
 }
 
-pub fn labelled(name: &str, labels: &str) -> String {
+pub fn labeled(name: &str, labels: &str) -> String {
     format!(
         r#"{{"metadata": {{"name": "{name}", "labels": {labels}}},
             "spec": {{"containers": [{{"name": "main", "image": "worker:1"}}]}}}}"#
@@ -80,7 +80,7 @@ pub fn bare() -> World {
     })
 }
 
-pub fn pass(world: &mut World, ms: u64) {
+pub fn advance_ms(world: &mut World, ms: u64) {
     let now = world.now();
     world.advance(now.after(Span(ms)));
 }
@@ -94,7 +94,7 @@ pub fn create(world: &mut World, name: &str) -> Arc<Pod> {
 pub fn running(name: &str) -> World {
     let mut world = world();
     create(&mut world, name);
-    pass(&mut world, 10_000);
+    advance_ms(&mut world, 10_000);
     assert_eq!(phase(&world, name), "Running");
     world
 }
@@ -124,8 +124,8 @@ pub fn drain(world: &mut World, id: WatchId) -> Vec<Event> {
 }
 
 /// The events as `KIND revision`.
-pub fn told(events: &[Event]) -> Vec<(&'static str, u64)> {
-    let tell = |event: &Event| match event {
+pub fn summarize(events: &[Event]) -> Vec<(&'static str, u64)> {
+    let summary = |event: &Event| match event {
         Event::Added(pod) => ("ADDED", revision(pod)),
         Event::Modified(pod) => ("MODIFIED", revision(pod)),
         Event::Deleted(pod) => ("DELETED", revision(pod)),
@@ -133,7 +133,7 @@ pub fn told(events: &[Event]) -> Vec<(&'static str, u64)> {
         Event::Error(refused) => ("ERROR", u64::from(refused.code)),
         Event::Closed => ("CLOSED", 0),
     };
-    events.iter().map(tell).collect()
+    events.iter().map(summary).collect()
 }
 
 pub fn grace(seconds: u32) -> DeleteOptions {

@@ -11,18 +11,18 @@ use std::collections::BTreeMap;
 #[test]
 fn the_scheduler_binds_60_pods_a_second() {
     let mut world = world();
-    for at in 0..500 {
-        create(&mut world, &format!("a{at}"));
+    for index in 0..500 {
+        create(&mut world, &format!("a{index}"));
     }
     let bound = |world: &World| {
         let on_node = world.pods().filter(|pod| pod.spec.node_name.is_some());
         on_node.count()
     };
-    pass(&mut world, 1000);
+    advance_ms(&mut world, 1000);
     assert!((55..=65).contains(&bound(&world)), "{}", bound(&world));
-    pass(&mut world, 11_000);
+    advance_ms(&mut world, 11_000);
     assert!(world.pods().all(|pod| pod.status.phase == "Running"));
-    let taken: Vec<u32> = world.nodes().values().map(|room| room.pods_taken).collect();
+    let taken: Vec<u32> = world.nodes().values().map(|node| node.pods_taken).collect();
     assert_eq!(taken, [50; 10], "the least loaded first");
 }
 
@@ -41,12 +41,12 @@ fn create_with(world: &mut World, name: &str, cpu: &str) {
 }
 
 #[test]
-fn pods_without_room_wait_until_there_is_some_in_order() {
+fn unschedulable_pods_are_bound_in_order_when_capacity_frees() {
     let mut world = two_cpus();
     for name in ["a", "b", "c", "d"] {
         create_with(&mut world, name, "1");
     }
-    pass(&mut world, 10_000);
+    advance_ms(&mut world, 10_000);
     let on_node = |world: &World| -> Vec<String> {
         let bound = world.pods().filter(|pod| pod.spec.node_name.is_some());
         bound.map(|pod| pod.metadata.name.clone()).collect()
@@ -54,19 +54,19 @@ fn pods_without_room_wait_until_there_is_some_in_order() {
     assert_eq!(on_node(&world), ["a", "b"]);
     let waiting = &world.pod("c").expect("there").status.conditions[0];
     assert_eq!(waiting.reason.as_deref(), Some("Unschedulable"));
-    let words = "0/1 nodes are available: 1 Insufficient cpu.";
-    assert_eq!(waiting.message.as_deref(), Some(words));
+    let message = "0/1 nodes are available: 1 Insufficient cpu.";
+    assert_eq!(waiting.message.as_deref(), Some(message));
     world.kill_container("a", 1, None).expect("killed");
-    pass(&mut world, 100);
+    advance_ms(&mut world, 100);
     assert_eq!(on_node(&world), ["a", "b", "c"]);
     world.add_node("another");
-    pass(&mut world, 10_000);
+    advance_ms(&mut world, 10_000);
     assert_eq!(on_node(&world), ["a", "b", "c", "d"]);
     assert_eq!(phase(&world, "d"), "Running");
 }
 
 #[test]
-fn room_that_comes_free_is_filled_by_as_many_as_fit() {
+fn freed_capacity_is_filled_by_all_pods_that_fit() {
     let mut world = two_cpus();
     for (name, cpu) in [
         ("big", "2"),
@@ -76,9 +76,9 @@ fn room_that_comes_free_is_filled_by_as_many_as_fit() {
     ] {
         create_with(&mut world, name, cpu);
     }
-    pass(&mut world, 10_000);
+    advance_ms(&mut world, 10_000);
     world.delete_as_stranger("big").expect("deleted");
-    pass(&mut world, 10_000);
+    advance_ms(&mut world, 10_000);
     let bound = world.pods().filter(|pod| pod.spec.node_name.is_some());
     let bound: Vec<&str> = bound.map(|pod| &*pod.metadata.name).collect();
     assert_eq!(
@@ -89,7 +89,7 @@ fn room_that_comes_free_is_filled_by_as_many_as_fit() {
 }
 
 #[test]
-fn a_container_that_ends_leaves_its_code_and_its_pod() {
+fn exited_container_keeps_exit_code_and_pod() {
     let mut world = running("a");
     let address = world.pod("a").expect("there").status.pod_ip.clone();
     assert!(address.is_some());
@@ -111,18 +111,23 @@ fn a_container_that_ends_leaves_its_code_and_its_pod() {
 }
 
 #[test]
-fn a_sidecar_lives_on_and_a_pod_ends_with_its_last_container() {
+fn pod_finishes_when_its_last_container_exits() {
     let text = r#"{"metadata": {"name": "a", "annotations": {"kubectl.kubernetes.io/default-container": "main"}},
         "spec": {"containers": [{"name": "side", "image": "i"}, {"name": "main", "image": "i"}]}}"#;
     let mut world = world();
     world.create_as_stranger(text).expect("made");
     world.plan_exit("a", Span::seconds(5), Exit::with_code(0));
-    pass(&mut world, 4_000);
+    advance_ms(&mut world, 4_000);
     assert_eq!(phase(&world, "a"), "Running");
-    pass(&mut world, 6_000);
+    advance_ms(&mut world, 6_000);
     let pod = world.pod("a").expect("there");
     assert_eq!(pod.status.phase, "Running");
-    let ended = |at: usize| pod.status.container_statuses[at].state.terminated.is_some();
+    let ended = |index: usize| {
+        pod.status.container_statuses[index]
+            .state
+            .terminated
+            .is_some()
+    };
     assert_eq!([ended(0), ended(1)], [false, true]);
     let side = Exit {
         container: Some("side".into()),
@@ -138,12 +143,12 @@ fn images_that_cannot_be_pulled_are_waited_for() {
         pull_errors: Percent::new(100),
         ..Weather::default()
     });
-    for at in 0..20 {
-        create(&mut world, &format!("a{at}"));
+    for index in 0..20 {
+        create(&mut world, &format!("a{index}"));
     }
     let from = world.revision();
     let id = watch(&mut world, "", from);
-    pass(&mut world, 5_000);
+    advance_ms(&mut world, 5_000);
     let mut reasons = BTreeMap::new();
     for event in drain(&mut world, id) {
         if let Event::Modified(pod) = event
@@ -156,22 +161,22 @@ fn images_that_cannot_be_pulled_are_waited_for() {
     let all = ["ContainerCreating", "ErrImagePull", "ImagePullBackOff"];
     let all = BTreeMap::from(all.map(|reason| (reason.to_owned(), 20)));
     assert_eq!(reasons, all);
-    pass(&mut world, 600_000);
+    advance_ms(&mut world, 600_000);
     let running = world.pods().filter(|pod| pod.status.phase == "Running");
     let running = running.count();
     assert!((5..=15).contains(&running), "{running}");
 }
 
 #[test]
-fn a_test_may_play_scheduler_and_kubelet() {
+fn test_can_act_as_scheduler_and_kubelet() {
     let mut world = bare();
     create(&mut world, "a");
-    pass(&mut world, 60_000);
+    advance_ms(&mut world, 60_000);
     assert_eq!(world.pod("a").expect("there").spec.node_name, None);
     world.api("scheduler").bind("a", "node-1").expect("bound");
     let again = world.api("scheduler").bind("a", "node-2");
     assert_eq!(again.map_err(|refused| refused.code), Err(409));
-    pass(&mut world, 60_000);
+    advance_ms(&mut world, 60_000);
     assert_eq!(phase(&world, "a"), "Pending");
     let status = PodStatus {
         phase: "Running".into(),
@@ -182,13 +187,13 @@ fn a_test_may_play_scheduler_and_kubelet() {
     create(&mut world, "b");
     world.set_scheduler(true);
     world.set_kubelet(true);
-    pass(&mut world, 10_000);
+    advance_ms(&mut world, 10_000);
     assert_eq!(phase(&world, "b"), "Running");
 }
 
 #[test]
-fn pods_go_when_their_last_owner_object_is_gone() {
-    let make = |world: &mut World, name: &str, owners: &[&str]| {
+fn pods_are_collected_when_last_owner_is_deleted() {
+    let create_owned = |world: &mut World, name: &str, owners: &[&str]| {
         let text = owned(&manifest(name), owners);
         world.create_as_stranger(&text).expect("made");
     };
@@ -200,30 +205,30 @@ fn pods_go_when_their_last_owner_object_is_gone() {
         ("b", &["app"]),
         ("c", &["app", &driver]),
     ] {
-        make(&mut world, name, owners);
+        create_owned(&mut world, name, owners);
     }
-    make(&mut world, "d", &["nobody"]);
-    pass(&mut world, 10_000);
+    create_owned(&mut world, "d", &["nobody"]);
+    advance_ms(&mut world, 10_000);
     let names = |world: &World| -> Vec<String> {
         world.pods().map(|pod| pod.metadata.name.clone()).collect()
     };
     assert_eq!(names(&world), ["a", "b", "c", "driver"]);
     world.kill_container("driver", 0, None).expect("finished");
-    pass(&mut world, 10_000);
+    advance_ms(&mut world, 10_000);
     assert_eq!(
         names(&world).len(),
         4,
         "a finished driver is still an owner"
     );
     world.delete_as_stranger("driver").expect("deleted");
-    pass(&mut world, 10_000);
+    advance_ms(&mut world, 10_000);
     assert_eq!(names(&world), ["b", "c"]);
     world.delete_owner("app");
-    pass(&mut world, 10_000);
+    advance_ms(&mut world, 10_000);
     assert_eq!(names(&world), Vec::<String>::new());
 }
 #[test]
-fn absurd_sizes_harm_nobody() {
+fn huge_values_do_not_overflow() {
     let mut world = world();
     for name in ["a", "b"] {
         let text = format!(
@@ -234,7 +239,7 @@ fn absurd_sizes_harm_nobody() {
         );
         world.create_as_stranger(&text).expect("made");
     }
-    pass(&mut world, 10_000);
+    advance_ms(&mut world, 10_000);
     for name in ["a", "b"] {
         assert_eq!(
             phase(&world, name),
@@ -247,6 +252,6 @@ fn absurd_sizes_harm_nobody() {
             .delete(name, &grace(1))
             .expect("shortened");
     }
-    pass(&mut world, 10_000);
+    advance_ms(&mut world, 10_000);
     assert_eq!(world.pods().count(), 0);
 }

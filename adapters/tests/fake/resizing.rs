@@ -10,7 +10,7 @@ use evenkeel::{
 
 const GI: u64 = 1 << 30;
 
-const ONE: &str = r#"{"requests": {"cpu": "1", "memory": "1Gi"}, "limits": {"memory": "1Gi"}}"#;
+const ONE_GI: &str = r#"{"requests": {"cpu": "1", "memory": "1Gi"}, "limits": {"memory": "1Gi"}}"#;
 
 /// A world with one node of 8Gi, and running pods of 1Gi.
 fn world_of(pods: &[&str]) -> World {
@@ -28,14 +28,14 @@ fn world_with(config: WorldConfig, pods: &[&str]) -> World {
     });
     for name in pods {
         world
-            .create_as_stranger(&with_resources(name, ONE))
+            .create_as_stranger(&with_resources(name, ONE_GI))
             .expect("made");
     }
-    pass(&mut world, 10_000);
+    advance_ms(&mut world, 10_000);
     world
 }
 
-fn to(bytes: u64) -> Resize {
+fn resize_to(bytes: u64) -> Resize {
     Resize {
         uid: None,
         container: "main".into(),
@@ -53,19 +53,22 @@ fn memory(world: &mut World, name: &str) -> MemoryView {
 
 fn pending(pod: &Pod) -> Option<&str> {
     let mut conditions = pod.status.conditions.iter();
-    let pending = conditions.find(|it| it.kind == "PodResizePending")?;
+    let pending = conditions.find(|condition| condition.kind == "PodResizePending")?;
     pending.reason.as_deref()
 }
 
 #[test]
-fn what_the_node_never_has_is_infeasible() {
+fn resize_beyond_node_capacity_is_infeasible() {
     let before = WorldConfig {
         checks_capacity: false,
         ..WorldConfig::default()
     };
     let mut world = world_with(before, &["a"]);
-    world.api("test").resize("a", &to(9 * GI)).expect("asked");
-    pass(&mut world, 1000);
+    world
+        .api("test")
+        .resize("a", &resize_to(9 * GI))
+        .expect("asked");
+    advance_ms(&mut world, 1000);
     assert_eq!(pending(world.pod("a").expect("there")), Some("Infeasible"));
     let known = MemoryView {
         limit: GI,
@@ -77,14 +80,17 @@ fn what_the_node_never_has_is_infeasible() {
 }
 
 #[test]
-fn what_the_node_does_not_have_now_is_deferred() {
+fn resize_beyond_free_memory_is_deferred() {
     let mut world = world_of(&["a", "b", "c"]);
-    world.api("test").resize("a", &to(7 * GI)).expect("asked");
-    pass(&mut world, 1000);
+    world
+        .api("test")
+        .resize("a", &resize_to(7 * GI))
+        .expect("asked");
+    advance_ms(&mut world, 1000);
     assert_eq!(pending(world.pod("a").expect("there")), Some("Deferred"));
     assert!(!memory(&mut world, "a").infeasible);
     world.delete_as_stranger("b").expect("deleted");
-    pass(&mut world, 60_000);
+    advance_ms(&mut world, 60_000);
     assert_eq!(pending(world.pod("a").expect("there")), None);
     assert_eq!(memory(&mut world, "a").limit, 7 * GI);
     assert_eq!(world.nodes()["node-1"].memory_taken, 8 * GI);
@@ -106,45 +112,51 @@ fn quota_and_limit_range_bound_resizes_too() {
         request: bytes,
         limit: bytes,
     };
-    let words = r#"pods "a" is forbidden: exceeded quota: few, requested: requests.memory=2Gi, used: requests.memory=1Gi, limited: requests.memory=2Gi"#;
-    let full = Outcome::Refused(Refusal::Quota(words.into()));
+    let message = r#"pods "a" is forbidden: exceeded quota: few, requested: requests.memory=2Gi, used: requests.memory=1Gi, limited: requests.memory=2Gi"#;
+    let full = Outcome::Refused(Refusal::Quota(message.into()));
     assert_eq!(world.execute(FLEET, &resize(3 * GI)), full);
     let done = world.execute(FLEET, &resize(2 * GI));
     assert!(matches!(done, Outcome::Done { .. }), "{done:?}");
     world.set_quota(None);
     world.set_max_memory(Some(2 * GI));
-    let words =
+    let message =
         r#"pods "a" is forbidden: maximum memory usage per Container is 2Gi, but limit is 3Gi"#;
-    let over = Outcome::Refused(Refusal::Forbidden(words.into()));
+    let over = Outcome::Refused(Refusal::Forbidden(message.into()));
     assert_eq!(world.execute(FLEET, &resize(3 * GI)), over);
     world.deny(Kind::PodResize, Verb::Patch);
-    let words = r#"pods "a" is forbidden: User "demo" cannot patch resource "pods/resize" in API group "" in the namespace "default""#;
-    let rights = Outcome::Refused(Refusal::Forbidden(words.into()));
-    assert_eq!(world.execute(FLEET, &resize(2 * GI)), rights);
+    let message = r#"pods "a" is forbidden: User "demo" cannot patch resource "pods/resize" in API group "" in the namespace "default""#;
+    let forbidden = Outcome::Refused(Refusal::Forbidden(message.into()));
+    assert_eq!(world.execute(FLEET, &resize(2 * GI)), forbidden);
 }
 
 #[test]
-fn a_kubelet_that_was_away_finds_what_is_asked_for() {
+fn resumed_kubelet_applies_pending_resize() {
     let mut world = world_of(&["a"]);
     world.set_kubelet(false);
-    world.api("test").resize("a", &to(2 * GI)).expect("asked");
-    pass(&mut world, 60_000);
+    world
+        .api("test")
+        .resize("a", &resize_to(2 * GI))
+        .expect("asked");
+    advance_ms(&mut world, 60_000);
     assert_eq!(memory(&mut world, "a").limit, GI);
     world.set_kubelet(true);
-    pass(&mut world, 1000);
+    advance_ms(&mut world, 1000);
     assert_eq!(memory(&mut world, "a").limit, 2 * GI);
 }
 
 #[test]
-fn a_pod_without_a_place_is_resized_at_once() {
+fn unscheduled_pod_is_resized_immediately() {
     let mut world = world_of(&[]);
     world.set_scheduler(false);
     world
-        .create_as_stranger(&with_resources("a", ONE))
+        .create_as_stranger(&with_resources("a", ONE_GI))
         .expect("made");
-    world.api("test").resize("a", &to(3 * GI)).expect("resized");
+    world
+        .api("test")
+        .resize("a", &resize_to(3 * GI))
+        .expect("resized");
     world.set_scheduler(true);
-    pass(&mut world, 10_000);
+    advance_ms(&mut world, 10_000);
     assert_eq!(memory(&mut world, "a").limit, 3 * GI);
     assert_eq!(world.nodes()["node-1"].memory_taken, 3 * GI);
 }

@@ -9,7 +9,7 @@ use evenkeel::{
 };
 use std::sync::Arc;
 
-fn stormy(seed: u64) -> World {
+fn faulty_world(seed: u64) -> World {
     world_in(Weather {
         seed,
         crash_rate: Rate::per_second(1),
@@ -25,10 +25,10 @@ fn stormy(seed: u64) -> World {
 }
 
 /// A stubborn little controller in a storm: makes what is missing, deletes what has finished.
-fn weathered(mut world: World, until: Time) -> (World, Vec<String>) {
+fn run_controller(mut world: World, until: Time) -> (World, Vec<String>) {
     let (mut made, mut seen, mut open) = (0, Vec::new(), None);
     while world.now() < until {
-        pass(&mut world, 700);
+        advance_ms(&mut world, 700);
         let Ok(listing) = world.listing(FLEET, ListWish::default()) else {
             continue;
         };
@@ -57,7 +57,7 @@ fn weathered(mut world: World, until: Time) -> (World, Vec<String>) {
 
 #[test]
 fn the_same_seed_gives_the_same_world() {
-    let run = |seed| weathered(stormy(seed), Time(300_000));
+    let run = |seed| run_controller(faulty_world(seed), Time(300_000));
     let (one, one_seen) = run(7);
     let (two, two_seen) = run(7);
     let pods = |world: &World| world.pods().cloned().collect::<Vec<_>>();
@@ -71,32 +71,32 @@ fn the_same_seed_gives_the_same_world() {
 }
 
 #[test]
-fn clones_go_their_own_ways() {
-    let (mut one, _) = weathered(stormy(3), Time(60_000));
+fn clones_are_independent() {
+    let (mut one, _) = run_controller(faulty_world(3), Time(60_000));
     let two = one.clone();
     let (revision, pods) = (two.revision(), two.pods().count());
-    let (three, _) = weathered(two.clone(), Time(120_000));
-    let (four, _) = weathered(two.clone(), Time(120_000));
+    let (three, _) = run_controller(two.clone(), Time(120_000));
+    let (four, _) = run_controller(two.clone(), Time(120_000));
     assert_eq!(three.audit(), four.audit());
     assert!(three.revision() > revision);
     assert_eq!((two.revision(), two.pods().count()), (revision, pods));
     one.set_weather(Weather::default());
-    pass(&mut one, 600_000);
+    advance_ms(&mut one, 600_000);
     let still = one.pods().filter(|pod| pod.status.phase == "Running");
     let before = still.count();
-    pass(&mut one, 600_000);
+    advance_ms(&mut one, 600_000);
     let still = one.pods().filter(|pod| pod.status.phase == "Running");
     assert_eq!(still.count(), before, "calm weather harms nobody");
 }
 
 #[test]
-fn trouble_of_an_earlier_weather_does_not_strike() {
+fn changing_weather_cancels_scheduled_faults() {
     let mut config = WorldConfig::default();
     config.weather.crash_rate = Rate::per_minute(6);
     let mut world = World::new(config);
     create(&mut world, "a");
     world.set_weather(Weather::default());
-    pass(&mut world, 600_000);
+    advance_ms(&mut world, 600_000);
     assert_eq!(phase(&world, "a"), "Running");
 }
 
@@ -109,13 +109,13 @@ fn memory_is_bounded() {
     };
     config.weather.pull_errors = Percent::new(0);
     let mut world = World::new(config);
-    for at in 0..300 {
-        create(&mut world, &format!("a{at}"));
+    for index in 0..300 {
+        create(&mut world, &format!("a{index}"));
     }
     assert_eq!(world.audit().len(), 50);
     assert_eq!(&*world.audit()[49].name, "a299");
     let id = watch(&mut world, "", 201);
     assert_eq!(drain(&mut world, id).len(), 100);
     let id = watch(&mut world, "", 200);
-    assert_eq!(told(&drain(&mut world, id)), [("ERROR", 410)]);
+    assert_eq!(summarize(&drain(&mut world, id)), [("ERROR", 410)]);
 }

@@ -13,7 +13,7 @@ fn a_quiet_watch_has_a_bookmark_a_minute_and_one_before_its_end() {
     let from = world.revision();
     let opened = world.now();
     let id = watch(&mut world, "", from);
-    let (mut marks, mut end) = (Vec::new(), None);
+    let (mut bookmarks, mut end) = (Vec::new(), None);
     while end.is_none() {
         let next = world.next_due().expect("something is due");
         assert!(next > world.now());
@@ -22,7 +22,7 @@ fn a_quiet_watch_has_a_bookmark_a_minute_and_one_before_its_end() {
             match event {
                 Event::Bookmark(revision) => {
                     assert_eq!(revision, from);
-                    marks.push(world.now());
+                    bookmarks.push(world.now());
                 }
                 Event::Closed => end = Some(world.now()),
                 other => panic!("{other:?}"),
@@ -31,28 +31,31 @@ fn a_quiet_watch_has_a_bookmark_a_minute_and_one_before_its_end() {
     }
     let end = end.expect("ended");
     assert!((300_000..=600_000).contains(&end.since(opened).0));
-    assert_eq!(marks.pop(), Some(end.before(Span(1000))));
+    assert_eq!(bookmarks.pop(), Some(end.before(Span(1000))));
     let mut last = opened;
-    for mark in marks {
-        assert!((59_100..=60_600).contains(&mark.since(last).0), "{mark:?}");
-        last = mark;
+    for bookmark in bookmarks {
+        assert!(
+            (59_100..=60_600).contains(&bookmark.since(last).0),
+            "{bookmark:?}"
+        );
+        last = bookmark;
     }
     assert!(end.since(last).0 <= 61_600, "none was left out");
     assert_eq!(world.open_watches(), 0);
 }
 
 #[test]
-fn compaction_alone_makes_no_410() {
+fn compaction_alone_causes_no_410() {
     let mut world = bare();
-    for at in 0..5 {
-        create(&mut world, &format!("a{at}"));
+    for index in 0..5 {
+        create(&mut world, &format!("a{index}"));
     }
     let first = page(&mut world, None).expect("a page");
     create(&mut world, "b");
     world.compact();
     let id = watch(&mut world, "", first.revision);
     assert_eq!(
-        told(&drain(&mut world, id)),
+        summarize(&drain(&mut world, id)),
         [("ADDED", first.revision + 1)]
     );
     let second = page(&mut world, first.next).expect("the token is good");
@@ -62,8 +65,8 @@ fn compaction_alone_makes_no_410() {
 #[test]
 fn continue_after_compaction_and_restart_is_410_with_a_token_for_another_revision() {
     let mut world = bare();
-    for at in 0..5 {
-        create(&mut world, &format!("a{at}"));
+    for index in 0..5 {
+        create(&mut world, &format!("a{index}"));
     }
     let first = page(&mut world, None).expect("a page");
     assert_eq!(first.items.len(), 2);
@@ -81,7 +84,7 @@ fn continue_after_compaction_and_restart_is_410_with_a_token_for_another_revisio
 }
 
 #[test]
-fn a_list_from_the_future_is_too_large_a_revision() {
+fn list_at_future_revision_fails_as_too_large() {
     let mut world = bare();
     let options = ListOptions {
         resource_version: Some(999),
@@ -95,7 +98,7 @@ fn a_list_from_the_future_is_too_large_a_revision() {
 }
 
 #[test]
-fn a_reader_too_slow_for_the_history_is_cut_off_and_must_list_anew() {
+fn slow_watcher_is_closed_and_must_relist() {
     let mut world = World::new(WorldConfig {
         scheduler: false,
         history: 3,
@@ -106,28 +109,28 @@ fn a_reader_too_slow_for_the_history_is_cut_off_and_must_list_anew() {
     for name in ["a", "b", "c", "d"] {
         create(&mut world, name);
     }
-    assert_eq!(told(&drain(&mut world, id)), [("CLOSED", 0)]);
+    assert_eq!(summarize(&drain(&mut world, id)), [("CLOSED", 0)]);
     let id = watch(&mut world, "", n);
-    assert_eq!(told(&drain(&mut world, id)), [("ERROR", 410)]);
+    assert_eq!(summarize(&drain(&mut world, id)), [("ERROR", 410)]);
     let id = watch(&mut world, "", n + 1);
     assert_eq!(drain(&mut world, id).len(), 3);
 }
 
 #[test]
-fn a_stalled_watch_says_nothing_and_a_new_one_is_well() {
+fn stalled_watch_is_silent_and_new_watch_works() {
     let mut world = bare();
     let from = world.revision();
     let stalled = watch(&mut world, "", from);
     world.stall_watches();
-    let well = watch(&mut world, "", from);
+    let healthy = watch(&mut world, "", from);
     create(&mut world, "a");
-    pass(&mut world, 200_000);
-    assert_eq!(told(&drain(&mut world, stalled)), []);
-    let events = told(&drain(&mut world, well));
+    advance_ms(&mut world, 200_000);
+    assert_eq!(summarize(&drain(&mut world, stalled)), []);
+    let events = summarize(&drain(&mut world, healthy));
     assert_eq!(events.first(), Some(&("ADDED", from + 1)));
-    pass(&mut world, 600_000);
+    advance_ms(&mut world, 600_000);
     world.restart_api_server();
-    assert_eq!(told(&drain(&mut world, stalled)), []);
+    assert_eq!(summarize(&drain(&mut world, stalled)), []);
 }
 
 #[test]
@@ -139,7 +142,7 @@ fn an_event_may_be_lost_for_good() {
     world.lose_next_event("a");
     world.set_labels("a", &[("x", Some("1"))]).expect("patched");
     world.set_labels("a", &[("x", Some("2"))]).expect("patched");
-    let events = told(&drain(&mut world, id));
+    let events = summarize(&drain(&mut world, id));
     assert_eq!(events, [("ADDED", from + 1), ("MODIFIED", from + 3)]);
 }
 
@@ -157,8 +160,8 @@ fn page(
 #[test]
 fn all_pages_of_a_list_show_one_revision() {
     let mut world = bare();
-    for at in 0..5 {
-        create(&mut world, &format!("a{at}"));
+    for index in 0..5 {
+        create(&mut world, &format!("a{index}"));
     }
     let first = page(&mut world, None).expect("a page");
     world.delete_as_stranger("a2").expect("deleted");
@@ -183,10 +186,10 @@ fn all_pages_of_a_list_show_one_revision() {
 }
 
 #[test]
-fn a_listing_whose_history_is_forgotten_between_its_pages_is_none() {
+fn paged_list_expires_when_history_is_lost() {
     let mut world = bare();
-    for at in 0..600 {
-        create(&mut world, &format!("a{at}"));
+    for index in 0..600 {
+        create(&mut world, &format!("a{index}"));
     }
     let mut pages = evenkeel::fake::Pages::new(FLEET, ListWish::default());
     assert_eq!(pages.next(&mut world), Ok(false));

@@ -1,6 +1,6 @@
 //! Workers that a test plays.
 
-use crate::on_fake::{at_target, calm, no_engine, start};
+use crate::on_fake::{at_target, healthy_cluster, no_engine, start};
 use evenkeel::{
     Event,
     core::output::{Cause, Notice},
@@ -9,8 +9,8 @@ use std::{future::pending, sync::Arc, time::Duration};
 use tokio::time::sleep;
 
 #[tokio::test(start_paused = true)]
-async fn a_worker_that_is_played_lives_as_long_as_its_container() {
-    let cluster = calm();
+async fn simulated_worker_lives_as_long_as_its_container() {
+    let cluster = healthy_cluster();
     let mut fleet = start(&cluster, no_engine(), &[("a", 3)]);
     let worker = Arc::new(());
     let workers = Arc::downgrade(&worker);

@@ -7,7 +7,7 @@ use evenkeel::{
 };
 
 /// Manifests, and the code and the words with which they are refused.
-const WRONG: &str = r#"
+const INVALID_MANIFESTS: &str = r#"
 { | 400 | cannot be handled as a Pod
 {"metadata": {"name": "Not_a_name"}, "spec": {"containers": [{"name": "m", "image": "i"}]}} | 422 | metadata.name: Invalid value: "Not_a_name": a lowercase RFC 1123 subdomain
 {"metadata": {"name": ""}, "spec": {"containers": [{"name": "m", "image": "i"}]}} | 422 | metadata.name: Required value
@@ -21,10 +21,10 @@ const WRONG: &str = r#"
 "#;
 
 #[test]
-fn what_is_no_pod_is_refused() {
+fn invalid_pod_is_rejected() {
     let mut world = world();
     let n = world.revision();
-    for row in WRONG.trim().lines() {
+    for row in INVALID_MANIFESTS.trim().lines() {
         let [text, code, words] = row.split(" | ").collect::<Vec<_>>()[..] else {
             panic!("{row}");
         };
@@ -41,18 +41,18 @@ fn what_is_no_pod_is_refused() {
 }
 
 #[test]
-fn a_created_pod_is_filled_in_and_its_status_is_the_servers() {
+fn created_pod_gets_defaults_and_server_status() {
     let mut world = bare();
-    let asked = r#"{"metadata": {"name": "a", "uid": "mine"}, "status": {"phase": "Running"},
+    let submitted = r#"{"metadata": {"name": "a", "uid": "mine"}, "status": {"phase": "Running"},
         "spec": {"containers": [{"name": "m", "image": "i", "resources": {"limits": {"cpu": "1"}}}]}}"#;
-    let pod = world.create_as_stranger(asked).expect("made");
+    let pod = world.create_as_stranger(submitted).expect("made");
     assert_eq!(pod.status.phase, "Pending");
     assert!(matches!(Uid::from(&*pod.metadata.uid), Uid::Uuid(_)));
     assert_eq!(pod.metadata.namespace, "default");
     assert_eq!(pod.spec.termination_grace_period_seconds, Some(30));
     assert_eq!(pod.spec.containers[0].resources.requests["cpu"], "1");
-    let born = pod.metadata.creation_timestamp.expect("set");
-    assert_eq!(born.to_string(), "2026-01-01T00:00:00Z");
+    let created_at = pod.metadata.creation_timestamp.expect("set");
+    assert_eq!(created_at.to_string(), "2026-01-01T00:00:00Z");
 }
 
 #[test]
@@ -67,7 +67,10 @@ fn a_disruption_sets_its_condition_and_the_deletion_timestamp_in_the_next_revisi
         let id = watch(&mut world, "", n);
         world.disrupt("a", how).expect("disrupted");
         let events = drain(&mut world, id);
-        assert_eq!(told(&events), [("MODIFIED", n + 1), ("MODIFIED", n + 2)]);
+        assert_eq!(
+            summarize(&events),
+            [("MODIFIED", n + 1), ("MODIFIED", n + 2)]
+        );
         let [Event::Modified(first), Event::Modified(second)] = &*events else {
             panic!("{events:?}")
         };
@@ -99,13 +102,13 @@ fn pods_of_a_node_that_is_gone_run_for_58_s_and_then_fail_without_a_reason() {
     let n = world.revision();
     let id = watch(&mut world, "", n);
     assert!(world.lose_node(&node.expect("bound")));
-    pass(&mut world, 57_999);
+    advance_ms(&mut world, 57_999);
     assert_eq!(phase(&world, "a"), "Running");
-    assert_eq!(told(&drain(&mut world, id)), []);
-    pass(&mut world, 1);
+    assert_eq!(summarize(&drain(&mut world, id)), []);
+    advance_ms(&mut world, 1);
     let events = drain(&mut world, id);
     assert_eq!(
-        told(&events),
+        summarize(&events),
         [("MODIFIED", n + 1), ("MODIFIED", n + 2), ("DELETED", n + 3)]
     );
     let Event::Modified(failed) = &events[0] else {
@@ -126,14 +129,14 @@ fn a_node_that_is_back_in_time_keeps_its_pods() {
     let node = node.expect("bound");
     world.lose_node(&node);
     world.delete_as_stranger("a").expect("deleted");
-    pass(&mut world, 40_000);
+    advance_ms(&mut world, 40_000);
     assert!(world.pod("a").is_some(), "nobody is there to end it");
     create(&mut world, "b");
-    pass(&mut world, 10_000);
+    advance_ms(&mut world, 10_000);
     world.add_node(&node);
-    pass(&mut world, 3_000);
+    advance_ms(&mut world, 3_000);
     assert!(world.pod("a").is_none());
-    pass(&mut world, 60_000);
+    advance_ms(&mut world, 60_000);
     assert_eq!(phase(&world, "b"), "Running");
 }
 

@@ -1,8 +1,8 @@
 //! Asking the control API of a fleet that runs: on this machine by its name, elsewhere by its URL.
 
 use crate::{
-    client::{local, token::token},
-    exit::{Exit, NoRun},
+    client::{local, token::read_token},
+    exit::{CliError, Exit},
 };
 use http::{HeaderMap, Method, Request, Response, Uri, header};
 use http_body_util::{BodyExt, Full, Limited};
@@ -26,21 +26,21 @@ use tokio::{
 };
 
 /// A record in memory is 16 MiB, and its page not much more.
-const LONGEST: usize = 256 << 20;
+const MAX_BODY_BYTES: usize = 256 << 20;
 /// How long an answer may take, all of it.
-const PATIENCE: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_secs(10);
 
-type Failed = Box<dyn Error + Send + Sync>;
+type BoxError = Box<dyn Error + Send + Sync>;
 
 /// A control API, and who asks it.
 pub struct Api {
-    place: Place,
+    endpoint: Endpoint,
     token: Option<String>,
     runtime: Option<Runtime>,
 }
 
 /// Where it is.
-enum Place {
+enum Endpoint {
     /// Its URL, without a slash at the end.
     Url(String),
     Socket(PathBuf),
@@ -51,146 +51,147 @@ trait Stream: AsyncRead + AsyncWrite + Unpin + Send {}
 impl<T: AsyncRead + AsyncWrite + Unpin + Send> Stream for T {}
 
 /// Why something was not had.
-pub struct Refused {
+pub struct ApiError {
     /// The HTTP status, where there was an answer.
     pub code: Option<u16>,
     exit: Exit,
-    why: String,
+    message: String,
 }
 
-impl From<Refused> for NoRun {
-    fn from(refused: Refused) -> Self {
-        Self(refused.exit, refused.why)
+impl From<ApiError> for CliError {
+    fn from(error: ApiError) -> Self {
+        Self(error.exit, error.message)
     }
 }
 
 impl Api {
     /// That of the fleet of that name here, or at that address; without either, that of the only fleet here.
-    pub fn of(fleet: Option<&str>, token_file: Option<&PathBuf>) -> Result<Self, NoRun> {
+    pub fn resolve(fleet: Option<&str>, token_file: Option<&PathBuf>) -> Result<Self, CliError> {
         match fleet.filter(|fleet| !local::is_name(fleet)) {
-            Some(url) => Self::at(url, token_file),
-            None => Self::on(&local::find(fleet)?),
+            Some(url) => Self::from_url(url, token_file),
+            None => Self::from_socket(&local::find(fleet)?),
         }
     }
 
     /// The one at that address, which may lack its `http://`.
-    pub fn at(url: &str, token_file: Option<&PathBuf>) -> Result<Self, NoRun> {
+    pub fn from_url(url: &str, token_file: Option<&PathBuf>) -> Result<Self, CliError> {
         let url = url.trim_end_matches('/');
         let url = match url.contains("://") {
             true => url.to_owned(),
             false => format!("http://{url}"),
         };
-        let token = token_file.map(|file| token(file)).transpose()?;
-        Self::new(Place::Url(url), token)
+        let token = token_file.map(|file| read_token(file)).transpose()?;
+        Self::new(Endpoint::Url(url), token)
     }
 
     /// The one on that socket.
-    pub fn on(socket: &Path) -> Result<Self, NoRun> {
-        Self::new(Place::Socket(socket.to_owned()), None)
+    pub fn from_socket(socket: &Path) -> Result<Self, CliError> {
+        Self::new(Endpoint::Socket(socket.to_owned()), None)
     }
 
-    fn new(place: Place, token: Option<String>) -> Result<Self, NoRun> {
+    fn new(endpoint: Endpoint, token: Option<String>) -> Result<Self, CliError> {
         let runtime = runtime::Builder::new_current_thread().enable_all().build();
-        let runtime = runtime.map_err(|error| NoRun(Exit::Failed, error.to_string()))?;
+        let runtime = runtime.map_err(|error| CliError(Exit::Failed, error.to_string()))?;
         Ok(Self {
-            place,
+            endpoint,
             token,
             runtime: Some(runtime),
         })
     }
 
     fn name(&self) -> String {
-        match &self.place {
-            Place::Url(url) => url.clone(),
-            Place::Socket(path) => path.display().to_string(),
+        match &self.endpoint {
+            Endpoint::Url(url) => url.clone(),
+            Endpoint::Socket(path) => path.display().to_string(),
         }
     }
 
     /// What the run is called, where it was found here: `demo.1`.
-    pub fn run(&self) -> Option<String> {
-        match &self.place {
-            Place::Url(_) => None,
-            Place::Socket(path) => local::name_of(path),
+    pub fn run_name(&self) -> Option<String> {
+        match &self.endpoint {
+            Endpoint::Url(_) => None,
+            Endpoint::Socket(path) => local::run_name(path),
         }
     }
 
     /// Asks for one thing under `/v1`.
-    pub fn get<T: DeserializeOwned>(&self, what: &str) -> Result<T, NoRun> {
-        let answer = self.ask(Method::GET, &format!("/v1/{what}"), None)?;
-        serde_json::from_slice(&answer).map_err(|_| self.no_api(200).into())
+    pub fn get<T: DeserializeOwned>(&self, resource: &str) -> Result<T, CliError> {
+        let response = self.fetch(Method::GET, &format!("/v1/{resource}"), None)?;
+        serde_json::from_slice(&response).map_err(|_| self.not_an_api_error(200).into())
     }
 
     /// Says one thing.
-    pub fn tell(&self, method: Method, what: &str, body: &Value) -> Result<(), Refused> {
+    pub fn send_json(&self, method: Method, resource: &str, body: &Value) -> Result<(), ApiError> {
         let body = Some(body.to_string());
-        self.ask(method, &format!("/v1/{what}"), body).map(drop)
+        self.fetch(method, &format!("/v1/{resource}"), body)
+            .map(drop)
     }
 
     /// Whether the fleet is kept from there.
-    pub fn leads(&self) -> bool {
-        self.ask(Method::GET, "/readyz", None).is_ok()
+    pub fn is_leader(&self) -> bool {
+        self.fetch(Method::GET, "/readyz", None).is_ok()
     }
 
     /// Whether anybody is there.
-    pub fn is_there(&self) -> bool {
-        self.wait(PATIENCE, self.connect()).is_ok()
+    pub fn is_reachable(&self) -> bool {
+        self.block_on(TIMEOUT, self.connect()).is_ok()
     }
 
     /// Begins to hear something that may go on for as long as it likes.
-    pub fn listen(&self, what: &str) -> Result<Heard<'_>, Refused> {
-        self.hear(Method::GET, what, None)
+    pub fn get_stream(&self, resource: &str) -> Result<ResponseStream<'_>, ApiError> {
+        self.open_stream(Method::GET, resource, None)
     }
 
     /// The same as the answer to any request.
-    pub fn hear(
+    pub fn open_stream(
         &self,
         method: Method,
-        what: &str,
+        resource: &str,
         body: Option<&Value>,
-    ) -> Result<Heard<'_>, Refused> {
-        let (path, body) = (format!("/v1/{what}"), body.map(Value::to_string));
-        let answer = self.wait(PATIENCE, self.send(method, &path, body));
-        let answer = answer.map_err(|error| self.unreachable(&error))?;
-        let (head, body) = answer.into_parts();
+    ) -> Result<ResponseStream<'_>, ApiError> {
+        let (path, body) = (format!("/v1/{resource}"), body.map(Value::to_string));
+        let response = self.block_on(TIMEOUT, self.send(method, &path, body));
+        let response = response.map_err(|error| self.transport_error(&error))?;
+        let (head, body) = response.into_parts();
         let code = head.status.as_u16();
         if code == 200 {
-            return Ok(Heard {
+            return Ok(ResponseStream {
                 api: self,
                 headers: head.headers,
                 body,
             });
         }
-        let body = self.wait(PATIENCE, whole(body));
-        Err(self.refused(code, &body.unwrap_or_default()))
+        let body = self.block_on(TIMEOUT, read_body(body));
+        Err(self.response_error(code, &body.unwrap_or_default()))
     }
 
-    fn ask(&self, method: Method, path: &str, body: Option<String>) -> Result<Bytes, Refused> {
-        let asked = self.wait(PATIENCE, async {
-            let answer = self.send(method, path, body).await?;
-            let code = answer.status().as_u16();
-            Ok((code, whole(answer.into_body()).await?))
+    fn fetch(&self, method: Method, path: &str, body: Option<String>) -> Result<Bytes, ApiError> {
+        let result = self.block_on(TIMEOUT, async {
+            let response = self.send(method, path, body).await?;
+            let code = response.status().as_u16();
+            Ok((code, read_body(response.into_body()).await?))
         });
-        let (code, body) = asked.map_err(|error| self.unreachable(&error))?;
+        let (code, body) = result.map_err(|error| self.transport_error(&error))?;
         match code {
             200..300 => Ok(body),
-            code => Err(self.refused(code, &body)),
+            code => Err(self.response_error(code, &body)),
         }
     }
 
-    fn wait<T>(
+    fn block_on<T>(
         &self,
-        patience: Duration,
-        what: impl Future<Output = Result<T, Failed>>,
-    ) -> Result<T, Failed> {
+        time_limit: Duration,
+        future: impl Future<Output = Result<T, BoxError>>,
+    ) -> Result<T, BoxError> {
         let runtime = self.runtime.as_ref().ok_or("it was given up")?;
-        let answer = runtime.block_on(async { timeout(patience, what).await });
-        answer.unwrap_or_else(|_| Err(format!("no answer in {patience:?}").into()))
+        let result = runtime.block_on(async { timeout(time_limit, future).await });
+        result.unwrap_or_else(|_| Err(format!("no answer in {time_limit:?}").into()))
     }
 
-    async fn connect(&self) -> Result<Box<dyn Stream>, Failed> {
-        Ok(match &self.place {
-            Place::Url(url) => Box::new(TcpStream::connect(address(&url.parse()?)?).await?),
-            Place::Socket(path) => Box::new(UnixStream::connect(path).await?),
+    async fn connect(&self) -> Result<Box<dyn Stream>, BoxError> {
+        Ok(match &self.endpoint {
+            Endpoint::Url(url) => Box::new(TcpStream::connect(address(&url.parse()?)?).await?),
+            Endpoint::Socket(path) => Box::new(UnixStream::connect(path).await?),
         })
     }
 
@@ -199,7 +200,7 @@ impl Api {
         method: Method,
         path: &str,
         body: Option<String>,
-    ) -> Result<Response<Incoming>, Failed> {
+    ) -> Result<Response<Incoming>, BoxError> {
         let mut request = Request::builder().method(method);
         if let Some(token) = &self.token {
             request = request.header(header::AUTHORIZATION, format!("Bearer {token}"));
@@ -208,14 +209,14 @@ impl Api {
             request = request.header(header::CONTENT_TYPE, "application/json");
         }
         let body = Full::new(Bytes::from(body.unwrap_or_default()));
-        request = match &self.place {
-            Place::Url(url) => {
+        request = match &self.endpoint {
+            Endpoint::Url(url) => {
                 let url: Uri = url.parse()?;
                 let host = url.authority().map_or("", |authority| authority.as_str());
                 let path = format!("{}{path}", url.path().trim_end_matches('/'));
                 request.uri(path).header(header::HOST, host)
             }
-            Place::Socket(_) => request.uri(path).header(header::HOST, "localhost"),
+            Endpoint::Socket(_) => request.uri(path).header(header::HOST, "localhost"),
         };
         let stream = TokioIo::new(self.connect().await?);
         let (mut sender, connection) = http1::handshake(stream).await?;
@@ -223,53 +224,53 @@ impl Api {
         Ok(sender.send_request(request.body(body)?).await?)
     }
 
-    fn unreachable(&self, error: &Failed) -> Refused {
+    fn transport_error(&self, error: &BoxError) -> ApiError {
         // The first cause says most: that a connection was refused, not that there is none.
-        let mut first: &dyn Error = &**error;
-        while let Some(source) = first.source() {
-            first = source;
+        let mut root_cause: &dyn Error = &**error;
+        while let Some(source) = root_cause.source() {
+            root_cause = source;
         }
-        let hint = match self.place {
-            Place::Url(_) => "; is a fleet run with --listen there?",
-            Place::Socket(_) => "",
+        let hint = match self.endpoint {
+            Endpoint::Url(_) => "; is a fleet run with --listen there?",
+            Endpoint::Socket(_) => "",
         };
-        self.gone(&format!("{first}{hint}"))
+        self.unreachable_error(&format!("{root_cause}{hint}"))
     }
 
     /// There is no answer, for this reason.
-    fn gone(&self, why: &str) -> Refused {
-        Refused {
+    fn unreachable_error(&self, message: &str) -> ApiError {
+        ApiError {
             code: None,
             exit: Exit::Unreachable,
-            why: format!("{}: {why}", self.name()),
+            message: format!("{}: {message}", self.name()),
         }
     }
 
-    fn no_api(&self, code: u16) -> Refused {
+    fn not_an_api_error(&self, code: u16) -> ApiError {
         let code = match code {
             200 => String::new(),
             code => format!(" ({code})"),
         };
-        self.gone(&format!("this is no control API of Evenkeel's{code}"))
+        self.unreachable_error(&format!("this is no control API of Evenkeel's{code}"))
     }
 
     /// What an answer says that is no success.
-    fn refused(&self, code: u16, body: &[u8]) -> Refused {
+    fn response_error(&self, code: u16, body: &[u8]) -> ApiError {
         let url = self.name();
         let problem: Value = serde_json::from_slice(body).unwrap_or_default();
-        let why = match (code, problem["detail"].as_str()) {
+        let message = match (code, problem["detail"].as_str()) {
             (401, _) if self.token.is_some() => format!("{url} does not know this token"),
             (401, _) => format!("{url} wants a token: --token-file names the file that has it"),
             (_, Some(detail)) => detail.to_owned(),
-            (code, None) => return self.no_api(code),
+            (code, None) => return self.not_an_api_error(code),
         };
-        Refused {
+        ApiError {
             code: Some(code),
             exit: match code {
                 500.. => Exit::Unreachable,
                 _ => Exit::Usage,
             },
-            why,
+            message,
         }
     }
 }
@@ -284,26 +285,26 @@ impl Drop for Api {
 }
 
 /// An answer that comes bit by bit.
-pub struct Heard<'a> {
+pub struct ResponseStream<'a> {
     api: &'a Api,
     headers: HeaderMap,
     body: Incoming,
 }
 
-impl Heard<'_> {
+impl ResponseStream<'_> {
     pub fn header(&self, name: &str) -> Option<&str> {
         self.headers.get(name)?.to_str().ok()
     }
 
     /// What comes next; None at its orderly end.
-    pub fn next(&mut self) -> Result<Option<Bytes>, Refused> {
+    pub fn next(&mut self) -> Result<Option<Bytes>, ApiError> {
         self.next_within(Duration::MAX)
     }
 
     /// The same, where a longer silence is an error.
-    pub fn next_within(&mut self, patience: Duration) -> Result<Option<Bytes>, Refused> {
+    pub fn next_within(&mut self, time_limit: Duration) -> Result<Option<Bytes>, ApiError> {
         let (api, body) = (self.api, &mut self.body);
-        let next = api.wait(patience, async {
+        let next = api.block_on(time_limit, async {
             while let Some(frame) = body.frame().await {
                 if let Ok(data) = frame?.into_data() {
                     return Ok(Some(data));
@@ -311,16 +312,19 @@ impl Heard<'_> {
             }
             Ok(None)
         });
-        next.map_err(|_| api.gone("the connection broke off"))
+        next.map_err(|_| api.unreachable_error("the connection broke off"))
     }
 }
 
-async fn whole(body: Incoming) -> Result<Bytes, Failed> {
-    Ok(Limited::new(body, LONGEST).collect().await?.to_bytes())
+async fn read_body(body: Incoming) -> Result<Bytes, BoxError> {
+    Ok(Limited::new(body, MAX_BODY_BYTES)
+        .collect()
+        .await?
+        .to_bytes())
 }
 
 /// Where to connect.
-fn address(url: &Uri) -> Result<String, Failed> {
+fn address(url: &Uri) -> Result<String, BoxError> {
     if url.scheme_str() != Some("http") {
         return Err("the control API is plain HTTP: write http://".into());
     }

@@ -1,6 +1,6 @@
 //! Executors that run on as processes of this machine after the last run of their fleet.
 
-use crate::{client::local, runtime::runtime, words};
+use crate::{client::local, messages, runtime::runtime};
 use evenkeel::{process::ProcessCluster, shell};
 use std::{
     env, fs,
@@ -8,41 +8,43 @@ use std::{
 };
 
 /// Where the state of processes is kept unless `--state` says otherwise: a folder for each fleet.
-pub fn states() -> Option<PathBuf> {
-    let of_user = env::var_os("XDG_STATE_HOME").filter(|path| !path.is_empty());
-    let of_user = of_user.map(PathBuf::from);
-    let states = of_user.or_else(|| Some(env::home_dir()?.join(".local/state")))?;
-    Some(states.join("evenkeel"))
+pub fn state_root() -> Option<PathBuf> {
+    let xdg_state_home = env::var_os("XDG_STATE_HOME").filter(|path| !path.is_empty());
+    let xdg_state_home = xdg_state_home.map(PathBuf::from);
+    let state_home = xdg_state_home.or_else(|| Some(env::home_dir()?.join(".local/state")))?;
+    Some(state_home.join("evenkeel"))
 }
 
 /// Which of them that fleet has, or each fleet, and how they are ended; None where nobody has any.
-pub fn says(fleet: Option<&str>) -> Option<String> {
-    let states = states()?;
+pub fn describe(fleet: Option<&str>) -> Option<String> {
+    let root = state_root()?;
     let fleets = match fleet {
         Some(fleet) => vec![fleet.to_owned()],
         None => {
-            let folders = fs::read_dir(&states).ok()?.flatten();
-            let names = folders.filter_map(|it| it.file_name().into_string().ok());
+            let entries = fs::read_dir(&root).ok()?.flatten();
+            let names = entries.filter_map(|entry| entry.file_name().into_string().ok());
             let mut names: Vec<_> = names.filter(|name| local::is_name(name)).collect();
             names.sort_unstable();
             names
         }
     };
-    let all = fleets.iter().filter_map(|fleet| {
-        let ids = of(&states.join(fleet), fleet)?;
-        let (many, ids) = (words::executors(ids.len() as u64), words::ids(ids));
+    let descriptions = fleets.iter().filter_map(|fleet| {
+        let ids = executor_ids(&root.join(fleet), fleet)?;
+        let (count, ids) = (messages::executors(ids.len() as u64), messages::ids(ids));
         Some(format!(
-            "{fleet} has left {many} running: {ids}; to end them, run its file again, then evenkeel stop {fleet} --executors delete"
+            "{fleet} has left {count} running: {ids}; to end them, run its file again, then evenkeel stop {fleet} --executors delete"
         ))
     });
-    let all: Vec<_> = all.collect();
-    (!all.is_empty()).then(|| all.join("; "))
+    let descriptions: Vec<_> = descriptions.collect();
+    (!descriptions.is_empty()).then(|| descriptions.join("; "))
 }
 
 /// Those whose state is in that folder, unless a run that is not found from here keeps them.
-fn of(state: &Path, fleet: &str) -> Option<Vec<String>> {
-    let looked = runtime().ok()?.block_on(ProcessCluster::look(state, fleet));
-    let (listing, lease) = looked.ok()?;
+fn executor_ids(state_dir: &Path, fleet: &str) -> Option<Vec<String>> {
+    let result = runtime()
+        .ok()?
+        .block_on(ProcessCluster::look(state_dir, fleet));
+    let (listing, lease) = result.ok()?;
     if lease.as_ref().and_then(shell::keeper_of).is_some() {
         return None;
     }

@@ -2,8 +2,8 @@
 
 use crate::{
     client::{api::Api, leftovers},
-    exit::{Exit, NoRun},
-    run::socket::{all_folders, is_listened_at},
+    exit::{CliError, Exit},
+    run::socket::{all_socket_dirs, is_listening},
 };
 use evenkeel::status::FleetStatus;
 use std::{
@@ -21,7 +21,7 @@ struct Run {
 }
 
 impl Run {
-    fn at(path: PathBuf) -> Option<Self> {
+    fn from_socket(path: PathBuf) -> Option<Self> {
         let name = path.file_name()?.to_str()?.strip_suffix(".sock")?;
         let (fleet, number) = match name.rsplit_once('.') {
             Some((fleet, number)) => (fleet, number.parse().ok()?),
@@ -40,28 +40,28 @@ impl Run {
     }
 
     /// The same, and where its executors run.
-    fn name_and_place(&self) -> String {
-        let fleet = Api::on(&self.path).and_then(|api| api.get::<FleetStatus>("fleet"));
+    fn name_with_cluster(&self) -> String {
+        let fleet = Api::from_socket(&self.path).and_then(|api| api.get::<FleetStatus>("fleet"));
         match fleet.ok().and_then(|fleet| fleet.place) {
-            Some(place) => format!("{} ({place})", self.name()),
+            Some(cluster) => format!("{} ({cluster})", self.name()),
             None => self.name(),
         }
     }
 }
 
 /// What the run that serves that socket is called: `demo.1`.
-pub fn name_of(socket: &Path) -> Option<String> {
-    Some(Run::at(socket.to_owned())?.name())
+pub fn run_name(socket: &Path) -> Option<String> {
+    Some(Run::from_socket(socket.to_owned())?.name())
 }
 
 /// All that run here.
-fn all() -> Vec<Run> {
-    let folders = all_folders().into_iter();
-    let files = folders.filter_map(|folder| fs::read_dir(folder).ok());
+fn all_runs() -> Vec<Run> {
+    let dirs = all_socket_dirs().into_iter();
+    let files = dirs.filter_map(|dir| fs::read_dir(dir).ok());
     let runs = files.flatten().flatten();
-    let runs = runs.filter_map(|file| Run::at(file.path()));
+    let runs = runs.filter_map(|file| Run::from_socket(file.path()));
     let mut runs: Vec<Run> = runs
-        .filter(|run| is_listened_at(&run.path).unwrap_or(false))
+        .filter(|run| is_listening(&run.path).unwrap_or(false))
         .collect();
     runs.sort();
     runs
@@ -69,63 +69,65 @@ fn all() -> Vec<Run> {
 
 /// The fleets that run here.
 pub fn fleets() -> BTreeSet<String> {
-    all().into_iter().map(|run| run.fleet).collect()
+    all_runs().into_iter().map(|run| run.fleet).collect()
 }
 
 /// Whether that may be a fleet's name, or one with the number of a run: `demo`, `demo.2`. Else it is where a control API is.
 pub fn is_name(text: &str) -> bool {
     let (fleet, number) = text.split_once('.').unwrap_or((text, "1"));
-    let of_label = |it: char| it.is_ascii_lowercase() || it.is_ascii_digit() || it == '-';
-    !fleet.is_empty() && fleet.chars().all(of_label) && number.parse::<u32>().is_ok()
+    let is_label_char = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
+    !fleet.is_empty() && fleet.chars().all(is_label_char) && number.parse::<u32>().is_ok()
 }
 
 /// Where the fleet of that name is served on this machine; without a name, the only one.
 ///
 /// # Errors
 /// There is none, or which one is meant can't be told.
-pub fn find(name: Option<&str>) -> Result<PathBuf, NoRun> {
-    let all = all();
-    let fleets: BTreeSet<&str> = all.iter().map(|run| &*run.fleet).collect();
+pub fn find(name: Option<&str>) -> Result<PathBuf, CliError> {
+    let local_runs = all_runs();
+    let fleets: BTreeSet<&str> = local_runs.iter().map(|run| &*run.fleet).collect();
     let names = Vec::from_iter(fleets.iter().copied()).join(", ");
     let (fleet, number) = match name {
         Some(name) => name.split_once('.').unwrap_or((name, "")),
         None if fleets.len() > 1 => {
-            let why = "name one before all else";
-            return Err(format!("several fleets run here: {names}; {why}").into());
+            let reason = "name one before all else";
+            return Err(format!("several fleets run here: {names}; {reason}").into());
         }
         None => (fleets.first().copied().unwrap_or_default(), ""),
     };
     let number = number.parse::<u32>().ok();
-    let of_fleet = |run: &&Run| run.fleet == fleet && number.is_none_or(|it| run.number == it);
-    let runs: Vec<&Run> = all.iter().filter(of_fleet).collect();
+    let is_match =
+        |run: &&Run| run.fleet == fleet && number.is_none_or(|number| run.number == number);
+    let runs: Vec<&Run> = local_runs.iter().filter(is_match).collect();
     match runs[..] {
         [] => {
-            let what = name.map_or(String::new(), |name| format!(" {name}"));
-            let there = leftovers::says(name.map(|_| fleet)).unwrap_or_else(|| {
-                let there = match names.as_str() {
+            let name_suffix = name.map_or(String::new(), |name| format!(" {name}"));
+            let hint = leftovers::describe(name.map(|_| fleet)).unwrap_or_else(|| {
+                let hint = match names.as_str() {
                     "" => "start one by evenkeel run".to_owned(),
                     names => format!("there is {names}"),
                 };
-                format!("{there}, or name the URL of a run with --listen, as http://127.0.0.1:7370")
+                format!("{hint}, or name the URL of a run with --listen, as http://127.0.0.1:7370")
             });
-            let why = format!("no fleet{what} runs on this machine as this user; {there}");
-            Err(NoRun(Exit::Unreachable, why))
+            let reason = format!("no fleet{name_suffix} runs on this machine as this user; {hint}");
+            Err(CliError(Exit::Unreachable, reason))
         }
         [run] => Ok(run.path.clone()),
         _ => {
             // One of them keeps the fleet, and the others wait for its end.
-            let leads = |run: &&&Run| Api::on(&run.path).is_ok_and(|api| api.leads());
-            let leaders: Vec<_> = runs.iter().filter(leads).collect();
+            let is_leader =
+                |run: &&&Run| Api::from_socket(&run.path).is_ok_and(|api| api.is_leader());
+            let leaders: Vec<_> = runs.iter().filter(is_leader).collect();
             if let [leader] = leaders[..] {
                 return Ok(leader.path.clone());
             }
-            let how = match leaders.len() {
+            let detail = match leaders.len() {
                 0 => "none of them keeps it",
                 _ => "each keeps a fleet of its own",
             };
-            let names: Vec<_> = runs.iter().map(|run| run.name_and_place()).collect();
-            let how = format!("{how}; name one: {}", names.join(", "));
-            Err(format!("{fleet} is run several times here, and {how}").into())
+            let names: Vec<_> = runs.iter().map(|run| run.name_with_cluster()).collect();
+            let detail = format!("{detail}; name one: {}", names.join(", "));
+            Err(format!("{fleet} is run several times here, and {detail}").into())
         }
     }
 }
@@ -135,7 +137,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_name_is_no_address() {
+    fn names_are_distinguished_from_addresses() {
         for name in ["demo", "demo.2", "a-1"] {
             assert!(is_name(name), "{name}");
         }

@@ -1,7 +1,7 @@
 //! What a file is: told by what stands in it, whatever its name is.
 
 use super::{Application, emr, pods::Object, spark_application, submit};
-use crate::spark::{Bad, Setting, properties};
+use crate::spark::{ImportError, Setting, properties};
 use evenkeel::{file, template::object};
 use serde_json::Value;
 
@@ -12,62 +12,65 @@ pub enum Content {
     /// Objects that have pods.
     Pods(Vec<Object>),
     /// Settings of others than Spark, and what is to be said of them.
-    Others(Vec<Setting>, Bad),
+    Unrecognized(Vec<Setting>, ImportError),
 }
 
 /// For who brings something else.
-const TAKEN: &str = "evenkeel import --help says what is taken";
+const FORMATS_HINT: &str = "evenkeel import --help says what is taken";
 
 /// Tells what a text of that name is.
-pub fn of(text: &str, name: &str) -> Result<Content, Bad> {
-    let bad = |what: &str| Bad(format!("{name}: {what}"));
+pub fn detect(text: &str, name: &str) -> Result<Content, ImportError> {
+    let invalid = |message: &str| ImportError(format!("{name}: {message}"));
     let lines = || text.lines().map(str::trim_start);
-    let begins = |word: &str| text.lines().any(|line| line.starts_with(word));
-    let settings = || lines().any(|line| line.starts_with("spark."));
+    let has_line_starting = |word: &str| text.lines().any(|line| line.starts_with(word));
+    let has_settings = || lines().any(|line| line.starts_with("spark."));
     let first = lines().find(|line| !line.is_empty() && !line.starts_with('#'));
     let Some(first) = first else {
-        let what = format!("nothing is written here; {TAKEN}");
-        return Ok(Content::Others(Vec::new(), bad(&what)));
+        let message = format!("nothing is written here; {FORMATS_HINT}");
+        return Ok(Content::Unrecognized(Vec::new(), invalid(&message)));
     };
-    let object = begins("apiVersion:") || begins("kind:");
-    if first.starts_with(['{', '[']) || object && !begins("spark.") {
+    let is_object = has_line_starting("apiVersion:") || has_line_starting("kind:");
+    if first.starts_with(['{', '[']) || is_object && !has_line_starting("spark.") {
         let documents = file::documents(text, name).map_err(|error| match text.contains("{{") {
-            true => bad(
+            true => invalid(
                 "this is a template, with {{…}} to be filled in; import what it makes, as by: helm template CHART | evenkeel import -",
             ),
-            false => Bad(error.to_string()),
+            false => ImportError(error.to_string()),
         })?;
-        return of_documents(documents, name);
+        return from_documents(documents, name);
     }
-    let command = |line: &str| !line.starts_with('#') && line.contains("spark-submit");
-    if lines().any(command) && !settings() {
-        return submit::of_script(text, name).map(Content::Spark);
+    let is_submit_command = |line: &str| !line.starts_with('#') && line.contains("spark-submit");
+    if lines().any(is_submit_command) && !has_settings() {
+        return submit::parse_script(text, name).map(Content::Spark);
     }
-    if begins("fleet:") && begins("groups:") {
-        return Err(bad(
+    if has_line_starting("fleet:") && has_line_starting("groups:") {
+        return Err(invalid(
             "this is a fleet file already: evenkeel run takes it as it is",
         ));
     }
     let settings = properties::read(text, name);
-    if settings.iter().any(|it| it.key.starts_with("spark.")) {
+    if settings
+        .iter()
+        .any(|setting| setting.key.starts_with("spark."))
+    {
         return Ok(Content::Spark(settings.into()));
     }
     let mut all = settings.iter();
-    let wrong = match all.find(|it| it.key.to_lowercase().starts_with("spark")) {
-        Some(near) => Bad(format!(
+    let error = match all.find(|setting| setting.key.to_lowercase().starts_with("spark")) {
+        Some(similar) => ImportError(format!(
             "{}: {:?} is no setting of Spark's; they begin with \"spark.\", in lower case",
-            near.place, near.key
+            similar.origin, similar.key
         )),
-        None => bad(&format!(
-            "no line of this is a setting of Spark's, and it is nothing else that describes executors; {TAKEN}"
+        None => invalid(&format!(
+            "no line of this is a setting of Spark's, and it is nothing else that describes executors; {FORMATS_HINT}"
         )),
     };
-    Ok(Content::Others(settings, wrong))
+    Ok(Content::Unrecognized(settings, error))
 }
 
 /// Objects of Kubernetes, or JSON of other tools.
-fn of_documents(documents: Vec<Value>, name: &str) -> Result<Content, Bad> {
-    let bad = |what: String| Bad(format!("{name}: {what}"));
+fn from_documents(documents: Vec<Value>, name: &str) -> Result<Content, ImportError> {
+    let invalid = |message: String| ImportError(format!("{name}: {message}"));
     // What kubectl gets is a list.
     let documents = documents.into_iter().flat_map(|mut document| {
         if !object::kind_of(&document).is_some_and(|kind| kind.ends_with("List")) {
@@ -79,49 +82,49 @@ fn of_documents(documents: Vec<Value>, name: &str) -> Result<Content, Bad> {
         }
     });
     let (mut applications, mut objects, mut others) = (Vec::new(), Vec::new(), Vec::new());
-    let (mut maps, mut left) = (Vec::new(), Vec::new());
+    let (mut config_maps, mut unsupported) = (Vec::new(), Vec::new());
     for document in documents {
         let kind = object::kind_of(&document).unwrap_or_default().to_owned();
-        if let Some(application) = spark_application::of(&document, name) {
+        if let Some(application) = spark_application::parse(&document, name) {
             applications.push(application);
-        } else if let Some(found) = Object::of(&document).map_err(&bad)? {
+        } else if let Some(found) = Object::parse(&document).map_err(&invalid)? {
             objects.push(found);
         } else if let Some(settings) = settings_in(&document, name) {
-            maps.push(settings);
+            config_maps.push(settings);
         } else if kind.is_empty()
-            && let Some(application) = emr::of(&document, name)
+            && let Some(application) = emr::parse(&document, name)
         {
             applications.push(application);
         } else {
             if kind.ends_with("Autoscaler") || kind.starts_with("Scaled") {
-                let why = "it scales its own object only; write the group's target and maximum, or have your engine set them";
-                left.push((kind.clone(), why.to_owned()));
+                let reason = "it scales its own object only; write the group's target and maximum, or have your engine set them";
+                unsupported.push((kind.clone(), reason.to_owned()));
             }
             others.push(kind);
         }
     }
     // Beside an application, a map of settings is what it mounts.
     if applications.is_empty() {
-        applications = maps;
+        applications = config_maps;
     }
     match (applications.len(), objects.is_empty()) {
         (1, true) => {
             let mut application = applications.remove(0);
-            application.left.extend(left);
+            application.unsupported.extend(unsupported);
             Ok(Content::Spark(application))
         }
         (0, false) => {
-            objects[0].left.extend(left);
+            objects[0].unsupported.extend(unsupported);
             Ok(Content::Pods(objects))
         }
         (0, true) => {
             let kind = others.iter().find(|kind| !kind.is_empty());
-            let what = kind.map(|kind| format!("an object of the kind {kind}"));
-            let what = what.unwrap_or_else(|| "this".to_owned());
-            Err(bad(format!("{what} describes no executors; {TAKEN}")))
+            let subject = kind.map(|kind| format!("an object of the kind {kind}"));
+            let subject = subject.unwrap_or_else(|| "this".to_owned());
+            Err(invalid(format!("{subject} describes no executors; {FORMATS_HINT}")))
         }
-        (1, false) => Err(bad("here are an application of Spark and other executors; import them from files of their own".to_owned())),
-        (several, _) => Err(bad(format!("here are {several} applications of Spark, and each is a fleet; import them from files of their own"))),
+        (1, false) => Err(invalid("here are an application of Spark and other executors; import them from files of their own".to_owned())),
+        (count, _) => Err(invalid(format!("here are {count} applications of Spark, and each is a fleet; import them from files of their own"))),
     }
 }
 
@@ -135,7 +138,7 @@ fn settings_in(document: &Value, name: &str) -> Option<Application> {
     let mut settings: Vec<_> = texts
         .flat_map(|text| properties::read(text, name))
         .collect();
-    settings.retain(|it| it.key.starts_with("spark."));
+    settings.retain(|setting| setting.key.starts_with("spark."));
     (!settings.is_empty()).then(|| settings.into())
 }
 
@@ -143,17 +146,19 @@ fn settings_in(document: &Value, name: &str) -> Option<Application> {
 mod tests {
     use super::*;
 
-    fn refused(text: &str) -> String {
-        match of(text, "f") {
-            Err(Bad(what)) | Ok(Content::Others(_, Bad(what))) => what,
+    fn error_for(text: &str) -> String {
+        match detect(text, "f") {
+            Err(ImportError(message)) | Ok(Content::Unrecognized(_, ImportError(message))) => {
+                message
+            }
             Ok(_) => panic!("this was taken: {text}"),
         }
     }
 
     #[test]
-    fn a_file_is_told_by_what_stands_in_it() {
-        let spark = |text: &str| matches!(of(text, "f"), Ok(Content::Spark(_)));
-        let pods = |text: &str| matches!(of(text, "f"), Ok(Content::Pods(_)));
+    fn format_is_detected_from_content() {
+        let spark = |text: &str| matches!(detect(text, "f"), Ok(Content::Spark(_)));
+        let pods = |text: &str| matches!(detect(text, "f"), Ok(Content::Pods(_)));
         assert!(
             spark("# a\nspark.app.name a\n")
                 && spark("spark.app.name: a\nother: b\n")
@@ -174,7 +179,7 @@ mod tests {
         assert!(pods(
             "kind: Service\n---\nkind: Pod\nspec: {containers: []}\n"
         ));
-        for (text, what) in [
+        for (text, expected) in [
             (
                 "kind: Service\n",
                 "f: an object of the kind Service describes no executors; evenkeel import --help",
@@ -192,8 +197,8 @@ mod tests {
                 "f: this is a template",
             ),
         ] {
-            let said = refused(text);
-            assert!(said.starts_with(what), "{said}");
+            let error = error_for(text);
+            assert!(error.starts_with(expected), "{error}");
         }
     }
 }

@@ -15,77 +15,77 @@ const LIVY: [(&str, &str); 5] = [
 ];
 
 /// The application in that document; None where there is none.
-pub fn of(document: &Value, name: &str) -> Option<Application> {
+pub fn parse(document: &Value, name: &str) -> Option<Application> {
     let mut application = Application::default();
     match document {
-        Value::Array(entries) => classified(entries, name, &mut application),
+        Value::Array(entries) => read_classifications(entries, name, &mut application),
         Value::Object(map) => {
             if map.keys().any(|key| key.starts_with("spark.")) {
-                properties(map, name, &mut application);
+                read_properties(map, name, &mut application);
             }
-            livy(map, name, &mut application);
-            job(document, name, &mut application);
+            read_livy_batch(map, name, &mut application);
+            read_job(document, name, &mut application);
         }
         _ => {}
     }
-    let found = !application.settings.is_empty() || !application.left.is_empty();
+    let found = !application.settings.is_empty() || !application.unsupported.is_empty();
     found.then_some(application)
 }
 
 /// A field by its name, whose first letter some tools write large.
 fn field<'a>(map: &'a Value, name: &str) -> Option<&'a Value> {
     let map = map.as_object()?;
-    let same = |(key, _): &(&String, &Value)| key.eq_ignore_ascii_case(name);
-    map.iter().find(same).map(|(_, value)| value)
+    let is_match = |(key, _): &(&String, &Value)| key.eq_ignore_ascii_case(name);
+    map.iter().find(is_match).map(|(_, value)| value)
 }
 
 /// `[{"Classification": "spark-defaults", "Properties": {…}}]`
-fn classified(entries: &[Value], name: &str, application: &mut Application) {
+fn read_classifications(entries: &[Value], name: &str, application: &mut Application) {
     for entry in entries {
         let Some(kind) = field(entry, "classification").and_then(Value::as_str) else {
             continue;
         };
-        let given = field(entry, "properties").and_then(Value::as_object);
-        match (kind, given) {
-            ("spark-defaults", Some(given)) => properties(given, name, application),
-            ("spark-env", _) => application.leave(
+        let properties = field(entry, "properties").and_then(Value::as_object);
+        match (kind, properties) {
+            ("spark-defaults", Some(properties)) => read_properties(properties, name, application),
+            ("spark-env", _) => application.mark_unsupported(
                 kind,
                 "a script of the cluster's machines; write its variables as spark.executorEnv.NAME",
             ),
-            ("spark", Some(given)) if given.contains_key("maximizeResourceAllocation") => application.leave(
+            ("spark", Some(properties)) if properties.contains_key("maximizeResourceAllocation") => application.mark_unsupported(
                 "maximizeResourceAllocation",
                 "pods have the size that is written; set spark.executor.memory and spark.executor.cores",
             ),
-            _ => application.pass_over(kind, "it is for other parts of the cluster"),
+            _ => application.mark_unneeded(kind, "it is for other parts of the cluster"),
         }
     }
 }
 
-fn properties(given: &Map<String, Value>, name: &str, application: &mut Application) {
-    for (key, value) in given {
-        application.set(key, &text(value), name);
+fn read_properties(properties: &Map<String, Value>, name: &str, application: &mut Application) {
+    for (key, value) in properties {
+        application.set(key, &to_setting_value(value), name);
     }
 }
 
 /// A job of EMR on Kubernetes or without servers: its options come after its configuration, as there.
-fn job(document: &Value, name: &str, application: &mut Application) {
+fn read_job(document: &Value, name: &str, application: &mut Application) {
     let overrides = field(document, "configurationOverrides");
-    let overrides = overrides.and_then(|it| field(it, "applicationConfiguration"));
+    let overrides = overrides.and_then(|overrides| field(overrides, "applicationConfiguration"));
     let configurations = field(document, "configurations");
     for entries in overrides.into_iter().chain(configurations) {
-        classified(items(entries), name, application);
+        read_classifications(items(entries), name, application);
     }
     let driver = field(document, "jobDriver").unwrap_or(document);
     let submitted = ["sparkSubmitJobDriver", "sparkSubmit"];
     let Some(submitted) = submitted.iter().find_map(|key| field(driver, key)) else {
         return;
     };
-    let text = |of, key| field(of, key).and_then(Value::as_str);
+    let text = |object, key| field(object, key).and_then(Value::as_str);
     if let Some(options) = text(submitted, "sparkSubmitParameters") {
-        submit::options(&units::words(options), name, application);
+        submit::apply_options(&units::shell_words(options), name, application);
     }
     if let Some(file) = text(submitted, "entryPoint") {
-        submit::language(file, name, application);
+        submit::apply_language(file, name, application);
     }
     if let Some(job) = text(document, "name") {
         let job = Setting::new("spark.app.name", job, name);
@@ -94,28 +94,32 @@ fn job(document: &Value, name: &str, application: &mut Application) {
 }
 
 /// `{"file": "app.py", "executorMemory": "4g", "conf": {…}}`
-fn livy(map: &Map<String, Value>, name: &str, application: &mut Application) {
+fn read_livy_batch(map: &Map<String, Value>, name: &str, application: &mut Application) {
     if !map.contains_key("file") && !map.contains_key("conf") {
         return;
     }
-    if let Some(given) = map.get("conf").and_then(Value::as_object) {
-        properties(given, name, application);
+    if let Some(properties) = map.get("conf").and_then(Value::as_object) {
+        read_properties(properties, name, application);
     }
-    for (theirs, key) in LIVY {
-        if let Some(value) = map.get(theirs) {
-            application.set(key, &text(value), name);
+    for (livy_field, key) in LIVY {
+        if let Some(value) = map.get(livy_field) {
+            application.set(key, &to_setting_value(value), name);
         }
     }
     if let Some(file) = map.get("file").and_then(Value::as_str) {
-        submit::language(file, name, application);
+        submit::apply_language(file, name, application);
     }
 }
 
 /// A value as settings write it.
-pub fn text(value: &Value) -> String {
+pub fn to_setting_value(value: &Value) -> String {
     match value {
         Value::String(text) => text.clone(),
-        Value::Array(items) => items.iter().map(text).collect::<Vec<_>>().join(","),
+        Value::Array(items) => items
+            .iter()
+            .map(to_setting_value)
+            .collect::<Vec<_>>()
+            .join(","),
         other => other.to_string(),
     }
 }
@@ -126,16 +130,16 @@ mod tests {
     use serde_json::json;
 
     fn settings(document: &Value) -> Vec<String> {
-        let application = of(document, "f").expect("there is one");
+        let application = parse(document, "f").expect("there is one");
         application
             .settings
             .iter()
-            .map(|it| format!("{}={}", it.key, it.value))
+            .map(|setting| format!("{}={}", setting.key, setting.value))
             .collect()
     }
 
     #[test]
-    fn applications_are_found_in_the_json_of_services() {
+    fn emr_and_livy_json_is_parsed() {
         let defaults = json!([{"Classification": "spark-defaults", "Properties": {"spark.executor.cores": "2"}}, {"Classification": "yarn-site"}]);
         assert_eq!(settings(&defaults), ["spark.executor.cores=2"]);
         let job = json!({"name": "nightly", "jobDriver": {"sparkSubmitJobDriver": {"entryPoint": "s3://b/app.py",
@@ -156,6 +160,6 @@ mod tests {
             settings(&batch),
             ["spark.executor.cores=2", "spark.executor.instances=4"]
         );
-        assert!(of(&json!({"a": 1}), "f").is_none());
+        assert!(parse(&json!({"a": 1}), "f").is_none());
     }
 }

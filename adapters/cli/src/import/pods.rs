@@ -1,8 +1,11 @@
 //! Fleets of what has pods in Kubernetes: workers of Dask and Ray, Deployments, Jobs, and single pods.
 
-use super::{Made, comments, emr::text, entries, items, spark_application::add};
+use super::{
+    Generated, append_comments, emr::to_setting_value, entries, items,
+    spark_application::merge_field,
+};
 use crate::spark::{
-    Bad,
+    ImportError,
     document::{Document, path},
     fleet_name,
 };
@@ -19,7 +22,7 @@ pub struct Object {
     namespace: Option<String>,
     groups: Vec<Group>,
     /// What could not be carried over, and why.
-    pub left: Vec<(String, String)>,
+    pub unsupported: Vec<(String, String)>,
 }
 
 /// Executors of one template.
@@ -35,7 +38,7 @@ impl Object {
     ///
     /// # Errors
     /// It does not say enough.
-    pub fn of(document: &Value) -> Result<Option<Self>, String> {
+    pub fn parse(document: &Value) -> Result<Option<Self>, String> {
         let Some(kind) = object::kind_of(document).map(str::to_owned) else {
             return Ok(None);
         };
@@ -44,81 +47,82 @@ impl Object {
         let name = text(&metadata["name"]).or_else(|| text(&metadata["generateName"]));
         let name = name.map(|name| name.trim_end_matches('-').to_owned());
         let name = name.unwrap_or_else(|| kind.to_lowercase());
-        let mut made = Self {
+        let mut object = Self {
             name: name.clone(),
             namespace: text(&metadata["namespace"]),
             groups: Vec::new(),
-            left: Vec::new(),
+            unsupported: Vec::new(),
             kind,
         };
-        match made.kind.as_str() {
-            "DaskCluster" => made.dask(&spec["worker"], &name),
-            "DaskJob" => made.dask(&spec["cluster"]["spec"]["worker"], &name),
+        match object.kind.as_str() {
+            "DaskCluster" => object.import_dask(&spec["worker"], &name),
+            "DaskJob" => object.import_dask(&spec["cluster"]["spec"]["worker"], &name),
             "DaskWorkerGroup" => {
                 let cluster = text(&spec["cluster"]).unwrap_or_default();
-                made.dask(&spec["worker"], &cluster);
+                object.import_dask(&spec["worker"], &cluster);
             }
-            "RayCluster" => made.ray(document, spec)?,
-            "RayJob" => made.ray(document, &spec["rayClusterSpec"])?,
-            "RayService" => made.ray(document, &spec["rayClusterConfig"])?,
-            "JobSet" => made.jobs(&spec["replicatedJobs"]),
-            _ => return Ok(made.plain(document).map(|()| made)),
+            "RayCluster" => object.import_ray(document, spec)?,
+            "RayJob" => object.import_ray(document, &spec["rayClusterSpec"])?,
+            "RayService" => object.import_ray(document, &spec["rayClusterConfig"])?,
+            "JobSet" => object.import_job_set(&spec["replicatedJobs"]),
+            _ => return Ok(object.import_builtin(document).map(|()| object)),
         }
-        Ok(Some(made))
+        Ok(Some(object))
     }
 
     /// Kubernetes' own kinds.
-    fn plain(&mut self, document: &Value) -> Option<()> {
+    fn import_builtin(&mut self, document: &Value) -> Option<()> {
         let mut template = object::template_in(document)?;
         let spec = &document["spec"];
         let target = match self.kind.as_str() {
-            "Job" => self.job(spec),
+            "Job" => self.import_job(spec),
             "CronJob" => {
-                self.leave(spec, "schedule", "start evenkeel run at these times");
-                self.job(&spec["jobTemplate"]["spec"])
+                self.mark_field_unsupported(spec, "schedule", "start evenkeel run at these times");
+                self.import_job(&spec["jobTemplate"]["spec"])
             }
             "DaemonSet" => {
-                self.say("DaemonSet", "one pod on each node; set the target to the number of nodes, and an anti-affinity in the template");
+                self.mark_unsupported("DaemonSet", "one pod on each node; set the target to the number of nodes, and an anti-affinity in the template");
                 1
             }
             _ => spec["replicas"].as_u64().unwrap_or(1),
         };
         if self.kind == "StatefulSet" {
-            let why = "executors get new names, also in DNS, and no index";
-            self.say("StatefulSet", why);
+            let reason = "executors get new names, also in DNS, and no index";
+            self.mark_unsupported("StatefulSet", reason);
         }
-        self.leave(
+        self.mark_field_unsupported(
             spec,
             "volumeClaimTemplates",
             "each pod gets new volumes, which end with it; write the group's claims for one that outlives it",
         );
         for claim in items(&spec["volumeClaimTemplates"]) {
-            let made = json!({"volumeClaimTemplate": {"spec": claim["spec"]}});
-            let volume = json!([{"name": claim["metadata"]["name"], "ephemeral": made}]);
-            add(&mut template["spec"], "volumes", &volume);
+            let ephemeral = json!({"volumeClaimTemplate": {"spec": claim["spec"]}});
+            let volume = json!([{"name": claim["metadata"]["name"], "ephemeral": ephemeral}]);
+            merge_field(&mut template["spec"], "volumes", &volume);
         }
-        self.adopted(document);
-        self.group("workers", target, template);
+        self.warn_if_adopting(document);
+        self.add_group("workers", target, template);
         Some(())
     }
 
     /// Some makers of pods take all that have their labels. Those of a Deployment ask for a hash, too.
-    fn adopted(&mut self, document: &Value) {
+    fn warn_if_adopting(&mut self, document: &Value) {
         let metadata = &document["metadata"];
-        let maker = match self.kind.as_str() {
+        let controller = match self.kind.as_str() {
             "Pod" => metadata["ownerReferences"][0]["kind"].as_str(),
             kind => Some(kind),
         };
-        let Some(maker @ ("ReplicaSet" | "ReplicationController" | "DaemonSet")) = maker else {
+        let Some(controller @ ("ReplicaSet" | "ReplicationController" | "DaemonSet")) = controller
+        else {
             return;
         };
         if metadata["labels"]["pod-template-hash"].is_null() {
-            let maker = maker.to_owned();
-            self.say(&maker, "it takes pods with its labels for its own, and deletes those beyond its number; delete it before the fleet starts, or change a label");
+            let controller = controller.to_owned();
+            self.mark_unsupported(&controller, "it takes pods with its labels for its own, and deletes those beyond its number; delete it before the fleet starts, or change a label");
         }
     }
 
-    fn group(&mut self, name: &str, target: u64, template: Value) -> &mut Group {
+    fn add_group(&mut self, name: &str, target: u64, template: Value) -> &mut Group {
         self.groups.push(Group {
             name: name.to_owned(),
             target,
@@ -129,56 +133,56 @@ impl Object {
     }
 
     /// How many pods a job has at once.
-    fn job(&mut self, spec: &Value) -> u64 {
-        self.leave(
+    fn import_job(&mut self, spec: &Value) -> u64 {
+        self.mark_field_unsupported(
             spec,
             "completions",
             "an executor that ends with 0 is replaced; your engine, or --for, says when there is enough",
         );
-        let why = "config.max_failures says how many may fail";
-        self.leave(spec, "backoffLimit", why);
-        let why = "the fleet ends when its run does";
-        self.leave(spec, "ttlSecondsAfterFinished", why);
-        let why = "write how long the fleet may run at the top of the file, as for: 2h";
-        self.leave(spec, "activeDeadlineSeconds", why);
-        let usual = match self.kind.as_str() {
+        let reason = "config.max_failures says how many may fail";
+        self.mark_field_unsupported(spec, "backoffLimit", reason);
+        let reason = "the fleet ends when its run does";
+        self.mark_field_unsupported(spec, "ttlSecondsAfterFinished", reason);
+        let reason = "write how long the fleet may run at the top of the file, as for: 2h";
+        self.mark_field_unsupported(spec, "activeDeadlineSeconds", reason);
+        let default = match self.kind.as_str() {
             "JobSet" => "Indexed",
             _ => "NonIndexed",
         };
-        if spec["completionMode"].as_str().unwrap_or(usual) == "Indexed" {
-            self.say("spec.completionMode", "executors have no index, and JOB_COMPLETION_INDEX is not set; EVENKEEL_EXECUTOR_NUMBER tells them apart, and is never used twice");
+        if spec["completionMode"].as_str().unwrap_or(default) == "Indexed" {
+            self.mark_unsupported("spec.completionMode", "executors have no index, and JOB_COMPLETION_INDEX is not set; EVENKEEL_EXECUTOR_NUMBER tells them apart, and is never used twice");
         }
         spec["parallelism"].as_u64().unwrap_or(1)
     }
 
     /// The jobs of a JobSet, each with its pods.
-    fn jobs(&mut self, jobs: &Value) {
+    fn import_job_set(&mut self, jobs: &Value) {
         for job in items(jobs) {
             let spec = &job["template"]["spec"];
             let replicas = job["replicas"].as_u64().unwrap_or(1);
-            let pods = self.job(spec).saturating_mul(replicas);
+            let pods = self.import_job(spec).saturating_mul(replicas);
             let name = job["name"].as_str().unwrap_or("workers");
-            self.group(name, pods, template_of(&spec["template"]));
+            self.add_group(name, pods, extract_template(&spec["template"]));
         }
     }
 
-    fn leave(&mut self, spec: &Value, field: &str, why: &str) {
+    fn mark_field_unsupported(&mut self, spec: &Value, field: &str, reason: &str) {
         if !spec[field].is_null() {
-            self.say(&format!("spec.{field}"), why);
+            self.mark_unsupported(&format!("spec.{field}"), reason);
         }
     }
 
     /// That could not be carried over.
-    fn say(&mut self, what: &str, why: &str) {
-        let left = (what.to_owned(), why.to_owned());
-        if !self.left.contains(&left) {
-            self.left.push(left);
+    fn mark_unsupported(&mut self, item: &str, reason: &str) {
+        let entry = (item.to_owned(), reason.to_owned());
+        if !self.unsupported.contains(&entry) {
+            self.unsupported.push(entry);
         }
     }
 
     /// Workers of a Dask cluster, with the variables that its operator gives them. The scheduler stays as it is.
-    fn dask(&mut self, worker: &Value, cluster: &str) {
-        let mut template = template_of(&json!({"spec": worker["spec"]}));
+    fn import_dask(&mut self, worker: &Value, cluster: &str) {
+        let mut template = extract_template(&json!({"spec": worker["spec"]}));
         let labels = json!({"dask.org/cluster-name": cluster, "dask.org/component": "worker"});
         template["metadata"] = json!({"labels": labels});
         for key in ["labels", "annotations"] {
@@ -186,22 +190,22 @@ impl Object {
                 template["metadata"][key][name] = value.clone();
             }
         }
-        let scheduler = self.service(&format!("{cluster}-scheduler"));
+        let scheduler = self.service_host(&format!("{cluster}-scheduler"));
         let name = "$(EVENKEEL_FLEET)-$(EVENKEEL_EXECUTOR_ID)";
         let address = format!("tcp://{scheduler}:8786");
-        let ours = [
+        let env = [
             ("DASK_WORKER_NAME", name),
             ("DASK_SCHEDULER_ADDRESS", &address),
         ];
-        variables(&mut template, &ours);
+        variables(&mut template, &env);
         let target = worker["replicas"].as_u64().unwrap_or(1);
-        self.group("workers", target, template);
+        self.add_group("workers", target, template);
     }
 
     /// The worker groups of a Ray cluster, started as its operator starts them. The head stays as it is.
-    fn ray(&mut self, document: &Value, spec: &Value) -> Result<(), String> {
+    fn import_ray(&mut self, document: &Value, spec: &Value) -> Result<(), String> {
         let port = spec.pointer("/headGroupSpec/rayStartParams/port");
-        let port = port.map_or("6379".to_owned(), text);
+        let port = port.map_or("6379".to_owned(), to_setting_value);
         let named = spec.pointer("/headGroupSpec/headService/metadata/name");
         let cluster = match self.kind.as_str() {
             "RayJob" => document["status"]["rayClusterName"].as_str(),
@@ -218,45 +222,45 @@ impl Object {
                 ));
             }
         };
-        let head = self.service(&head);
+        let head = self.service_host(&head);
         let address = format!("{head}:{port}");
         let overwrites = |metadata: &Value| {
-            let given = metadata["annotations"]["ray.io/overwrite-container-cmd"].as_str();
-            given.is_some_and(|given| given.eq_ignore_ascii_case("true"))
+            let annotation = metadata["annotations"]["ray.io/overwrite-container-cmd"].as_str();
+            annotation.is_some_and(|annotation| annotation.eq_ignore_ascii_case("true"))
         };
         for group in items(&spec["workerGroupSpecs"]) {
-            let mut template = template_of(&group["template"]);
+            let mut template = extract_template(&group["template"]);
             let name = group["groupName"].as_str().unwrap_or("workers");
             let overwrites =
                 overwrites(&document["metadata"]) || overwrites(&group["template"]["metadata"]);
-            let given = &group["rayStartParams"];
-            start_ray(&mut template, given, &address, overwrites);
-            let ours = [
+            let start_params = &group["rayStartParams"];
+            start_ray(&mut template, start_params, &address, overwrites);
+            let env = [
                 ("FQ_RAY_IP", &*head),
                 ("RAY_IP", &head),
                 ("RAY_PORT", &port),
                 ("RAY_ADDRESS", &address),
             ];
-            variables(&mut template, &ours);
-            let number = |key: &str, usual: u64| group[key].as_u64().unwrap_or(usual);
-            let most = number("maxReplicas", u64::MAX);
+            variables(&mut template, &env);
+            let number = |key: &str, default: u64| group[key].as_u64().unwrap_or(default);
+            let max = number("maxReplicas", u64::MAX);
             let replicas = number("replicas", 0).max(number("minReplicas", 0));
             let hosts = number("numOfHosts", 1);
             let target = match group["suspend"] == true {
                 true => 0,
-                false => replicas.min(most).saturating_mul(hosts),
+                false => replicas.min(max).saturating_mul(hosts),
             };
-            let most = most.saturating_mul(hosts);
-            self.group(name, target, template).maximum = Some(most).filter(|it| *it < 1 << 30);
+            let max = max.saturating_mul(hosts);
+            self.add_group(name, target, template).maximum = Some(max).filter(|max| *max < 1 << 30);
         }
         if spec["enableInTreeAutoscaling"] == true {
-            self.say("spec.enableInTreeAutoscaling", "Ray's autoscaler speaks to its operator; targets come from you, or by the control API");
+            self.mark_unsupported("spec.enableInTreeAutoscaling", "Ray's autoscaler speaks to its operator; targets come from you, or by the control API");
         }
         Ok(())
     }
 
     /// The name by which a service of the object is found in the cluster.
-    fn service(&self, name: &str) -> String {
+    fn service_host(&self, name: &str) -> String {
         match &self.namespace {
             Some(namespace) => format!("{name}.{namespace}.svc.cluster.local"),
             None => name.to_owned(),
@@ -265,8 +269,8 @@ impl Object {
 }
 
 /// A pod template in the object of another tool, with what a group's may have.
-pub fn template_of(given: &Value) -> Value {
-    let mut template = object::template_in(given).unwrap_or_default();
+pub fn extract_template(source: &Value) -> Value {
+    let mut template = object::template_in(source).unwrap_or_default();
     match template["spec"].as_object_mut() {
         // Executors are replaced, and never restarted in their pods.
         Some(spec) => drop(spec.remove("restartPolicy")),
@@ -281,33 +285,36 @@ fn variables(template: &mut Value, variables: &[(&str, &str)]) {
         let containers = template["spec"].get_mut(key).and_then(Value::as_array_mut);
         let containers = containers.into_iter().flatten();
         for container in containers.filter(|container| container.is_object()) {
-            let there = items(&container["env"]);
-            let is_there = |name: &str| there.iter().any(|it| it["name"] == name);
-            let ours = variables.iter().filter(|(name, _)| !is_there(name));
-            let ours = ours.map(|(name, value)| json!({"name": name, "value": value}));
+            let existing = items(&container["env"]);
+            let is_defined = |name: &str| existing.iter().any(|variable| variable["name"] == name);
+            let missing = variables.iter().filter(|(name, _)| !is_defined(name));
+            let missing = missing.map(|(name, value)| json!({"name": name, "value": value}));
             // In front, so that others may refer to them.
-            container["env"] = ours.chain(there.iter().cloned()).collect();
+            container["env"] = missing.chain(existing.iter().cloned()).collect();
         }
     }
 }
 
 /// Has the first container start Ray, where it does not say how; one that `overwrites` that finds the command in its environment.
-fn start_ray(template: &mut Value, given: &Value, head: &str, overwrites: bool) {
-    shared_memory(template);
+fn start_ray(template: &mut Value, start_params: &Value, head: &str, overwrites: bool) {
+    add_shared_memory(template);
     let container = template.pointer_mut("/spec/containers/0");
     let Some(container) = container.filter(|container| container.is_object()) else {
         return;
     };
-    let own = ["command", "args"].map(|key| items(&container[key]));
-    let own = own.into_iter().flatten().filter_map(Value::as_str);
-    let own = own.collect::<Vec<_>>().join(" ");
-    if own.contains("ray start") {
+    let original_command = ["command", "args"].map(|key| items(&container[key]));
+    let original_command = original_command
+        .into_iter()
+        .flatten()
+        .filter_map(Value::as_str);
+    let original_command = original_command.collect::<Vec<_>>().join(" ");
+    if original_command.contains("ray start") {
         return;
     }
     let mut options = vec![format!("--address={head}"), "--block".to_owned()];
-    let given = given.as_object().cloned().unwrap_or_default();
-    for (key, value) in &given {
-        match text(value).as_str() {
+    let start_params = start_params.as_object().cloned().unwrap_or_default();
+    for (key, value) in &start_params {
+        match to_setting_value(value).as_str() {
             "true" if key == "block" => {}
             "true" => options.push(format!("--{key}")),
             "false" => {}
@@ -318,14 +325,14 @@ fn start_ray(template: &mut Value, given: &Value, head: &str, overwrites: bool) 
     let resources = &container["resources"];
     let amount = |name: &str| {
         let amount = amount(resources, name)?;
-        text(amount).parse::<Quantity>().ok()?.bytes()
+        to_setting_value(amount).parse::<Quantity>().ok()?.bytes()
     };
     for (option, resource) in [
         ("num-cpus", "cpu"),
         ("memory", "memory"),
         ("num-gpus", "nvidia.com/gpu"),
     ] {
-        if !given.contains_key(option)
+        if !start_params.contains_key(option)
             && let Some(amount) = amount(resource)
         {
             options.push(format!("--{option}={amount}"));
@@ -335,9 +342,9 @@ fn start_ray(template: &mut Value, given: &Value, head: &str, overwrites: bool) 
     if overwrites {
         return variables(template, &[("KUBERAY_GEN_RAY_START_CMD", &start)]);
     }
-    let before = match own.trim() {
+    let before = match original_command.trim() {
         "" => String::new(),
-        own => format!("{own} && "),
+        original_command => format!("{original_command} && "),
     };
     container["command"] = json!(["/bin/bash", "-lc", "--"]);
     container["args"] = json!([format!("{before}ulimit -n 65536; {start}")]);
@@ -350,14 +357,16 @@ fn amount<'a>(resources: &'a Value, name: &str) -> Option<&'a Value> {
 }
 
 /// Ray keeps its objects in /dev/shm, where a container has 64 MiB: its operator makes that as large as the container's memory.
-fn shared_memory(template: &mut Value) {
+fn add_shared_memory(template: &mut Value) {
     const PATH: &str = "/dev/shm";
     let mounted = |container: &Value| {
         let mut mounts = items(&container["volumeMounts"]).iter();
         mounts.any(|mount| mount["mountPath"] == PATH)
     };
     let container = template.pointer_mut("/spec/containers/0");
-    let Some(container) = container.filter(|it| it.is_object() && !mounted(it)) else {
+    let Some(container) =
+        container.filter(|container| container.is_object() && !mounted(container))
+    else {
         return;
     };
     let mut volume = json!({"name": "shared-mem", "emptyDir": {"medium": "Memory"}});
@@ -365,36 +374,36 @@ fn shared_memory(template: &mut Value) {
         volume["emptyDir"]["sizeLimit"] = limit.clone();
     }
     let mount = json!([{"name": volume["name"], "mountPath": PATH}]);
-    add(container, "volumeMounts", &mount);
-    add(&mut template["spec"], "volumes", &json!([volume]));
+    merge_field(container, "volumeMounts", &mount);
+    merge_field(&mut template["spec"], "volumes", &json!([volume]));
 }
 
 /// Makes one fleet of them, with a group for each.
-pub fn made(objects: &[Object], name: &str) -> Result<Made, Bad> {
+pub fn generate(objects: &[Object], name: &str) -> Result<Generated, ImportError> {
     let Some(first) = objects.first() else {
-        return Err(Bad(format!("{name}: there is nothing in it")));
+        return Err(ImportError(format!("{name}: there is nothing in it")));
     };
     let mut doc = Document::default();
-    let from = |object: &Object| format!("{} {}", object.kind, object.name);
-    doc.set(&path("fleet"), fleet_name(&first.name), &from(first));
+    let describe = |object: &Object| format!("{} {}", object.kind, object.name);
+    doc.set(&path("fleet"), fleet_name(&first.name), &describe(first));
     doc.set(&path("cluster"), "kube", "");
     let namespace = first.namespace.as_deref();
-    doc.put(&path("namespace"), namespace, "metadata.namespace");
-    let why = "nothing registers; connect an engine, and leave this out";
-    doc.set(&path("config.engine"), "none", why);
-    let (mut left, mut taken) = (Vec::new(), Vec::new());
+    doc.set_if_some(&path("namespace"), namespace, "metadata.namespace");
+    let reason = "nothing registers; connect an engine, and leave this out";
+    doc.set(&path("config.engine"), "none", reason);
+    let (mut unsupported, mut taken) = (Vec::new(), Vec::new());
     for object in objects {
-        let of = from(object);
+        let origin = describe(object);
         if object.namespace != first.namespace {
-            let first = from(first);
-            return Err(Bad(format!(
-                "{name}: {first} and {of} are in two namespaces, and a fleet is in one; import them from files of their own"
+            let first = describe(first);
+            return Err(ImportError(format!(
+                "{name}: {first} and {origin} are in two namespaces, and a fleet is in one; import them from files of their own"
             )));
         }
         if object.groups.is_empty() {
-            return Err(Bad(format!("{name}: {of} has no workers")));
+            return Err(ImportError(format!("{name}: {origin} has no workers")));
         }
-        left.extend(object.left.iter().cloned());
+        unsupported.extend(object.unsupported.iter().cloned());
         for group in &object.groups {
             let mut key = match objects.len() {
                 1 => group.name.clone(),
@@ -403,18 +412,22 @@ pub fn made(objects: &[Object], name: &str) -> Result<Made, Bad> {
             while taken.contains(&key) {
                 key.push_str("-2");
             }
-            let at = path("groups").then(&*key);
+            let group_path = path("groups").then(&*key);
             taken.push(key);
-            doc.set(&at.then("target"), group.target, "");
-            doc.put(&at.then("maximum"), group.maximum, "maxReplicas");
-            doc.set(&at.then("template"), group.template.clone(), &of);
+            doc.set(&group_path.then("target"), group.target, "");
+            doc.set_if_some(&group_path.then("maximum"), group.maximum, "maxReplicas");
+            doc.set(
+                &group_path.then("template"),
+                group.template.clone(),
+                &origin,
+            );
         }
     }
     let mut text = format!(
         "# Made by `evenkeel import` from {}. Scale down what made such pods until now, or both will run.\n",
         one_line(name)
     );
-    text.push_str(&doc.yaml());
-    comments(&mut text, "Not carried over:", &left);
-    Made::new(text, name, left)
+    text.push_str(&doc.to_yaml());
+    append_comments(&mut text, "Not carried over:", &unsupported);
+    Generated::new(text, name, unsupported)
 }

@@ -1,11 +1,11 @@
 //! A SparkApplication of the Spark operator: its fields are settings of Spark, and parts of the executors' pod.
 
-use super::{Application, emr::text, entries, items, pods::template_of};
-use crate::spark::document::map;
+use super::{Application, emr::to_setting_value, entries, items, pods::extract_template};
+use crate::spark::document::ensure_map;
 use serde_json::{Value, json};
 
 /// Fields that are one setting each. The operator sets these first, and `sparkConf` goes over them.
-const FIRST: &str = "
+const BASE_FIELDS: &str = "
 /imagePullPolicy spark.kubernetes.container.image.pullPolicy
 /imagePullSecrets spark.kubernetes.container.image.pullSecrets
 /memoryOverheadFactor spark.kubernetes.memoryOverheadFactor
@@ -13,7 +13,7 @@ const FIRST: &str = "
 ";
 
 /// Fields that go over `sparkConf`; the last wins.
-const FIELDS: &str = "
+const OVERRIDE_FIELDS: &str = "
 /image spark.kubernetes.executor.container.image
 /driver/serviceAccount spark.kubernetes.authenticate.driver.serviceAccountName
 /executor/instances spark.executor.instances
@@ -45,23 +45,23 @@ const MAPS: &str = "
 ";
 
 /// Fields of an executor that a pod has too, by the same name; there `podSecurityContext` has another.
-const OF_PODS: &str = "affinity tolerations hostNetwork dnsConfig terminationGracePeriodSeconds hostAliases \
+const POD_FIELDS: &str = "affinity tolerations hostNetwork dnsConfig terminationGracePeriodSeconds hostAliases \
     shareProcessNamespace runtimeClassName priorityClassName schedulerName";
 
 /// Fields of an executor that its container has too.
-const OF_CONTAINERS: &str = "env envFrom volumeMounts securityContext lifecycle ports";
+const CONTAINER_FIELDS: &str = "env envFrom volumeMounts securityContext lifecycle ports";
 
 /// Other fields of an executor that are made use of.
-const OTHERS: &str = "template sidecars initContainers secrets configMaps envSecretKeyRefs gpu nodeSelector \
+const OTHER_EXECUTOR_FIELDS: &str = "template sidecars initContainers secrets configMaps envSecretKeyRefs gpu nodeSelector \
     podSecurityContext";
 
 /// Fields of an application that say nothing of executors.
-const DRIVERS: &str = "server type sparkVersion mode proxyUser mainClass mainApplicationFile arguments hadoopConf \
+const DRIVER_FIELDS: &str = "server type sparkVersion mode proxyUser mainClass mainApplicationFile arguments hadoopConf \
     driver deps restartPolicy failureRetries retryInterval pythonVersion timeToLiveSeconds \
     sparkUIOptions driverIngressOptions suspend";
 
 /// Fields of an application that are made use of, beside those above.
-const USED: &str = "image imagePullPolicy imagePullSecrets sparkConf volumes executor nodeSelector \
+const USED_FIELDS: &str = "image imagePullPolicy imagePullSecrets sparkConf volumes executor nodeSelector \
     memoryOverheadFactor dynamicAllocation sparkConfigMap hadoopConfigMap";
 
 /// The rows of such a text: a field, and the setting that it is.
@@ -71,22 +71,22 @@ fn rows(text: &str) -> impl Iterator<Item = (&str, &str)> {
 }
 
 /// Whether that word is in the list.
-fn among(list: &str, word: &str) -> bool {
-    list.split(' ').any(|it| it == word)
+fn list_contains(list: &str, word: &str) -> bool {
+    list.split(' ').any(|item| item == word)
 }
 
 /// The container of the executor, as the operator and Spark name it.
-const MAIN: &str = "spark-kubernetes-executor";
+const MAIN_CONTAINER: &str = "spark-kubernetes-executor";
 
 /// What that document says of its application; None where it is of another kind.
-pub fn of(document: &Value, name: &str) -> Option<Application> {
+pub fn parse(document: &Value, name: &str) -> Option<Application> {
     let spec = match document["kind"].as_str()? {
         "SparkApplication" | "SparkConnect" => &document["spec"],
         "ScheduledSparkApplication" => &document["spec"]["template"],
         _ => return None,
     };
     let mut application = Application::default();
-    let mut set = |key: &str, value: &Value| application.set(key, &text(value), name);
+    let mut set = |key: &str, value: &Value| application.set(key, &to_setting_value(value), name);
     if document["kind"] != "SparkConnect" && spec["dynamicAllocation"]["enabled"] != true {
         // The operator's default, and not Spark's.
         set("spark.executor.instances", &1.into());
@@ -109,33 +109,42 @@ pub fn of(document: &Value, name: &str) -> Option<Application> {
             set(&format!("spark.kubernetes.executor.label.{key}"), value);
         }
     }
-    let given = |(place, key)| Some((key, spec.pointer(place).filter(|it| !it.is_null())?));
-    for (key, value) in rows(FIRST).filter_map(given) {
+    let lookup =
+        |(pointer, key)| Some((key, spec.pointer(pointer).filter(|value| !value.is_null())?));
+    for (key, value) in rows(BASE_FIELDS).filter_map(lookup) {
         set(key, value);
     }
-    for (place, prefix) in rows(MAPS) {
-        for (key, value) in spec.pointer(place).into_iter().flat_map(entries) {
+    for (pointer, prefix) in rows(MAPS) {
+        for (key, value) in spec.pointer(pointer).into_iter().flat_map(entries) {
             set(&format!("{prefix}{key}"), value);
         }
     }
-    for (key, value) in rows(FIELDS).filter_map(given) {
+    for (key, value) in rows(OVERRIDE_FIELDS).filter_map(lookup) {
         set(key, value);
     }
-    secrets(&spec["executor"], &mut set);
-    let plain = json!({"spec": {"containers": [{"name": MAIN}]}});
-    application.template = Some(template(spec)).filter(|template| *template != plain);
-    name_rest(spec, &mut application);
+    import_secrets(&spec["executor"], &mut set);
+    let empty_template = json!({"spec": {"containers": [{"name": MAIN_CONTAINER}]}});
+    application.template =
+        Some(build_template(spec)).filter(|template| *template != empty_template);
+    report_unused_fields(spec, &mut application);
     Some(application)
 }
 
-fn secrets(executor: &Value, set: &mut impl FnMut(&str, &Value)) {
+fn import_secrets(executor: &Value, set: &mut impl FnMut(&str, &Value)) {
     for (variable, reference) in entries(&executor["envSecretKeyRefs"]) {
-        let place = format!("{}:{}", text(&reference["name"]), text(&reference["key"]));
+        let secret_ref = format!(
+            "{}:{}",
+            to_setting_value(&reference["name"]),
+            to_setting_value(&reference["key"])
+        );
         let key = format!("spark.kubernetes.executor.secretKeyRef.{variable}");
-        set(&key, &place.into());
+        set(&key, &secret_ref.into());
     }
     for secret in items(&executor["secrets"]) {
-        let (name, path) = (text(&secret["name"]), text(&secret["path"]));
+        let (name, path) = (
+            to_setting_value(&secret["name"]),
+            to_setting_value(&secret["path"]),
+        );
         let key = format!("spark.kubernetes.executor.secrets.{name}");
         set(&key, &path.as_str().into());
         let (variable, file) = match secret["secretType"].as_str() {
@@ -149,45 +158,53 @@ fn secrets(executor: &Value, set: &mut impl FnMut(&str, &Value)) {
 }
 
 /// The executors' pod, as far as Spark has no settings for it.
-fn template(spec: &Value) -> Value {
+fn build_template(spec: &Value) -> Value {
     let executor = &spec["executor"];
-    let mut template = template_of(&executor["template"]);
+    let mut template = extract_template(&executor["template"]);
     let pod = &mut template["spec"];
-    let same = OF_PODS.split(' ').map(|key| (key, key));
-    for (theirs, ours) in same.chain([("podSecurityContext", "securityContext")]) {
-        if !executor[theirs].is_null() {
-            pod[ours] = executor[theirs].clone();
+    let same = POD_FIELDS.split(' ').map(|key| (key, key));
+    for (field, pod_field) in same.chain([("podSecurityContext", "securityContext")]) {
+        if !executor[field].is_null() {
+            pod[pod_field] = executor[field].clone();
         }
     }
     if executor["hostNetwork"] == true && pod["dnsPolicy"].is_null() {
         pod["dnsPolicy"] = "ClusterFirstWithHostNet".into();
     }
     let mut containers = items(&pod["containers"]).to_vec();
-    let main = containers.iter().position(|it| it["name"] == MAIN);
+    let main = containers
+        .iter()
+        .position(|container| container["name"] == MAIN_CONTAINER);
     if containers.is_empty() {
-        containers.push(json!({"name": MAIN}));
+        containers.push(json!({"name": MAIN_CONTAINER}));
     }
     let container = &mut containers[main.unwrap_or(0)];
     if !container.is_object() {
-        *container = json!({"name": MAIN});
+        *container = json!({"name": MAIN_CONTAINER});
     }
-    for key in OF_CONTAINERS.split(' ') {
-        add(container, key, &executor[key]);
+    for key in CONTAINER_FIELDS.split(' ') {
+        merge_field(container, key, &executor[key]);
     }
     let gpu = &executor["gpu"];
     if let (Some(name), false) = (gpu["name"].as_str(), gpu["quantity"].is_null()) {
-        let limits = map(&mut container["resources"]).entry("limits");
-        map(limits.or_insert(Value::Null)).insert(name.to_owned(), gpu["quantity"].clone());
+        let limits = ensure_map(&mut container["resources"]).entry("limits");
+        ensure_map(limits.or_insert(Value::Null)).insert(name.to_owned(), gpu["quantity"].clone());
     }
     let mut mounted = |kind: &str, name: &str, path: &str| {
         let volume = format!("{name}-{kind}");
         let mount = json!([{"name": volume, "mountPath": path}]);
-        add(container, "volumeMounts", &mount);
+        merge_field(container, "volumeMounts", &mount);
         json!({"name": volume, "configMap": {"name": name}})
     };
     let maps = items(&executor["configMaps"]).iter();
     let mut volumes: Vec<Value> = maps
-        .map(|map| mounted("volume", &text(&map["name"]), &text(&map["path"])))
+        .map(|map| {
+            mounted(
+                "volume",
+                &to_setting_value(&map["name"]),
+                &to_setting_value(&map["path"]),
+            )
+        })
         .collect();
     let mut variables = Vec::new();
     for (field, variable, path) in [
@@ -199,21 +216,21 @@ fn template(spec: &Value) -> Value {
             variables.push(json!({"name": variable, "value": path}));
         }
     }
-    add(container, "env", &variables.into());
+    merge_field(container, "env", &variables.into());
     pod["containers"] = containers.into();
-    add(pod, "containers", &executor["sidecars"]);
-    add(pod, "initContainers", &executor["initContainers"]);
+    merge_field(pod, "containers", &executor["sidecars"]);
+    merge_field(pod, "initContainers", &executor["initContainers"]);
     // The application's volumes are the driver's, too.
     let text = pod.to_string();
     let used = |volume: &&Value| text.contains(&format!("\"name\":{}", volume["name"]));
-    let own = items(&spec["volumes"]).iter().filter(used);
-    volumes.extend(own.cloned());
-    add(pod, "volumes", &volumes.into());
+    let used_volumes = items(&spec["volumes"]).iter().filter(used);
+    volumes.extend(used_volumes.cloned());
+    merge_field(pod, "volumes", &volumes.into());
     template
 }
 
 /// Adds to a list; sets what is none.
-pub fn add(to: &mut Value, key: &str, value: &Value) {
+pub fn merge_field(to: &mut Value, key: &str, value: &Value) {
     match value {
         Value::Null => {}
         Value::Array(more) if more.is_empty() => {}
@@ -223,37 +240,39 @@ pub fn add(to: &mut Value, key: &str, value: &Value) {
 }
 
 /// Names the fields that nothing was made of.
-fn name_rest(spec: &Value, application: &mut Application) {
+fn report_unused_fields(spec: &Value, application: &mut Application) {
     for (key, value) in entries(spec) {
-        if among(USED, key) || value.is_null() {
+        if list_contains(USED_FIELDS, key) || value.is_null() {
             continue;
         }
-        let place = format!("spec.{key}");
-        if among(DRIVERS, key) || key == "monitoring" && value["exposeExecutorMetrics"] != true {
-            application.pass_over(&place, "it says nothing of executors");
+        let field_path = format!("spec.{key}");
+        if list_contains(DRIVER_FIELDS, key)
+            || key == "monitoring" && value["exposeExecutorMetrics"] != true
+        {
+            application.mark_unneeded(&field_path, "it says nothing of executors");
         } else {
-            let why = match key.as_str() {
+            let reason = match key.as_str() {
                 "monitoring" => "add the Java agent and its port to the pod template",
                 "batchScheduler" | "batchSchedulerOptions" => {
                     "make the scheduler's own object, as a PodGroup, and name it in the pod template"
                 }
                 _ => "there is no such field in an application of the operator that is known here",
             };
-            application.leave(&place, why);
+            application.mark_unsupported(&field_path, reason);
         }
     }
-    let known = |key: &str| {
-        let place = format!("/executor/{key}");
-        let mut settings = rows(FIELDS).chain(rows(MAPS));
-        settings.any(|(field, _)| field == place)
-            || among(OF_PODS, key)
-            || among(OF_CONTAINERS, key)
-            || among(OTHERS, key)
+    let is_known = |key: &str| {
+        let pointer = format!("/executor/{key}");
+        let mut settings = rows(OVERRIDE_FIELDS).chain(rows(MAPS));
+        settings.any(|(field, _)| field == pointer)
+            || list_contains(POD_FIELDS, key)
+            || list_contains(CONTAINER_FIELDS, key)
+            || list_contains(OTHER_EXECUTOR_FIELDS, key)
     };
     for (key, _) in entries(&spec["executor"]) {
-        if !known(key) {
-            let why = "there is no such field of an executor; is it misspelt?";
-            application.leave(&format!("spec.executor.{key}"), why);
+        if !is_known(key) {
+            let reason = "there is no such field of an executor; is it misspelt?";
+            application.mark_unsupported(&format!("spec.executor.{key}"), reason);
         }
     }
 }

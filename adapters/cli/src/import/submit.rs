@@ -1,7 +1,7 @@
 //! The options of `spark-submit`: in a script, or as one text in the JSON of other tools.
 
 use super::Application;
-use crate::spark::{Bad, Setting, is_carried, units};
+use crate::spark::{ImportError, Setting, is_carried, units};
 
 /// Options that are settings by another name.
 const OPTIONS: [(&str, &str); 13] = [
@@ -33,15 +33,15 @@ const SWITCHES: [&str; 8] = [
 ];
 
 /// Stands for the $ of a variable: only the script knows what is there.
-const OPEN: char = '\u{e000}';
+const EXPANSION_MARK: char = '\u{e000}';
 
 /// The application that a script starts.
-pub fn of_script(text: &str, name: &str) -> Result<Application, Bad> {
+pub fn parse_script(text: &str, name: &str) -> Result<Application, ImportError> {
     // The line goes on; on Windows, after a ^.
     let text = text.replace("\\\n", " ").replace("^\n", " ");
-    let commands: Vec<_> = text.lines().filter_map(command).collect();
-    let what = match &commands[..] {
-        [words] => return known(words, name),
+    let commands: Vec<_> = text.lines().filter_map(submit_arguments).collect();
+    let message = match &commands[..] {
+        [words] => return build_application(words, name),
         [] => {
             "no line of this starts an application by spark-submit; write it where a variable stands for it"
         }
@@ -49,68 +49,72 @@ pub fn of_script(text: &str, name: &str) -> Result<Application, Bad> {
             "this starts several applications, and each is a fleet; import them from files of their own"
         }
     };
-    Err(Bad(format!("{name}: {what}")))
+    Err(ImportError(format!("{name}: {message}")))
 }
 
 /// The application that those options describe, without what only the script knows.
-fn known(words: &[String], name: &str) -> Result<Application, Bad> {
+fn build_application(words: &[String], name: &str) -> Result<Application, ImportError> {
     let mut application = Application::default();
-    options(words, name, &mut application);
+    apply_options(words, name, &mut application);
     let settings = std::mem::take(&mut application.settings);
-    for (nth, setting) in settings.iter().enumerate() {
+    for (index, setting) in settings.iter().enumerate() {
         // The last one holds.
-        if settings[nth + 1..].iter().any(|it| it.key == setting.key) {
+        if settings[index + 1..]
+            .iter()
+            .any(|later| later.key == setting.key)
+        {
             continue;
         }
-        if !setting.value.contains(OPEN) {
+        if !setting.value.contains(EXPANSION_MARK) {
             application.settings.push(setting.clone());
         } else if is_carried(&setting.key) && !setting.key.starts_with("spark.driver.") {
-            return Err(Bad(format!(
+            return Err(ImportError(format!(
                 "{name}: {}: its value has a variable that only the script knows; write the value there, or into a copy",
                 setting.key
             )));
         } else {
-            let why = "only the script knows its value, and executors do without";
-            application.pass_over(&setting.key, why);
+            let reason = "only the script knows its value, and executors do without";
+            application.mark_unneeded(&setting.key, reason);
         }
     }
     Ok(application)
 }
 
 /// What follows `spark-submit` in a line that starts an application by it.
-fn command(line: &str) -> Option<Vec<String>> {
-    let mut words = units::marked_words(line, OPEN);
+fn submit_arguments(line: &str) -> Option<Vec<String>> {
+    let mut words = units::marked_words(line, EXPANSION_MARK);
     let first = words.first()?;
     if first.starts_with('#') || ["echo", "printf"].contains(&first.as_str()) {
         return None;
     }
-    let submits = |word: &String| {
+    let is_submit = |word: &String| {
         let word = word.trim_end_matches(".cmd");
         word.ends_with("spark-submit") && !word.contains(char::is_whitespace)
     };
-    let mut given: Vec<String> = Vec::new();
-    for word in words.split_off(words.iter().position(submits)? + 1) {
+    let mut arguments: Vec<String> = Vec::new();
+    for word in words.split_off(words.iter().position(is_submit)? + 1) {
         // $(what another command says) is one word.
-        let open = |last: &&mut String| {
+        let is_unclosed = |last: &&mut String| {
             last.contains("\u{e000}(") && last.matches('(').count() > last.matches(')').count()
         };
-        match given.last_mut().filter(open) {
+        match arguments.last_mut().filter(is_unclosed) {
             Some(last) => last.extend([" ", &word]),
-            None => given.push(word),
+            None => arguments.push(word),
         }
     }
-    let starts = |word: &String| word.starts_with(['-', OPEN]) || word.contains('.');
-    given.iter().any(starts).then_some(given)
+    let is_option_or_file =
+        |word: &String| word.starts_with(['-', EXPANSION_MARK]) || word.contains('.');
+    arguments.iter().any(is_option_or_file).then_some(arguments)
 }
 
 /// Adds what those options say, up to the application's own file.
-pub fn options(words: &[String], place: &str, application: &mut Application) {
+pub fn apply_options(words: &[String], origin: &str, application: &mut Application) {
     let mut words = words.iter();
     let (mut unknown, mut file) = (Vec::new(), None);
     // Spark takes these over --conf, in whatever order they stand.
-    let mut own = Vec::new();
+    let mut named_options = Vec::new();
     while let Some(word) = words.next() {
-        if word.starts_with(OPEN) && !word.contains(['/', '.']) {
+        if word.starts_with(EXPANSION_MARK) && !word.contains(['/', '.']) {
             unknown.push(word.clone());
             continue;
         }
@@ -128,40 +132,40 @@ pub fn options(words: &[String], place: &str, application: &mut Application) {
         };
         let known = OPTIONS.iter().find(|(name, _)| *name == option);
         match (known, option) {
-            (Some((_, key)), _) => own.push(Setting::new(key, &value, place)),
+            (Some((_, key)), _) => named_options.push(Setting::new(key, &value, origin)),
             (None, "--conf" | "-c") => match value.split_once('=').unwrap_or((&value, "")) {
-                (key, _) if key.contains(OPEN) => unknown.insert(0, key.to_owned()),
-                (key, value) => application.set(key, value, place),
+                (key, _) if key.contains(EXPANSION_MARK) => unknown.insert(0, key.to_owned()),
+                (key, value) => application.set(key, value, origin),
             },
             (None, "--properties-file") => {
-                let file = value.replace(OPEN, "$");
-                let why = "too, and add what is in this file with --set";
-                application.leave(option, &format!("import {file} {why}"));
+                let file = value.replace(EXPANSION_MARK, "$");
+                let reason = "too, and add what is in this file with --set";
+                application.mark_unsupported(option, &format!("import {file} {reason}"));
             }
-            _ => application.pass_over(option, "the driver's own"),
+            _ => application.mark_unneeded(option, "the driver's own"),
         }
     }
-    application.settings.extend(own);
+    application.settings.extend(named_options);
     match file {
-        Some(file) => language(file, place, application),
+        Some(file) => apply_language(file, origin, application),
         // Then the last of them is the application's file.
         None => drop(unknown.pop()),
     }
     for word in unknown {
-        let why = "only the script knows what this is; if it has options for executors, add them with --set";
-        application.leave(&word.replace(OPEN, "$"), why);
+        let reason = "only the script knows what this is; if it has options for executors, add them with --set";
+        application.mark_unsupported(&word.replace(EXPANSION_MARK, "$"), reason);
     }
 }
 
 /// Adds the language of an application, by its file: beside the JVM's memory, some need more.
-pub fn language(file: &str, place: &str, application: &mut Application) {
-    let end = file.rsplit_once('.').map_or("", |(_, end)| end);
-    let language = match end.trim_end_matches([')', ';']) {
+pub fn apply_language(file: &str, origin: &str, application: &mut Application) {
+    let extension = file.rsplit_once('.').map_or("", |(_, extension)| extension);
+    let language = match extension.trim_end_matches([')', ';']) {
         "py" => "python",
         "R" | "r" => "r",
         _ => return,
     };
-    let language = Setting::new("spark.kubernetes.resource.type", language, place);
+    let language = Setting::new("spark.kubernetes.resource.type", language, origin);
     application.settings.insert(0, language);
 }
 
@@ -170,13 +174,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn options_are_settings() {
+    fn options_become_settings() {
         let text = "#!/bin/sh\nexport A=1\n$SPARK_HOME/bin/spark-submit --name nightly --executor-memory=4g \\\n  --conf \"spark.executorEnv.GREETING=good morning\" --conf spark.executor.memory=$MEMORY -v --load-spark-defaults --class Main \\\n  app.py --executor-memory 9g\n";
-        let application = of_script(text, "f").unwrap_or_else(|Bad(what)| panic!("{what}"));
+        let application =
+            parse_script(text, "f").unwrap_or_else(|ImportError(message)| panic!("{message}"));
         let settings: Vec<_> = application
             .settings
             .iter()
-            .map(|it| (it.key.as_str(), it.value.as_str()))
+            .map(|setting| (setting.key.as_str(), setting.value.as_str()))
             .collect();
         assert_eq!(
             settings,
@@ -187,28 +192,32 @@ mod tests {
                 ("spark.executor.memory", "4g"),
             ]
         );
-        assert_eq!(application.needless.len(), 1);
+        assert_eq!(application.unneeded.len(), 1);
     }
 
-    fn of(text: &str) -> Result<Application, String> {
-        of_script(text, "f").map_err(|Bad(what)| what)
+    fn parse(text: &str) -> Result<Application, String> {
+        parse_script(text, "f").map_err(|ImportError(message)| message)
     }
 
     #[test]
-    fn what_only_the_script_knows_is_named_and_never_shown() {
-        let application = |text: &str| of(text).unwrap_or_else(|what| panic!("{what}"));
-        let said = of("spark-submit --conf \"spark.executorEnv.TOKEN=s3cret$X\" app.jar\n");
-        let said = said.expect_err("it is not known");
+    fn shell_variables_are_reported_without_leaking_values() {
+        let application = |text: &str| parse(text).unwrap_or_else(|message| panic!("{message}"));
+        let error = parse("spark-submit --conf \"spark.executorEnv.TOKEN=s3cret$X\" app.jar\n");
+        let error = error.expect_err("it is not known");
         assert!(
-            said.contains("a variable that only the script knows") && !said.contains("s3cret"),
-            "{said}"
+            error.contains("a variable that only the script knows") && !error.contains("s3cret"),
+            "{error}"
         );
         let kept = application(
             "spark-submit --conf 'spark.executorEnv.A=b$c' --conf spark.hadoop.fs.s3a.secret.key=$KEY app.R\n",
         );
-        let settings: Vec<_> = kept.settings.iter().map(|it| it.value.as_str()).collect();
+        let settings: Vec<_> = kept
+            .settings
+            .iter()
+            .map(|setting| setting.value.as_str())
+            .collect();
         assert_eq!(settings, ["r", "b$c"]);
-        for (line, left) in [
+        for (line, unsupported) in [
             (
                 "spark-submit $OPTS --executor-memory 8g app.py",
                 &["$OPTS"][..],
@@ -238,13 +247,24 @@ mod tests {
             let memory = found
                 .settings
                 .iter()
-                .find(|it| it.key == "spark.executor.memory");
-            assert_eq!(memory.map(|it| it.value.as_str()), Some("8g"), "{line}");
-            let names: Vec<_> = found.left.iter().map(|(name, _)| name.as_str()).collect();
-            assert_eq!(names, left, "{line}");
+                .find(|setting| setting.key == "spark.executor.memory");
+            assert_eq!(
+                memory.map(|setting| setting.value.as_str()),
+                Some("8g"),
+                "{line}"
+            );
+            let names: Vec<_> = found
+                .unsupported
+                .iter()
+                .map(|(name, _)| name.as_str())
+                .collect();
+            assert_eq!(names, unsupported, "{line}");
         }
         let hidden =
-            of("SUBMIT=$SPARK_HOME/bin/spark-submit\n$SUBMIT --executor-memory 8g app.jar\n");
-        assert!(hidden.is_err_and(|what| what.contains("write it where a variable stands for it")));
+            parse("SUBMIT=$SPARK_HOME/bin/spark-submit\n$SUBMIT --executor-memory 8g app.jar\n");
+        assert!(
+            hidden
+                .is_err_and(|message| message.contains("write it where a variable stands for it"))
+        );
     }
 }

@@ -1,12 +1,12 @@
 //! What can be said to a fleet that runs: first which fleet, then what.
 
-use crate::{args::path, complete};
+use crate::{args::path_parser, complete};
 use clap::{Args, ValueEnum};
 use clap_complete::engine::ArgValueCandidates;
 use evenkeel::core::input::Shutdown;
 use std::path::PathBuf;
 
-pub const STATUS: &str = "\
+pub const STATUS_HELP: &str = "\
 Examples:
   evenkeel status                               the only fleet that runs here
   evenkeel status demo --executors              with all its executors
@@ -16,7 +16,7 @@ Examples:
 ";
 
 pub const SCALE_USAGE: &str = "evenkeel scale [OPTIONS] [FLEET] GROUP=N...";
-pub const SCALE: &str = "\
+pub const SCALE_HELP: &str = "\
 Examples:
   evenkeel scale small=5                        in the only fleet that runs here
   evenkeel scale demo small=5 large=0
@@ -27,7 +27,7 @@ This lasts until the run ends: the next one begins with the targets of its file.
 ";
 
 pub const ROLL_USAGE: &str = "evenkeel roll [OPTIONS] [FLEET] GROUP";
-pub const ROLL: &str = "\
+pub const ROLL_HELP: &str = "\
 Examples:
   evenkeel roll small                           in the only fleet that runs here
   evenkeel roll demo small
@@ -35,7 +35,7 @@ Examples:
 ";
 
 pub const KILL_USAGE: &str = "evenkeel kill [OPTIONS] [FLEET] EXECUTOR...";
-pub const KILL: &str = "\
+pub const KILL_HELP: &str = "\
 Examples:
   evenkeel kill 1-3                             in the only fleet that runs here
   evenkeel kill demo 1-3 1-4
@@ -46,7 +46,7 @@ They have the grace period of their pods to end in. The group keeps its target: 
 ";
 
 pub const LOGS_USAGE: &str = "evenkeel logs [OPTIONS] [FLEET] EXECUTOR";
-pub const LOGS: &str = "\
+pub const LOGS_HELP: &str = "\
 Examples:
   evenkeel logs 1-3                             of the only fleet that runs here
   evenkeel logs demo 1-3 -f --tail 20           its last 20 lines, and what it writes from then on
@@ -56,7 +56,7 @@ Examples:
 
 ";
 
-pub const SUSPEND: &str = "\
+pub const SUSPEND_HELP: &str = "\
 Examples:
   evenkeel suspend                              the only fleet that runs here
   evenkeel suspend demo
@@ -64,7 +64,7 @@ Examples:
 
 ";
 
-pub const RESUME: &str = "\
+pub const RESUME_HELP: &str = "\
 Examples:
   evenkeel resume                               the only fleet that runs here
   evenkeel resume demo
@@ -73,7 +73,7 @@ After too many failures a fleet is halted and creates nothing more: mend what fa
 
 ";
 
-pub const STOP: &str = "\
+pub const STOP_HELP: &str = "\
 Examples:
   evenkeel stop                                 the only fleet that runs here, as its file says
   evenkeel stop demo --executors leave          its executors run on, and the next run adopts them
@@ -83,12 +83,12 @@ Examples:
 
 /// Which fleet.
 #[derive(Clone, Debug, Args)]
-pub struct Whom {
+pub struct FleetSelector {
     /// The fleet's name where it runs on this machine, else the URL of its control API [default: the only fleet that runs here]
     #[arg(add = ArgValueCandidates::new(complete::fleets))]
     pub fleet: Option<String>,
     /// The file with the API's bearer token
-    #[arg(long, value_name = "FILE", value_parser = path())]
+    #[arg(long, value_name = "FILE", value_parser = path_parser())]
     pub token_file: Option<PathBuf>,
 }
 
@@ -106,7 +106,7 @@ pub enum Format {
 pub struct StatusArgs {
     /// Which fleet.
     #[command(flatten)]
-    pub whom: Whom,
+    pub whom: FleetSelector,
     /// Show each executor, too
     #[arg(short, long)]
     pub executors: bool,
@@ -120,9 +120,9 @@ pub struct StatusArgs {
 pub struct ScaleArgs {
     /// Which fleet.
     #[command(flatten)]
-    pub whom: Whom,
+    pub whom: FleetSelector,
     /// A group, and how many executors it is to have
-    #[arg(value_name = "GROUP=N", add = ArgValueCandidates::new(complete::parts))]
+    #[arg(value_name = "GROUP=N", add = ArgValueCandidates::new(complete::groups_or_executors))]
     pub groups: Vec<String>,
 }
 
@@ -131,9 +131,9 @@ pub struct ScaleArgs {
 pub struct RollArgs {
     /// Which fleet.
     #[command(flatten)]
-    pub whom: Whom,
+    pub whom: FleetSelector,
     /// The group
-    #[arg(add = ArgValueCandidates::new(complete::parts))]
+    #[arg(add = ArgValueCandidates::new(complete::groups_or_executors))]
     pub group: Option<String>,
 }
 
@@ -142,9 +142,9 @@ pub struct RollArgs {
 pub struct KillArgs {
     /// Which fleet.
     #[command(flatten)]
-    pub whom: Whom,
+    pub whom: FleetSelector,
     /// The executors' ids, as 1-3
-    #[arg(value_name = "EXECUTOR", add = ArgValueCandidates::new(complete::parts))]
+    #[arg(value_name = "EXECUTOR", add = ArgValueCandidates::new(complete::groups_or_executors))]
     pub executors: Vec<String>,
 }
 
@@ -153,9 +153,9 @@ pub struct KillArgs {
 pub struct LogsArgs {
     /// Which fleet.
     #[command(flatten)]
-    pub whom: Whom,
+    pub whom: FleetSelector,
     /// The executor's id, as 1-3
-    #[arg(add = ArgValueCandidates::new(complete::parts))]
+    #[arg(add = ArgValueCandidates::new(complete::groups_or_executors))]
     pub executor: Option<String>,
     /// Go on with what it writes from now on, until it ends
     #[arg(short, long)]
@@ -170,10 +170,10 @@ pub struct LogsArgs {
 pub struct StopArgs {
     /// Which fleet.
     #[command(flatten)]
-    pub whom: Whom,
+    pub whom: FleetSelector,
     /// What becomes of its executors [default: what `shutdown` says in its file]
     #[arg(long, value_enum, value_name = "HOW")]
-    pub executors: Option<How>,
+    pub executors: Option<ShutdownPolicy>,
     /// Do not wait until the fleet has ended
     #[arg(long)]
     pub no_wait: bool,
@@ -184,7 +184,7 @@ pub struct StopArgs {
 
 /// What becomes of executors.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum How {
+pub enum ShutdownPolicy {
     /// They are deleted
     Delete,
     /// They are drained, then deleted
@@ -193,12 +193,12 @@ pub enum How {
     Leave,
 }
 
-impl From<How> for Shutdown {
-    fn from(how: How) -> Self {
-        match how {
-            How::Delete => Self::Delete,
-            How::Drain => Self::Drain,
-            How::Leave => Self::Leave,
+impl From<ShutdownPolicy> for Shutdown {
+    fn from(policy: ShutdownPolicy) -> Self {
+        match policy {
+            ShutdownPolicy::Delete => Self::Delete,
+            ShutdownPolicy::Drain => Self::Drain,
+            ShutdownPolicy::Leave => Self::Leave,
         }
     }
 }

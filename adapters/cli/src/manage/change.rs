@@ -1,11 +1,11 @@
 //! `evenkeel scale`, `roll`, `suspend` and `resume`: what is wanted of a fleet is said anew.
 
-use super::args::{RollArgs, ScaleArgs, Whom};
+use super::args::{FleetSelector, RollArgs, ScaleArgs};
 use crate::{
-    client::answers,
-    exit::{Exit, NoRun},
-    say,
-    words::executors,
+    client::responses,
+    exit::{CliError, Exit},
+    messages::executors,
+    print,
 };
 use evenkeel::{
     core::{plan::Unmet, types::ID_PART_MAX},
@@ -21,99 +21,102 @@ pub fn is_target(text: &str) -> bool {
 }
 
 /// Sets targets.
-pub fn scale(args: &ScaleArgs) -> Result<Exit, NoRun> {
-    let mut whom = args.whom.clone();
-    let first = whom.fleet.take_if(|fleet| is_target(fleet));
+pub fn scale(args: &ScaleArgs) -> Result<Exit, CliError> {
+    let mut selector = args.whom.clone();
+    let first = selector.fleet.take_if(|fleet| is_target(fleet));
     let mut targets = BTreeMap::new();
     for text in first.iter().chain(&args.groups) {
-        let (group, target) = target(text)?;
+        let (group, target) = parse_target(text)?;
         targets.insert(group, target);
     }
     if targets.is_empty() {
         return Err("say which group is to have how many executors, as small=5".into());
     }
-    let (api, fleet) = whom.keeper()?;
+    let (api, fleet) = selector.leader()?;
     // Before anything is changed. Before its first status a fleet has none.
-    let lacks = |group: &&String| !fleet.groups.is_empty() && !fleet.groups.contains_key(&***group);
-    if let Some(group) = targets.keys().find(lacks) {
-        return Err(answers::lacks(&fleet, group));
+    let is_unknown_group =
+        |group: &&String| !fleet.groups.is_empty() && !fleet.groups.contains_key(&***group);
+    if let Some(group) = targets.keys().find(is_unknown_group) {
+        return Err(responses::unknown_group(&fleet, group));
     }
     let mut text = String::new();
     for (group, target) in &targets {
-        let (what, wish) = (format!("groups/{group}"), json!({"target": target}));
-        if let Err(refused) = api.tell(Method::PUT, &what, &wish) {
+        let (path, body) = (format!("groups/{group}"), json!({"target": target}));
+        if let Err(error) = api.send_json(Method::PUT, &path, &body) {
             // What was done is done.
-            let _ = say::text(&text);
-            return Err(refused.into());
+            let _ = print::text(&text);
+            return Err(error.into());
         }
-        let before = fleet.groups.get(&**group).map(|it| it.target);
+        let before = fleet.groups.get(&**group).map(|status| status.target);
         let before = before.filter(|before| before != target);
         let before = before.map_or(String::new(), |before| format!(" instead of {before}"));
         let _ = writeln!(text, "{group} is to have {}{before}", executors(*target));
     }
-    Ok(say::text(&text))
+    Ok(print::text(&text))
 }
 
 /// `small=5`.
-fn target(text: &str) -> Result<(String, u64), NoRun> {
-    let read = text.split_once('=').and_then(|(group, target)| {
-        let is_name = |it: char| it.is_ascii_alphanumeric() || "-_.".contains(it);
-        let is_group = !group.is_empty() && group.chars().all(is_name);
+fn parse_target(text: &str) -> Result<(String, u64), CliError> {
+    let parsed = text.split_once('=').and_then(|(group, target)| {
+        let is_name_char = |c: char| c.is_ascii_alphanumeric() || "-_.".contains(c);
+        let is_group = !group.is_empty() && group.chars().all(is_name_char);
         is_group.then_some((group.to_owned(), target.trim().parse().ok()?))
     });
-    match read {
+    match parsed {
         Some((_, target)) if target > u64::from(ID_PART_MAX) => {
             Err(ScaleError::TooLarge(target).to_string().into())
         }
-        Some(read) => Ok(read),
+        Some(parsed) => Ok(parsed),
         None => {
-            let why = "is no group with a whole number of executors; write it as small=5";
-            Err(format!("{text:?} {why}").into())
+            let reason = "is no group with a whole number of executors; write it as small=5";
+            Err(format!("{text:?} {reason}").into())
         }
     }
 }
 
 /// Replaces a group's executors.
-pub fn roll(args: &RollArgs) -> Result<Exit, NoRun> {
-    let (whom, group) = args.whom.and(args.group.as_deref(), "the group")?;
-    let (api, fleet) = whom.keeper()?;
-    let Some(standing) = fleet.groups.get(&*group) else {
-        return Err(answers::lacks(&fleet, &group));
+pub fn roll(args: &RollArgs) -> Result<Exit, CliError> {
+    let (selector, group) = args
+        .whom
+        .split_argument(args.group.as_deref(), "the group")?;
+    let (api, fleet) = selector.leader()?;
+    let Some(status) = fleet.groups.get(&*group) else {
+        return Err(responses::unknown_group(&fleet, &group));
     };
-    api.tell(Method::POST, &format!("groups/{group}/roll"), &Value::Null)?;
-    let many = executors(standing.counting);
-    Ok(say::line(&format!(
-        "{group}: {many} will be replaced, one after another"
+    api.send_json(Method::POST, &format!("groups/{group}/roll"), &Value::Null)?;
+    let count = executors(status.counting);
+    Ok(print::line(&format!(
+        "{group}: {count} will be replaced, one after another"
     )))
 }
 
 /// Lets all executors go.
-pub fn suspend(whom: &Whom) -> Result<Exit, NoRun> {
-    let (api, fleet) = whom.keeper()?;
+pub fn suspend(selector: &FleetSelector) -> Result<Exit, CliError> {
+    let (api, fleet) = selector.leader()?;
     let suspended = json!({"suspended": true});
-    api.tell(Method::PUT, "fleet/suspension", &suspended)?;
-    let counting = fleet.groups.values().map(|it| it.counting).sum();
-    let (name, many) = (&fleet.fleet, executors(counting));
-    Ok(say::line(&format!(
-        "{name} is suspended, and lets {many} go; evenkeel resume brings them back"
+    api.send_json(Method::PUT, "fleet/suspension", &suspended)?;
+    let current = fleet.groups.values().map(|group| group.counting).sum();
+    let (name, count) = (&fleet.fleet, executors(current));
+    Ok(print::line(&format!(
+        "{name} is suspended, and lets {count} go; evenkeel resume brings them back"
     )))
 }
 
 /// Lets a fleet go on.
-pub fn resume(whom: &Whom) -> Result<Exit, NoRun> {
-    let (api, fleet) = whom.keeper()?;
+pub fn resume(selector: &FleetSelector) -> Result<Exit, CliError> {
+    let (api, fleet) = selector.leader()?;
     let name = &fleet.fleet;
     // Whatever the status says, which is a little behind.
     let suspended = json!({"suspended": false});
-    api.tell(Method::PUT, "fleet/suspension", &suspended)?;
-    let is_halted = answers::is(&fleet, Unmet::Halted);
+    api.send_json(Method::PUT, "fleet/suspension", &suspended)?;
+    let is_halted = responses::has_unmet(&fleet, Unmet::Halted);
     // Before the first listing of a new driver, that is all that the status says.
-    let is_unknown = answers::is(&fleet, Unmet::NotSynced);
+    let is_unknown = responses::has_unmet(&fleet, Unmet::NotSynced);
     if is_halted || is_unknown {
-        api.tell(Method::POST, "fleet/resume", &Value::Null)?;
+        api.send_json(Method::POST, "fleet/resume", &Value::Null)?;
     }
-    Ok(say::line(
-        &match (answers::is(&fleet, Unmet::Suspended), is_halted) {
+    Ok(print::line(
+        &match (responses::has_unmet(&fleet, Unmet::Suspended), is_halted) {
             (_, true) => format!("{name} was halted, and creates executors again"),
             (true, false) => format!("{name} was suspended, and gets its executors back"),
             (false, false) if is_unknown => format!("{name} goes on, whatever held it up"),
@@ -127,9 +130,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_target_is_a_group_and_a_number() {
-        assert_eq!(target("a.b_c-1=5").ok(), Some(("a.b_c-1".to_owned(), 5)));
-        for wrong in [
+    fn target_needs_group_and_number() {
+        assert_eq!(
+            parse_target("a.b_c-1=5").ok(),
+            Some(("a.b_c-1".to_owned(), 5))
+        );
+        for invalid in [
             "small",
             "=5",
             "small=",
@@ -138,7 +144,7 @@ mod tests {
             "a/b=1",
             "small=9999999999",
         ] {
-            assert!(target(wrong).is_err(), "{wrong}");
+            assert!(parse_target(invalid).is_err(), "{invalid}");
         }
     }
 }

@@ -1,55 +1,64 @@
 //! `evenkeel kill`: executors are ended, and others take their places.
 
-use super::{args::KillArgs, named};
+use super::{args::KillArgs, parse_executor};
 use crate::{
-    client::answers::{Executor, Executors},
-    exit::{Exit, NoRun},
-    say,
-    words::{self, executors},
+    client::responses::{Executor, Executors},
+    exit::{CliError, Exit},
+    messages::{self, executors},
+    print,
 };
 use http::Method;
 use serde_json::Value;
 
 /// Whether that is an executor, and no fleet: who leaves the fleet out has named one in its place.
 pub fn is_executor(text: &str) -> bool {
-    named(text).is_ok()
+    parse_executor(text).is_ok()
 }
 
 /// Ends them.
-pub fn kill(args: &KillArgs) -> Result<Exit, NoRun> {
-    let mut whom = args.whom.clone();
-    let first = whom.fleet.take_if(|fleet| is_executor(fleet));
-    let all = first.iter().chain(&args.executors);
-    let all: Vec<_> = all.map(|text| named(text)).collect::<Result<_, _>>()?;
-    let Some((of_fleet, _)) = all.first() else {
+pub fn kill(args: &KillArgs) -> Result<Exit, CliError> {
+    let mut selector = args.whom.clone();
+    let first = selector.fleet.take_if(|fleet| is_executor(fleet));
+    let requested = first.iter().chain(&args.executors);
+    let requested: Vec<_> = requested
+        .map(|text| parse_executor(text))
+        .collect::<Result<_, _>>()?;
+    let Some((pod_fleet, _)) = requested.first() else {
         return Err("say which executors are to go, as 1-3".into());
     };
-    whom.fleet = whom.fleet.or_else(|| of_fleet.clone());
-    let (api, fleet) = whom.keeper()?;
-    let mut there: Executors = api.get("executors")?;
-    there.executors.retain(Executor::lives);
+    selector.fleet = selector.fleet.or_else(|| pod_fleet.clone());
+    let (api, fleet) = selector.leader()?;
+    let mut live: Executors = api.get("executors")?;
+    live.executors.retain(Executor::is_alive);
     // Before anybody goes.
     let mut ids = Vec::new();
-    for (of_fleet, id) in &all {
+    for (pod_fleet, id) in &requested {
         let name = &fleet.fleet;
-        if let Some(other) = of_fleet.as_ref().filter(|it| it[..] != **name) {
+        if let Some(other) = pod_fleet
+            .as_ref()
+            .filter(|pod_fleet| pod_fleet[..] != **name)
+        {
             return Err(format!("{other}-exec-{id} is of another fleet than {name}").into());
         }
-        let is_meant =
-            |it: &&Executor| it.id == *id || it.number.is_some_and(|it| it.to_string() == *id);
-        let Some(executor) = there.executors.iter().find(is_meant) else {
-            return Err(format!("{name} has no executor {id}{}", there.says()).into());
+        let is_match = |candidate: &&Executor| {
+            candidate.id == *id
+                || candidate
+                    .number
+                    .is_some_and(|candidate| candidate.to_string() == *id)
+        };
+        let Some(executor) = live.executors.iter().find(is_match) else {
+            return Err(format!("{name} has no executor {id}{}", live.hint()).into());
         };
         if !ids.contains(&executor.id) {
             ids.push(executor.id.clone());
         }
     }
     for id in &ids {
-        api.tell(Method::POST, &format!("executors/{id}/kill"), &Value::Null)?;
+        api.send_json(Method::POST, &format!("executors/{id}/kill"), &Value::Null)?;
     }
-    let many = executors(ids.len() as u64);
-    Ok(say::line(&format!(
-        "{many} will be ended and replaced: {}",
-        words::ids(ids)
+    let count = executors(ids.len() as u64);
+    Ok(print::line(&format!(
+        "{count} will be ended and replaced: {}",
+        messages::ids(ids)
     )))
 }

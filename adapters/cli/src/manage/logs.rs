@@ -1,33 +1,39 @@
 //! `evenkeel logs`: what an executor writes.
 
-use super::{args::LogsArgs, named};
+use super::{args::LogsArgs, parse_executor};
 use crate::{
-    client::{answers::Executors, api::Api},
-    exit::{Exit, NoRun},
-    say,
+    client::{api::Api, responses::Executors},
+    exit::{CliError, Exit},
+    print,
 };
 use std::io::{self, Write};
 
 /// Prints it.
-pub fn logs(args: &LogsArgs) -> Result<Exit, NoRun> {
-    let (mut whom, executor) = args.whom.and(args.executor.as_deref(), "the executor")?;
-    let (of_fleet, id) = named(&executor)?;
-    whom.fleet = whom.fleet.or(of_fleet);
-    let api = whom.api()?;
+pub fn logs(args: &LogsArgs) -> Result<Exit, CliError> {
+    let (mut selector, executor) = args
+        .whom
+        .split_argument(args.executor.as_deref(), "the executor")?;
+    let (pod_fleet, id) = parse_executor(&executor)?;
+    selector.fleet = selector.fleet.or(pod_fleet);
+    let api = selector.api()?;
     let tail = args.tail.map(|tail| format!("&tail={tail}"));
     let tail = tail.unwrap_or_default();
-    let what = format!("executors/{id}/log?follow={}{tail}", args.follow);
-    let mut log = match api.listen(&what) {
+    let path = format!("executors/{id}/log?follow={}{tail}", args.follow);
+    let mut log = match api.get_stream(&path) {
         Ok(log) => log,
-        Err(refused) => {
-            let is_missing = refused.code == Some(404);
-            let NoRun(exit, why) = refused.into();
-            let there = if is_missing { there(&api) } else { None };
-            return Err(NoRun(exit, why + &there.unwrap_or_default()));
+        Err(error) => {
+            let is_missing = error.code == Some(404);
+            let CliError(exit, message) = error.into();
+            let hint = if is_missing {
+                executors_hint(&api)
+            } else {
+                None
+            };
+            return Err(CliError(exit, message + &hint.unwrap_or_default()));
         }
     };
     if let Some(note) = log.header("evenkeel-note") {
-        say::detail(&format!("{id}: {note}"));
+        print::info(&format!("{id}: {note}"));
     }
     let mut out = io::stdout().lock();
     while let Some(text) = log.next()? {
@@ -35,13 +41,13 @@ pub fn logs(args: &LogsArgs) -> Result<Exit, NoRun> {
             Ok(()) => {}
             // The reader has seen enough.
             Err(error) if error.kind() == io::ErrorKind::BrokenPipe => break,
-            Err(why) => return Err(format!("standard output can't be written: {why}").into()),
+            Err(error) => return Err(format!("standard output can't be written: {error}").into()),
         }
     }
-    Ok(Exit::Well)
+    Ok(Exit::Success)
 }
 
 /// Which executors there are.
-fn there(api: &Api) -> Option<String> {
-    Some(api.get::<Executors>("executors").ok()?.says())
+fn executors_hint(api: &Api) -> Option<String> {
+    Some(api.get::<Executors>("executors").ok()?.hint())
 }

@@ -2,54 +2,57 @@
 
 use super::args::{Format, StatusArgs};
 use crate::{
-    client::answers::Executor,
-    exit::{Exit, NoRun},
-    say, words,
+    client::responses::Executor,
+    exit::{CliError, Exit},
+    messages, print,
 };
 use evenkeel::{core::Span, status::FleetStatus};
 use serde_json::Value;
 use std::fmt::Write;
 
 /// Shows it.
-pub fn status(args: &StatusArgs) -> Result<Exit, NoRun> {
+pub fn status(args: &StatusArgs) -> Result<Exit, CliError> {
     let api = args.whom.api()?;
     let mut fleet: Value = api.get("fleet")?;
-    let all = args.executors.then(|| api.get::<Value>("executors"));
-    let executors = all.transpose()?.map(|mut all| all["executors"].take());
+    let response = args.executors.then(|| api.get::<Value>("executors"));
+    let executors = response
+        .transpose()?
+        .map(|mut response| response["executors"].take());
     if args.format == Format::Json {
         if let Some(executors) = executors {
             fleet["executors"] = executors;
         }
-        return Ok(say::line(&fleet.to_string()));
+        return Ok(print::line(&fleet.to_string()));
     }
-    let odd = |error| NoRun(Exit::Failed, format!("the answer makes no sense: {error}"));
-    let mut text = told(&serde_json::from_value(fleet).map_err(odd)?);
+    let invalid_response =
+        |error| CliError(Exit::Failed, format!("the answer makes no sense: {error}"));
+    let mut text = format_fleet(&serde_json::from_value(fleet).map_err(invalid_response)?);
     if let Some(executors) = executors {
-        let all: Vec<Executor> = serde_json::from_value(executors).map_err(odd)?;
+        let parsed: Vec<Executor> = serde_json::from_value(executors).map_err(invalid_response)?;
         text += "\n";
-        text += &each(&all);
+        text += &format_executors(&parsed);
     }
-    Ok(say::text(&text))
+    Ok(print::text(&text))
 }
 
-fn told(fleet: &FleetStatus) -> String {
-    let how = match fleet.at_target {
+fn format_fleet(fleet: &FleetStatus) -> String {
+    let state = match fleet.at_target {
         true => "at target",
         false => "not at target",
     };
-    let mut text = format!("fleet {}: {how}\n", fleet.fleet);
+    let mut text = format!("fleet {}: {state}\n", fleet.fleet);
     let now = Span(fleet.now.0);
-    let head = ["GROUP", "DESIRED", "CURRENT", "READY", "WHY"];
-    let mut rows = vec![head.map(str::to_owned)];
+    let header = ["GROUP", "DESIRED", "CURRENT", "READY", "WHY"];
+    let mut rows = vec![header.map(str::to_owned)];
     rows.extend(fleet.groups.iter().map(|(name, group)| {
         let numbers = [group.target, group.counting, group.serving];
         let [desired, current, ready] = numbers.map(|number| number.to_string());
-        let why = words::why(group, Some(now));
-        [name.to_string(), desired, current, ready, why]
+        let reason = messages::why(group, Some(now));
+        [name.to_string(), desired, current, ready, reason]
     }));
     text += &table(&rows);
     for finding in &fleet.findings {
-        let _ = writeln!(text, "Finding: {}.", words::finding(finding));
+        let _ = writeln!(text, "Finding: {}.", messages::finding(finding));
     }
     if !fleet.at_target {
         text += "evenkeel explain says what to do\n";
@@ -57,7 +60,7 @@ fn told(fleet: &FleetStatus) -> String {
     text
 }
 
-fn each(executors: &[Executor]) -> String {
+fn format_executors(executors: &[Executor]) -> String {
     let mut rows = vec![["EXECUTOR", "GROUP", "AGE", "STATE"].map(str::to_owned)];
     rows.extend(executors.iter().map(|executor| {
         let mut state = executor.class.clone();
@@ -69,7 +72,7 @@ fn each(executors: &[Executor]) -> String {
         }
         let age = executor
             .age_ms
-            .map(|age| words::span(Span(age.max(1000) / 1000 * 1000)));
+            .map(|age| messages::span(Span(age.max(1000) / 1000 * 1000)));
         let age = age.unwrap_or_else(|| "-".to_owned());
         [executor.id.clone(), executor.group.clone(), age, state]
     }));

@@ -3,12 +3,12 @@
 use super::args::{Format, StopArgs};
 use crate::{
     client::{
-        answers::{self, Executor, Executors},
-        api::{Api, Heard},
+        api::{Api, ResponseStream},
+        responses::{self, Executor, Executors},
     },
-    exit::{Exit, NoRun},
-    say,
-    words::{self, executors},
+    exit::{CliError, Exit},
+    messages::{self, executors},
+    print,
 };
 use evenkeel::core::{input::Shutdown, plan::Unmet};
 use http::Method;
@@ -20,101 +20,109 @@ use std::{
 };
 
 /// How long it is waited for the run's own end, once all is told.
-const FAREWELL: Duration = Duration::from_secs(5);
+const EXIT_WAIT: Duration = Duration::from_secs(5);
 
 /// Ends it.
-pub fn stop(args: &StopArgs) -> Result<Exit, NoRun> {
-    let (api, fleet) = args.whom.keeper()?;
+pub fn stop(args: &StopArgs) -> Result<Exit, CliError> {
+    let (api, fleet) = args.whom.leader()?;
     let name = &fleet.fleet;
-    let how = args.executors.map(Shutdown::from).or(fleet.shutdown);
-    let how = how.ok_or_else(|| {
-        let why = "say so by --executors delete, drain or leave";
-        format!("{name} does not say what becomes of its executors; {why}")
+    let policy = args.executors.map(Shutdown::from).or(fleet.shutdown);
+    let policy = policy.ok_or_else(|| {
+        let hint = "say so by --executors delete, drain or leave";
+        format!("{name} does not say what becomes of its executors; {hint}")
     })?;
     // Heard from now on, and so all of it.
-    let notices = api.listen("notices")?;
-    let mut course = Course {
-        how,
-        left: living(api.get("executors")?),
+    let notices = api.get_stream("notices")?;
+    let mut progress = ShutdownProgress {
+        policy,
+        remaining: live_ids(api.get("executors")?),
         lost: BTreeMap::new(),
-        there: None,
+        live_after_gap: None,
     };
-    api.tell(Method::POST, "fleet/shutdown", &json!({"executors": how}))?;
+    api.send_json(
+        Method::POST,
+        "fleet/shutdown",
+        &json!({"executors": policy}),
+    )?;
     if args.no_wait {
-        let many = executors(course.left.len() as u64);
-        return Ok(say::line(&match args.format {
-            Format::Text => format!("{name} is ending, with {many} there"),
-            Format::Json => json!({"fleet": name, "shutdown": how}).to_string(),
+        let count = executors(progress.remaining.len() as u64);
+        return Ok(print::line(&match args.format {
+            Format::Text => format!("{name} is ending, with {count} there"),
+            Format::Json => json!({"fleet": name, "shutdown": policy}).to_string(),
         }));
     }
-    course.hear(&api, notices)?;
-    let Course { left, lost, .. } = &course;
-    let said = say::line(&match args.format {
-        Format::Text if answers::is(&fleet, Unmet::NoLease) => {
+    progress.read_notices(&api, notices)?;
+    let ShutdownProgress {
+        remaining, lost, ..
+    } = &progress;
+    let exit = print::line(&match args.format {
+        Format::Text if responses::has_unmet(&fleet, Unmet::NoLease) => {
             format!("this run of {name} has ended; the fleet was not kept from here")
         }
-        Format::Text => format!("{name} has ended: {}", course.says()),
+        Format::Text => format!("{name} has ended: {}", progress.summary()),
         Format::Json => {
-            json!({"fleet": name, "shutdown": how, "lost": lost, "left": left}).to_string()
+            json!({"fleet": name, "shutdown": policy, "lost": lost, "left": remaining}).to_string()
         }
     });
     // In a container that the run is the first process of, we end with it: so this comes last.
     wait_until_gone(&api);
-    Ok(match how {
-        Shutdown::Delete | Shutdown::Drain if !left.is_empty() => Exit::Failed,
-        _ => said,
+    Ok(match policy {
+        Shutdown::Delete | Shutdown::Drain if !remaining.is_empty() => Exit::Failed,
+        _ => exit,
     })
 }
 
 /// Those whose end is still to be told.
-fn living(all: Executors) -> BTreeSet<String> {
-    let living = all.executors.into_iter();
-    living.filter(Executor::lives).map(|it| it.id).collect()
+fn live_ids(response: Executors) -> BTreeSet<String> {
+    let all = response.executors.into_iter();
+    all.filter(Executor::is_alive)
+        .map(|executor| executor.id)
+        .collect()
 }
 
 /// What becomes of the executors.
-struct Course {
-    how: Shutdown,
-    left: BTreeSet<String>,
+struct ShutdownProgress {
+    policy: Shutdown,
+    remaining: BTreeSet<String>,
     /// How many are gone, by cause.
     lost: BTreeMap<String, u64>,
     /// Who was there when notices were last missed.
-    there: Option<BTreeSet<String>>,
+    live_after_gap: Option<BTreeSet<String>>,
 }
 
-impl Course {
+impl ShutdownProgress {
     /// Hears notices to their end.
-    fn hear(&mut self, api: &Api, mut notices: Heard<'_>) -> Result<(), NoRun> {
+    fn read_notices(&mut self, api: &Api, mut notices: ResponseStream<'_>) -> Result<(), CliError> {
         let mut text = Vec::new();
-        while let Some(piece) = notices.next()? {
-            text.extend_from_slice(&piece);
+        while let Some(chunk) = notices.next()? {
+            text.extend_from_slice(&chunk);
             while let Some(end) = text.iter().position(|byte| *byte == b'\n') {
                 let line: Vec<u8> = text.drain(..=end).collect();
                 if let Some(notice) = line.strip_prefix(b"data: ") {
-                    self.note(&serde_json::from_slice(notice).unwrap_or_default(), || {
-                        Some(living(api.get("executors").ok()?))
+                    self.on_notice(&serde_json::from_slice(notice).unwrap_or_default(), || {
+                        Some(live_ids(api.get("executors").ok()?))
                     });
                 }
             }
         }
-        self.make_up();
+        self.count_missed();
         Ok(())
     }
 
-    fn note(&mut self, notice: &Value, there: impl FnOnce() -> Option<BTreeSet<String>>) {
+    fn on_notice(&mut self, notice: &Value, fetch_live: impl FnOnce() -> Option<BTreeSet<String>>) {
         let executor = notice["executor"].as_str().unwrap_or_default();
         match notice["notice"].as_str() {
-            Some("started") => drop(self.left.insert(executor.to_owned())),
+            Some("started") => drop(self.remaining.insert(executor.to_owned())),
             Some("lost") => {
-                self.left.remove(executor);
+                self.remaining.remove(executor);
                 let cause = &notice["cause"];
-                let of_more = || cause.as_object()?.keys().next().map(String::as_str);
-                let cause = cause.as_str().or_else(of_more).unwrap_or("lost");
+                let detailed_cause = || cause.as_object()?.keys().next().map(String::as_str);
+                let cause = cause.as_str().or_else(detailed_cause).unwrap_or("lost");
                 *self.lost.entry(cause.to_owned()).or_default() += 1;
             }
             // A fleet that has ended does not answer, and has none but those that it leaves.
             Some("missed") => {
-                self.there = there().or_else(|| match self.how {
+                self.live_after_gap = fetch_live().or_else(|| match self.policy {
                     Shutdown::Leave => None,
                     Shutdown::Delete | Shutdown::Drain => Some(BTreeSet::new()),
                 });
@@ -124,41 +132,41 @@ impl Course {
     }
 
     /// Those are gone, too, whose end was among the notices that were missed.
-    fn make_up(&mut self) {
-        if let Some(there) = &self.there {
-            let before = self.left.len();
-            self.left.retain(|id| there.contains(id));
-            let unheard = (before - self.left.len()) as u64;
-            if unheard > 0 {
-                *self.lost.entry("unknown".to_owned()).or_default() += unheard;
+    fn count_missed(&mut self) {
+        if let Some(live) = &self.live_after_gap {
+            let before = self.remaining.len();
+            self.remaining.retain(|id| live.contains(id));
+            let missed = (before - self.remaining.len()) as u64;
+            if missed > 0 {
+                *self.lost.entry("unknown".to_owned()).or_default() += missed;
             }
         }
     }
 
-    fn says(&self) -> String {
-        let gone = executors(self.lost.values().sum());
-        let gone = format!("{gone} gone ({})", words::counts(&self.lost));
-        let left = executors(self.left.len() as u64);
-        let left = match self.how {
-            Shutdown::Leave => format!("{left} left to the next run"),
+    fn summary(&self) -> String {
+        let terminated = executors(self.lost.values().sum());
+        let terminated = format!("{terminated} gone ({})", messages::counts(&self.lost));
+        let remaining = executors(self.remaining.len() as u64);
+        let remaining = match self.policy {
+            Shutdown::Leave => format!("{remaining} left to the next run"),
             Shutdown::Delete | Shutdown::Drain => {
-                let ids = Vec::from_iter(self.left.iter().map(String::as_str));
-                format!("{left} not seen gone: {}", ids.join(", "))
+                let ids = Vec::from_iter(self.remaining.iter().map(String::as_str));
+                format!("{remaining} not seen gone: {}", ids.join(", "))
             }
         };
-        match (self.lost.is_empty(), self.left.is_empty()) {
+        match (self.lost.is_empty(), self.remaining.is_empty()) {
             (true, true) => "it had no executors".to_owned(),
-            (true, false) => left,
-            (false, true) => gone,
-            (false, false) => format!("{gone}, {left}"),
+            (true, false) => remaining,
+            (false, true) => terminated,
+            (false, false) => format!("{terminated}, {remaining}"),
         }
     }
 }
 
 /// Its program has little left to do.
 fn wait_until_gone(api: &Api) {
-    let end = Instant::now() + FAREWELL;
-    while Instant::now() < end && api.is_there() {
+    let deadline = Instant::now() + EXIT_WAIT;
+    while Instant::now() < deadline && api.is_reachable() {
         sleep(Duration::from_millis(20));
     }
 }
@@ -168,26 +176,26 @@ mod tests {
     use super::*;
 
     #[test]
-    fn who_is_gone_unheard_is_not_left() {
+    fn executor_with_missed_notice_counts_as_terminated() {
         let all = ["running", "terminating", "failed", "succeeded", "running"];
         let all = all.iter().zip(1..).map(|(class, number)| {
             json!({"id": format!("1-{number}"), "group": "a", "class": class, "registered": false})
         });
         let all = json!({"executors": all.collect::<Vec<_>>()});
-        let mut course = Course {
-            how: Shutdown::Delete,
-            left: living(serde_json::from_value(all).expect("executors")),
+        let mut progress = ShutdownProgress {
+            policy: Shutdown::Delete,
+            remaining: live_ids(serde_json::from_value(all).expect("executors")),
             lost: BTreeMap::new(),
-            there: None,
+            live_after_gap: None,
         };
-        assert_eq!(Vec::from_iter(&course.left), ["1-1", "1-2", "1-5"]);
-        let there = || Some(BTreeSet::from(["1-2".to_owned(), "1-5".to_owned()]));
-        course.note(&json!({"notice": "missed"}), there);
+        assert_eq!(Vec::from_iter(&progress.remaining), ["1-1", "1-2", "1-5"]);
+        let fetch_live = || Some(BTreeSet::from(["1-2".to_owned(), "1-5".to_owned()]));
+        progress.on_notice(&json!({"notice": "missed"}), fetch_live);
         let lost = json!({"notice": "lost", "executor": "1-2", "cause": "killed"});
-        course.note(&lost, || None);
-        course.make_up();
+        progress.on_notice(&lost, || None);
+        progress.count_missed();
         assert_eq!(
-            course.says(),
+            progress.summary(),
             "2 executors gone (1 killed, 1 unknown), 1 executor not seen gone: 1-5"
         );
     }

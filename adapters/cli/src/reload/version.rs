@@ -1,6 +1,6 @@
 //! A fleet file at one time, and what differs between two of them.
 
-use crate::reload::folders;
+use crate::reload::work_dirs;
 use evenkeel::{
     core::Group,
     file::{self, ClusterKind, FileError, FleetFile, FleetKeys},
@@ -26,16 +26,16 @@ pub struct Source {
 
 impl Source {
     /// The file of that name, for that cluster.
-    pub fn of(file: &Path, cluster: Option<ClusterKind>) -> Self {
+    pub fn new(file: &Path, cluster: Option<ClusterKind>) -> Self {
         Self {
             name: file.display().to_string(),
-            path: folders::here().join(file),
+            path: work_dirs::logical_cwd().join(file),
             cluster,
         }
     }
 
     /// The same for that cluster.
-    pub fn on(self, cluster: ClusterKind) -> Self {
+    pub fn with_cluster(self, cluster: ClusterKind) -> Self {
         Self {
             cluster: Some(cluster),
             ..self
@@ -47,7 +47,7 @@ impl Source {
     /// # Errors
     /// Says what is wrong with it.
     pub fn read(&self) -> Result<Version, String> {
-        let text = file::text(&self.path).map_err(|error| self.named(error).to_string())?;
+        let text = file::text(&self.path).map_err(|error| self.with_name(error).to_string())?;
         self.parse(text)
     }
 
@@ -55,7 +55,7 @@ impl Source {
     ///
     /// # Errors
     /// There is none: it may have come through a pipe.
-    pub fn text_again(&self) -> Result<String, String> {
+    pub fn reread(&self) -> Result<String, String> {
         let file = fs::metadata(&self.path);
         if file.is_ok_and(|file| !file.is_file() && !file.is_dir()) {
             return Err(format!(
@@ -63,7 +63,7 @@ impl Source {
                 self.name
             ));
         }
-        file::text(&self.path).map_err(|error| self.named(error).to_string())
+        file::text(&self.path).map_err(|error| self.with_name(error).to_string())
     }
 
     /// What that text of it says.
@@ -73,19 +73,22 @@ impl Source {
     pub fn parse(&self, text: String) -> Result<Version, String> {
         let path = self.path.display().to_string();
         let read = file::parse_with_keys(&text, &path, self.cluster);
-        let (mut file, keys) = read.map_err(|error| self.named(error).to_string())?;
-        let warnings = file.warnings.drain(..).map(|it| self.named(it));
+        let (mut file, keys) = read.map_err(|error| self.with_name(error).to_string())?;
+        let warnings = file
+            .warnings
+            .drain(..)
+            .map(|warning| self.with_name(warning));
         file.warnings = warnings.collect();
-        let written = file::from_yaml(&text, "").unwrap_or_default();
+        let raw = file::from_yaml(&text, "").unwrap_or_default();
         Ok(Version {
             text,
             file,
             keys,
-            written,
+            raw,
         })
     }
 
-    fn named(&self, error: FileError) -> FileError {
+    fn with_name(&self, error: FileError) -> FileError {
         FileError {
             file: self.name.clone(),
             ..error
@@ -103,21 +106,21 @@ pub struct Version {
     /// The same as it was written.
     pub keys: FleetKeys,
     /// What is written there, each key as it is.
-    written: Map<String, Value>,
+    raw: Map<String, Value>,
 }
 
 impl Version {
     /// Whether it says how many executors that group is to have.
-    pub fn gives_target(&self, group: &str) -> bool {
-        let group = self.written.get("groups").and_then(|it| it.get(group));
+    pub fn has_target(&self, group: &str) -> bool {
+        let group = self.raw.get("groups").and_then(|groups| groups.get(group));
         group.is_some_and(|keys| keys.get("target").is_some())
     }
 
     /// All that it says of a group, which keeps its target where none is given.
     pub fn spec(&self, group: &str) -> Option<GroupSpec> {
-        let (spec, wish) = (self.file.spec(group)?, &self.file.groups.get(group)?.wish);
-        Some(match self.gives_target(group) {
-            true => spec.target(wish.target),
+        let (spec, desired) = (self.file.spec(group)?, &self.file.groups.get(group)?.wish);
+        Some(match self.has_target(group) {
+            true => spec.target(desired.target),
             false => spec,
         })
     }
@@ -125,19 +128,22 @@ impl Version {
     /// The keys that differ, of the fleet, of its config and of each group.
     pub fn changes_to(&self, after: &Self) -> Vec<Change> {
         let mut found = Vec::new();
-        compare(&self.written, &after.written, "", &mut found);
+        compare(&self.raw, &after.raw, "", &mut found);
         found
     }
 
     /// Says of that group what the other version does.
-    pub fn take(&mut self, group: &Group, other: &Self) {
+    pub fn restore_group(&mut self, group: &Group, other: &Self) {
         let (file, before) = (&mut self.file, &other.file);
-        put(&mut file.groups, group, before.groups.get(group));
-        let knobs = before.config.groups.get(group);
-        put(&mut file.config.groups, group, knobs);
-        let written = other.written.get("groups").and_then(|it| it.get(&**group));
-        if let Some(Value::Object(groups)) = self.written.get_mut("groups") {
-            match written {
+        set_or_remove(&mut file.groups, group, before.groups.get(group));
+        let group_config = before.config.groups.get(group);
+        set_or_remove(&mut file.config.groups, group, group_config);
+        let raw = other
+            .raw
+            .get("groups")
+            .and_then(|groups| groups.get(&**group));
+        if let Some(Value::Object(groups)) = self.raw.get_mut("groups") {
+            match raw {
                 Some(keys) => groups.insert(group.to_string(), keys.clone()),
                 None => groups.remove(&**group),
             };
@@ -145,9 +151,9 @@ impl Version {
     }
 }
 
-fn put<T: Clone>(groups: &mut BTreeMap<Group, T>, group: &Group, is: Option<&T>) {
-    match is {
-        Some(is) => groups.insert(group.clone(), is.clone()),
+fn set_or_remove<T: Clone>(groups: &mut BTreeMap<Group, T>, group: &Group, value: Option<&T>) {
+    match value {
+        Some(value) => groups.insert(group.clone(), value.clone()),
         None => groups.remove(group),
     };
 }
@@ -158,39 +164,39 @@ pub struct Change {
     /// Which.
     pub path: String,
     /// It is given no more.
-    pub is_gone: bool,
+    pub is_removed: bool,
     /// What it is now, in words: a number, or whether it is new.
-    now: String,
+    suffix: String,
 }
 
 impl fmt::Display for Change {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}{}", self.path, self.now)
+        write!(f, "{}{}", self.path, self.suffix)
     }
 }
 
 fn compare(
     before: &Map<String, Value>,
     after: &Map<String, Value>,
-    at: &str,
+    prefix: &str,
     found: &mut Vec<Change>,
 ) {
     let keys: BTreeSet<&String> = before.keys().chain(after.keys()).collect();
-    let is_own = |key: &str| at.is_empty() && key.starts_with("x-");
-    for key in keys.into_iter().filter(|key| !is_own(key)) {
+    let is_extension = |key: &str| prefix.is_empty() && key.starts_with("x-");
+    for key in keys.into_iter().filter(|key| !is_extension(key)) {
         let (old, new) = (before.get(key), after.get(key));
         if old == new {
             continue;
         }
-        let path = format!("{at}{key}");
-        let is_group = at == "groups.";
-        let below = ["config", "groups"].contains(&path.as_str()) || is_group;
-        let now = match (old, new) {
-            (Some(Value::Object(old)), Some(Value::Object(new))) if below => {
+        let path = format!("{prefix}{key}");
+        let is_group = prefix == "groups.";
+        let recurse = ["config", "groups"].contains(&path.as_str()) || is_group;
+        let suffix = match (old, new) {
+            (Some(Value::Object(old)), Some(Value::Object(new))) if recurse => {
                 compare(old, new, &format!("{path}."), found);
                 continue;
             }
-            (None, Some(Value::Object(new))) if below && !is_group => {
+            (None, Some(Value::Object(new))) if recurse && !is_group => {
                 compare(&Map::new(), new, &format!("{path}."), found);
                 continue;
             }
@@ -201,8 +207,8 @@ fn compare(
         };
         found.push(Change {
             path,
-            is_gone: new.is_none(),
-            now,
+            is_removed: new.is_none(),
+            suffix,
         });
     }
 }
@@ -210,8 +216,8 @@ fn compare(
 #[cfg(test)]
 impl Version {
     /// What a file of that text says.
-    pub fn of(text: &str) -> Self {
-        let source = Source::of(Path::new("fleet.yaml"), None);
+    pub fn from_text(text: &str) -> Self {
+        let source = Source::new(Path::new("fleet.yaml"), None);
         source.parse(text.to_owned()).expect("a good file")
     }
 }
@@ -221,7 +227,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_differs_is_named_by_its_key() {
+    fn changes_are_listed_by_key() {
         let before = "fleet: a\nx-mine: 1\ngroups: {x-b: {image: i}, old: {image: i}, small: {target: 3, image: i, args: [a], roll: {every: 1h}}}\n";
         let after = "fleet: a\nx-mine: 2\nshutdown: leave\nconfig: {max_failures: 5}\n\
             groups: {new: {image: i}, x-b: {image: j}, small: {target: 4, image: j, roll: {every: 2h}}}\n";
@@ -236,7 +242,7 @@ mod tests {
             "groups.x-b.image",
             "shutdown",
         ];
-        let [before, after] = [before, after].map(Version::of);
+        let [before, after] = [before, after].map(Version::from_text);
         let found = before.changes_to(&after);
         let found: Vec<_> = found.iter().map(ToString::to_string).collect();
         assert_eq!(found, expected);

@@ -2,8 +2,8 @@
 //! take their time.
 
 use crate::reload::{
-    folders::Folders,
     version::{Source, Version},
+    work_dirs::WorkDirs,
 };
 use std::{
     sync::{
@@ -15,61 +15,61 @@ use std::{
 use tokio::sync::mpsc::UnboundedSender;
 
 /// How often it is looked at.
-const EVERY: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// What was seen.
-pub enum Seen {
+pub enum Observation {
     /// The fleet file.
-    File(Look),
+    File(FileSnapshot),
     /// Processes begin in another folder, in words.
-    Folder(String),
+    WorkDir(String),
 }
 
 /// The fleet file, at one look.
 #[derive(Clone, Debug)]
-pub struct Look {
+pub struct FileSnapshot {
     /// What it says, or why that can't be told.
     pub version: Result<Arc<Version>, String>,
     /// How often it has changed so far.
     pub change: u64,
     /// For how long it has been the same.
-    pub still: Duration,
+    pub unchanged_for: Duration,
     /// Somebody wants it taken as it is.
-    pub asked: bool,
+    pub forced: bool,
 }
 
 /// Who looks at a file.
-pub struct Looker {
+pub struct Poller {
     source: Source,
     text: Result<String, String>,
-    last: Look,
+    last: FileSnapshot,
     since: Instant,
 }
 
-impl Looker {
+impl Poller {
     /// For the file that said this, when it was read first.
     pub fn new(source: Source, first: Version, now: Instant) -> Self {
-        let text = match source.text_again() {
+        let text = match source.reread() {
             // It may have changed since, and then that is seen by the next look. What came through a pipe does not come again.
             Ok(_) => Ok(first.text.clone()),
-            Err(why) => Err(why),
+            Err(reason) => Err(reason),
         };
         Self {
             source,
             text,
-            last: Look {
+            last: FileSnapshot {
                 version: Ok(Arc::new(first)),
                 change: 0,
-                still: Duration::ZERO,
-                asked: false,
+                unchanged_for: Duration::ZERO,
+                forced: false,
             },
             since: now,
         }
     }
 
     /// What is there at that time.
-    pub fn look(&mut self, now: Instant, asked: bool) -> Look {
-        let text = self.source.text_again();
+    pub fn poll(&mut self, now: Instant, forced: bool) -> FileSnapshot {
+        let text = self.source.reread();
         if text != self.text {
             self.last.version = text
                 .clone()
@@ -77,9 +77,9 @@ impl Looker {
             self.last.change += 1;
             (self.text, self.since) = (text, now);
         }
-        self.last.still = now.saturating_duration_since(self.since);
-        Look {
-            asked,
+        self.last.unchanged_for = now.saturating_duration_since(self.since);
+        FileSnapshot {
+            forced,
             ..self.last.clone()
         }
     }
@@ -87,20 +87,20 @@ impl Looker {
 
 /// Tells what is seen, for as long as somebody listens; at once where `asked` says so.
 pub fn watch(
-    mut looker: Looker,
-    mut folders: Option<Folders>,
-    asked: &Receiver<()>,
-    say: &UnboundedSender<Seen>,
+    mut poller: Poller,
+    mut work_dirs: Option<WorkDirs>,
+    reload_requests: &Receiver<()>,
+    sender: &UnboundedSender<Observation>,
 ) {
-    while !say.is_closed() {
-        let asks = match asked.recv_timeout(EVERY) {
+    while !sender.is_closed() {
+        let forced = match reload_requests.recv_timeout(POLL_INTERVAL) {
             Ok(()) => true,
             Err(RecvTimeoutError::Timeout) => false,
             Err(RecvTimeoutError::Disconnected) => return,
         };
-        for moved in folders.iter_mut().flat_map(Folders::follow) {
-            let _ = say.send(Seen::Folder(moved));
+        for moved in work_dirs.iter_mut().flat_map(WorkDirs::follow) {
+            let _ = sender.send(Observation::WorkDir(moved));
         }
-        let _ = say.send(Seen::File(looker.look(Instant::now(), asks)));
+        let _ = sender.send(Observation::File(poller.poll(Instant::now(), forced)));
     }
 }

@@ -2,15 +2,14 @@
 
 use crate::{
     exit::Exit,
+    messages, print,
     reload::Edit,
     run::{
-        drive::{Driven, Event, Known, News},
+        running_fleet::{Event, FleetControl, SyncState, Update},
         stop::Stop,
         tally::Tally,
     },
-    say,
-    show::{Setting, Show},
-    words,
+    show::{RunInfo, RunView},
 };
 use evenkeel::{
     core::{ExecutorId, Span, Status, input::Shutdown, output::Notice},
@@ -25,15 +24,15 @@ use tokio::{
 /// How often the show is told that time has passed.
 const TICK: Duration = Duration::from_millis(100);
 /// An end that takes longer is explained; and where the fleet was never led from here, and the cluster fails, it is given up.
-const SOON: Duration = Duration::from_secs(2);
+const SLOW_SHUTDOWN: Duration = Duration::from_secs(2);
 /// The same where it was led, and its executors can't be listed: so long that it was tried several times.
-const LATE: Duration = Duration::from_secs(15);
+const UNLISTED_SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// How a run is to go.
 #[derive(Clone, Debug)]
-pub struct Course {
+pub struct RunOptions {
     /// What is run.
-    pub setting: Setting,
+    pub info: RunInfo,
     /// End after this time.
     pub run_for: Option<Span>,
     /// End as soon as the fleet is at its target.
@@ -43,128 +42,128 @@ pub struct Course {
     /// How long that may take.
     pub shutdown_timeout: Span,
     /// Whether to stand in for an engine: to register and to drain.
-    pub stand_in: bool,
+    pub act_as_engine: bool,
 }
 
 /// Why a run is ended, in words for the user.
-const TIME: &str = "the time is over";
+const TIME_LIMIT: &str = "the time is over";
 const CONVERGED: &str = "at target";
 const HALTED: &str = "halted, and will not get to its target";
 const STOPPED: &str = "stopped";
-const ASKED: &str = "asked over HTTP";
+const API_REQUEST: &str = "asked over HTTP";
 const IDLE: &str = "nobody had work";
 const ORPHANED: &str = "the program that started this is gone";
 /// Why an end is given up: nothing was begun, and nobody can be asked what is there.
 const NEVER_LED: &str = "the fleet was never led from here, and the cluster can't be asked: what may be there stays as it is";
-const NEVER_SEEN: &str =
+const NEVER_LISTED: &str =
     "the cluster does not say which executors there are: what may be there stays as it is";
 
 /// How far a run has come.
 struct Run<'a> {
     /// An edited file may change it.
-    course: Course,
-    fleet: &'a mut dyn Driven,
-    show: &'a mut dyn Show,
+    options: RunOptions,
+    fleet: &'a mut dyn FleetControl,
+    view: &'a mut dyn RunView,
     /// Nobody reads what is shown any more.
-    unseen: bool,
+    output_failed: bool,
     tally: Tally,
     started: Instant,
     /// The engine is gone with the program that started this: nobody else registers and drains.
-    alone: bool,
+    acts_as_engine: bool,
     /// So many wishes to end it mean no more than that: whoever goes may take the terminal along.
-    forgiven: u32,
+    stops_to_ignore: u32,
     /// Those that the engine was asked to drain, and that are still there.
     draining: BTreeSet<ExecutorId>,
     /// When the end began, and whether the fleet was at its target then.
-    ending: Option<(Instant, bool)>,
+    shutdown_started: Option<(Instant, bool)>,
     /// It was ended since its time was over.
     out_of_time: bool,
     /// The executors are to go with it.
-    ends_them: bool,
+    terminates_executors: bool,
     /// That it takes time was said.
-    explained: bool,
+    wait_reported: bool,
     /// What fails between us and the cluster.
-    troubles: BTreeSet<&'static str>,
+    failing_operations: BTreeSet<&'static str>,
     /// How many executors there are.
-    there: u64,
+    executor_count: u64,
 }
 
 /// Runs the fleet to its end. Each message of `stops` is a wish to end it; the second one ends it at once.
 pub async fn run(
-    course: &Course,
-    fleet: &mut dyn Driven,
-    show: &mut dyn Show,
+    options: &RunOptions,
+    fleet: &mut dyn FleetControl,
+    view: &mut dyn RunView,
     stops: &mut UnboundedReceiver<Stop>,
 ) -> Exit {
     let mut run = Run {
-        course: course.clone(),
+        options: options.clone(),
         fleet,
-        show,
-        unseen: false,
+        view,
+        output_failed: false,
         tally: Tally::default(),
         started: Instant::now(),
-        alone: course.stand_in,
-        forgiven: 0,
+        acts_as_engine: options.act_as_engine,
+        stops_to_ignore: 0,
         draining: BTreeSet::new(),
-        ending: None,
+        shutdown_started: None,
         out_of_time: false,
-        ends_them: false,
-        explained: false,
-        troubles: BTreeSet::new(),
-        there: 0,
+        terminates_executors: false,
+        wait_reported: false,
+        failing_operations: BTreeSet::new(),
+        executor_count: 0,
     };
-    run.show(|show| show.begin(&course.setting));
+    run.display(|view| view.begin(&options.info));
     let mut ticks = interval(TICK);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Skip);
     loop {
         let deadline = run.deadline();
         tokio::select! {
-            news = run.fleet.next() => match news {
-                News::Event(event) => run.event(&event),
-                News::Status(status) => run.status(&status),
-                News::Edited(edit) => run.edited(edit),
-                News::Note(says) => {
+            update = run.fleet.next() => match update {
+                Update::Event(event) => run.on_event(&event),
+                Update::Status(status) => run.on_status(&status),
+                Update::Edited(edit) => run.on_edit(edit),
+                Update::Note(message) => {
                     let now = run.now();
-                    run.show(|show| show.note(now, &says));
+                    run.display(|view| view.note(now, &message));
                 }
-                News::Finished(result) => return run.finished(result),
+                Update::Finished(result) => return run.finish(result),
             },
-            Some(stop) = stops.recv() => match (stop, run.ending) {
-                (Stop::Orphaned, ending) => {
-                    run.alone = true;
+            Some(stop) = stops.recv() => match (stop, run.shutdown_started) {
+                (Stop::Orphaned, shutdown_started) => {
+                    run.acts_as_engine = true;
                     for executor in std::mem::take(&mut run.draining) {
                         run.fleet.drained(executor);
                     }
-                    run.forgiven = u32::from(ending.is_none());
-                    run.end(ORPHANED);
+                    run.stops_to_ignore = u32::from(shutdown_started.is_none());
+                    run.begin_shutdown(ORPHANED);
                 }
-                (Stop::Asked, None) => run.end(STOPPED),
-                (Stop::Asked, Some(_)) if run.forgiven > 0 => run.forgiven -= 1,
-                (Stop::Asked, Some(_)) => return Exit::Interrupted,
+                (Stop::Requested, None) => run.begin_shutdown(STOPPED),
+                (Stop::Requested, Some(_)) if run.stops_to_ignore > 0 => run.stops_to_ignore -= 1,
+                (Stop::Requested, Some(_)) => return Exit::Interrupted,
             },
-            () = sleep_until(deadline.unwrap_or_else(Instant::now)), if deadline.is_some() => match run.ending {
+            () = sleep_until(deadline.unwrap_or_else(Instant::now)), if deadline.is_some() => match run.shutdown_started {
                 None => {
                     run.out_of_time = true;
-                    run.end(TIME);
+                    run.begin_shutdown(TIME_LIMIT);
                 }
-                Some(_) => return run.finished(Err("the shutdown took too long, and was given up".to_owned())),
+                Some(_) => return run.finish(Err("the shutdown took too long, and was given up".to_owned())),
             },
             _ = ticks.tick() => {
-                run.hear();
+                run.detect_shutdown();
                 let (now, calls) = (run.now(), run.fleet.calls());
-                run.show(|show| show.tick(now, &calls));
-                let ending = run.ending.map(|(since, _)| since.elapsed());
-                if let Some(ending) = ending.filter(|ending| *ending >= SOON) {
-                    if !run.troubles.is_empty() {
-                        match run.fleet.known().await {
-                            Known::No => return run.finished(Err(NEVER_LED.to_owned())),
-                            Known::Led if ending >= LATE => {
-                                return run.finished(Err(NEVER_SEEN.to_owned()));
+                run.display(|view| view.tick(now, &calls));
+                let elapsed = run.shutdown_started.map(|(since, _)| since.elapsed());
+                if let Some(elapsed) = elapsed.filter(|elapsed| *elapsed >= SLOW_SHUTDOWN) {
+                    if !run.failing_operations.is_empty() {
+                        match run.fleet.sync_state().await {
+                            SyncState::NeverLed => return run.finish(Err(NEVER_LED.to_owned())),
+                            SyncState::NotListed if elapsed >= UNLISTED_SHUTDOWN_TIMEOUT => {
+                                return run.finish(Err(NEVER_LISTED.to_owned()));
                             }
-                            Known::Led | Known::Seen => {}
+                            SyncState::NotListed | SyncState::Synced => {}
                         }
                     }
-                    run.explain();
+                    run.report_wait();
                 }
             }
         }
@@ -178,36 +177,36 @@ impl Run<'_> {
 
     /// When something is due by time alone.
     fn deadline(&self) -> Option<Instant> {
-        let (from, span) = match self.ending {
-            None => (self.started, self.course.run_for?),
-            Some((since, _)) => (since, self.course.shutdown_timeout),
+        let (from, span) = match self.shutdown_started {
+            None => (self.started, self.options.run_for?),
+            Some((since, _)) => (since, self.options.shutdown_timeout),
         };
         from.checked_add(Duration::from_millis(span.0))
     }
 
-    fn show(&mut self, tell: impl FnOnce(&mut dyn Show) -> io::Result<()>) {
-        if self.unseen {
+    fn display(&mut self, write: impl FnOnce(&mut dyn RunView) -> io::Result<()>) {
+        if self.output_failed {
             return;
         }
-        let Err(error) = tell(self.show) else { return };
-        self.unseen = true;
+        let Err(error) = write(self.view) else { return };
+        self.output_failed = true;
         if error.kind() == io::ErrorKind::BrokenPipe {
-            return self.end(STOPPED);
+            return self.begin_shutdown(STOPPED);
         }
-        say::warning(&format!(
+        print::warning(&format!(
             "what happens can't be written any more ({error}); the fleet goes on"
         ));
     }
 
-    fn event(&mut self, event: &Event) {
-        self.tally.event(event);
+    fn on_event(&mut self, event: &Event) {
+        self.tally.record_event(event);
         let now = self.now();
-        self.show(|show| show.event(now, event));
+        self.display(|view| view.event(now, event));
         match event {
-            Event::Notice(Notice::Started { executor, .. }) if self.alone => {
+            Event::Notice(Notice::Started { executor, .. }) if self.acts_as_engine => {
                 self.fleet.registered(*executor);
             }
-            Event::Notice(Notice::Drain { executor, .. }) if self.alone => {
+            Event::Notice(Notice::Drain { executor, .. }) if self.acts_as_engine => {
                 self.fleet.drained(*executor);
             }
             Event::Notice(Notice::Drain { executor, .. }) => {
@@ -217,105 +216,110 @@ impl Run<'_> {
                 self.draining.remove(executor);
             }
             Event::Trouble(Trouble {
-                of: Some(of), over, ..
+                of: Some(operation),
+                over: resolved,
+                ..
             }) => {
-                match over {
-                    true => self.troubles.remove(of),
-                    false => self.troubles.insert(of),
+                match resolved {
+                    true => self.failing_operations.remove(operation),
+                    false => self.failing_operations.insert(operation),
                 };
             }
             _ => {}
         }
-        if self.tally.halted && self.course.until_converged {
-            self.end(HALTED);
+        if self.tally.halted && self.options.until_converged {
+            self.begin_shutdown(HALTED);
         }
     }
 
-    fn edited(&mut self, edit: Edit) {
+    fn on_edit(&mut self, edit: Edit) {
         let now = self.now();
-        for says in &edit.says {
-            self.show(|show| show.note(now, says));
+        for message in &edit.messages {
+            self.display(|view| view.note(now, message));
         }
-        for wrong in edit.wrong {
-            self.show(|show| show.event(now, &Event::Trouble(wrong.into())));
+        for warning in edit.warnings {
+            self.display(|view| view.event(now, &Event::Trouble(warning.into())));
         }
-        if let (Some((shutdown, run_for)), None) = (edit.end, self.ending) {
-            (self.course.shutdown, self.course.run_for) = (shutdown, run_for);
+        if let (Some((shutdown, run_for)), None) = (edit.shutdown, self.shutdown_started) {
+            (self.options.shutdown, self.options.run_for) = (shutdown, run_for);
         }
     }
 
     /// Says what an end waits for, once.
-    fn explain(&mut self) {
-        if !std::mem::replace(&mut self.explained, true) {
-            let (now, there) = (self.now(), self.there);
-            let what = match self.ends_them && there > 0 {
-                true => format!("waiting for {} to end", words::executors(there)),
+    fn report_wait(&mut self) {
+        if !std::mem::replace(&mut self.wait_reported, true) {
+            let (now, executor_count) = (self.now(), self.executor_count);
+            let message = match self.terminates_executors && executor_count > 0 {
+                true => format!("waiting for {} to end", messages::executors(executor_count)),
                 false => "waiting for the cluster's last answers".to_owned(),
             };
-            let what = format!("{what}; Ctrl-C ends this at once, and leaves what is there");
-            self.show(|show| show.note(now, &what));
+            let message = format!("{message}; Ctrl-C ends this at once, and leaves what is there");
+            self.display(|view| view.note(now, &message));
         }
     }
 
-    fn status(&mut self, status: &Arc<Status>) {
+    fn on_status(&mut self, status: &Arc<Status>) {
         let now = self.now();
-        let classes = status.groups.values().flat_map(|it| it.by_class.values());
-        self.there = classes.sum();
-        if self.ending.is_none() {
-            self.tally.status(status, now);
+        let classes = status
+            .groups
+            .values()
+            .flat_map(|group| group.by_class.values());
+        self.executor_count = classes.sum();
+        if self.shutdown_started.is_none() {
+            self.tally.record_status(status, now);
         }
-        self.show(|show| show.status(now, status));
-        if status.at_target && self.course.until_converged {
-            self.end(CONVERGED);
+        self.display(|view| view.status(now, status));
+        if status.at_target && self.options.until_converged {
+            self.begin_shutdown(CONVERGED);
         }
     }
 
     /// Begins the end, where it has not begun.
-    fn end(&mut self, why: &str) {
-        self.hear();
-        if self.ending.is_none() {
-            let how = self.course.shutdown;
-            self.fleet.shutdown(how);
-            self.ends(how, why);
+    fn begin_shutdown(&mut self, reason: &str) {
+        self.detect_shutdown();
+        if self.shutdown_started.is_none() {
+            let policy = self.options.shutdown;
+            self.fleet.shutdown(policy);
+            self.on_shutdown_started(policy, reason);
         }
     }
 
     /// Somebody else may have asked for the end, or it has come by itself.
-    fn hear(&mut self) {
-        if let Some(how) = self.fleet.shutdown_asked() {
-            let why = match self.fleet.has_idled_out() {
+    fn detect_shutdown(&mut self) {
+        if let Some(policy) = self.fleet.requested_shutdown() {
+            let reason = match self.fleet.has_idled_out() {
                 true => IDLE,
-                false => ASKED,
+                false => API_REQUEST,
             };
-            self.ends(how, why);
+            self.on_shutdown_started(policy, reason);
         }
     }
 
     /// The end has begun.
-    fn ends(&mut self, how: Shutdown, why: &str) {
-        if self.ending.is_none() {
-            self.ending = Some((Instant::now(), self.tally.so_far.at_target));
-            let (now, how) = (self.now(), (!self.tally.waits).then_some(how));
-            self.ends_them = how.is_some_and(|how| how != Shutdown::Leave);
-            self.show(|show| show.stopping(now, how, why));
+    fn on_shutdown_started(&mut self, policy: Shutdown, reason: &str) {
+        if self.shutdown_started.is_none() {
+            self.shutdown_started = Some((Instant::now(), self.tally.so_far.at_target));
+            let (now, policy) = (self.now(), (!self.tally.is_standby).then_some(policy));
+            self.terminates_executors = policy.is_some_and(|policy| policy != Shutdown::Leave);
+            self.display(|view| view.stopping(now, policy, reason));
         }
     }
 
-    fn finished(&mut self, result: Result<(), String>) -> Exit {
-        self.hear();
-        if let Err(why) = &result {
+    fn finish(&mut self, result: Result<(), String>) -> Exit {
+        self.detect_shutdown();
+        if let Err(reason) = &result {
             let now = self.now();
-            self.show(|show| show.failed(now, why));
+            self.display(|view| view.failed(now, reason));
         }
-        let at_end = self.ending.map(|(_, at_target)| at_target);
+        let at_end = self.shutdown_started.map(|(_, at_target)| at_target);
         let at_target = at_end.unwrap_or(self.tally.so_far.at_target);
         let summary = self.tally.summary(at_target, self.fleet.calls());
         let now = self.now();
-        self.show(|show| show.end(now, &summary));
-        let awaited = self.course.until_converged || self.out_of_time;
-        let missed = awaited && self.tally.so_far.seconds_to_target.is_none();
+        self.display(|view| view.end(now, &summary));
+        let target_required = self.options.until_converged || self.out_of_time;
+        let missed = target_required && self.tally.so_far.seconds_to_target.is_none();
         match result {
-            Ok(()) if !missed && !self.tally.halted => Exit::Well,
+            Ok(()) if !missed && !self.tally.halted => Exit::Success,
             _ => Exit::Failed,
         }
     }
@@ -342,86 +346,88 @@ mod tests {
 
     /// A fleet that plays a script, and ends a second after its shutdown.
     struct Script {
-        news: VecDeque<(u64, News)>,
+        updates: VecDeque<(u64, Update)>,
         started: Instant,
-        stubborn: bool,
-        known: Known,
+        hangs: bool,
+        sync_state: SyncState,
         /// Somebody else asks for the end, then.
-        asked: Option<(Duration, Shutdown)>,
-        told: Mutex<Vec<String>>,
+        external_shutdown: Option<(Duration, Shutdown)>,
+        recorded: Mutex<Vec<String>>,
         ended: Mutex<Option<Instant>>,
     }
 
     impl Script {
-        fn new(news: impl IntoIterator<Item = (u64, News)>) -> Self {
+        fn new(updates: impl IntoIterator<Item = (u64, Update)>) -> Self {
             Self {
-                news: news.into_iter().collect(),
+                updates: updates.into_iter().collect(),
                 started: Instant::now(),
-                stubborn: false,
-                known: Known::Seen,
-                asked: None,
-                told: Mutex::default(),
+                hangs: false,
+                sync_state: SyncState::Synced,
+                external_shutdown: None,
+                recorded: Mutex::default(),
                 ended: Mutex::default(),
             }
         }
 
-        fn tell(&self, what: String) {
-            self.told.lock().expect("whole").push(what);
+        fn record(&self, call: String) {
+            self.recorded.lock().expect("whole").push(call);
         }
 
-        fn told(&self) -> Vec<String> {
-            self.told.lock().expect("whole").clone()
+        fn recorded(&self) -> Vec<String> {
+            self.recorded.lock().expect("whole").clone()
         }
     }
 
     #[async_trait]
-    impl Driven for Script {
-        async fn next(&mut self) -> News {
+    impl FleetControl for Script {
+        async fn next(&mut self) -> Update {
             let end = *self.ended.lock().expect("whole");
             if let Some(end) = end {
-                if self.stubborn {
+                if self.hangs {
                     std::future::pending::<()>().await;
                 }
                 sleep_until(end + Duration::from_secs(1)).await;
-                return News::Finished(Ok(()));
+                return Update::Finished(Ok(()));
             }
-            let Some((at, _)) = self.news.front() else {
+            let Some((at, _)) = self.updates.front() else {
                 return std::future::pending().await;
             };
             sleep_until(self.started + Duration::from_millis(*at)).await;
-            self.news
+            self.updates
                 .pop_front()
-                .map(|(_, news)| news)
+                .map(|(_, update)| update)
                 .expect("it is there")
         }
 
-        fn shutdown(&self, how: Shutdown) {
+        fn shutdown(&self, policy: Shutdown) {
             self.ended
                 .lock()
                 .expect("whole")
                 .get_or_insert(Instant::now());
-            self.tell(format!("shutdown {how:?}"));
+            self.record(format!("shutdown {policy:?}"));
         }
 
-        fn shutdown_asked(&self) -> Option<Shutdown> {
-            let at = self.asked.filter(|(at, _)| self.started.elapsed() >= *at);
-            at.map(|(_, how)| how)
+        fn requested_shutdown(&self) -> Option<Shutdown> {
+            let at = self
+                .external_shutdown
+                .filter(|(at, _)| self.started.elapsed() >= *at);
+            at.map(|(_, policy)| policy)
         }
 
         fn has_idled_out(&self) -> bool {
             false
         }
 
-        async fn known(&self) -> Known {
-            self.known
+        async fn sync_state(&self) -> SyncState {
+            self.sync_state
         }
 
         fn registered(&self, executor: ExecutorId) {
-            self.tell(format!("registered {executor}"));
+            self.record(format!("registered {executor}"));
         }
 
         fn drained(&self, executor: ExecutorId) {
-            self.tell(format!("drained {executor}"));
+            self.record(format!("drained {executor}"));
         }
 
         fn calls(&self) -> BTreeMap<&'static str, u64> {
@@ -431,29 +437,29 @@ mod tests {
 
     /// Remembers the summary; breaks after so many tellings.
     #[derive(Default)]
-    struct Seen {
+    struct RecordingView {
         summary: Option<Summary>,
         notes: Vec<String>,
         /// What was said to become of the executors.
-        ends: Option<Option<Shutdown>>,
+        policy: Option<Option<Shutdown>>,
         breaks_after: Option<u32>,
     }
 
-    impl Seen {
+    impl RecordingView {
         fn count(&mut self) -> io::Result<()> {
             match &mut self.breaks_after {
                 None => Ok(()),
                 Some(0) => Err(io::ErrorKind::BrokenPipe.into()),
-                Some(left) => {
-                    *left -= 1;
+                Some(remaining) => {
+                    *remaining -= 1;
                     Ok(())
                 }
             }
         }
     }
 
-    impl Show for Seen {
-        fn begin(&mut self, _: &Setting) -> io::Result<()> {
+    impl RunView for RecordingView {
+        fn begin(&mut self, _: &RunInfo) -> io::Result<()> {
             self.count()
         }
 
@@ -461,8 +467,8 @@ mod tests {
             self.count()
         }
 
-        fn note(&mut self, _: Span, what: &str) -> io::Result<()> {
-            self.notes.push(what.to_owned());
+        fn note(&mut self, _: Span, message: &str) -> io::Result<()> {
+            self.notes.push(message.to_owned());
             self.count()
         }
 
@@ -474,8 +480,8 @@ mod tests {
             Ok(())
         }
 
-        fn stopping(&mut self, _: Span, how: Option<Shutdown>, _: &str) -> io::Result<()> {
-            self.ends = Some(how);
+        fn stopping(&mut self, _: Span, policy: Option<Shutdown>, _: &str) -> io::Result<()> {
+            self.policy = Some(policy);
             self.count()
         }
 
@@ -485,75 +491,75 @@ mod tests {
         }
     }
 
-    fn course() -> Course {
-        Course {
-            setting: Setting {
+    fn default_options() -> RunOptions {
+        RunOptions {
+            info: RunInfo {
                 fleet: "demo".into(),
                 cluster: "a script".into(),
                 groups: 1,
-                wanted: 1,
+                desired: 1,
                 url: None,
             },
             run_for: None,
             until_converged: false,
             shutdown: Shutdown::Delete,
             shutdown_timeout: Span::seconds(600),
-            stand_in: false,
+            act_as_engine: false,
         }
     }
 
-    fn at_target(at_target: bool) -> News {
-        News::Status(Arc::new(Status {
+    fn at_target(at_target: bool) -> Update {
+        Update::Status(Arc::new(Status {
             at_target,
             ..Status::default()
         }))
     }
 
-    fn notice(notice: Notice) -> News {
-        News::Event(Event::Notice(notice))
+    fn notice(notice: Notice) -> Update {
+        Update::Event(Event::Notice(notice))
     }
 
-    async fn play(course: &Course, script: &mut Script) -> (Exit, Option<Summary>, Duration) {
+    async fn play(options: &RunOptions, script: &mut Script) -> (Exit, Option<Summary>, Duration) {
         let (_stop, mut stops) = unbounded_channel();
-        let mut seen = Seen::default();
+        let mut view = RecordingView::default();
         let started = Instant::now();
-        let exit = run(course, script, &mut seen, &mut stops).await;
-        (exit, seen.summary, started.elapsed())
+        let exit = run(options, script, &mut view, &mut stops).await;
+        (exit, view.summary, started.elapsed())
     }
 
     #[tokio::test(start_paused = true)]
-    async fn it_ends_when_the_time_is_over_and_tells_what_was_so_then() {
-        let course = Course {
+    async fn time_limit_stops_run_and_summary_has_state_at_shutdown() {
+        let options = RunOptions {
             run_for: Some(Span::seconds(30)),
-            ..course()
+            ..default_options()
         };
         let mut script = Script::new([(5000, at_target(true)), (20_000, at_target(false))]);
-        let (exit, summary, took) = play(&course, &mut script).await;
-        assert_eq!((exit, took.as_secs()), (Exit::Well, 31));
+        let (exit, summary, took) = play(&options, &mut script).await;
+        assert_eq!((exit, took.as_secs()), (Exit::Success, 31));
         let summary = summary.expect("it was told");
         assert_eq!(
             (summary.at_target, summary.seconds_to_target),
             (false, Some(5.0))
         );
-        assert_eq!(script.told(), ["shutdown Delete"]);
+        assert_eq!(script.recorded(), ["shutdown Delete"]);
 
-        let (exit, summary, _) = play(&course, &mut Script::new([])).await;
+        let (exit, summary, _) = play(&options, &mut Script::new([])).await;
         assert_eq!(exit, Exit::Failed);
         assert_eq!(summary.and_then(|summary| summary.seconds_to_target), None);
     }
 
     #[tokio::test(start_paused = true)]
-    async fn it_ends_when_the_fleet_is_at_its_target() {
-        let course = Course {
+    async fn run_stops_when_converged() {
+        let options = RunOptions {
             until_converged: true,
             shutdown: Shutdown::Leave,
-            ..course()
+            ..default_options()
         };
         let mut script = Script::new([(0, at_target(false)), (5000, at_target(true))]);
-        let (exit, summary, took) = play(&course, &mut script).await;
-        assert_eq!((exit, took.as_secs()), (Exit::Well, 6));
+        let (exit, summary, took) = play(&options, &mut script).await;
+        assert_eq!((exit, took.as_secs()), (Exit::Success, 6));
         assert!(summary.expect("it was told").at_target);
-        assert_eq!(script.told(), ["shutdown Leave"]);
+        assert_eq!(script.recorded(), ["shutdown Leave"]);
     }
 
     /// Somebody wishes it to end, then.
@@ -561,56 +567,59 @@ mod tests {
         let (stop, stops) = unbounded_channel();
         tokio::spawn(async move {
             sleep(span).await;
-            stop.send(Stop::Asked).expect("it runs");
+            stop.send(Stop::Requested).expect("it runs");
         });
         stops
     }
 
     #[tokio::test(start_paused = true)]
-    async fn an_end_that_another_asks_for_is_the_end() {
+    async fn external_shutdown_counts_as_first_stop() {
         let mut script = Script::new([]);
-        script.asked = Some((Duration::from_secs(5), Shutdown::Leave));
-        script.stubborn = true;
+        script.external_shutdown = Some((Duration::from_secs(5), Shutdown::Leave));
+        script.hangs = true;
         let mut stops = stopped_after(Duration::from_secs(8));
-        let mut seen = Seen::default();
-        let exit = run(&course(), &mut script, &mut seen, &mut stops).await;
+        let mut view = RecordingView::default();
+        let exit = run(&default_options(), &mut script, &mut view, &mut stops).await;
         // One stop ends it at once, and nothing else is asked for.
         assert_eq!(exit, Exit::Interrupted);
-        assert!(script.told().is_empty());
+        assert!(script.recorded().is_empty());
     }
 
     #[tokio::test(start_paused = true)]
-    async fn an_end_between_two_looks_is_told_too() {
-        let over = (5050, News::Finished(Ok(())));
-        let mut script = Script::new([over]);
-        script.asked = Some((Duration::from_millis(5020), Shutdown::Delete));
-        let mut seen = Seen::default();
+    async fn shutdown_between_ticks_is_reported() {
+        let resolved = (5050, Update::Finished(Ok(())));
+        let mut script = Script::new([resolved]);
+        script.external_shutdown = Some((Duration::from_millis(5020), Shutdown::Delete));
+        let mut view = RecordingView::default();
         let exit = run(
-            &course(),
+            &default_options(),
             &mut script,
-            &mut seen,
+            &mut view,
             &mut unbounded_channel().1,
         )
         .await;
         assert_eq!(
-            (exit, seen.ends),
-            (Exit::Well, Some(Some(Shutdown::Delete)))
+            (exit, view.policy),
+            (Exit::Success, Some(Some(Shutdown::Delete)))
         );
     }
 
     #[tokio::test(start_paused = true)]
-    async fn an_end_that_was_asked_for_is_not_made_a_harsher_one() {
-        let mut script = Script::new([(5080, News::Finished(Ok(())))]);
-        script.asked = Some((Duration::from_millis(5020), Shutdown::Leave));
+    async fn stop_does_not_override_requested_policy() {
+        let mut script = Script::new([(5080, Update::Finished(Ok(())))]);
+        script.external_shutdown = Some((Duration::from_millis(5020), Shutdown::Leave));
         let mut stops = stopped_after(Duration::from_millis(5050));
-        let mut seen = Seen::default();
-        let exit = run(&course(), &mut script, &mut seen, &mut stops).await;
-        assert_eq!((exit, seen.ends), (Exit::Well, Some(Some(Shutdown::Leave))));
-        assert!(script.told().is_empty());
+        let mut view = RecordingView::default();
+        let exit = run(&default_options(), &mut script, &mut view, &mut stops).await;
+        assert_eq!(
+            (exit, view.policy),
+            (Exit::Success, Some(Some(Shutdown::Leave)))
+        );
+        assert!(script.recorded().is_empty());
     }
 
     #[tokio::test(start_paused = true)]
-    async fn who_only_waits_for_the_fleet_does_not_say_that_it_ends_it() {
+    async fn standby_run_reports_no_shutdown_policy() {
         let unfilled = Unfilled {
             executors: 3,
             until: None,
@@ -619,57 +628,57 @@ mod tests {
             unmet: BTreeMap::from([(Unmet::NoLease, unfilled)]),
             ..GroupStatus::default()
         };
-        let waits = Status {
+        let standby = Status {
             groups: BTreeMap::from([("small".into(), group)]),
             ..Status::default()
         };
-        let course = Course {
+        let options = RunOptions {
             run_for: Some(Span::seconds(1)),
-            ..course()
+            ..default_options()
         };
-        for (status, ends) in [(waits, None), (Status::default(), Some(Shutdown::Delete))] {
-            let mut script = Script::new([(0, News::Status(Arc::new(status)))]);
+        for (status, expected) in [(standby, None), (Status::default(), Some(Shutdown::Delete))] {
+            let mut script = Script::new([(0, Update::Status(Arc::new(status)))]);
             let (_stop, mut stops) = unbounded_channel();
-            let mut seen = Seen::default();
-            run(&course, &mut script, &mut seen, &mut stops).await;
-            assert_eq!(seen.ends, Some(ends));
+            let mut view = RecordingView::default();
+            run(&options, &mut script, &mut view, &mut stops).await;
+            assert_eq!(view.policy, Some(expected));
         }
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_halted_fleet_is_not_waited_for() {
-        let course = Course {
+    async fn halted_fleet_ends_wait_for_convergence() {
+        let options = RunOptions {
             until_converged: true,
-            ..course()
+            ..default_options()
         };
         let mut script = Script::new([(5000, notice(Notice::Halted))]);
-        let (exit, _, took) = play(&course, &mut script).await;
+        let (exit, _, took) = play(&options, &mut script).await;
         assert_eq!((exit, took.as_secs()), (Exit::Failed, 6));
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_fleet_that_fails_is_told_and_is_status_1() {
-        let mut script = Script::new([(10, News::Finished(Err("no".to_owned())))]);
-        let (exit, summary, _) = play(&course(), &mut script).await;
+    async fn failed_fleet_prints_summary_and_exits_1() {
+        let mut script = Script::new([(10, Update::Finished(Err("no".to_owned())))]);
+        let (exit, summary, _) = play(&default_options(), &mut script).await;
         assert_eq!((exit, summary.is_some()), (Exit::Failed, true));
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_shutdown_that_hangs_is_given_up() {
-        let course = Course {
+    async fn hung_shutdown_times_out() {
+        let options = RunOptions {
             run_for: Some(Span::seconds(1)),
-            ..course()
+            ..default_options()
         };
         let mut script = Script::new([(0, at_target(true))]);
-        script.stubborn = true;
-        let (exit, summary, took) = play(&course, &mut script).await;
+        script.hangs = true;
+        let (exit, summary, took) = play(&options, &mut script).await;
         assert_eq!((exit, took.as_secs()), (Exit::Failed, 601));
         assert!(summary.is_some());
     }
 
     #[tokio::test(start_paused = true)]
-    async fn what_an_end_waits_for_is_what_it_ends() {
-        for (shutdown, says) in [
+    async fn wait_message_depends_on_shutdown_policy() {
+        for (shutdown, message) in [
             (Shutdown::Delete, "waiting for 3 executors to end;"),
             (Shutdown::Leave, "waiting for the cluster's last answers;"),
         ] {
@@ -681,110 +690,126 @@ mod tests {
                 groups: BTreeMap::from([("small".into(), group)]),
                 ..Status::default()
             };
-            let course = Course {
+            let options = RunOptions {
                 run_for: Some(Span::seconds(1)),
                 shutdown,
-                ..course()
+                ..default_options()
             };
-            let mut script = Script::new([(0, News::Status(Arc::new(status)))]);
-            script.stubborn = true;
+            let mut script = Script::new([(0, Update::Status(Arc::new(status)))]);
+            script.hangs = true;
             let (_stop, mut stops) = unbounded_channel();
-            let mut seen = Seen::default();
-            run(&course, &mut script, &mut seen, &mut stops).await;
-            assert!(seen.notes[0].starts_with(says), "{:?}", seen.notes);
+            let mut view = RecordingView::default();
+            run(&options, &mut script, &mut view, &mut stops).await;
+            assert!(view.notes[0].starts_with(message), "{:?}", view.notes);
         }
     }
 
     /// What was never led from here is not ours to end, where nobody can be asked.
     #[tokio::test(start_paused = true)]
-    async fn an_end_that_nobody_can_help_with_is_given_up() {
-        for (known, ends) in [(Known::No, 3), (Known::Led, 16), (Known::Seen, 601)] {
-            let course = Course {
+    async fn shutdown_is_abandoned_early_if_never_synced() {
+        for (sync_state, seconds) in [
+            (SyncState::NeverLed, 3),
+            (SyncState::NotListed, 16),
+            (SyncState::Synced, 601),
+        ] {
+            let options = RunOptions {
                 run_for: Some(Span::seconds(1)),
-                ..course()
+                ..default_options()
             };
-            let mut trouble = Trouble::from("no answer".to_owned());
-            trouble.of = Some("keeping the lease");
-            let mut script = Script::new([(0, News::Event(Event::Trouble(trouble)))]);
-            (script.stubborn, script.known) = (true, known);
-            let (exit, _, took) = play(&course, &mut script).await;
-            assert_eq!((exit, took.as_secs()), (Exit::Failed, ends));
+            let mut warning = Trouble::from("no answer".to_owned());
+            warning.of = Some("keeping the lease");
+            let mut script = Script::new([(0, Update::Event(Event::Trouble(warning)))]);
+            (script.hangs, script.sync_state) = (true, sync_state);
+            let (exit, _, took) = play(&options, &mut script).await;
+            assert_eq!((exit, took.as_secs()), (Exit::Failed, seconds));
         }
     }
 
     #[tokio::test(start_paused = true)]
-    async fn an_edited_end_is_the_end() {
+    async fn edited_shutdown_settings_take_effect() {
         let edit = Edit {
-            end: Some((Shutdown::Leave, Some(Span::seconds(4)))),
+            shutdown: Some((Shutdown::Leave, Some(Span::seconds(4)))),
             ..Edit::default()
         };
-        let mut script = Script::new([(2000, News::Edited(edit))]);
-        let (_, _, took) = play(&course(), &mut script).await;
+        let mut script = Script::new([(2000, Update::Edited(edit))]);
+        let (_, _, took) = play(&default_options(), &mut script).await;
         assert_eq!(took.as_secs(), 5);
-        assert_eq!(script.told(), ["shutdown Leave"]);
+        assert_eq!(script.recorded(), ["shutdown Leave"]);
     }
 
-    async fn stopped(times: u32, stubborn: bool) -> (Exit, Vec<String>) {
-        let course = Course {
+    async fn stopped(times: u32, hangs: bool) -> (Exit, Vec<String>) {
+        let options = RunOptions {
             run_for: Some(Span::seconds(3600)),
-            ..course()
+            ..default_options()
         };
         let (stop, mut stops): (UnboundedSender<Stop>, _) = unbounded_channel();
         tokio::spawn(async move {
             for _ in 0..times {
                 sleep(Duration::from_secs(1)).await;
-                if stop.send(Stop::Asked).is_err() {
+                if stop.send(Stop::Requested).is_err() {
                     return;
                 }
             }
             std::future::pending::<()>().await;
         });
         let mut script = Script::new([]);
-        script.stubborn = stubborn;
-        let exit = run(&course, &mut script, &mut Seen::default(), &mut stops).await;
-        (exit, script.told())
+        script.hangs = hangs;
+        let exit = run(
+            &options,
+            &mut script,
+            &mut RecordingView::default(),
+            &mut stops,
+        )
+        .await;
+        (exit, script.recorded())
     }
 
     #[tokio::test(start_paused = true)]
-    async fn the_first_stop_is_by_the_files_policy_and_the_second_at_once() {
-        let told = vec!["shutdown Delete".to_owned()];
-        assert_eq!(stopped(1, false).await, (Exit::Well, told.clone()));
-        assert_eq!(stopped(2, true).await, (Exit::Interrupted, told));
+    async fn first_stop_shuts_down_and_second_aborts() {
+        let recorded = vec!["shutdown Delete".to_owned()];
+        assert_eq!(stopped(1, false).await, (Exit::Success, recorded.clone()));
+        assert_eq!(stopped(2, true).await, (Exit::Interrupted, recorded));
     }
 
     /// Whoever started it may take the terminal along, which is told by a signal.
     #[tokio::test(start_paused = true)]
-    async fn who_is_left_alone_ends_in_order_whatever_one_signal_says() {
-        for (signals, expected) in [(1, Exit::Well), (2, Exit::Interrupted)] {
+    async fn orphaned_run_ignores_one_signal() {
+        for (signals, expected) in [(1, Exit::Success), (2, Exit::Interrupted)] {
             let (stop, mut stops) = unbounded_channel();
-            let signals = std::iter::repeat_n(Stop::Asked, signals);
+            let signals = std::iter::repeat_n(Stop::Requested, signals);
             for stops in [Stop::Orphaned].into_iter().chain(signals) {
                 stop.send(stops).expect("it runs");
             }
             let mut script = Script::new([]);
-            script.stubborn = expected == Exit::Interrupted;
-            let exit = run(&course(), &mut script, &mut Seen::default(), &mut stops).await;
+            script.hangs = expected == Exit::Interrupted;
+            let exit = run(
+                &default_options(),
+                &mut script,
+                &mut RecordingView::default(),
+                &mut stops,
+            )
+            .await;
             assert_eq!(exit, expected);
-            assert_eq!(script.told(), ["shutdown Delete"]);
+            assert_eq!(script.recorded(), ["shutdown Delete"]);
         }
     }
 
     #[tokio::test(start_paused = true)]
-    async fn when_nobody_reads_any_more_it_is_shut_down_quietly() {
+    async fn broken_pipe_shuts_down_quietly() {
         let (_stop, mut stops) = unbounded_channel();
         let mut script = Script::new([(0, at_target(true)), (10, at_target(false))]);
-        let mut seen = Seen {
+        let mut view = RecordingView {
             breaks_after: Some(2),
-            ..Seen::default()
+            ..RecordingView::default()
         };
-        let exit = run(&course(), &mut script, &mut seen, &mut stops).await;
-        assert_eq!(exit, Exit::Well);
-        assert_eq!(script.told(), ["shutdown Delete"]);
-        assert!(seen.summary.is_none());
+        let exit = run(&default_options(), &mut script, &mut view, &mut stops).await;
+        assert_eq!(exit, Exit::Success);
+        assert_eq!(script.recorded(), ["shutdown Delete"]);
+        assert!(view.summary.is_none());
     }
 
     #[tokio::test(start_paused = true)]
-    async fn it_stands_in_for_an_engine() {
+    async fn run_can_act_as_engine() {
         let executor = ExecutorId::new(1, 1);
         let started = Notice::Started {
             executor,
@@ -803,30 +828,31 @@ mod tests {
             cause: Cause::Released,
             evidence: Arc::new(Evidence::default()),
         };
-        let news = || {
+        let updates = || {
             [
                 notice(started.clone()),
                 notice(drain.clone()),
                 notice(lost.clone()),
             ]
         };
-        let timed = |news: [News; 3]| {
-            news.into_iter()
+        let timed = |updates: [Update; 3]| {
+            updates
+                .into_iter()
                 .enumerate()
-                .map(|(at, news)| (at as u64, news))
+                .map(|(at, update)| (at as u64, update))
         };
-        let mut course = Course {
+        let mut options = RunOptions {
             run_for: Some(Span::seconds(1)),
-            ..course()
+            ..default_options()
         };
-        let mut script = Script::new(timed(news()));
-        play(&course, &mut script).await;
-        assert_eq!(script.told(), ["shutdown Delete"]);
-        course.stand_in = true;
-        let mut script = Script::new(timed(news()));
-        play(&course, &mut script).await;
+        let mut script = Script::new(timed(updates()));
+        play(&options, &mut script).await;
+        assert_eq!(script.recorded(), ["shutdown Delete"]);
+        options.act_as_engine = true;
+        let mut script = Script::new(timed(updates()));
+        play(&options, &mut script).await;
         assert_eq!(
-            script.told(),
+            script.recorded(),
             ["registered 1-1", "drained 1-1", "shutdown Delete"]
         );
     }

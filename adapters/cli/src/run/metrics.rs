@@ -17,7 +17,7 @@ pub struct Metrics(Arc<Mutex<BTreeMap<String, Family>>>);
 /// All that has one name.
 #[derive(Default)]
 struct Family {
-    means: String,
+    help: String,
     /// Its values are the bits of a float.
     is_gauge: bool,
     /// By its labels, as they are written.
@@ -26,15 +26,15 @@ struct Family {
 
 impl Metrics {
     /// The text that Prometheus reads.
-    pub fn text(&self) -> String {
+    pub fn render(&self) -> String {
         let mut text = String::new();
         for (name, family) in self.families().iter() {
             if family.series.is_empty() {
                 continue;
             }
             let kind = if family.is_gauge { "gauge" } else { "counter" };
-            let means = family.means.replace('\\', r"\\").replace('\n', r"\n");
-            let _ = writeln!(text, "# HELP {name} {means}\n# TYPE {name} {kind}");
+            let help = family.help.replace('\\', r"\\").replace('\n', r"\n");
+            let _ = writeln!(text, "# HELP {name} {help}\n# TYPE {name} {kind}");
             for (labels, value) in &family.series {
                 let value = value.load(Ordering::Relaxed);
                 let _ = match family.is_gauge {
@@ -51,10 +51,10 @@ impl Metrics {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn describe(&self, name: &KeyName, means: &SharedString) {
+    fn describe(&self, name: &KeyName, help: &SharedString) {
         let mut families = self.families();
         let family = families.entry(name.as_str().to_owned()).or_default();
-        family.means = means.to_string();
+        family.help = help.to_string();
     }
 
     fn value(&self, key: &Key, is_gauge: bool) -> Arc<AtomicU64> {
@@ -70,8 +70,8 @@ fn labels(key: &Key) -> String {
     for label in key.labels() {
         let value = label.value().replace('\\', r"\\");
         let value = value.replace('"', "\\\"").replace('\n', r"\n");
-        let before = if text.is_empty() { '{' } else { ',' };
-        let _ = write!(text, "{before}{}=\"{value}\"", label.key());
+        let separator = if text.is_empty() { '{' } else { ',' };
+        let _ = write!(text, "{separator}{}=\"{value}\"", label.key());
     }
     if !text.is_empty() {
         text.push('}');
@@ -80,12 +80,12 @@ fn labels(key: &Key) -> String {
 }
 
 impl Recorder for Metrics {
-    fn describe_counter(&self, name: KeyName, _: Option<Unit>, means: SharedString) {
-        self.describe(&name, &means);
+    fn describe_counter(&self, name: KeyName, _: Option<Unit>, help: SharedString) {
+        self.describe(&name, &help);
     }
 
-    fn describe_gauge(&self, name: KeyName, _: Option<Unit>, means: SharedString) {
-        self.describe(&name, &means);
+    fn describe_gauge(&self, name: KeyName, _: Option<Unit>, help: SharedString) {
+        self.describe(&name, &help);
     }
 
     fn describe_histogram(&self, _: KeyName, _: Option<Unit>, _: SharedString) {}
@@ -110,7 +110,7 @@ mod tests {
     use metrics::{counter, describe_gauge, gauge, with_local_recorder};
 
     #[test]
-    fn the_text_is_as_prometheus_reads_it() {
+    fn output_is_prometheus_text_format() {
         let metrics = Metrics::default();
         with_local_recorder(&metrics, || {
             describe_gauge!("wanted", "How many\nare \\ wanted");
@@ -121,7 +121,7 @@ mod tests {
             counter!("lost_total").increment(2);
         });
         assert_eq!(
-            metrics.text(),
+            metrics.render(),
             "# HELP lost_total \n# TYPE lost_total counter\nlost_total 3\n\n\
              # HELP wanted How many\\nare \\\\ wanted\n# TYPE wanted gauge\n\
              wanted{group=\"a \\\"b\\\" \\\\\",fleet=\"demo\"} 2.5\nwanted{group=\"c\"} 3\n\n"

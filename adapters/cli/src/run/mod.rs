@@ -1,9 +1,9 @@
 //! `evenkeel run`: from a fleet file to a fleet that runs.
 
-pub mod drive;
 pub mod lifecycle;
 pub mod metrics;
 pub mod owner;
+pub mod running_fleet;
 pub mod serve;
 pub mod socket;
 pub mod stop;
@@ -13,20 +13,22 @@ pub mod users;
 use crate::{
     args::{Format, RunArgs},
     client::leftovers,
-    exit::{Exit, NoRun},
+    exit::{CliError, Exit},
+    messages, print,
     reload::{
-        Edits,
+        Reloader,
         version::{Source, Version},
     },
-    run::{drive::Driving, lifecycle::Course, owner::owner, socket::Door, stop::Stop},
+    run::{
+        lifecycle::RunOptions, owner::owner, running_fleet::RunningFleet, socket::ControlSocket,
+        stop::Stop,
+    },
     runtime::runtime,
-    say,
-    show::{Setting, Show, json::Json, lines::Lines, live::Live, printer::Printer},
+    show::{RunInfo, RunView, json::Json, lines::Lines, live::Live, printer::Printer},
     validate::{
         self,
-        foresee::{self, There},
+        dry_run::{self, CurrentState},
     },
-    words,
 };
 use evenkeel::{
     Fleet, Handle,
@@ -59,17 +61,17 @@ use tokio::{
 use tracing_subscriber::filter::LevelFilter;
 
 /// How much of the flight record is kept for those who ask by `--listen`, in bytes: some 50,000 inputs.
-const IN_MEMORY: usize = 16 << 20;
+const RECORD_BYTES: usize = 16 << 20;
 /// The same without `--listen`: enough for `evenkeel explain` to tell the last failures.
-const IN_MEMORY_LOCALLY: usize = 2 << 20;
+const RECORD_BYTES_LOCAL: usize = 2 << 20;
 
 /// A cluster that takes longer to answer is waited for with a word.
-const SOON: Duration = Duration::from_secs(2);
+const WAIT_MESSAGE_DELAY: Duration = Duration::from_secs(2);
 /// For whom, mostly.
-const CLUSTER: &str = "the cluster";
+const DEFAULT_WAIT_SUBJECT: &str = "the cluster";
 
 /// Where the fleet runs.
-struct Place {
+struct Backend {
     cluster: Arc<dyn Cluster>,
     /// The same, where it is Kubernetes.
     kube: Option<Arc<KubeCluster>>,
@@ -78,8 +80,8 @@ struct Place {
     name: String,
 }
 
-impl Place {
-    fn of(cluster: impl Cluster, name: String) -> Self {
+impl Backend {
+    fn new(cluster: impl Cluster, name: String) -> Self {
         Self {
             cluster: Arc::new(cluster),
             kube: None,
@@ -90,177 +92,195 @@ impl Place {
 }
 
 /// Runs the fleet that the file describes. Its lines are told from that level on.
-pub fn run(args: &RunArgs, lines: LevelFilter) -> Result<Exit, NoRun> {
-    let source = Source::of(&args.file, args.cluster.map(Into::into));
+pub fn run(args: &RunArgs, level: LevelFilter) -> Result<Exit, CliError> {
+    let source = Source::new(&args.file, args.cluster.map(Into::into));
     let version = source.read()?;
-    validate::warn(&version.file);
-    validate::warn_of_flags(&args.kube, args.state.is_some(), version.file.cluster);
-    let runtime =
-        runtime().map_err(|error| NoRun(Exit::Failed, format!("no threads to run on: {error}")))?;
-    let result = runtime.block_on(begin(args, (source, version), lines));
+    validate::print_warnings(&version.file);
+    validate::warn_unused_flags(&args.kube, args.state.is_some(), version.file.cluster);
+    let runtime = runtime()
+        .map_err(|error| CliError(Exit::Failed, format!("no threads to run on: {error}")))?;
+    let result = runtime.block_on(start(args, (source, version), level));
     // A credential plugin may still be at work, and nobody waits for it.
     runtime.shutdown_timeout(Duration::from_secs(1));
     result
 }
 
-async fn begin(
+async fn start(
     args: &RunArgs,
     (source, version): (Source, Version),
-    lines: LevelFilter,
-) -> Result<Exit, NoRun> {
+    level: LevelFilter,
+) -> Result<Exit, CliError> {
     // Before all else: the first process of a container hears no signal that it has no handler for.
     let (stop, mut stops) = unbounded_channel();
-    let (read_again, asked) = mpsc::channel();
-    stop::on_signals(stop.clone(), read_again)
-        .map_err(|error| NoRun(Exit::Failed, format!("signals can't be handled: {error}")))?;
+    let (reload_sender, reload_requests) = mpsc::channel();
+    stop::on_signals(stop.clone(), reload_sender)
+        .map_err(|error| CliError(Exit::Failed, format!("signals can't be handled: {error}")))?;
     if args.dry_run {
-        return unless_stopped(&mut stops, look_ahead(args, &version.file)).await;
+        return unless_stopped(&mut stops, run_dry(args, &version.file)).await;
     }
     if args.with_parent {
-        stop::on_parents_end(stop.clone()).map_err(|why| format!("--with-parent: {why}"))?;
+        stop::on_parent_exit(stop.clone()).map_err(|reason| format!("--with-parent: {reason}"))?;
     }
-    run_file(args, (source, version), lines, (stop, stops), asked).await
+    run_file(
+        args,
+        (source, version),
+        level,
+        (stop, stops),
+        reload_requests,
+    )
+    .await
 }
 
 /// What comes of it, where nobody ends it before.
 async fn unless_stopped<T>(
     stops: &mut UnboundedReceiver<Stop>,
-    begun: impl Future<Output = Result<T, NoRun>>,
-) -> Result<T, NoRun> {
+    future: impl Future<Output = Result<T, CliError>>,
+) -> Result<T, CliError> {
     tokio::select! {
-        result = begun => result,
+        result = future => result,
         Some(_) = stops.recv() => {
-            let why = "stopped before the cluster has answered";
-            Err(NoRun(Exit::Interrupted, why.to_owned()))
+            let reason = "stopped before the cluster has answered";
+            Err(CliError(Exit::Interrupted, reason.to_owned()))
         }
     }
 }
 
 /// What would become of the fleet.
-async fn look_ahead(args: &RunArgs, file: &FleetFile) -> Result<Exit, NoRun> {
-    let (place, listing, lease) = match file.cluster {
+async fn run_dry(args: &RunArgs, file: &FleetFile) -> Result<Exit, CliError> {
+    let (location, listing, lease) = match file.cluster {
         ClusterKind::Fake => {
-            let new = FakeCluster::new(World::new(WorldConfig::default()), &file.fleet);
-            let listing = new.list(ListWish::default()).await;
+            let fake = FakeCluster::new(World::new(WorldConfig::default()), &file.fleet);
+            let listing = fake.list(ListWish::default()).await;
             ("a new fake cluster".to_owned(), listing, Ok(None))
         }
         ClusterKind::Process => {
-            let state = state(args, file)?;
-            let looked = ProcessCluster::look(&state, &file.fleet).await;
-            let (listing, lease) = looked
+            let state = state_dir(args, file)?;
+            let result = ProcessCluster::look(&state, &file.fleet).await;
+            let (listing, lease) = result
                 .map(|(listing, lease)| (Ok(listing), lease))
-                .unwrap_or_else(|why| (Err(why), None));
-            (on_machine(&state), listing, Ok(lease))
+                .unwrap_or_else(|reason| (Err(reason), None));
+            (describe_machine(&state), listing, Ok(lease))
         }
         ClusterKind::Kube => {
-            owner_by(args, file)?;
+            executor_owner(args, file)?;
             let (cluster, version) = {
-                let whom = Cell::new(CLUSTER);
-                answered(args, file, &whom, connect(args, file, &whom)).await?
+                let waiting_for = Cell::new(DEFAULT_WAIT_SUBJECT);
+                await_cluster(args, file, &waiting_for, connect(args, file, &waiting_for)).await?
             };
-            let wish = ListWish {
+            let request = ListWish {
                 all: false,
                 claims: file.config.uses_claims(),
             };
-            let each = Duration::from_millis(file.config.growing.request_timeout.0);
-            let lease = timeout(each, cluster.lease(LeaseRequest::Get));
-            let (listing, lease) = tokio::join!(cluster.list_within(wish, each), lease);
+            let request_timeout = Duration::from_millis(file.config.growing.request_timeout.0);
+            let lease = timeout(request_timeout, cluster.lease(LeaseRequest::Get));
+            let (listing, lease) =
+                tokio::join!(cluster.list_within(request, request_timeout), lease);
             let lease = match lease {
                 Ok(Ok(lease)) => Ok(lease),
                 Ok(Err(LeaseError::Absent | LeaseError::Conflict)) => Ok(None),
-                Ok(Err(LeaseError::Failed(why))) => Err(why),
+                Ok(Err(LeaseError::Failed(reason))) => Err(reason),
                 Err(_) => Err(Failure::TimedOut),
             };
-            (in_namespace(&cluster, &version), listing, lease)
+            (describe_namespace(&cluster, &version), listing, lease)
         }
     };
-    let listing = listing.map_err(|why| {
-        let why = format!("what is there can't be read: {}", words::failure(&why));
-        NoRun(Exit::Unreachable, why)
+    let listing = listing.map_err(|reason| {
+        let reason = format!(
+            "what is there can't be read: {}",
+            messages::failure(&reason)
+        );
+        CliError(Exit::Unreachable, reason)
     })?;
-    let there = There {
-        place,
+    let current = CurrentState {
+        location,
         listing,
         lease,
     };
-    Ok(foresee::tell(file, there, args.format))
+    Ok(dry_run::print_preview(file, current, args.format))
 }
 
 /// What comes of asking the cluster at the start: for as long as the run may take, and not without a word.
-async fn answered<T>(
+async fn await_cluster<T>(
     args: &RunArgs,
     file: &FleetFile,
-    whom: &Cell<&str>,
-    asked: impl Future<Output = Result<T, NoRun>>,
-) -> Result<T, NoRun> {
-    let mut asked = pin!(asked);
-    if let Ok(answer) = timeout(SOON, &mut asked).await {
-        return answer;
+    waiting_for: &Cell<&str>,
+    request: impl Future<Output = Result<T, CliError>>,
+) -> Result<T, CliError> {
+    let mut request = pin!(request);
+    if let Ok(result) = timeout(WAIT_MESSAGE_DELAY, &mut request).await {
+        return result;
     }
-    let whom = whom.get();
-    say::detail(&format!("waiting for {whom} to answer; Ctrl-C ends this"));
+    let waiting_for = waiting_for.get();
+    print::info(&format!(
+        "waiting for {waiting_for} to answer; Ctrl-C ends this"
+    ));
     let Some(run_for) = args.run_for.or(file.run_for) else {
-        return asked.await;
+        return request.await;
     };
-    let left = Duration::from_millis(run_for.0).saturating_sub(SOON);
-    timeout(left, asked).await.unwrap_or_else(|_| {
-        let why = "the time is over, and the cluster has not answered";
-        Err(NoRun(Exit::Unreachable, why.to_owned()))
+    let remaining = Duration::from_millis(run_for.0).saturating_sub(WAIT_MESSAGE_DELAY);
+    timeout(remaining, request).await.unwrap_or_else(|_| {
+        let reason = "the time is over, and the cluster has not answered";
+        Err(CliError(Exit::Unreachable, reason.to_owned()))
     })
 }
 
 async fn run_file(
     args: &RunArgs,
     (source, version): (Source, Version),
-    lines: LevelFilter,
+    level: LevelFilter,
     (stop, mut stops): (UnboundedSender<Stop>, UnboundedReceiver<Stop>),
-    asked: mpsc::Receiver<()>,
-) -> Result<Exit, NoRun> {
+    reload_requests: mpsc::Receiver<()>,
+) -> Result<Exit, CliError> {
     let mut file = version.file.clone();
     let main_container = version.keys.config.main_container.clone();
-    seed(args, &mut file);
-    let place = match file.cluster {
-        ClusterKind::Fake => on_the_fake(&mut file),
+    apply_seed(args, &mut file);
+    let backend = match file.cluster {
+        ClusterKind::Fake => fake_backend(&mut file),
         ClusterKind::Kube => {
-            let whom = Cell::new(CLUSTER);
-            let answered = answered(args, &file, &whom, on_kubernetes(args, &file, &whom));
-            unless_stopped(&mut stops, answered).await?
+            let waiting_for = Cell::new(DEFAULT_WAIT_SUBJECT);
+            let connecting = await_cluster(
+                args,
+                &file,
+                &waiting_for,
+                kube_backend(args, &file, &waiting_for),
+            );
+            unless_stopped(&mut stops, connecting).await?
         }
-        ClusterKind::Process => on_this_machine(args, &file)?,
+        ClusterKind::Process => process_backend(args, &file)?,
     };
-    let served = serve::Place::of(args, &file).await?;
-    let far = file.cluster == ClusterKind::Kube;
-    let outlive_us = file.cluster != ClusterKind::Fake;
-    let advertised = served
+    let listener = serve::ApiListener::bind(args, &file).await?;
+    let is_remote = file.cluster == ClusterKind::Kube;
+    let executors_outlive_run = file.cluster != ClusterKind::Fake;
+    let advertised = listener
         .as_ref()
-        .and_then(|served| served.url_for_executors(far));
+        .and_then(|listener| listener.url_for_executors(is_remote));
     let registers = file.config.engine == EngineMode::Registering;
-    if served.is_some() && advertised.is_none() && registers {
-        say::warning(&"executors are not told where the control API is: say so by --advertise");
+    if listener.is_some() && advertised.is_none() && registers {
+        print::warning(&"executors are not told where the control API is: say so by --advertise");
     }
-    let recorder = args.record.as_deref().map(record).transpose()?;
-    let course = Course {
-        setting: Setting {
+    let recorder = args.record.as_deref().map(open_record).transpose()?;
+    let options = RunOptions {
+        info: RunInfo {
             fleet: file.fleet.to_string(),
-            cluster: place.name,
+            cluster: backend.name,
             groups: file.groups.len(),
-            wanted: file.groups.values().map(|group| group.wish.target).sum(),
-            url: served.as_ref().and_then(serve::Place::url),
+            desired: file.groups.values().map(|group| group.wish.target).sum(),
+            url: listener.as_ref().and_then(serve::ApiListener::url),
         },
         run_for: args.run_for.or(file.run_for),
         until_converged: args.until_converged,
         shutdown: file.shutdown,
         shutdown_timeout: args.shutdown_timeout,
-        stand_in: registers && served.is_none(),
+        act_as_engine: registers && listener.is_none(),
     };
-    let (in_memory, by) = match served {
-        Some(_) => (IN_MEMORY, ""),
-        None => (IN_MEMORY_LOCALLY, "; with --listen it can by a URL"),
+    let (record_bytes, hint) = match listener {
+        Some(_) => (RECORD_BYTES, ""),
+        None => (RECORD_BYTES_LOCAL, "; with --listen it can by a URL"),
     };
-    let (door, why) = Door::open(&file.fleet);
-    if let Some(why) = why {
-        let what = "this fleet can't be found by its name here";
-        say::detail(&format!("{what} ({why}){by}"));
+    let (socket, reason) = ControlSocket::open(&file.fleet);
+    if let Some(reason) = reason {
+        let problem = "this fleet can't be found by its name here";
+        print::info(&format!("{problem} ({reason}){hint}"));
     }
     let mut builder = Fleet::builder(file.fleet.clone())
         .usual_shutdown(file.shutdown)
@@ -274,36 +294,36 @@ async fn run_file(
     }
     if let Some(url) = advertised {
         builder = builder.url(url);
-        if let Some(token) = served.as_ref().and_then(serve::Place::token) {
+        if let Some(token) = listener.as_ref().and_then(serve::ApiListener::token) {
             builder = builder.api_token(token);
         }
     }
     let running = builder
         .config(file.config)
-        .owner(place.owner.clone())
+        .owner(backend.owner.clone())
         .lease(file.lease)
         .effects(true)
         .recorder(recorder)
-        .record_in_memory(in_memory)
-        .start(place.cluster)
+        .record_in_memory(record_bytes)
+        .start(backend.cluster)
         .map_err(|error| error.to_string())?;
-    let server = served.map(|place| place.serve(running.handle.clone()));
+    let server = listener.map(|listener| listener.serve(running.handle.clone()));
     let (server, users) = server.transpose()?.unzip();
-    let reporter = place
+    let reporter = backend
         .kube
-        .map(|kube| Reporter::start(kube, place.owner, &running.handle, Pace::default()));
-    let (mut show, keys) = show(args.format, &course.setting, lines, &running.handle);
-    if keys {
+        .map(|kube| Reporter::start(kube, backend.owner, &running.handle, Pace::default()));
+    let (mut view, reads_keys) = choose_view(args.format, &options.info, level, &running.handle);
+    if reads_keys {
         stop::on_keys(stop.clone());
     }
-    let edits = Edits::watch(args, source, version, asked);
-    let mut fleet = Driving::new(running, server, users.flatten(), door, reporter, edits);
-    let exit = lifecycle::run(&course, &mut fleet, &mut *show, &mut stops).await;
+    let reloader = Reloader::watch(args, source, version, reload_requests);
+    let mut fleet = RunningFleet::new(running, server, users.flatten(), socket, reporter, reloader);
+    let exit = lifecycle::run(&options, &mut fleet, &mut *view, &mut stops).await;
     fleet.close().await;
     // What is said now is to stay on the terminal.
-    drop(show);
-    if exit == Exit::Interrupted && outlive_us {
-        say::detail(
+    drop(view);
+    if exit == Exit::Interrupted && executors_outlive_run {
+        print::info(
             &"ended at once: executors that were not gone run on, and the next start adopts them",
         );
     }
@@ -311,7 +331,7 @@ async fn run_file(
 }
 
 /// Without a seed of the user's, controllers on a real cluster draw each their own, so that they spread.
-fn seed(args: &RunArgs, file: &mut FleetFile) {
+fn apply_seed(args: &RunArgs, file: &mut FleetFile) {
     if let Some(seed) = args.seed {
         file.config.seed = seed;
         file.weather.get_or_insert_default().seed = seed;
@@ -320,58 +340,59 @@ fn seed(args: &RunArgs, file: &mut FleetFile) {
     }
 }
 
-fn on_the_fake(file: &mut FleetFile) -> Place {
+fn fake_backend(file: &mut FleetFile) -> Backend {
     let config = WorldConfig {
         weather: file.weather.take().unwrap_or_default(),
         ..WorldConfig::default()
     };
     let cluster = FakeCluster::new(World::new(config), &file.fleet);
-    Place::of(cluster, "the fake cluster".to_owned())
+    Backend::new(cluster, "the fake cluster".to_owned())
 }
 
 /// Where the state of processes is kept.
-fn state(args: &RunArgs, file: &FleetFile) -> Result<PathBuf, NoRun> {
-    let of_fleet = || Some(leftovers::states()?.join(&*file.fleet));
+fn state_dir(args: &RunArgs, file: &FleetFile) -> Result<PathBuf, CliError> {
+    let default_dir = || Some(leftovers::state_root()?.join(&*file.fleet));
     // Our own folder may be another one later, and what it was then may be gone.
-    let settled = |path: &PathBuf| {
-        let folder = path.parent().map(|it| Path::new(".").join(it));
-        let folder = folder.and_then(|it| it.canonicalize().ok());
-        folder.and_then(|it| Some(it.join(path.file_name()?)))
+    let resolve = |path: &PathBuf| {
+        let dir = path.parent().map(|dir| Path::new(".").join(dir));
+        let dir = dir.and_then(|dir| dir.canonicalize().ok());
+        dir.and_then(|dir| Some(dir.join(path.file_name()?)))
     };
     let given = args.state.as_ref();
-    let state = given.map(|path| settled(path).unwrap_or_else(|| path.clone()));
-    let state = state.or_else(of_fleet);
-    let nowhere = "there is no home folder to keep the processes' state in; name one by --state";
-    Ok(state.ok_or(nowhere)?)
+    let state = given.map(|path| resolve(path).unwrap_or_else(|| path.clone()));
+    let state = state.or_else(default_dir);
+    let no_home = "there is no home folder to keep the processes' state in; name one by --state";
+    Ok(state.ok_or(no_home)?)
 }
 
-fn on_machine(state: &Path) -> String {
+fn describe_machine(state: &Path) -> String {
     format!("this machine, with its state in {}", state.display())
 }
 
-fn on_this_machine(args: &RunArgs, file: &FleetFile) -> Result<Place, NoRun> {
-    let state = state(args, file)?;
+fn process_backend(args: &RunArgs, file: &FleetFile) -> Result<Backend, CliError> {
+    let state = state_dir(args, file)?;
     let cluster = ProcessCluster::open(&state, &file.fleet)
         .map_err(|error| format!("{}: {error}; --state names another folder", state.display()))?;
-    Ok(Place::of(cluster, on_machine(&state)))
+    Ok(Backend::new(cluster, describe_machine(&state)))
 }
 
 /// What the executors of a run by that file are collected with.
-fn owner_by(args: &RunArgs, file: &FleetFile) -> Result<Owner, String> {
-    owner(file).map_err(|why| format!("{}: {why}", args.file.display()))
+fn executor_owner(args: &RunArgs, file: &FleetFile) -> Result<Owner, String> {
+    owner(file).map_err(|reason| format!("{}: {reason}", args.file.display()))
 }
 
 /// The cluster that answers, and its version. Says for whom it waits.
 async fn connect(
     args: &RunArgs,
     file: &FleetFile,
-    whom: &Cell<&str>,
-) -> Result<(KubeCluster, String), NoRun> {
-    let unreachable = |error: &dyn std::fmt::Display| NoRun(Exit::Unreachable, error.to_string());
+    waiting_for: &Cell<&str>,
+) -> Result<(KubeCluster, String), CliError> {
+    let unreachable =
+        |error: &dyn std::fmt::Display| CliError(Exit::Unreachable, error.to_string());
     // All else that it looks at is at hand.
-    whom.set("the kubeconfig's credential plugin");
+    waiting_for.set("the kubeconfig's credential plugin");
     let connected = KubeCluster::connect(&args.kube.options(file), &file.fleet).await;
-    whom.set(CLUSTER);
+    waiting_for.set(DEFAULT_WAIT_SUBJECT);
     // No request was made yet: what fails here are files, but for a plugin that asks for credentials, and for no
     // cluster at all.
     let cluster = connected.map_err(|error| match error {
@@ -385,33 +406,35 @@ async fn connect(
         let all = std::iter::once(&group.template).chain(&group.fallbacks);
         all.map(move |template| (name, template))
     });
-    for lack in kube::lacks(&version, &file.config, templates) {
-        say::warning(&lack);
+    for warning in kube::lacks(&version, &file.config, templates) {
+        print::warning(&warning);
     }
     Ok((cluster, version))
 }
 
-fn in_namespace(cluster: &KubeCluster, version: &str) -> String {
+fn describe_namespace(cluster: &KubeCluster, version: &str) -> String {
     format!("Kubernetes {version}, namespace {}", cluster.namespace())
 }
 
-async fn on_kubernetes(
+async fn kube_backend(
     args: &RunArgs,
     file: &FleetFile,
-    whom: &Cell<&str>,
-) -> Result<Place, NoRun> {
-    let owner = owner_by(args, file)?;
-    let (cluster, version) = connect(args, file, whom).await?;
-    let each = Duration::from_millis(file.config.growing.request_timeout.0);
-    let owner = timeout(each, cluster.resolve_owner(&owner)).await;
-    let silent = |_| {
-        let why = "the executors' owner could not be read: no answer in time";
-        NoRun(Exit::Unreachable, why.to_owned())
+    waiting_for: &Cell<&str>,
+) -> Result<Backend, CliError> {
+    let owner = executor_owner(args, file)?;
+    let (cluster, version) = connect(args, file, waiting_for).await?;
+    let request_timeout = Duration::from_millis(file.config.growing.request_timeout.0);
+    let owner = timeout(request_timeout, cluster.resolve_owner(&owner)).await;
+    let timed_out = |_| {
+        let reason = "the executors' owner could not be read: no answer in time";
+        CliError(Exit::Unreachable, reason.to_owned())
     };
-    let owner = owner.map_err(silent)?.map_err(|error| error.to_string())?;
-    let name = in_namespace(&cluster, &version);
+    let owner = owner
+        .map_err(timed_out)?
+        .map_err(|error| error.to_string())?;
+    let name = describe_namespace(&cluster, &version);
     let cluster = Arc::new(cluster);
-    Ok(Place {
+    Ok(Backend {
         cluster: cluster.clone(),
         kube: Some(cluster),
         owner,
@@ -421,30 +444,30 @@ async fn on_kubernetes(
 
 /// A file for the flight record, for the user's eyes only: names and messages of a cluster are in it. A record that is there
 /// may be of the crash that led to this run, and is put aside; what is no record is not touched.
-fn record(path: &Path) -> Result<Sink, NoRun> {
+fn open_record(path: &Path) -> Result<Sink, CliError> {
     // A link stays one.
     let path = &path.canonicalize().unwrap_or_else(|_| path.to_owned());
-    let refused = |why: String| NoRun::from(format!("{}: {why}", path.display()));
-    let there = path.metadata().ok();
-    let regular = there.as_ref().is_none_or(Metadata::is_file);
-    let full = there.is_some_and(|there| there.is_file() && there.len() > 0);
-    if full && !shell::is_record(path) {
-        let why = "it is there, and is no flight record; name another file for --record";
-        return Err(refused(why.to_owned()));
+    let path_error = |reason: String| CliError::from(format!("{}: {reason}", path.display()));
+    let metadata = path.metadata().ok();
+    let is_regular = metadata.as_ref().is_none_or(Metadata::is_file);
+    let has_content = metadata.is_some_and(|metadata| metadata.is_file() && metadata.len() > 0);
+    if has_content && !shell::is_record(path) {
+        let reason = "it is there, and is no flight record; name another file for --record";
+        return Err(path_error(reason.to_owned()));
     }
-    if regular && File::open(path).is_ok_and(|file| is_locked(&file)) {
-        let why = "another run writes its record there; name another file for --record";
-        return Err(refused(why.to_owned()));
+    if is_regular && File::open(path).is_ok_and(|file| is_locked(&file)) {
+        let reason = "another run writes its record there; name another file for --record";
+        return Err(path_error(reason.to_owned()));
     }
-    if full {
-        let aside = put_aside(path);
-        let name = aside.display();
-        fs::rename(path, &aside).map_err(|error| {
-            refused(format!(
+    if has_content {
+        let backup = backup_path(path);
+        let name = backup.display();
+        fs::rename(path, &backup).map_err(|error| {
+            path_error(format!(
                 "the record of the run before can't be kept as {name}: {error}"
             ))
         })?;
-        say::detail(&format!("{name} is the record of the run before"));
+        print::info(&format!("{name} is the record of the run before"));
     }
     let open = || -> io::Result<Sink> {
         let mut options = OpenOptions::new();
@@ -454,7 +477,7 @@ fn record(path: &Path) -> Result<Sink, NoRun> {
             .truncate(true)
             .mode(0o600)
             .open(path)?;
-        if regular {
+        if is_regular {
             // One that was there keeps its mode otherwise.
             file.set_permissions(Permissions::from_mode(0o600))?;
             // For others to see that it is written. Some file systems have no locks.
@@ -462,7 +485,7 @@ fn record(path: &Path) -> Result<Sink, NoRun> {
         }
         Ok(Box::new(BufWriter::new(file)))
     };
-    open().map_err(|error| refused(format!("the flight record can't be written: {error}")))
+    open().map_err(|error| path_error(format!("the flight record can't be written: {error}")))
 }
 
 fn is_locked(file: &File) -> bool {
@@ -470,24 +493,24 @@ fn is_locked(file: &File) -> bool {
 }
 
 /// `flight.jsonl` is kept as `flight.before.jsonl`.
-fn put_aside(path: &Path) -> PathBuf {
+fn backup_path(path: &Path) -> PathBuf {
     let mut name = path.file_stem().unwrap_or_default().to_owned();
     name.push(".before");
-    if let Some(ending) = path.extension() {
+    if let Some(extension) = path.extension() {
         name.push(".");
-        name.push(ending);
+        name.push(extension);
     }
     path.with_file_name(name)
 }
 
 /// How the run is shown, and whether keys are to be read for it.
-fn show(
+fn choose_view(
     format: Format,
-    setting: &Setting,
-    lines: LevelFilter,
+    info: &RunInfo,
+    level: LevelFilter,
     fleet: &Handle,
-) -> (Box<dyn Show>, bool) {
-    let set = |name| env::var_os(name).is_some_and(|value| !value.is_empty());
+) -> (Box<dyn RunView>, bool) {
+    let is_set = |name| env::var_os(name).is_some_and(|value| !value.is_empty());
     let dumb = env::var_os("TERM").is_none_or(|term| term == "dumb");
     let fleet = Some(fleet.clone());
     let out = || Printer::new(io::stdout());
@@ -497,9 +520,9 @@ fn show(
     // Where the terminal can't be taken over, lines will do.
     if io::stdout().is_terminal()
         && !dumb
-        && let Ok(live) = Live::new(setting.clone(), !set("NO_COLOR"), fleet.clone())
+        && let Ok(live) = Live::new(info.clone(), !is_set("NO_COLOR"), fleet.clone())
     {
         return (Box::new(live), true);
     }
-    (Box::new(Lines::new(out(), lines, fleet)), false)
+    (Box::new(Lines::new(out(), level, fleet)), false)
 }

@@ -2,9 +2,9 @@
 
 use crate::{
     args::RunArgs,
-    client::token::token,
-    exit::NoRun,
-    run::{metrics::Metrics, users::Users},
+    client::token::read_token,
+    exit::CliError,
+    run::{metrics::Metrics, users::UsersFile},
 };
 use evenkeel::{
     Handle,
@@ -20,43 +20,43 @@ use std::{
 use tokio::net::TcpListener;
 
 /// How many open files the driver of a pool asks for. Its processes inherit that, and some programs go through all there may be.
-const MOST_FILES: u64 = 65_536;
+const MAX_OPEN_FILES: u64 = 65_536;
 
 /// A place to serve at, taken before the fleet starts: it may be in use, and executors are told of it.
-pub struct Place {
+pub struct ApiListener {
     listener: TcpListener,
     options: Options,
     advertised: Option<String>,
-    users: Option<(Users, Vec<PoolUser>)>,
+    users: Option<(UsersFile, Vec<PoolUser>)>,
 }
 
-impl Place {
+impl ApiListener {
     /// The one that the command line asks for, or a pool needs.
-    pub async fn of(args: &RunArgs, file: &FleetFile) -> Result<Option<Self>, NoRun> {
-        let Some(at) = address(args, file)? else {
+    pub async fn bind(args: &RunArgs, file: &FleetFile) -> Result<Option<Self>, CliError> {
+        let Some(addr) = listen_address(args, file)? else {
             return Ok(None);
         };
-        if pools(file) > 0 {
-            allow_many_connections();
+        if count_pools(file) > 0 {
+            raise_nofile_limit();
         }
-        let refused = |why: &str| format!("--listen {at}: {why}");
-        let token = args.token_file.as_deref().map(token).transpose()?;
-        if token.is_none() && !at.ip().is_loopback() {
-            let why =
+        let listen_error = |reason: &str| format!("--listen {addr}: {reason}");
+        let token = args.token_file.as_deref().map(read_token).transpose()?;
+        if token.is_none() && !addr.ip().is_loopback() {
+            let reason =
                 "other machines can reach this, so it needs a token: name its file by --token-file";
-            return Err(refused(why).into());
+            return Err(listen_error(reason).into());
         }
-        let listener = TcpListener::bind(at).await;
+        let listener = TcpListener::bind(addr).await;
         let listener = listener.map_err(|error| match error.kind() {
             ErrorKind::AddrInUse => {
-                refused("another program listens there; port 0 takes a free one")
+                listen_error("another program listens there; port 0 takes a free one")
             }
-            _ => refused(&error.to_string()),
+            _ => listen_error(&error.to_string()),
         })?;
         let metrics = Metrics::default();
         let recorder = metrics::set_global_recorder(metrics.clone());
-        recorder.map_err(|error| refused(&error.to_string()))?;
-        let metrics = Arc::new(move || metrics.text());
+        recorder.map_err(|error| listen_error(&error.to_string()))?;
+        let metrics = Arc::new(move || metrics.render());
         Ok(Some(Self {
             listener,
             options: Options {
@@ -64,23 +64,27 @@ impl Place {
                 metrics: Some(metrics),
             },
             advertised: args.advertise.clone(),
-            users: args.users_file.as_deref().map(Users::read).transpose()?,
+            users: args
+                .users_file
+                .as_deref()
+                .map(UsersFile::read)
+                .transpose()?,
         }))
     }
 
     /// Where it is, as seen from this machine.
     pub fn url(&self) -> Option<String> {
-        let at = self.listener.local_addr().ok()?;
-        Some(format!("http://{at}"))
+        let addr = self.listener.local_addr().ok()?;
+        Some(format!("http://{addr}"))
     }
 
     /// Where executors find it: `far`, where they are on other machines. None: they can't, or it is not known.
-    pub fn url_for_executors(&self, far: bool) -> Option<String> {
-        let at = self.listener.local_addr().ok()?.ip();
-        let nowhere = at.is_unspecified() || (far && at.is_loopback());
+    pub fn url_for_executors(&self, is_remote: bool) -> Option<String> {
+        let addr = self.listener.local_addr().ok()?.ip();
+        let is_unreachable = addr.is_unspecified() || (is_remote && addr.is_loopback());
         self.advertised
             .clone()
-            .or_else(|| self.url().filter(|_| !nowhere))
+            .or_else(|| self.url().filter(|_| !is_unreachable))
     }
 
     /// What who asks must have.
@@ -89,7 +93,7 @@ impl Place {
     }
 
     /// Serves that fleet. With the file of its users, where there is one.
-    pub fn serve(self, handle: Handle) -> Result<(Server, Option<Users>), NoRun> {
+    pub fn serve(self, handle: Handle) -> Result<(Server, Option<UsersFile>), CliError> {
         let server = Server::start(self.listener, handle, self.options);
         let server = server.map_err(|error| error.to_string())?;
         let (file, users) = self.users.unzip();
@@ -99,29 +103,31 @@ impl Place {
 }
 
 /// How many of its groups are pools whose executors call in.
-fn pools(file: &FleetFile) -> usize {
+fn count_pools(file: &FleetFile) -> usize {
     let groups = file.groups.keys().map(|group| file.config.group(group));
-    let calls = file.cluster != ClusterKind::Fake;
-    groups.filter(|group| group.pool && calls).count()
+    let executors_connect = file.cluster != ClusterKind::Fake;
+    groups
+        .filter(|group| group.pool && executors_connect)
+        .count()
 }
 
 /// Each executor of a pool has a connection, and each hirer. Where the limit stays, connections wait until others have closed.
-fn allow_many_connections() {
+fn raise_nofile_limit() {
     let files = getrlimit(Resource::Nofile);
-    let most = files
+    let limit = files
         .maximum
-        .map_or(MOST_FILES, |most| most.min(MOST_FILES));
-    let current = files.current.map(|current| current.max(most));
+        .map_or(MAX_OPEN_FILES, |limit| limit.min(MAX_OPEN_FILES));
+    let current = files.current.map(|current| current.max(limit));
     let _ = setrlimit(Resource::Nofile, Rlimit { current, ..files });
 }
 
 /// Where to listen: as the command line says, or on this machine where a pool needs it.
-fn address(args: &RunArgs, file: &FleetFile) -> Result<Option<SocketAddr>, NoRun> {
-    let pools = pools(file);
+fn listen_address(args: &RunArgs, file: &FleetFile) -> Result<Option<SocketAddr>, CliError> {
+    let pools = count_pools(file);
     if args.listen.is_some() || pools == 0 {
         return Ok(args.listen);
     }
-    let why = match file.cluster {
+    let reason = match file.cluster {
         ClusterKind::Kube => {
             "the pods of a pool call in by the control API: give --listen, --advertise and --token-file"
         }
@@ -130,5 +136,5 @@ fn address(args: &RunArgs, file: &FleetFile) -> Result<Option<SocketAddr>, NoRun
         }
         _ => return Ok(Some((Ipv4Addr::LOCALHOST, 0).into())),
     };
-    Err(why.into())
+    Err(reason.into())
 }

@@ -17,11 +17,11 @@ use std::{
 use tokio::time::{Instant, Interval, MissedTickBehavior, interval};
 
 /// So many runs of one name are told apart.
-const MOST: u32 = 100;
+const MAX_RUNS: u32 = 100;
 /// How often it is looked whether the socket is still there.
-const LOOK: Duration = Duration::from_secs(1);
+const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// One that is older is replaced by a new one, or cleaners of old files would take it for left behind.
-const FRESH: Duration = Duration::from_secs(3600);
+const MAX_AGE: Duration = Duration::from_secs(3600);
 
 /// A socket that is listened at. Its file goes with it.
 struct Socket {
@@ -31,8 +31,8 @@ struct Socket {
     _held: UnixListener,
     path: PathBuf,
     number: u32,
-    file: (u64, u64),
-    made: Instant,
+    id: (u64, u64),
+    created: Instant,
 }
 
 impl Socket {
@@ -40,156 +40,159 @@ impl Socket {
     ///
     /// # Errors
     /// There is no folder to have it in, for this reason.
-    fn of(fleet: &str, before: Option<&Self>) -> Result<Self, String> {
-        let mut why = String::new();
-        let all = all_folders();
-        let same = before.and_then(|it| it.path.parent()).map(Path::to_owned);
-        for folder in same.into_iter().chain(folders()) {
-            match Self::within(&folder, fleet, &all, before) {
+    fn bind(fleet: &str, previous: Option<&Self>) -> Result<Self, String> {
+        let mut reason = String::new();
+        let all_dirs = all_socket_dirs();
+        let previous_dir = previous
+            .and_then(|socket| socket.path.parent())
+            .map(Path::to_owned);
+        for dir in previous_dir.into_iter().chain(socket_dirs()) {
+            match Self::bind_in(&dir, fleet, &all_dirs, previous) {
                 Ok(socket) => return Ok(socket),
-                Err(error) => why = format!("{}: {error}", folder.display()),
+                Err(error) => reason = format!("{}: {error}", dir.display()),
             }
         }
-        Err(why)
+        Err(reason)
     }
 
     /// One there, with a number that no other run has in any of all folders.
-    fn within(
-        folder: &Path,
+    fn bind_in(
+        dir: &Path,
         fleet: &str,
-        all: &[PathBuf],
-        before: Option<&Self>,
+        all_dirs: &[PathBuf],
+        previous: Option<&Self>,
     ) -> io::Result<Self> {
         // The folder that it is in may have gone with it.
-        make_ours(folder, before.is_some())?;
+        create_private_dir(dir, previous.is_some())?;
         // Who comes at the same time does not take what is left by a dead one for it, too. Some file systems have no locks.
-        let alone = File::open(folder)?;
-        let _ = alone.lock();
-        let same = before.map(|it| it.number);
-        for number in same.into_iter().chain(1..=MOST) {
+        let dir_lock = File::open(dir)?;
+        let _ = dir_lock.lock();
+        let previous_number = previous.map(|socket| socket.number);
+        for number in previous_number.into_iter().chain(1..=MAX_RUNS) {
             let name = file_name(fleet, number);
-            let path = folder.join(&name);
-            let is_taken = |other: &PathBuf| is_listened_at(&other.join(&name)).unwrap_or(false);
-            let is_ours = before.is_some_and(|it| it.path == path && it.is_there());
-            if !is_ours && (is_listened_at(&path)? || all.iter().any(is_taken)) {
+            let path = dir.join(&name);
+            let is_taken = |other: &PathBuf| is_listening(&other.join(&name)).unwrap_or(false);
+            let is_ours = previous.is_some_and(|socket| socket.path == path && socket.is_present());
+            if !is_ours && (is_listening(&path)? || all_dirs.iter().any(is_taken)) {
                 continue;
             }
             // At no time is there none.
-            let new = folder.join("new");
-            match fs::remove_file(&new) {
+            let temp_path = dir.join("new");
+            match fs::remove_file(&temp_path) {
                 Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
                 _ => {}
             }
-            let listener = UnixListener::bind(&new)?;
+            let listener = UnixListener::bind(&temp_path)?;
             listener.set_nonblocking(true)?;
-            fs::rename(&new, &path)?;
+            fs::rename(&temp_path, &path)?;
             return Ok(Self {
                 _held: listener.try_clone()?,
                 listener: Some(listener),
-                file: which(&path)?,
+                id: file_id(&path)?,
                 path,
                 number,
-                made: Instant::now(),
+                created: Instant::now(),
             });
         }
         Err(io::Error::other(format!(
-            "{MOST} runs of {fleet} are there"
+            "{MAX_RUNS} runs of {fleet} are there"
         )))
     }
 
     /// Whether its file is still the one that others find by its path.
-    fn is_there(&self) -> bool {
-        which(&self.path).is_ok_and(|file| file == self.file)
+    fn is_present(&self) -> bool {
+        file_id(&self.path).is_ok_and(|file| file == self.id)
     }
 }
 
 impl Drop for Socket {
     fn drop(&mut self) {
-        if self.is_there() {
+        if self.is_present() {
             let _ = fs::remove_file(&self.path);
         }
     }
 }
 
 /// What tells that file from all others.
-fn which(path: &Path) -> io::Result<(u64, u64)> {
+fn file_id(path: &Path) -> io::Result<(u64, u64)> {
     fs::symlink_metadata(path).map(|file| (file.dev(), file.ino()))
 }
 
 /// Sees to it that a run is found by its fleet's name for as long as it lives.
-pub struct Door {
+pub struct ControlSocket {
     fleet: String,
     socket: Option<Socket>,
-    looks: Interval,
+    checks: Interval,
     /// That there is no place for a socket was said.
-    told: bool,
+    error_reported: bool,
 }
 
 /// A socket in place of the one before.
-pub struct Anew {
+pub struct Rebound {
     /// What it is listened with; None: there is no place for one.
     pub listener: Option<tokio::net::UnixListener>,
     /// What the user is to know of it.
-    pub says: Option<String>,
+    pub message: Option<String>,
 }
 
-impl Door {
+impl ControlSocket {
     /// For a fleet of that name, and why it has no socket so far, if so. Must be called within a tokio runtime.
     pub fn open(fleet: &str) -> (Self, Option<String>) {
-        let socket = Socket::of(fleet, None);
-        let why = socket.as_ref().err().cloned();
-        let mut looks = interval(LOOK);
-        looks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let door = Self {
+        let socket = Socket::bind(fleet, None);
+        let reason = socket.as_ref().err().cloned();
+        let mut checks = interval(CHECK_INTERVAL);
+        checks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let control = Self {
             fleet: fleet.to_owned(),
             socket: socket.ok(),
-            looks,
-            told: why.is_some(),
+            checks,
+            error_reported: reason.is_some(),
         };
-        (door, why)
+        (control, reason)
     }
 
     /// What its socket is listened with, once.
-    pub fn listener(&mut self) -> Option<tokio::net::UnixListener> {
+    pub fn take_listener(&mut self) -> Option<tokio::net::UnixListener> {
         let listener = self.socket.as_mut()?.listener.take()?;
         tokio::net::UnixListener::from_std(listener).ok()
     }
 
     /// The next socket, when the one before is gone or old. Cancellation-safe.
-    pub async fn anew(&mut self) -> Anew {
+    pub async fn next_rebind(&mut self) -> Rebound {
         loop {
-            self.looks.tick().await;
-            if let Some(anew) = self.look() {
-                return anew;
+            self.checks.tick().await;
+            if let Some(rebound) = self.check() {
+                return rebound;
             }
         }
     }
 
-    fn look(&mut self) -> Option<Anew> {
-        let before = self.socket.as_ref();
-        let is_there = before.is_some_and(Socket::is_there);
-        if is_there && before.is_some_and(|it| it.made.elapsed() < FRESH) {
+    fn check(&mut self) -> Option<Rebound> {
+        let previous = self.socket.as_ref();
+        let is_present = previous.is_some_and(Socket::is_present);
+        if is_present && previous.is_some_and(|socket| socket.created.elapsed() < MAX_AGE) {
             return None;
         }
-        match Socket::of(&self.fleet, before) {
+        match Socket::bind(&self.fleet, previous) {
             Ok(socket) => {
                 let path = socket.path.display().to_string();
                 self.socket = Some(socket);
-                self.told = false;
-                Some(Anew {
-                    listener: self.listener(),
-                    says: (!is_there).then(|| {
+                self.error_reported = false;
+                Some(Rebound {
+                    listener: self.take_listener(),
+                    message: (!is_present).then(|| {
                         format!("the socket by which this fleet is found here was gone, and is made again: {path}")
                     }),
                 })
             }
-            Err(_) if self.told => None,
-            Err(why) => {
-                self.told = true;
-                let says = format!("this fleet can't be found by its name here any more: {why}");
-                Some(Anew {
+            Err(_) if self.error_reported => None,
+            Err(reason) => {
+                self.error_reported = true;
+                let message =
+                    format!("this fleet can't be found by its name here any more: {reason}");
+                Some(Rebound {
                     listener: None,
-                    says: Some(says),
+                    message: Some(message),
                 })
             }
         }
@@ -204,48 +207,54 @@ fn file_name(fleet: &str, number: u32) -> String {
 }
 
 /// Where sockets may be, the better place first.
-fn folders() -> Vec<PathBuf> {
-    let of_temp = env::temp_dir().join(format!("evenkeel-{}", geteuid().as_raw()));
-    of_session().into_iter().chain([of_temp]).collect()
+fn socket_dirs() -> Vec<PathBuf> {
+    let temp_dir = env::temp_dir().join(format!("evenkeel-{}", geteuid().as_raw()));
+    session_dir().into_iter().chain([temp_dir]).collect()
 }
 
-fn of_session() -> Option<PathBuf> {
-    let folder = PathBuf::from(env::var_os("XDG_RUNTIME_DIR")?);
-    folder.is_absolute().then(|| folder.join("evenkeel"))
+fn session_dir() -> Option<PathBuf> {
+    let dir = PathBuf::from(env::var_os("XDG_RUNTIME_DIR")?);
+    dir.is_absolute().then(|| dir.join("evenkeel"))
 }
 
 /// Where sockets of this user may be, if another program has chosen their place.
-pub fn all_folders() -> Vec<PathBuf> {
+pub fn all_socket_dirs() -> Vec<PathBuf> {
     // A program that is not of the session, as cron's, finds its fleets all the same.
     let session = PathBuf::from(format!("/run/user/{}/evenkeel", geteuid().as_raw()));
-    let session = of_session().is_none().then_some(session);
-    let all = session.into_iter().chain(folders());
-    all.filter(|folder| ours(folder).is_ok()).collect()
+    let session = session_dir().is_none().then_some(session);
+    let all_dirs = session.into_iter().chain(socket_dirs());
+    all_dirs
+        .filter(|dir| owned_dir_metadata(dir).is_ok())
+        .collect()
 }
 
 /// Makes the folder where it is not there, or with `all` also those that it is in. One that others could have their hands in does not do.
-fn make_ours(folder: &Path, all: bool) -> io::Result<()> {
-    match DirBuilder::new().mode(0o700).recursive(all).create(folder) {
+fn create_private_dir(dir: &Path, recursive: bool) -> io::Result<()> {
+    match DirBuilder::new()
+        .mode(0o700)
+        .recursive(recursive)
+        .create(dir)
+    {
         Err(error) if error.kind() != io::ErrorKind::AlreadyExists => return Err(error),
         _ => {}
     }
-    if ours(folder)?.mode() & 0o077 != 0 {
-        fs::set_permissions(folder, Permissions::from_mode(0o700))?;
+    if owned_dir_metadata(dir)?.mode() & 0o077 != 0 {
+        fs::set_permissions(dir, Permissions::from_mode(0o700))?;
     }
     Ok(())
 }
 
 /// What that folder is, where it is this user's, and no link.
-fn ours(folder: &Path) -> io::Result<Metadata> {
-    let there = fs::symlink_metadata(folder)?;
-    match there.is_dir() && there.uid() == geteuid().as_raw() {
-        true => Ok(there),
+fn owned_dir_metadata(dir: &Path) -> io::Result<Metadata> {
+    let metadata = fs::symlink_metadata(dir)?;
+    match metadata.is_dir() && metadata.uid() == geteuid().as_raw() {
+        true => Ok(metadata),
         false => Err(io::Error::other("it is not a folder of this user's")),
     }
 }
 
 /// Does not wait for an answer.
-pub fn is_listened_at(path: &Path) -> io::Result<bool> {
+pub fn is_listening(path: &Path) -> io::Result<bool> {
     let socket = socket2::Socket::new(Domain::UNIX, Type::STREAM, None)?;
     socket.set_nonblocking(true)?;
     match socket.connect(&SockAddr::unix(path)?) {
@@ -263,35 +272,35 @@ pub fn is_listened_at(path: &Path) -> io::Result<bool> {
 mod tests {
     use super::*;
 
-    fn socket(folder: &Path, all: &[PathBuf], before: Option<&Socket>) -> Socket {
-        Socket::within(folder, "demo", all, before).expect("a socket")
+    fn socket(dir: &Path, all_dirs: &[PathBuf], previous: Option<&Socket>) -> Socket {
+        Socket::bind_in(dir, "demo", all_dirs, previous).expect("a socket")
     }
 
     #[test]
-    fn a_socket_is_taken_over_from_the_dead_alone() {
-        let folder = tempfile::tempdir().expect("a folder");
-        let folder = folder.path().join("evenkeel");
+    fn only_stale_sockets_are_taken_over() {
+        let dir = tempfile::tempdir().expect("a folder");
+        let dir = dir.path().join("evenkeel");
         let names = || {
-            let files = fs::read_dir(&folder).expect("a folder").flatten();
-            let mut names: Vec<_> = files.map(|it| it.file_name()).collect();
+            let files = fs::read_dir(&dir).expect("a folder").flatten();
+            let mut names: Vec<_> = files.map(|entry| entry.file_name()).collect();
             names.sort();
             names
         };
         // Its listener is closed, and nobody has put it in order.
-        fs::create_dir(&folder).expect("made");
-        drop(UnixListener::bind(folder.join("demo.sock")).expect("bound"));
-        let mut first = socket(&folder, &[], None);
-        let second = socket(&folder, &[], None);
+        fs::create_dir(&dir).expect("made");
+        drop(UnixListener::bind(dir.join("demo.sock")).expect("bound"));
+        let mut first = socket(&dir, &[], None);
+        let second = socket(&dir, &[], None);
         assert_eq!(names(), ["demo.2.sock", "demo.sock"]);
-        let mode = fs::metadata(&folder).expect("it is there").mode();
+        let mode = fs::metadata(&dir).expect("it is there").mode();
         assert_eq!(mode & 0o777, 0o700);
         // Numbers are given once, whatever folder a run has.
         let elsewhere = tempfile::tempdir().expect("a folder");
-        let third = socket(elsewhere.path(), std::slice::from_ref(&folder), None);
+        let third = socket(elsewhere.path(), std::slice::from_ref(&dir), None);
         assert!(third.path.ends_with("demo.3.sock"));
         // One that ends has its place until its file is gone.
         drop(first.listener.take());
-        let fourth = socket(&folder, &[], None);
+        let fourth = socket(&dir, &[], None);
         drop(first);
         assert_eq!(names(), ["demo.2.sock", "demo.3.sock"]);
         drop((second, fourth));
@@ -299,44 +308,44 @@ mod tests {
     }
 
     #[test]
-    fn one_that_is_made_again_has_its_place_unless_another_run_has_it() {
-        let folder = tempfile::tempdir().expect("a folder");
-        let folder = folder.path().join("session/evenkeel");
-        fs::create_dir_all(&folder).expect("made");
-        let first = socket(&folder, &[], None);
-        let second = socket(&folder, &[], None);
+    fn recreated_socket_keeps_its_path_unless_taken() {
+        let dir = tempfile::tempdir().expect("a folder");
+        let dir = dir.path().join("session/evenkeel");
+        fs::create_dir_all(&dir).expect("made");
+        let first = socket(&dir, &[], None);
+        let second = socket(&dir, &[], None);
         // An old one is replaced, and the first run's number stays free for nobody.
-        let fresh = socket(&folder, &[], Some(&second));
-        assert!(!second.is_there() && fresh.path == second.path);
+        let fresh = socket(&dir, &[], Some(&second));
+        assert!(!second.is_present() && fresh.path == second.path);
         drop(second);
-        assert!(fresh.is_there() && is_listened_at(&fresh.path).expect("an answer"));
+        assert!(fresh.is_present() && is_listening(&fresh.path).expect("an answer"));
         // A last logout takes the folder, too.
-        fs::remove_dir_all(folder.parent().expect("a folder")).expect("it was there");
-        let again = socket(&folder, &[], Some(&fresh));
-        assert!(!fresh.is_there() && again.path == fresh.path);
+        fs::remove_dir_all(dir.parent().expect("a folder")).expect("it was there");
+        let again = socket(&dir, &[], Some(&fresh));
+        assert!(!fresh.is_present() && again.path == fresh.path);
         // Another run has come in the meantime.
-        let other = socket(&folder, &[], None);
-        let moved = socket(&folder, &[], Some(&first));
+        let other = socket(&dir, &[], None);
+        let moved = socket(&dir, &[], Some(&first));
         assert!(other.path == first.path && moved.path.ends_with("demo.3.sock"));
         drop(first);
-        assert!(other.is_there());
+        assert!(other.is_present());
     }
 
     #[test]
-    fn only_a_folder_of_our_own_is_looked_into() {
-        let folder = tempfile::tempdir().expect("a folder");
-        assert!(ours(folder.path()).is_ok());
-        let link = folder.path().join("link");
-        std::os::unix::fs::symlink(folder.path(), &link).expect("made");
-        assert!(ours(&link).is_err());
+    fn only_owned_directories_are_searched() {
+        let dir = tempfile::tempdir().expect("a folder");
+        assert!(owned_dir_metadata(dir.path()).is_ok());
+        let link = dir.path().join("link");
+        std::os::unix::fs::symlink(dir.path(), &link).expect("made");
+        assert!(owned_dir_metadata(&link).is_err());
         // Where too many wait, nobody waits with them.
-        let path = folder.path().join("full.sock");
+        let path = dir.path().join("full.sock");
         let full = socket2::Socket::new(Domain::UNIX, Type::STREAM, None).expect("a socket");
         full.bind(&SockAddr::unix(&path).expect("an address"))
             .expect("bound");
         full.listen(0).expect("it listens");
         for _ in 0..3 {
-            assert!(is_listened_at(&path).expect("an answer"));
+            assert!(is_listening(&path).expect("an answer"));
         }
     }
 }

@@ -17,15 +17,15 @@ use tokio::{
 };
 
 /// How often it is looked whether the terminal is still there.
-const LOOK: Duration = Duration::from_millis(500);
+const CHECK_INTERVAL: Duration = Duration::from_millis(500);
 /// A SIGHUP is of the terminal's end where they come so close to each other.
-const TOGETHER: Duration = Duration::from_secs(3);
+const HANGUP_WINDOW: Duration = Duration::from_secs(3);
 
 /// Why a run is to end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stop {
     /// Somebody asks for it; the second time, for its end at once.
-    Asked,
+    Requested,
     /// Whoever started it is gone, and so is the engine.
     Orphaned,
 }
@@ -34,18 +34,18 @@ pub enum Stop {
 ///
 /// # Errors
 /// It can't tell that: it is no pipe that somebody holds open.
-pub fn on_parents_end(stop: UnboundedSender<Stop>) -> Result<(), String> {
+pub fn on_parent_exit(stop: UnboundedSender<Stop>) -> Result<(), String> {
     let input = io::stdin();
     if input.is_terminal() {
-        let why = "standard input is a terminal, which outlives the program that started this; start this with a pipe there, and keep its other end open";
-        return Err(why.to_owned());
+        let reason = "standard input is a terminal, which outlives the program that started this; start this with a pipe there, and keep its other end open";
+        return Err(reason.to_owned());
     }
-    let kind = input.as_fd().try_clone_to_owned();
-    let kind = kind.and_then(|input| File::from(input).metadata());
-    let kind = kind.map_err(|error| format!("standard input can't be read: {error}"))?;
-    if !kind.file_type().is_fifo() && !kind.file_type().is_socket() {
-        let why = "start this with a pipe there, and keep its other end open";
-        return Err(format!("standard input is no pipe; {why}"));
+    let metadata = input.as_fd().try_clone_to_owned();
+    let metadata = metadata.and_then(|input| File::from(input).metadata());
+    let metadata = metadata.map_err(|error| format!("standard input can't be read: {error}"))?;
+    if !metadata.file_type().is_fifo() && !metadata.file_type().is_socket() {
+        let reason = "start this with a pipe there, and keep its other end open";
+        return Err(format!("standard input is no pipe; {reason}"));
     }
     thread::spawn(move || {
         // What comes is of no interest, only that nothing more will.
@@ -60,13 +60,13 @@ pub fn on_parents_end(stop: UnboundedSender<Stop>) -> Result<(), String> {
 ///
 /// # Errors
 /// The system does not let signals be handled.
-pub fn on_signals(stop: UnboundedSender<Stop>, read_again: Sender<()>) -> io::Result<()> {
+pub fn on_signals(stop: UnboundedSender<Stop>, reload: Sender<()>) -> io::Result<()> {
     // With nohup it is to outlive its terminal.
-    let is_there = has_terminal() && !ignores_hangups();
+    let is_attached = has_terminal() && !ignores_hangups();
     let mut terminal = Terminal {
-        is_there,
-        seen: is_there.then(Instant::now),
-        hung_up: None,
+        is_attached,
+        last_seen: is_attached.then(Instant::now),
+        last_sighup: None,
     };
     let interrupt = signal(SignalKind::interrupt())?;
     let terminate = signal(SignalKind::terminate())?;
@@ -76,22 +76,22 @@ pub fn on_signals(stop: UnboundedSender<Stop>, read_again: Sender<()>) -> io::Re
     }
     tokio::spawn(async move {
         loop {
-            let hangs_up = tokio::select! {
+            let got_sighup = tokio::select! {
                 Some(()) = hangup.recv() => true,
-                () = sleep(LOOK), if terminal.is_there => false,
+                () = sleep(CHECK_INTERVAL), if terminal.is_attached => false,
                 else => return,
             };
-            if hangs_up {
+            if got_sighup {
                 // The system says so first, and takes the terminal away then.
                 sleep(Duration::from_millis(100)).await;
             }
-            if terminal.ends(Instant::now(), hangs_up, has_terminal()) {
+            if terminal.detect_hangup(Instant::now(), got_sighup, has_terminal()) {
                 // The shell may say the same once more: that is no second wish.
-                let _ = stop.send(Stop::Asked);
+                let _ = stop.send(Stop::Requested);
                 return;
             }
-            if hangs_up {
-                let _ = read_again.send(());
+            if got_sighup {
+                let _ = reload.send(());
             }
         }
     });
@@ -101,27 +101,29 @@ pub fn on_signals(stop: UnboundedSender<Stop>, read_again: Sender<()>) -> io::Re
 /// The terminal that a run is to end with, if any.
 #[derive(Default)]
 struct Terminal {
-    is_there: bool,
+    is_attached: bool,
     /// When it was there last.
-    seen: Option<Instant>,
+    last_seen: Option<Instant>,
     /// When SIGHUP came last.
-    hung_up: Option<Instant>,
+    last_sighup: Option<Instant>,
 }
 
 impl Terminal {
     /// Takes in a look at it, after a SIGHUP or not. Whether it has gone with one: a shell may send it before it goes, and one that
     /// comes long after is of somebody who wants the file read.
-    fn ends(&mut self, now: Instant, hangs_up: bool, is_there: bool) -> bool {
-        if hangs_up {
-            self.hung_up = Some(now);
+    fn detect_hangup(&mut self, now: Instant, got_sighup: bool, is_attached: bool) -> bool {
+        if got_sighup {
+            self.last_sighup = Some(now);
         }
-        self.is_there &= is_there;
-        if self.is_there {
-            self.seen = Some(now);
+        self.is_attached &= is_attached;
+        if self.is_attached {
+            self.last_seen = Some(now);
             return false;
         }
-        let both = self.hung_up.zip(self.seen);
-        both.is_some_and(|(signal, seen)| signal.max(seen) - signal.min(seen) < TOGETHER)
+        let both = self.last_sighup.zip(self.last_seen);
+        both.is_some_and(|(signal, last_seen)| {
+            signal.max(last_seen) - signal.min(last_seen) < HANGUP_WINDOW
+        })
     }
 }
 
@@ -138,7 +140,7 @@ fn ignores_hangups() -> bool {
 }
 
 async fn forward(mut received: Signal, stop: UnboundedSender<Stop>) {
-    while received.recv().await.is_some() && stop.send(Stop::Asked).is_ok() {}
+    while received.recv().await.is_some() && stop.send(Stop::Requested).is_ok() {}
 }
 
 /// Sends a message for each Ctrl-C and each q that is typed: in raw mode they are no signals.
@@ -147,9 +149,9 @@ pub fn on_keys(stop: UnboundedSender<Stop>) {
         while !stop.is_closed() {
             // The wait is bounded, so that the thread ends with the run.
             let typed = event::poll(Duration::from_millis(200))
-                .and_then(|is_any| is_any.then(event::read).transpose());
+                .and_then(|is_ready| is_ready.then(event::read).transpose());
             match typed {
-                Ok(Some(event)) if means_stop(&event) => drop(stop.send(Stop::Asked)),
+                Ok(Some(event)) if is_stop_key(&event) => drop(stop.send(Stop::Requested)),
                 Ok(_) => {}
                 Err(_) => return,
             }
@@ -157,7 +159,7 @@ pub fn on_keys(stop: UnboundedSender<Stop>) {
     });
 }
 
-fn means_stop(event: &Event) -> bool {
+fn is_stop_key(event: &Event) -> bool {
     let Event::Key(key) = event else { return false };
     let control = key.modifiers.contains(KeyModifiers::CONTROL);
     key.kind == KeyEventKind::Press
@@ -174,10 +176,10 @@ mod tests {
     use crossterm::event::KeyEvent;
 
     #[test]
-    fn a_terminal_ends_a_run_only_as_it_goes() {
+    fn sighup_stops_run_only_when_terminal_closes() {
         let start = Instant::now();
         // When SIGHUP comes, and when the terminal goes, in half seconds.
-        for (signal, goes, ends) in [
+        for (signal, closes, expected) in [
             (9, 9, true),
             (9, 13, true),
             (13, 9, true),
@@ -186,22 +188,24 @@ mod tests {
             (9, 99, false),
         ] {
             let mut terminal = Terminal {
-                is_there: true,
-                seen: Some(start),
-                hung_up: None,
+                is_attached: true,
+                last_seen: Some(start),
+                last_sighup: None,
             };
-            let ended = (1..50).any(|at| terminal.ends(start + LOOK * at, at == signal, at < goes));
-            assert_eq!(ended, ends, "{signal} {goes}");
+            let ended = (1..50).any(|at| {
+                terminal.detect_hangup(start + CHECK_INTERVAL * at, at == signal, at < closes)
+            });
+            assert_eq!(ended, expected, "{signal} {closes}");
         }
-        assert!(!Terminal::default().ends(start, true, false));
+        assert!(!Terminal::default().detect_hangup(start, true, false));
     }
 
     #[test]
     fn only_ctrl_c_and_q_mean_stop() {
         let key = |c, modifiers| Event::Key(KeyEvent::new(KeyCode::Char(c), modifiers));
-        assert!(means_stop(&key('c', KeyModifiers::CONTROL)));
-        assert!(means_stop(&key('q', KeyModifiers::NONE)));
-        assert!(!means_stop(&key('c', KeyModifiers::NONE)));
-        assert!(!means_stop(&Event::FocusLost));
+        assert!(is_stop_key(&key('c', KeyModifiers::CONTROL)));
+        assert!(is_stop_key(&key('q', KeyModifiers::NONE)));
+        assert!(!is_stop_key(&key('c', KeyModifiers::NONE)));
+        assert!(!is_stop_key(&Event::FocusLost));
     }
 }

@@ -1,6 +1,6 @@
 //! What a run comes to.
 
-use crate::run::drive::Event;
+use crate::run::running_fleet::Event;
 use evenkeel::core::{
     ActionId, Span, Status,
     input::Outcome,
@@ -16,35 +16,35 @@ pub struct Tally {
     /// What it came to by now.
     pub so_far: Summary,
     /// Whether the fleet is not ours to change: another controller may keep it (LIVE-1).
-    pub waits: bool,
+    pub is_standby: bool,
     /// Whether its failure budget is spent.
     pub halted: bool,
-    open: BTreeMap<ActionId, Kind>,
+    in_flight: BTreeMap<ActionId, ActionKind>,
 }
 
 #[derive(Clone, Copy, Debug)]
-enum Kind {
+enum ActionKind {
     Create,
     Delete,
 }
 
 impl Tally {
     /// Counts what happened.
-    pub fn event(&mut self, event: &Event) {
+    pub fn record_event(&mut self, event: &Event) {
         match event {
             Event::Action { id, action } => {
                 let kind = match action {
-                    Action::Create { .. } => Kind::Create,
-                    Action::Delete { .. } => Kind::Delete,
+                    Action::Create { .. } => ActionKind::Create,
+                    Action::Delete { .. } => ActionKind::Delete,
                     _ => return,
                 };
-                self.open.insert(*id, kind);
+                self.in_flight.insert(*id, kind);
             }
             Event::Answer { id, outcome } => {
                 let done = matches!(outcome, Outcome::Done { .. });
-                match self.open.remove(id).filter(|_| done) {
-                    Some(Kind::Create) => self.so_far.created += 1,
-                    Some(Kind::Delete) => self.so_far.deleted += 1,
+                match self.in_flight.remove(id).filter(|_| done) {
+                    Some(ActionKind::Create) => self.so_far.created += 1,
+                    Some(ActionKind::Delete) => self.so_far.deleted += 1,
                     None => {}
                 }
             }
@@ -60,18 +60,19 @@ impl Tally {
     }
 
     /// Takes the newest status in, at `now`.
-    pub fn status(&mut self, status: &Status, now: Span) {
+    pub fn record_status(&mut self, status: &Status, now: Span) {
         self.so_far.at_target = status.at_target;
         let mut groups = status.groups.values();
         // Where the namespace is missing nobody has the lease; where it is ending, there are executors yet.
-        self.waits = groups.any(|group| {
-            let nowhere = group.unmet.contains_key(&Unmet::NamespaceGone);
-            group.unmet.contains_key(&Unmet::NoLease) || (nowhere && group.by_class.is_empty())
+        self.is_standby = groups.any(|group| {
+            let namespace_gone = group.unmet.contains_key(&Unmet::NamespaceGone);
+            group.unmet.contains_key(&Unmet::NoLease)
+                || (namespace_gone && group.by_class.is_empty())
         });
         // A fleet that ends is at its target, too.
-        let wants = status.groups.values().any(|group| group.target > 0);
+        let wants_executors = status.groups.values().any(|group| group.target > 0);
         let is_halted = |group: &GroupStatus| group.unmet.contains_key(&Unmet::Halted);
-        if status.at_target && wants && !status.groups.values().any(is_halted) {
+        if status.at_target && wants_executors && !status.groups.values().any(is_halted) {
             // Its engine, or somebody else, has let it go on.
             self.halted = false;
         }
@@ -131,7 +132,7 @@ mod tests {
     use std::sync::Arc;
 
     #[test]
-    fn only_answers_done_count() {
+    fn only_successful_actions_are_counted() {
         let mut tally = Tally::default();
         let executor = ExecutorId::new(1, 1);
         let create = |id| Event::Action {
@@ -184,28 +185,28 @@ mod tests {
             Event::Notice(lost),
             Event::Notice(Notice::Raised(Finding::SuspiciousLoss)),
         ] {
-            tally.event(&event);
+            tally.record_event(&event);
         }
         let at_target = Status {
             at_target: true,
             ..Status::default()
         };
-        tally.status(&at_target, Span(12_340));
-        tally.status(&Status::default(), Span(13_000));
-        tally.event(&Event::Notice(Notice::Halted));
-        tally.status(&Status::default(), Span(13_500));
+        tally.record_status(&at_target, Span(12_340));
+        tally.record_status(&Status::default(), Span(13_000));
+        tally.record_event(&Event::Notice(Notice::Halted));
+        tally.record_status(&Status::default(), Span(13_500));
         assert!(tally.halted);
-        tally.status(&at_target, Span(14_000));
+        tally.record_status(&at_target, Span(14_000));
         assert!(tally.halted, "nobody is wanted any more");
         let group = GroupStatus {
             target: 1,
             ..GroupStatus::default()
         };
-        let goes_on = Status {
+        let resumed = Status {
             groups: [("a".into(), group)].into(),
             ..at_target
         };
-        tally.status(&goes_on, Span(15_000));
+        tally.record_status(&resumed, Span(15_000));
         assert!(!tally.halted, "it went on");
         let summary = tally.summary(true, BTreeMap::from([("create", 2)]));
         assert_eq!(

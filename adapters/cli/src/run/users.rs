@@ -1,6 +1,6 @@
 //! `--users-file`: who may hire executors of a pool.
 
-use crate::{client::token::secret, exit::NoRun};
+use crate::{client::token::read_secret, exit::CliError};
 use evenkeel::{file, http::PoolUser};
 use std::{
     path::{Path, PathBuf},
@@ -9,42 +9,42 @@ use std::{
 use tokio::time::{Interval, MissedTickBehavior, interval};
 
 /// How often the file is read again.
-const LOOK: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// A file of users, and what it said last.
-pub struct Users {
+pub struct UsersFile {
     path: PathBuf,
     text: String,
     /// What it said at the last look: it counts when it says the same at the next, as it may be half written.
-    seen: String,
-    looks: Interval,
+    last_polled: String,
+    polls: Interval,
 }
 
-impl Users {
+impl UsersFile {
     /// The file, and the users in it.
-    pub fn read(path: &Path) -> Result<(Self, Vec<PoolUser>), NoRun> {
-        let text = secret(path)?;
+    pub fn read(path: &Path) -> Result<(Self, Vec<PoolUser>), CliError> {
+        let text = read_secret(path)?;
         let users = parse(path, &text)?;
-        let mut looks = interval(LOOK);
-        looks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let (path, seen) = (path.to_owned(), text.clone());
+        let mut polls = interval(POLL_INTERVAL);
+        polls.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let (path, last_polled) = (path.to_owned(), text.clone());
         let file = Self {
             path,
             text,
-            seen,
-            looks,
+            last_polled,
+            polls,
         };
         Ok((file, users))
     }
 
     /// Waits until it says something else. One that is gone changes nothing. Cancellation-safe.
-    pub async fn edited(&mut self) -> Result<Vec<PoolUser>, String> {
+    pub async fn changed(&mut self) -> Result<Vec<PoolUser>, String> {
         loop {
-            self.looks.tick().await;
+            self.polls.tick().await;
             let Ok(text) = file::text(&self.path) else {
                 continue;
             };
-            if std::mem::replace(&mut self.seen, text.clone()) == text && text != self.text {
+            if std::mem::replace(&mut self.last_polled, text.clone()) == text && text != self.text {
                 self.text = text;
                 return parse(&self.path, &self.text);
             }
@@ -56,24 +56,24 @@ impl Users {
 fn parse(path: &Path, text: &str) -> Result<Vec<PoolUser>, String> {
     let mut users: Vec<PoolUser> = Vec::new();
     for (line, number) in text.lines().zip(1..) {
-        let wrong = |why: &str| format!("{}:{number}: {why}", path.display());
-        let words = line.split_whitespace();
-        let words: Vec<&str> = words.take_while(|word| !word.starts_with('#')).collect();
-        let (name, token, limit) = match words[..] {
+        let line_error = |reason: &str| format!("{}:{number}: {reason}", path.display());
+        let fields = line.split_whitespace();
+        let fields: Vec<&str> = fields.take_while(|field| !field.starts_with('#')).collect();
+        let (name, token, limit) = match fields[..] {
             [] => continue,
             [name, token] => (name, token, None),
             [name, token, limit] => (name, token, Some(limit.trim_matches(['"', '\'']))),
-            _ => return Err(wrong("write a name, a token, and if you like a limit")),
+            _ => return Err(line_error("write a name, a token, and if you like a limit")),
         };
         let limit = limit.map(str::parse::<u64>).transpose().ok();
         let Some(limit) = limit.filter(|limit| *limit != Some(0)) else {
-            return Err(wrong("the limit is a whole number, at least 1"));
+            return Err(line_error("the limit is a whole number, at least 1"));
         };
         if !token.bytes().all(|byte| byte.is_ascii_graphic()) {
-            return Err(wrong("a token has visible ASCII characters only"));
+            return Err(line_error("a token has visible ASCII characters only"));
         }
         if users.iter().any(|user| user.token == token) {
-            return Err(wrong("an earlier line has the same token"));
+            return Err(line_error("an earlier line has the same token"));
         }
         let mut user = PoolUser::new(name, token);
         user.limit = limit;
@@ -87,26 +87,29 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_line_is_a_user_and_an_error_repeats_none_of_it() {
+    fn lines_are_parsed_and_errors_never_quote_them() {
         let read = |text: &str| parse(Path::new("users"), text);
         let users = read("# all\n\n ada\tcanary1 '8' # first\r\nbob canary#2\n").expect("good");
         let users: Vec<_> = users
             .iter()
-            .map(|it| (&*it.name, &*it.token, it.limit))
+            .map(|user| (&*user.name, &*user.token, user.limit))
             .collect();
         assert_eq!(
             users,
             [("ada", "canary1", Some(8)), ("bob", "canary#2", None)]
         );
-        for (text, why) in [
+        for (text, reason) in [
             ("canary", "users:1: write a name, a token"),
             ("ada 8 canary", "users:1: the limit is"),
             ("ada canary 0", "users:1: the limit is"),
             ("ada canaryü", "users:1: a token has"),
             ("ada canary\nbob canary", "users:2: an earlier line"),
         ] {
-            let said = read(text).expect_err("refused");
-            assert!(said.starts_with(why) && !said.contains("canary"), "{said}");
+            let error = read(text).expect_err("refused");
+            assert!(
+                error.starts_with(reason) && !error.contains("canary"),
+                "{error}"
+            );
         }
     }
 }

@@ -1,12 +1,12 @@
 //! A run as JSON: an object a line, each with its `type`; the last one is the summary.
 
-use super::{Setting, Show};
+use super::{RunInfo, RunView};
 use crate::{
+    messages,
     run::{
-        drive::Event,
+        running_fleet::Event,
         tally::{Summary, seconds},
     },
-    words,
 };
 use evenkeel::{
     Handle,
@@ -43,77 +43,83 @@ impl<W: Write> Json<W> {
         Self { out, fleet }
     }
 
-    fn line(&mut self, line: &impl Serialize) -> io::Result<()> {
+    fn write_line(&mut self, line: &impl Serialize) -> io::Result<()> {
         let text = serde_json::to_string(line)?;
         writeln!(self.out, "{text}")?;
         self.out.flush()
     }
 
-    fn told(&mut self, kind: &'static str, now: Span, rest: Value) -> io::Result<()> {
+    fn write_event(&mut self, kind: &'static str, now: Span, fields: Value) -> io::Result<()> {
         let seconds = seconds(now);
-        self.line(&Line {
+        self.write_line(&Line {
             kind,
             seconds,
-            rest,
+            rest: fields,
         })
     }
 }
 
-impl<W: Write + Send> Show for Json<W> {
-    fn begin(&mut self, setting: &Setting) -> io::Result<()> {
-        let (it, wanted) = (setting, setting.wanted);
-        let mut told = json!({"fleet": it.fleet, "cluster": it.cluster, "groups": it.groups, "desired": wanted, "wanted": wanted});
-        if let Some(url) = &it.url {
-            told["url"] = url.as_str().into();
+impl<W: Write + Send> RunView for Json<W> {
+    fn begin(&mut self, info: &RunInfo) -> io::Result<()> {
+        let (run, desired) = (info, info.desired);
+        let mut fields = json!({"fleet": run.fleet, "cluster": run.cluster, "groups": run.groups, "desired": desired, "wanted": desired});
+        if let Some(url) = &run.url {
+            fields["url"] = url.as_str().into();
         }
-        self.told("start", Span(0), told)
+        self.write_event("start", Span(0), fields)
     }
 
     fn event(&mut self, now: Span, event: &Event) -> io::Result<()> {
         match event {
             Event::Notice(notice) => {
                 let notice = match &self.fleet {
-                    Some(fleet) => to_json::numbered_notice(notice, |it| fleet.number_to_tell(it)),
+                    Some(fleet) => {
+                        to_json::numbered_notice(notice, |executor| fleet.number_to_tell(executor))
+                    }
                     None => to_json::notice(notice),
                 };
-                self.told("notice", now, notice)
+                self.write_event("notice", now, notice)
             }
-            Event::Action { id, action } => self.told("action", now, to_json::action(*id, action)),
-            Event::Answer { id, outcome } => match words::trouble(outcome) {
-                Some(trouble) => self.told("answer", now, json!({"id": id.0, "trouble": trouble})),
+            Event::Action { id, action } => {
+                self.write_event("action", now, to_json::action(*id, action))
+            }
+            Event::Answer { id, outcome } => match messages::trouble(outcome) {
+                Some(warning) => {
+                    self.write_event("answer", now, json!({"id": id.0, "trouble": warning}))
+                }
                 None => Ok(()),
             },
-            Event::Trouble(trouble) => {
-                self.told("trouble", now, json!({ "trouble": trouble.to_string() }))
+            Event::Trouble(warning) => {
+                self.write_event("trouble", now, json!({ "trouble": warning.to_string() }))
             }
         }
     }
 
-    fn note(&mut self, now: Span, what: &str) -> io::Result<()> {
-        self.told("note", now, json!({ "note": what }))
+    fn note(&mut self, now: Span, message: &str) -> io::Result<()> {
+        self.write_event("note", now, json!({ "note": message }))
     }
 
     fn status(&mut self, now: Span, status: &Arc<Status>) -> io::Result<()> {
-        let mut told = to_json::status(status);
+        let mut fields = to_json::status(status);
         let queued = self.fleet.as_ref().map(Handle::queued);
-        for (group, many) in queued.unwrap_or_default() {
-            if let Some(group) = told["groups"].get_mut(&*group) {
-                group["queued"] = many.into();
+        for (group, count) in queued.unwrap_or_default() {
+            if let Some(group) = fields["groups"].get_mut(&*group) {
+                group["queued"] = count.into();
             }
         }
-        self.told("status", now, told)
+        self.write_event("status", now, fields)
     }
 
     fn tick(&mut self, _: Span, _: &BTreeMap<&'static str, u64>) -> io::Result<()> {
         self.out.flush()
     }
 
-    fn stopping(&mut self, now: Span, how: Option<Shutdown>, why: &str) -> io::Result<()> {
-        self.told("stopping", now, json!({"shutdown": how, "why": why}))
+    fn stopping(&mut self, now: Span, policy: Option<Shutdown>, reason: &str) -> io::Result<()> {
+        self.write_event("stopping", now, json!({"shutdown": policy, "why": reason}))
     }
 
     fn end(&mut self, _: Span, summary: &Summary) -> io::Result<()> {
-        self.line(summary)
+        self.write_line(summary)
     }
 }
 
@@ -129,7 +135,7 @@ mod tests {
     };
 
     #[test]
-    fn every_line_has_a_type_and_the_last_is_the_summary() {
+    fn every_line_has_a_type_and_summary_comes_last() {
         let mut json = Json::new(Vec::new(), None);
         let executor = ExecutorId::new(1, 1);
         let action = Action::Create {

@@ -1,15 +1,15 @@
 //! How much what happens matters: from which level of the log on it is told.
 
-use crate::run::drive::Event;
+use crate::run::running_fleet::Event;
 use evenkeel::core::output::{Cause, Notice};
 use tracing::Level;
 
 /// The level of an event. What went wrong and that it is over have the same, so that no reader has one without the other.
-pub fn of(event: &Event) -> Level {
+pub fn for_event(event: &Event) -> Level {
     match event {
         Event::Notice(notice) => match notice {
             Notice::Halted => Level::ERROR,
-            Notice::Lost { cause, .. } if is_wanted(cause) => Level::INFO,
+            Notice::Lost { cause, .. } if is_intended(cause) => Level::INFO,
             Notice::Lost { .. }
             | Notice::Raised(_)
             | Notice::Cleared(_)
@@ -23,7 +23,7 @@ pub fn of(event: &Event) -> Level {
 }
 
 /// Whether the engine, the fleet or the executor itself meant it to end so.
-fn is_wanted(cause: &Cause) -> bool {
+fn is_intended(cause: &Cause) -> bool {
     matches!(
         cause,
         Cause::Completed | Cause::Released | Cause::Killed | Cause::Shrunk | Cause::Rolled

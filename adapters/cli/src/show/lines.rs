@@ -1,9 +1,9 @@
 //! A run as plain lines, one for each event.
 
-use super::{Setting, Show, level, shutdown};
+use super::{RunInfo, RunView, describe_shutdown, level};
 use crate::{
-    run::{drive::Event, tally::Summary},
-    words,
+    messages,
+    run::{running_fleet::Event, tally::Summary},
 };
 use evenkeel::{
     Handle,
@@ -18,7 +18,7 @@ use tracing::Level;
 use tracing_subscriber::filter::LevelFilter;
 
 /// How often the status is told at most.
-const PACE: Span = Span::seconds(1);
+const STATUS_INTERVAL: Span = Span::seconds(1);
 
 /// Writes plain lines.
 pub struct Lines<W> {
@@ -26,13 +26,13 @@ pub struct Lines<W> {
     /// Tells who is queued.
     fleet: Option<Handle>,
     /// From which level on lines are told.
-    from: LevelFilter,
+    level_filter: LevelFilter,
     /// What the open effects are, for answers that are trouble.
-    open: BTreeMap<ActionId, String>,
+    in_flight: BTreeMap<ActionId, String>,
     /// The newest status, until it is told.
-    untold: Option<Arc<Status>>,
+    pending_status: Option<Arc<Status>>,
     /// The last status line, without the times that were left, and when it was told.
-    told: (String, Option<Span>),
+    last_status: (String, Option<Span>),
     at_target: bool,
     /// The end has begun: what is there is told until nothing is.
     stopping: bool,
@@ -40,21 +40,21 @@ pub struct Lines<W> {
 
 impl<W: Write> Lines<W> {
     /// Writes to `out` what is of that level or matters more.
-    pub fn new(out: W, from: LevelFilter, fleet: Option<Handle>) -> Self {
+    pub fn new(out: W, level_filter: LevelFilter, fleet: Option<Handle>) -> Self {
         Self {
             out,
             fleet,
-            from,
-            open: BTreeMap::new(),
-            untold: None,
-            told: (String::new(), None),
+            level_filter,
+            in_flight: BTreeMap::new(),
+            pending_status: None,
+            last_status: (String::new(), None),
             at_target: false,
             stopping: false,
         }
     }
 
-    fn line(&mut self, level: Level, now: Span, text: &str) -> io::Result<()> {
-        if level > self.from {
+    fn write_line(&mut self, level: Level, now: Span, text: &str) -> io::Result<()> {
+        if level > self.level_filter {
             return Ok(());
         }
         let (seconds, tenths) = (now.0 / 1000, now.0 % 1000 / 100);
@@ -62,106 +62,110 @@ impl<W: Write> Lines<W> {
         self.out.flush()
     }
 
-    fn tell_status(&mut self, now: Span, always: bool) -> io::Result<()> {
-        let is_early = |last: Span| now.0 < last.0.saturating_add(PACE.0);
-        if self.told.1.is_some_and(is_early) && !always {
+    fn print_status(&mut self, now: Span, force: bool) -> io::Result<()> {
+        let is_early = |last: Span| now.0 < last.0.saturating_add(STATUS_INTERVAL.0);
+        if self.last_status.1.is_some_and(is_early) && !force {
             return Ok(());
         }
-        let status = self.untold.take();
+        let status = self.pending_status.take();
         // At the end nothing is wanted, and to have that is no target.
-        let Some(status) = status.filter(|status| !self.stopping || is_any_left(status)) else {
+        let Some(status) = status.filter(|status| !self.stopping || has_executors(status)) else {
             return Ok(());
         };
         // That time runs is no news.
         let queued = self.fleet.as_ref().map(Handle::queued).unwrap_or_default();
-        let state = words::status(&status, &queued, None);
-        if state == self.told.0 {
+        let state = messages::status(&status, &queued, None);
+        if state == self.last_status.0 {
             return Ok(());
         }
-        let text = words::status(&status, &queued, Some(now));
-        self.line(Level::INFO, now, &text)?;
-        self.told = (state, Some(now));
+        let text = messages::status(&status, &queued, Some(now));
+        self.write_line(Level::INFO, now, &text)?;
+        self.last_status = (state, Some(now));
         Ok(())
     }
 }
 
-impl<W: Write + Send> Show for Lines<W> {
-    fn begin(&mut self, setting: &Setting) -> io::Result<()> {
-        let groups = words::number(setting.groups as u64, "group");
-        let groups = format!("{groups}, {} executors desired", setting.wanted);
-        let text = format!("fleet {} on {}: {groups}", setting.fleet, setting.cluster);
-        self.line(Level::INFO, Span(0), &text)?;
-        if let Some(at) = where_it_is_served(setting) {
-            self.line(Level::INFO, Span(0), &at)?;
+impl<W: Write + Send> RunView for Lines<W> {
+    fn begin(&mut self, info: &RunInfo) -> io::Result<()> {
+        let groups = messages::pluralize(info.groups as u64, "group");
+        let groups = format!("{groups}, {} executors desired", info.desired);
+        let text = format!("fleet {} on {}: {groups}", info.fleet, info.cluster);
+        self.write_line(Level::INFO, Span(0), &text)?;
+        if let Some(message) = listen_message(info) {
+            self.write_line(Level::INFO, Span(0), &message)?;
         }
         Ok(())
     }
 
     fn event(&mut self, now: Span, event: &Event) -> io::Result<()> {
         let text = match event {
-            Event::Notice(notice) => words::notice(notice),
+            Event::Notice(notice) => messages::notice(notice),
             Event::Action { id, action } => {
-                let text = words::action(action);
-                self.open.insert(*id, text.clone());
+                let text = messages::action(action);
+                self.in_flight.insert(*id, text.clone());
                 text
             }
             Event::Answer { id, outcome } => {
-                let effect = self.open.remove(id).unwrap_or_default();
-                let Some(trouble) = words::trouble(outcome) else {
+                let action = self.in_flight.remove(id).unwrap_or_default();
+                let Some(warning) = messages::trouble(outcome) else {
                     return Ok(());
                 };
-                format!("{effect}: {trouble}")
+                format!("{action}: {warning}")
             }
-            Event::Trouble(trouble) => trouble.to_string(),
+            Event::Trouble(warning) => warning.to_string(),
         };
-        self.line(level::of(event), now, &text)
+        self.write_line(level::for_event(event), now, &text)
     }
 
-    fn failed(&mut self, now: Span, why: &str) -> io::Result<()> {
-        self.line(Level::ERROR, now, why)
+    fn failed(&mut self, now: Span, reason: &str) -> io::Result<()> {
+        self.write_line(Level::ERROR, now, reason)
     }
 
-    fn note(&mut self, now: Span, what: &str) -> io::Result<()> {
-        self.line(Level::INFO, now, what)
+    fn note(&mut self, now: Span, message: &str) -> io::Result<()> {
+        self.write_line(Level::INFO, now, message)
     }
 
     fn status(&mut self, now: Span, status: &Arc<Status>) -> io::Result<()> {
-        let turned = status.at_target != self.at_target;
+        let target_changed = status.at_target != self.at_target;
         self.at_target = status.at_target;
-        self.untold = Some(Arc::clone(status));
-        self.tell_status(now, turned)
+        self.pending_status = Some(Arc::clone(status));
+        self.print_status(now, target_changed)
     }
 
     fn tick(&mut self, now: Span, _: &BTreeMap<&'static str, u64>) -> io::Result<()> {
-        self.tell_status(now, false)?;
+        self.print_status(now, false)?;
         self.out.flush()
     }
 
-    fn stopping(&mut self, now: Span, how: Option<Shutdown>, why: &str) -> io::Result<()> {
+    fn stopping(&mut self, now: Span, policy: Option<Shutdown>, reason: &str) -> io::Result<()> {
         self.stopping = true;
-        self.line(Level::INFO, now, &format!("{why}: {}", shutdown(how)))
+        self.write_line(
+            Level::INFO,
+            now,
+            &format!("{reason}: {}", describe_shutdown(policy)),
+        )
     }
 
     fn end(&mut self, now: Span, summary: &Summary) -> io::Result<()> {
-        self.tell_status(now, true)?;
+        self.print_status(now, true)?;
         let level = match summary.at_target {
             true => Level::INFO,
             false => Level::WARN,
         };
         for line in summary_lines(summary) {
-            self.line(level, now, &line)?;
+            self.write_line(level, now, &line)?;
         }
         Ok(())
     }
 }
 
-fn is_any_left(status: &Status) -> bool {
+fn has_executors(status: &Status) -> bool {
     let mut groups = status.groups.values();
-    groups.any(|group| group.by_class.values().any(|many| *many > 0))
+    groups.any(|group| group.by_class.values().any(|count| *count > 0))
 }
 
-pub fn where_it_is_served(setting: &Setting) -> Option<String> {
-    let url = setting.url.as_ref()?;
+pub fn listen_message(info: &RunInfo) -> Option<String> {
+    let url = info.url.as_ref()?;
     Some(format!("dashboard and control API at {url}"))
 }
 
@@ -176,7 +180,7 @@ pub fn summary_lines(summary: &Summary) -> Vec<String> {
     };
     let counts = |numbers: &BTreeMap<&str, u64>| match numbers.is_empty() {
         true => "none".to_owned(),
-        false => words::counts(numbers),
+        false => messages::counts(numbers),
     };
     let mut lines = vec![
         target,
@@ -184,7 +188,7 @@ pub fn summary_lines(summary: &Summary) -> Vec<String> {
         format!("lost: {}", counts(&summary.lost)),
         format!("API calls: {}", counts(&summary.api_calls)),
     ];
-    let findings = summary.findings.iter().map(words::finding);
+    let findings = summary.findings.iter().map(messages::finding);
     lines.extend(findings.map(|finding| format!("found in this run: {finding}")));
     lines
 }
@@ -223,7 +227,7 @@ mod tests {
     }
 
     #[test]
-    fn a_run_line_by_line() {
+    fn run_is_printed_line_by_line() {
         let mut lines = Lines::new(Vec::new(), LevelFilter::INFO, None);
         let executor = ExecutorId::new(1, 1);
         let action = Action::Create {
@@ -232,11 +236,11 @@ mod tests {
             template: 1,
             claims: Vec::new(),
         };
-        let setting = Setting {
+        let info = RunInfo {
             fleet: "demo".into(),
             cluster: "the fake".into(),
             groups: 1,
-            wanted: 3,
+            desired: 3,
             url: None,
         };
         let cause = Cause::AppFailed { exit_code: Some(1) };
@@ -251,7 +255,7 @@ mod tests {
             uid: None,
         };
         let play = |lines: &mut Lines<Vec<u8>>| -> io::Result<()> {
-            lines.begin(&setting)?;
+            lines.begin(&info)?;
             lines.event(
                 Span(10),
                 &Event::Action {
@@ -310,7 +314,7 @@ mod tests {
     }
 
     #[test]
-    fn a_time_that_runs_is_told_once() {
+    fn countdown_alone_prints_no_new_line() {
         let mut lines = Lines::new(Vec::new(), LevelFilter::INFO, None);
         let backing_off = |executors, until| {
             let until = Some(Time(until));
@@ -346,7 +350,7 @@ mod tests {
     }
 
     #[test]
-    fn a_level_leaves_out_what_matters_less() {
+    fn level_filters_less_severe_lines() {
         let executor = ExecutorId::new(1, 1);
         let lost = |cause| {
             let evidence = Arc::new(Evidence::default());
@@ -356,8 +360,8 @@ mod tests {
                 evidence,
             })
         };
-        let told = |from| {
-            let mut lines = Lines::new(Vec::new(), from, None);
+        let count_lines = |level_filter| {
+            let mut lines = Lines::new(Vec::new(), level_filter, None);
             let play = |lines: &mut Lines<Vec<u8>>| -> io::Result<()> {
                 lines.event(Span(0), &Event::Notice(Notice::Refuse { executor }))?;
                 lines.event(Span(0), &lost(Cause::Shrunk))?;
@@ -376,6 +380,6 @@ mod tests {
             LevelFilter::ERROR,
             LevelFilter::OFF,
         ];
-        assert_eq!(levels.map(told), [6, 3, 2, 0]);
+        assert_eq!(levels.map(count_lines), [6, 3, 2, 0]);
     }
 }

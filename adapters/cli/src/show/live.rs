@@ -1,14 +1,13 @@
 //! A run on a terminal: a view that is drawn anew several times a second.
 
 use super::{
-    Setting, Show,
-    lines::{summary_lines, where_it_is_served},
-    shutdown,
-    terminal::{Look, Row, Sheet},
+    RunInfo, RunView, describe_shutdown,
+    lines::{listen_message, summary_lines},
+    terminal::{Row, Screen, TextStyle},
 };
 use crate::{
-    run::{drive::Event, tally::Summary},
-    words,
+    messages,
+    run::{running_fleet::Event, tally::Summary},
 };
 use evenkeel::{
     Handle,
@@ -22,50 +21,50 @@ use std::{
 };
 
 /// How many lines of news are kept.
-const KEPT: usize = 200;
+const MAX_EVENT_LINES: usize = 200;
 /// The width of a group's bar.
-const BAR: u64 = 20;
+const BAR_WIDTH: u64 = 20;
 /// Rows that are always there: the head and what sets it off, a row of news, the foot.
-const FIXED: usize = 5;
+const FIXED_ROWS: usize = 5;
 
 /// A view of a run.
 pub struct Live {
     /// The terminal that it is on; None once that was given back.
-    sheet: Option<Sheet>,
+    screen: Option<Screen>,
     /// What is drawn is old: something has happened, or another second has begun.
     stale: bool,
-    setting: Setting,
+    info: RunInfo,
     /// Tells who is queued.
     fleet: Option<Handle>,
-    colours: bool,
+    use_color: bool,
     now: Span,
     status: Arc<Status>,
     calls: BTreeMap<&'static str, u64>,
-    news: VecDeque<(Span, String, Look)>,
-    open: BTreeMap<ActionId, String>,
+    events: VecDeque<(Span, String, TextStyle)>,
+    in_flight: BTreeMap<ActionId, String>,
     stopping: Option<String>,
     /// Why the fleet is kept no more.
     failed: Option<String>,
 }
 
 /// How what is good looks, and what is not.
-const GOOD: Look = Look::Green;
-const BAD: Look = Look::Red;
+const GOOD: TextStyle = TextStyle::Green;
+const BAD: TextStyle = TextStyle::Red;
 
 impl Live {
     /// Nothing to show yet, and nowhere; without colours where they are not wanted.
-    fn nowhere(setting: Setting, colours: bool, fleet: Option<Handle>) -> Self {
+    fn detached(info: RunInfo, use_color: bool, fleet: Option<Handle>) -> Self {
         Self {
-            sheet: None,
+            screen: None,
             stale: true,
-            setting,
+            info,
             fleet,
-            colours,
+            use_color,
             now: Span(0),
             status: Arc::default(),
             calls: BTreeMap::new(),
-            news: VecDeque::new(),
-            open: BTreeMap::new(),
+            events: VecDeque::new(),
+            in_flight: BTreeMap::new(),
             stopping: None,
             failed: None,
         }
@@ -75,89 +74,105 @@ impl Live {
     ///
     /// # Errors
     /// It is none that can be drawn on.
-    pub fn new(setting: Setting, colours: bool, fleet: Option<Handle>) -> io::Result<Self> {
-        let mut live = Self::nowhere(setting, colours, fleet);
-        live.sheet = Some(Sheet::take()?);
+    pub fn new(info: RunInfo, use_color: bool, fleet: Option<Handle>) -> io::Result<Self> {
+        let mut live = Self::detached(info, use_color, fleet);
+        live.screen = Some(Screen::enter()?);
         Ok(live)
     }
 
     fn draw(&mut self) -> io::Result<()> {
-        let Some(mut sheet) = self.sheet.take() else {
+        let Some(mut screen) = self.screen.take() else {
             return Ok(());
         };
-        let drawn = sheet.write(|height| self.rows(height));
-        self.sheet = Some(sheet);
+        let drawn = screen.write(|height| self.rows(height));
+        self.screen = Some(screen);
         drawn
     }
 
-    fn push(&mut self, text: String, look: Look) {
-        self.news.push_back((self.now, text, look));
-        if self.news.len() > KEPT {
-            self.news.pop_front();
+    fn push(&mut self, text: String, style: TextStyle) {
+        self.events.push_back((self.now, text, style));
+        if self.events.len() > MAX_EVENT_LINES {
+            self.events.pop_front();
         }
     }
 
-    fn look(&self, look: Look) -> Look {
-        if self.colours { look } else { Look::Plain }
+    fn style(&self, style: TextStyle) -> TextStyle {
+        if self.use_color {
+            style
+        } else {
+            TextStyle::Plain
+        }
     }
 
     /// All of it, in so many rows where that is enough.
     fn rows(&self, height: usize) -> Vec<Row> {
-        let mut rows = vec![self.head(), Vec::new()];
+        let mut rows = vec![self.header_row(), Vec::new()];
         let mut groups = self.groups();
         groups.push(Vec::new());
-        groups.truncate(height.saturating_sub(FIXED));
+        groups.truncate(height.saturating_sub(FIXED_ROWS));
         rows.append(&mut groups);
         let fits = height.saturating_sub(rows.len() + 2);
-        let newest = self.news.iter().skip(self.news.len().saturating_sub(fits));
-        rows.extend(newest.map(|(at, text, look)| {
+        let newest = self
+            .events
+            .iter()
+            .skip(self.events.len().saturating_sub(fits));
+        rows.extend(newest.map(|(at, text, style)| {
             let (seconds, tenths) = (at.0 / 1000, at.0 % 1000 / 100);
-            vec![(self.look(*look), format!("{seconds:>5}.{tenths}s  {text}"))]
+            vec![(
+                self.style(*style),
+                format!("{seconds:>5}.{tenths}s  {text}"),
+            )]
         }));
         rows.resize(rows.len().max(height.saturating_sub(2)), Vec::new());
-        let calls = words::counts(&self.calls);
+        let calls = messages::counts(&self.calls);
         let keys = "Ctrl-C or q ends the run, once more ends it at once";
-        rows.push(vec![(Look::Plain, format!("API calls: {calls}"))]);
-        rows.push(vec![(Look::Dim, keys.to_owned())]);
+        rows.push(vec![(TextStyle::Plain, format!("API calls: {calls}"))]);
+        rows.push(vec![(TextStyle::Dim, keys.to_owned())]);
         rows
     }
 
-    fn head(&self) -> Row {
-        let (state, look) = match (&self.stopping, self.status.at_target) {
-            (Some(text), _) => (text.as_str(), Look::Plain),
+    fn header_row(&self) -> Row {
+        let (state, style) = match (&self.stopping, self.status.at_target) {
+            (Some(text), _) => (text.as_str(), TextStyle::Plain),
             (None, true) => ("at target", GOOD),
-            (None, false) => ("not yet at target", Look::Plain),
+            (None, false) => ("not yet at target", TextStyle::Plain),
         };
-        let Setting { fleet, cluster, .. } = &self.setting;
-        let now = words::span(Span(self.now.0 / 1000 * 1000));
-        let what = format!("fleet {fleet} on {cluster}   {now}   ");
-        vec![(Look::Bold, what), (self.look(look), state.to_owned())]
+        let RunInfo { fleet, cluster, .. } = &self.info;
+        let now = messages::span(Span(self.now.0 / 1000 * 1000));
+        let title = format!("fleet {fleet} on {cluster}   {now}   ");
+        vec![
+            (TextStyle::Bold, title),
+            (self.style(style), state.to_owned()),
+        ]
     }
 
     /// The table of groups, with its header.
     fn groups(&self) -> Vec<Row> {
         let names = self.status.groups.keys().map(|name| name.chars().count());
-        let wide = names.max().unwrap_or(0).clamp(5, 24);
+        let name_width = names.max().unwrap_or(0).clamp(5, 24);
         let header = format!(
-            "{:wide$} {:20} {:>7} {:>7} {:>7} {:>7} {}",
+            "{:name_width$} {:20} {:>7} {:>7} {:>7} {:>7} {}",
             "group", "", "desired", "current", "ready", "pending", "why"
         );
-        let mut rows = vec![vec![(Look::Bold, header)]];
+        let mut rows = vec![vec![(TextStyle::Bold, header)]];
         let queued = self.fleet.as_ref().map(Handle::queued).unwrap_or_default();
         rows.extend(self.status.groups.iter().map(|(name, group)| {
-            let pending = words::pending(group);
+            let pending = messages::pending(group);
             let (desired, current, ready) = (group.target, group.counting, group.serving);
-            let look = match ready >= desired {
+            let style = match ready >= desired {
                 true => GOOD,
-                false => Look::Plain,
+                false => TextStyle::Plain,
             };
             let view = GroupView::new(group, queued.get(name).copied());
-            let why = words::why(&view, Some(self.now));
-            let numbers = format!(" {desired:>7} {current:>7} {ready:>7} {pending:>7} {why}");
+            let reason = messages::why(&view, Some(self.now));
+            let numbers = format!(" {desired:>7} {current:>7} {ready:>7} {pending:>7} {reason}");
             vec![
-                (Look::Plain, format!("{:wide$.wide$} ", &**name)),
-                (self.look(look), bar(ready, current, desired)),
-                (Look::Plain, numbers),
+                (
+                    TextStyle::Plain,
+                    format!("{:name_width$.name_width$} ", &**name),
+                ),
+                (self.style(style), bar(ready, current, desired)),
+                (TextStyle::Plain, numbers),
             ]
         }));
         rows
@@ -168,7 +183,7 @@ impl Live {
 fn bar(ready: u64, current: u64, desired: u64) -> String {
     let cells = |n: u64| match desired {
         0 => 0,
-        _ => n.min(desired).saturating_mul(BAR) / desired,
+        _ => n.min(desired).saturating_mul(BAR_WIDTH) / desired,
     };
     let (full, both) = (cells(ready), cells(current));
     let cell = |at| match at {
@@ -176,13 +191,13 @@ fn bar(ready: u64, current: u64, desired: u64) -> String {
         at if at < both => '·',
         _ => ' ',
     };
-    (0..BAR).map(cell).collect()
+    (0..BAR_WIDTH).map(cell).collect()
 }
 
-impl Show for Live {
-    fn begin(&mut self, setting: &Setting) -> io::Result<()> {
-        if let Some(at) = where_it_is_served(setting) {
-            self.push(at, Look::Plain);
+impl RunView for Live {
+    fn begin(&mut self, info: &RunInfo) -> io::Result<()> {
+        if let Some(message) = listen_message(info) {
+            self.push(message, TextStyle::Plain);
         }
         self.draw()
     }
@@ -191,39 +206,39 @@ impl Show for Live {
         (self.now, self.stale) = (now, true);
         match event {
             Event::Notice(notice) => {
-                let look = match notice {
+                let style = match notice {
                     Notice::Started { .. } | Notice::Cleared(_) => GOOD,
                     Notice::Lost { .. } | Notice::Raised(_) | Notice::Halted => BAD,
                     Notice::Backoff { until, .. } if until.is_some() => BAD,
                     Notice::Drain { .. } | Notice::Refuse { .. } | Notice::Backoff { .. } => {
-                        Look::Plain
+                        TextStyle::Plain
                     }
                 };
-                self.push(words::notice(notice), look);
+                self.push(messages::notice(notice), style);
             }
             Event::Action { id, action } => {
-                self.open.insert(*id, words::action(action));
+                self.in_flight.insert(*id, messages::action(action));
             }
             Event::Answer { id, outcome } => {
-                let effect = self.open.remove(id).unwrap_or_default();
-                if let Some(trouble) = words::trouble(outcome) {
-                    self.push(format!("{effect}: {trouble}"), BAD);
+                let action = self.in_flight.remove(id).unwrap_or_default();
+                if let Some(warning) = messages::trouble(outcome) {
+                    self.push(format!("{action}: {warning}"), BAD);
                 }
             }
-            Event::Trouble(trouble) => self.push(trouble.to_string(), BAD),
+            Event::Trouble(warning) => self.push(warning.to_string(), BAD),
         }
         Ok(())
     }
 
-    fn failed(&mut self, _: Span, why: &str) -> io::Result<()> {
+    fn failed(&mut self, _: Span, reason: &str) -> io::Result<()> {
         // What is shown is gone in a moment.
-        self.failed = Some(why.to_owned());
+        self.failed = Some(reason.to_owned());
         Ok(())
     }
 
-    fn note(&mut self, now: Span, what: &str) -> io::Result<()> {
+    fn note(&mut self, now: Span, message: &str) -> io::Result<()> {
         (self.now, self.stale) = (now, true);
-        self.push(what.to_owned(), Look::Plain);
+        self.push(message.to_owned(), TextStyle::Plain);
         Ok(())
     }
 
@@ -243,14 +258,14 @@ impl Show for Live {
         self.draw()
     }
 
-    fn stopping(&mut self, now: Span, how: Option<Shutdown>, why: &str) -> io::Result<()> {
+    fn stopping(&mut self, now: Span, policy: Option<Shutdown>, reason: &str) -> io::Result<()> {
         self.now = now;
-        self.stopping = Some(format!("{why}: {}", shutdown(how)));
+        self.stopping = Some(format!("{reason}: {}", describe_shutdown(policy)));
         self.draw()
     }
 
     fn end(&mut self, _: Span, summary: &Summary) -> io::Result<()> {
-        self.sheet = None;
+        self.screen = None;
         let mut out = io::stdout();
         for line in self.failed.take().into_iter().chain(summary_lines(summary)) {
             writeln!(out, "{line}")?;
@@ -268,15 +283,15 @@ mod tests {
         plan::{Class, GroupStatus, Unfilled, Unmet},
     };
 
-    fn view(colours: bool) -> Live {
-        let setting = Setting {
+    fn view(use_color: bool) -> Live {
+        let info = RunInfo {
             fleet: "demo".into(),
             cluster: "the fake".into(),
             groups: 2,
-            wanted: 35,
+            desired: 35,
             url: None,
         };
-        let mut view = Live::nowhere(setting, colours, None);
+        let mut view = Live::detached(info, use_color, None);
         let group = |target, running, pending, unmet| GroupStatus {
             target,
             counting: running + pending,
@@ -303,8 +318,8 @@ mod tests {
             cause: Cause::OomKilled,
             evidence: Arc::new(Evidence::default()),
         };
-        let told = view.event(Span(12_300), &Event::Notice(lost));
-        told.expect("it is shown nowhere");
+        let result = view.event(Span(12_300), &Event::Notice(lost));
+        result.expect("it is shown nowhere");
         view
     }
 
@@ -313,7 +328,7 @@ mod tests {
     }
 
     #[test]
-    fn the_view_shows_groups_why_and_what_happened() {
+    fn view_shows_groups_reasons_and_events() {
         let lines = [
             "fleet demo on the fake   12s   not yet at target",
             "",
@@ -332,11 +347,14 @@ mod tests {
     }
 
     #[test]
-    fn where_there_is_little_room_the_news_stay() {
-        for (height, news) in [(7, 4), (9, 6), (100, 6)] {
+    fn events_stay_visible_on_a_small_terminal() {
+        for (height, event_row) in [(7, 4), (9, 6), (100, 6)] {
             let rows = view(true).rows(height);
             assert_eq!(rows.len(), height);
-            assert!(text(&rows[news]).contains("lost 1-7"), "{height}: {rows:?}");
+            assert!(
+                text(&rows[event_row]).contains("lost 1-7"),
+                "{height}: {rows:?}"
+            );
         }
         // None of these has room for all; whoever draws cuts off what is over.
         for height in 0..5 {
@@ -345,12 +363,12 @@ mod tests {
     }
 
     #[test]
-    fn without_colours_there_are_none() {
-        let coloured = |colours: bool| {
-            let rows = view(colours).rows(11);
-            let mut looks = rows.iter().flatten().map(|(look, _)| look);
-            looks.any(|look| matches!(look, Look::Green | Look::Red))
+    fn colors_can_be_disabled() {
+        let has_color = |use_color: bool| {
+            let rows = view(use_color).rows(11);
+            let mut styles = rows.iter().flatten().map(|(style, _)| style);
+            styles.any(|style| matches!(style, TextStyle::Green | TextStyle::Red))
         };
-        assert!(coloured(true) && !coloured(false));
+        assert!(has_color(true) && !has_color(false));
     }
 }

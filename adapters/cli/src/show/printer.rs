@@ -1,6 +1,6 @@
 //! Standard output by a thread of its own: a reader who takes its time holds up neither the fleet nor its end.
 
-use crate::say;
+use crate::print;
 use std::{
     io::{self, ErrorKind, Write},
     mem,
@@ -13,9 +13,9 @@ use std::{
 };
 
 /// So many lines wait for a slow reader; what comes then is left out.
-const WAIT: usize = 100_000;
+const MAX_QUEUED_LINES: usize = 100_000;
 /// How long the reader is waited for at the end.
-const LAST: Duration = Duration::from_secs(5);
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Passes on what is written, at each flush.
 pub struct Printer {
@@ -25,21 +25,21 @@ pub struct Printer {
     failed: Arc<OnceLock<ErrorKind>>,
     /// Closes when all is written.
     done: Receiver<()>,
-    left_out: u64,
+    dropped: u64,
 }
 
 impl Printer {
     /// Writes to `out`.
     pub fn new(mut out: impl Write + Send + 'static) -> Self {
-        let (lines, written) = sync_channel::<Vec<u8>>(WAIT);
-        let (ends, done) = sync_channel::<()>(0);
+        let (lines, queue) = sync_channel::<Vec<u8>>(MAX_QUEUED_LINES);
+        let (done_sender, done) = sync_channel::<()>(0);
         let failed = Arc::new(OnceLock::new());
-        let why = failed.clone();
+        let failure = failed.clone();
         thread::spawn(move || {
-            let _ends = ends;
-            for text in written {
+            let _done_sender = done_sender;
+            for text in queue {
                 if let Err(error) = out.write_all(&text).and_then(|()| out.flush()) {
-                    let _ = why.set(error.kind());
+                    let _ = failure.set(error.kind());
                     return;
                 }
             }
@@ -49,7 +49,7 @@ impl Printer {
             lines: Some(lines),
             failed,
             done,
-            left_out: 0,
+            dropped: 0,
         }
     }
 }
@@ -67,7 +67,7 @@ impl Write for Printer {
         let text = mem::take(&mut self.text);
         let lines = self.lines.as_ref().filter(|_| !text.is_empty());
         if let Some(Err(TrySendError::Full(_))) = lines.map(|lines| lines.try_send(text)) {
-            self.left_out += 1;
+            self.dropped += 1;
         }
         Ok(())
     }
@@ -76,11 +76,11 @@ impl Write for Printer {
 impl Drop for Printer {
     fn drop(&mut self) {
         self.lines = None;
-        let _ = self.done.recv_timeout(LAST);
-        if self.left_out > 0 {
-            say::detail(&format!(
+        let _ = self.done.recv_timeout(DRAIN_TIMEOUT);
+        if self.dropped > 0 {
+            print::info(&format!(
                 "{} lines were left out: nobody read them in time",
-                self.left_out
+                self.dropped
             ));
         }
     }
@@ -92,9 +92,9 @@ mod tests {
     use std::sync::{Mutex, mpsc::channel};
 
     /// Takes what is written once it is told to.
-    struct Slow(Receiver<()>, Arc<Mutex<Vec<u8>>>);
+    struct SlowWriter(Receiver<()>, Arc<Mutex<Vec<u8>>>);
 
-    impl Write for Slow {
+    impl Write for SlowWriter {
         fn write(&mut self, text: &[u8]) -> io::Result<usize> {
             self.0.recv().map_err(|_| ErrorKind::BrokenPipe)?;
             self.1
@@ -110,34 +110,34 @@ mod tests {
     }
 
     #[test]
-    fn a_slow_reader_holds_nobody_up_and_gets_all() {
+    fn slow_reader_does_not_block_and_gets_all_lines() {
         let (read, reads) = channel();
-        let taken = Arc::new(Mutex::new(Vec::new()));
-        let mut printer = Printer::new(Slow(reads, taken.clone()));
+        let output = Arc::new(Mutex::new(Vec::new()));
+        let mut printer = Printer::new(SlowWriter(reads, output.clone()));
         for line in ["one\n", "two\n"] {
             printer.write_all(line.as_bytes()).expect("written");
             printer.flush().expect("it waits for nobody");
         }
-        assert!(taken.lock().expect("nobody panics").is_empty());
+        assert!(output.lock().expect("nobody panics").is_empty());
         read.send(()).expect("it reads");
         read.send(()).expect("it reads");
         drop(printer);
-        assert_eq!(*taken.lock().expect("nobody panics"), b"one\ntwo\n");
+        assert_eq!(*output.lock().expect("nobody panics"), b"one\ntwo\n");
     }
 
     #[test]
-    fn that_nobody_reads_any_more_is_told() {
+    fn closed_reader_is_reported() {
         let (read, reads) = channel();
-        let mut printer = Printer::new(Slow(reads, Arc::default()));
+        let mut printer = Printer::new(SlowWriter(reads, Arc::default()));
         printer.write_all(b"one\n").expect("written");
         printer.flush().expect("it waits for nobody");
         drop(read);
-        let told = loop {
+        let kind = loop {
             if let Err(error) = printer.flush() {
                 break error.kind();
             }
             thread::yield_now();
         };
-        assert_eq!(told, ErrorKind::BrokenPipe);
+        assert_eq!(kind, ErrorKind::BrokenPipe);
     }
 }

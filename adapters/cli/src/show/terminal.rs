@@ -19,16 +19,16 @@ use std::{
 };
 
 /// Whether standard error is a terminal that is taken over.
-static HIDES_THE_LOG: AtomicBool = AtomicBool::new(false);
+static LOG_SUPPRESSED: AtomicBool = AtomicBool::new(false);
 
 /// Whether a line on standard error would be written across rows that are shown.
-pub fn hides_the_log() -> bool {
-    HIDES_THE_LOG.load(Relaxed)
+pub fn is_log_suppressed() -> bool {
+    LOG_SUPPRESSED.load(Relaxed)
 }
 
 /// How a piece of text looks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Look {
+pub enum TextStyle {
     Plain,
     Bold,
     Dim,
@@ -37,41 +37,41 @@ pub enum Look {
 }
 
 /// Pieces of text, side by side.
-pub type Row = Vec<(Look, String)>;
+pub type Row = Vec<(TextStyle, String)>;
 
 /// A terminal that shows rows, and nothing else.
-pub struct Sheet {
+pub struct Screen {
     out: Stdout,
     size: (u16, u16),
 }
 
-impl Sheet {
+impl Screen {
     /// Takes the terminal over.
     ///
     /// # Errors
     /// It is none that can be written on so: it has no size, as in a pod, or is another's, which stops who changes it.
-    pub fn take() -> io::Result<Self> {
-        let (wide, high) = terminal::size()?;
-        let is_others = tcgetpgrp(io::stdout()).is_ok_and(|front| front != getpgrp());
-        if wide == 0 || high == 0 || is_others {
+    pub fn enter() -> io::Result<Self> {
+        let (width, height) = terminal::size()?;
+        let is_background = tcgetpgrp(io::stdout()).is_ok_and(|foreground| foreground != getpgrp());
+        if width == 0 || height == 0 || is_background {
             return Err(io::ErrorKind::Unsupported.into());
         }
         terminal::enable_raw_mode()?;
         // A panic is told on a terminal that shows it.
-        let before = panic::take_hook();
+        let previous_hook = panic::take_hook();
         panic::set_hook(Box::new(move |panic| {
-            give_back();
-            before(panic);
+            restore_terminal();
+            previous_hook(panic);
         }));
-        let mut sheet = Self {
+        let mut screen = Self {
             out: io::stdout(),
             size: (0, 0),
         };
         let device = |path| fs::metadata(path).ok().map(|file| file.rdev());
-        let same = device("/dev/stdout") == device("/dev/stderr");
-        HIDES_THE_LOG.store(same && io::stderr().is_terminal(), Relaxed);
-        execute!(sheet.out, EnterAlternateScreen, Hide, DisableLineWrap)?;
-        Ok(sheet)
+        let same_device = device("/dev/stdout") == device("/dev/stderr");
+        LOG_SUPPRESSED.store(same_device && io::stderr().is_terminal(), Relaxed);
+        execute!(screen.out, EnterAlternateScreen, Hide, DisableLineWrap)?;
+        Ok(screen)
     }
 
     /// Writes the rows that there is room for: `rows` is told how many. A long one is cut off at the edge.
@@ -82,8 +82,8 @@ impl Sheet {
             self.size = size;
             queue!(self.out, Clear(ClearType::All))?;
         }
-        for (at, row) in (0..size.1).zip(rows(size.1.into())) {
-            queue!(self.out, MoveTo(0, at), Clear(ClearType::CurrentLine))?;
+        for (y, row) in (0..size.1).zip(rows(size.1.into())) {
+            queue!(self.out, MoveTo(0, y), Clear(ClearType::CurrentLine))?;
             write_row(&mut self.out, &row)?;
         }
         queue!(self.out, EndSynchronizedUpdate)?;
@@ -91,28 +91,28 @@ impl Sheet {
     }
 }
 
-impl Drop for Sheet {
+impl Drop for Screen {
     fn drop(&mut self) {
-        give_back();
+        restore_terminal();
     }
 }
 
 /// Errors are passed over: there is nothing left to say them on.
-fn give_back() {
+fn restore_terminal() {
     let _ = execute!(io::stdout(), EnableLineWrap, Show, LeaveAlternateScreen);
     let _ = terminal::disable_raw_mode();
-    HIDES_THE_LOG.store(false, Relaxed);
+    LOG_SUPPRESSED.store(false, Relaxed);
 }
 
 fn write_row(out: &mut impl Write, row: &Row) -> io::Result<()> {
-    for (look, text) in row {
+    for (text_style, text) in row {
         let style = ContentStyle::new();
-        let style = match look {
-            Look::Plain => style,
-            Look::Bold => style.bold(),
-            Look::Dim => style.dim(),
-            Look::Green => style.green(),
-            Look::Red => style.red(),
+        let style = match text_style {
+            TextStyle::Plain => style,
+            TextStyle::Bold => style.bold(),
+            TextStyle::Dim => style.dim(),
+            TextStyle::Green => style.green(),
+            TextStyle::Red => style.red(),
         };
         // What a cluster says is text, and never a command to the terminal.
         let text = text.replace(char::is_control, " ");
@@ -126,9 +126,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_message_is_no_command_to_the_terminal() {
+    fn control_characters_are_replaced() {
         let mut out = Vec::new();
-        let row = vec![(Look::Plain, "denied\u{1b}[2J\r\nby \u{9b}policy".to_owned())];
+        let row = vec![(
+            TextStyle::Plain,
+            "denied\u{1b}[2J\r\nby \u{9b}policy".to_owned(),
+        )];
         write_row(&mut out, &row).expect("a vector takes everything");
         assert_eq!(String::from_utf8_lossy(&out), "denied [2J  by  policy");
     }

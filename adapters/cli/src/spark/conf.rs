@@ -9,13 +9,13 @@ use std::{cell::RefCell, collections::BTreeMap};
 pub struct Conf {
     settings: BTreeMap<String, Setting>,
     /// What became of keys so far.
-    fates: RefCell<BTreeMap<String, Became>>,
+    outcomes: RefCell<BTreeMap<String, Outcome>>,
     /// The pod template, where it is known without a file.
     pub template: Option<Value>,
 }
 
 /// Names that settings once had, and have: Spark takes both.
-const OLDER: [(&str, &str); 3] = [
+const DEPRECATED: [(&str, &str); 3] = [
     (
         "spark.yarn.executor.memoryOverhead",
         "spark.executor.memoryOverhead",
@@ -32,7 +32,7 @@ const OLDER: [(&str, &str); 3] = [
 
 /// A setting that Spark itself would refuse.
 #[derive(Debug, PartialEq, Eq)]
-pub struct Bad(pub String);
+pub struct ImportError(pub String);
 
 impl Conf {
     /// Settings in the order in which they were made.
@@ -41,9 +41,9 @@ impl Conf {
             .into_iter()
             .map(|setting| (setting.key.clone(), setting));
         let mut settings: BTreeMap<_, _> = keyed.collect();
-        for (older, key) in OLDER {
+        for (deprecated, key) in DEPRECATED {
             if !settings.contains_key(key)
-                && let Some(setting) = settings.remove(older)
+                && let Some(setting) = settings.remove(deprecated)
             {
                 settings.insert(key.to_owned(), setting);
             }
@@ -61,13 +61,13 @@ impl Conf {
             "{key} is not in the table"
         );
         let setting = self.settings.get(key)?;
-        let mut fates = self.fates.borrow_mut();
-        fates.entry(key.to_owned()).or_insert(Became::Carried);
-        drop(fates);
-        match self.resolved(&setting.value, 0) {
+        let mut outcomes = self.outcomes.borrow_mut();
+        outcomes.entry(key.to_owned()).or_insert(Outcome::Carried);
+        drop(outcomes);
+        match self.resolve(&setting.value, 0) {
             Ok(value) => Some(value),
             Err(name) => {
-                self.leave(key, &format!("${{{name}}} is known only where Spark runs; write its value with --set {key}=VALUE"));
+                self.mark_unsupported(key, &format!("${{{name}}} is known only where Spark runs; write its value with --set {key}=VALUE"));
                 None
             }
         }
@@ -84,9 +84,11 @@ impl Conf {
         &self,
         key: &str,
         read: impl FnOnce(&str) -> Result<T, String>,
-    ) -> Result<Option<T>, Bad> {
+    ) -> Result<Option<T>, ImportError> {
         let value = self.get(key).map(|text| read(&text));
-        value.transpose().map_err(|what| self.bad(key, &what))
+        value
+            .transpose()
+            .map_err(|message| self.invalid(key, &message))
     }
 
     /// The keys that are set, in order.
@@ -96,23 +98,25 @@ impl Conf {
 
     /// The settings whose keys begin so: each key, the rest of it, and its value.
     pub fn with_prefix(&self, prefix: &str) -> Vec<(String, String, String)> {
-        let of = |key: &String| {
-            let rest = key.strip_prefix(prefix)?.to_owned();
-            Some((key.clone(), rest, self.get(key)?))
+        let entry = |key: &String| {
+            let suffix = key.strip_prefix(prefix)?.to_owned();
+            Some((key.clone(), suffix, self.get(key)?))
         };
-        self.settings.keys().filter_map(of).collect()
+        self.settings.keys().filter_map(entry).collect()
     }
 
     /// That setting can't be carried over.
-    pub fn leave(&self, key: &str, why: &str) {
-        let left = Became::Left(why.to_owned());
-        self.fates.borrow_mut().insert(key.to_owned(), left);
+    pub fn mark_unsupported(&self, key: &str, reason: &str) {
+        let unsupported = Outcome::Unsupported(reason.to_owned());
+        self.outcomes
+            .borrow_mut()
+            .insert(key.to_owned(), unsupported);
     }
 
     /// That setting needs no counterpart, for the way in which the file is made.
-    pub fn pass_over(&self, key: &str, why: &str) {
-        let needless = Became::Needless(why.to_owned());
-        self.fates.borrow_mut().insert(key.to_owned(), needless);
+    pub fn mark_unneeded(&self, key: &str, reason: &str) {
+        let unneeded = Outcome::Unneeded(reason.to_owned());
+        self.outcomes.borrow_mut().insert(key.to_owned(), unneeded);
     }
 
     /// All settings as one text, the same whatever their order was.
@@ -122,23 +126,28 @@ impl Conf {
     }
 
     /// What Spark would not take.
-    pub fn bad(&self, key: &str, what: &str) -> Bad {
+    pub fn invalid(&self, key: &str, message: &str) -> ImportError {
         match self.settings.get(key) {
-            Some(setting) => Bad(format!("{}: {key}: {what}", setting.place)),
-            None => Bad(format!("{key}: {what}")),
+            Some(setting) => ImportError(format!("{}: {key}: {message}", setting.origin)),
+            None => ImportError(format!("{key}: {message}")),
         }
     }
 
     /// What became of each setting, once all is made of them.
-    pub fn fates(&self) -> Vec<(&str, Became)> {
-        let fates = self.fates.borrow();
-        let became = |key: &String| fates.get(key).cloned().unwrap_or_else(|| unread(key));
+    pub fn outcomes(&self) -> Vec<(&str, Outcome)> {
+        let outcomes = self.outcomes.borrow();
+        let outcome = |key: &String| {
+            outcomes
+                .get(key)
+                .cloned()
+                .unwrap_or_else(|| default_outcome(key))
+        };
         let keys = self.settings.keys();
-        keys.map(|key| (key.as_str(), became(key))).collect()
+        keys.map(|key| (key.as_str(), outcome(key))).collect()
     }
 
     /// `${spark.x}` is the value of that key.
-    fn resolved(&self, value: &str, depth: u8) -> Result<String, String> {
+    fn resolve(&self, value: &str, depth: u8) -> Result<String, String> {
         let Some((before, rest)) = value.split_once("${") else {
             return Ok(value.to_owned());
         };
@@ -147,37 +156,37 @@ impl Conf {
         };
         let setting = self.settings.get(name).filter(|_| depth < 8);
         let setting = setting.ok_or_else(|| name.to_owned())?;
-        let middle = self.resolved(&setting.value, depth + 1)?;
-        Ok(format!("{before}{middle}{}", self.resolved(after, depth)?))
+        let middle = self.resolve(&setting.value, depth + 1)?;
+        Ok(format!("{before}{middle}{}", self.resolve(after, depth)?))
     }
 }
 
 /// What becomes of a setting that nothing has asked for.
-fn unread(key: &str) -> Became {
-    if let Some(meant) = table::meant(key) {
-        return Became::Left(format!(
-            "Spark has no such key, and passes it over too; did you mean {meant}?"
+fn default_outcome(key: &str) -> Outcome {
+    if let Some(suggestion) = table::suggest(key) {
+        return Outcome::Unsupported(format!(
+            "Spark has no such key, and passes it over too; did you mean {suggestion}?"
         ));
     }
     let row = table::row(key);
     let note = row.map_or("", |row| row.note).replace('`', "");
-    match row.map(|row| row.fate) {
-        Some(table::Fate::Carried(_)) => {
-            Became::Needless("it has no effect beside the other settings".to_owned())
+    match row.map(|row| row.mapping) {
+        Some(table::Mapping::Carried(_)) => {
+            Outcome::Unneeded("it has no effect beside the other settings".to_owned())
         }
-        Some(table::Fate::Needless) => Became::Needless(note),
-        Some(table::Fate::Left) => Became::Left(note),
-        None => Became::Needless("it is no key of Spark's, which passes it over too".to_owned()),
+        Some(table::Mapping::Unneeded) => Outcome::Unneeded(note),
+        Some(table::Mapping::Unsupported) => Outcome::Unsupported(note),
+        None => Outcome::Unneeded("it is no key of Spark's, which passes it over too".to_owned()),
     }
 }
 
 /// What became of a setting.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Became {
+pub enum Outcome {
     /// It is in the file.
     Carried,
     /// It needs no counterpart.
-    Needless(String),
+    Unneeded(String),
     /// It could not be carried over.
-    Left(String),
+    Unsupported(String),
 }

@@ -8,14 +8,14 @@ use serde_json::{Map, Value, json};
 use std::{collections::BTreeMap, fmt::Write};
 
 /// What people look for first in a map.
-const ORDER: &str =
+const KEY_ORDER: &str =
     "fleet cluster namespace config groups target maximum metadata name image size path every";
 
 /// Values, and comments beside them.
 #[derive(Debug, Default)]
 pub struct Document {
     value: Value,
-    beside: BTreeMap<FieldPath, String>,
+    comments: BTreeMap<FieldPath, String>,
 }
 
 /// A path below a document's root, as `config.engine`.
@@ -25,13 +25,13 @@ pub fn path(keys: &str) -> FieldPath {
 
 impl Document {
     /// Sets the value there; `from` is written beside it, where it says something.
-    pub fn set(&mut self, at: &FieldPath, value: impl Into<Value>, from: &str) {
-        let mut here = &mut self.value;
+    pub fn set(&mut self, at: &FieldPath, value: impl Into<Value>, origin: &str) {
+        let mut node = &mut self.value;
         for step in &at.0 {
-            here = match step {
-                Step::Key(key) => map(here).entry(key.clone()).or_insert(Value::Null),
+            node = match step {
+                Step::Key(key) => ensure_map(node).entry(key.clone()).or_insert(Value::Null),
                 Step::Index(index) => {
-                    let list = list(here);
+                    let list = ensure_list(node);
                     if *index >= list.len() {
                         list.resize(index + 1, Value::Null);
                     }
@@ -39,29 +39,29 @@ impl Document {
                 }
             };
         }
-        *here = value.into();
-        if !from.is_empty() {
-            self.beside.insert(at.clone(), from.to_owned());
+        *node = value.into();
+        if !origin.is_empty() {
+            self.comments.insert(at.clone(), origin.to_owned());
         }
     }
 
     /// The same, where there is a value.
-    pub fn put(&mut self, at: &FieldPath, value: Option<impl Into<Value>>, from: &str) {
+    pub fn set_if_some(&mut self, at: &FieldPath, value: Option<impl Into<Value>>, origin: &str) {
         if let Some(value) = value {
-            self.set(at, value, from);
+            self.set(at, value, origin);
         }
     }
 
     /// Adds to the list there.
-    pub fn push(&mut self, at: &FieldPath, value: impl Into<Value>, from: &str) {
-        self.set(&at.then(self.list(at).len()), value, from);
+    pub fn push(&mut self, at: &FieldPath, value: impl Into<Value>, origin: &str) {
+        self.set(&at.then(self.list(at).len()), value, origin);
     }
 
     /// What is there.
     pub fn get(&self, at: &FieldPath) -> Option<&Value> {
-        at.0.iter().try_fold(&self.value, |here, step| match step {
-            Step::Key(key) => here.get(key),
-            Step::Index(index) => here.get(index),
+        at.0.iter().try_fold(&self.value, |node, step| match step {
+            Step::Key(key) => node.get(key),
+            Step::Index(index) => node.get(index),
         })
     }
 
@@ -72,94 +72,94 @@ impl Document {
     }
 
     /// Adds to the list of maps there, in place of one of the same name.
-    pub fn name(&mut self, at: &FieldPath, value: Value, from: &str) {
+    pub fn upsert_named(&mut self, at: &FieldPath, value: Value, origin: &str) {
         let list = self.list(at);
-        let there = list.iter().position(|it| it["name"] == value["name"]);
-        let item = at.then(there.unwrap_or(list.len()));
+        let existing = list.iter().position(|item| item["name"] == value["name"]);
+        let item = at.then(existing.unwrap_or(list.len()));
         self.set(&item, value, "");
-        if !from.is_empty() {
-            self.beside.insert(item.then("name"), from.to_owned());
+        if !origin.is_empty() {
+            self.comments.insert(item.then("name"), origin.to_owned());
         }
     }
 
     /// Sets a variable in the environment of the container there.
-    pub fn variable(&mut self, container: &FieldPath, name: &str, value: &str, from: &str) {
+    pub fn set_env(&mut self, container: &FieldPath, name: &str, value: &str, origin: &str) {
         let variable = json!({"name": name, "value": value});
-        self.name(&container.then("env"), variable, from);
+        self.upsert_named(&container.then("env"), variable, origin);
     }
 
     /// As YAML.
-    pub fn yaml(&self) -> String {
+    pub fn to_yaml(&self) -> String {
         let mut out = String::new();
         if let Value::Object(root) = &self.value {
-            self.entries(&mut out, "", root, &FieldPath::default());
+            self.write_entries(&mut out, "", root, &FieldPath::default());
         }
         out
     }
 
     /// What is written beside the value there.
     fn comment(&self, at: &FieldPath) -> String {
-        let from = self.beside.get(at);
-        let text = |from| one_line(from).replace(char::is_control, " ");
-        from.map_or(String::new(), |from| format!("  # {}", text(from)))
+        let origin = self.comments.get(at);
+        let text = |origin| one_line(origin).replace(char::is_control, " ");
+        origin.map_or(String::new(), |origin| format!("  # {}", text(origin)))
     }
 
-    fn entries(
+    fn write_entries(
         &self,
         out: &mut String,
-        margin: &str,
+        indent: &str,
         entries: &Map<String, Value>,
         at: &FieldPath,
     ) {
-        let order = || ORDER.split(' ');
+        let order = || KEY_ORDER.split(' ');
         let first = order().filter_map(|key| entries.get_key_value(key));
         let rest = entries
             .iter()
-            .filter(|(key, _)| order().all(|it| it != *key));
+            .filter(|(key, _)| order().all(|ordered| ordered != *key));
         for (key, value) in first.chain(rest) {
             let at = at.then(key.as_str());
-            let (key, beside) = (scalar(key), self.comment(&at));
+            let (key, comment) = (scalar(key), self.comment(&at));
             let _ = match value {
                 Value::Object(entries) if !entries.is_empty() => {
-                    let _ = writeln!(out, "{margin}{key}:{beside}");
-                    self.entries(out, &format!("{margin}  "), entries, &at);
+                    let _ = writeln!(out, "{indent}{key}:{comment}");
+                    self.write_entries(out, &format!("{indent}  "), entries, &at);
                     continue;
                 }
                 Value::Array(items) if !items.is_empty() => {
-                    let _ = writeln!(out, "{margin}{key}:{beside}");
+                    let _ = writeln!(out, "{indent}{key}:{comment}");
                     for (index, item) in items.iter().enumerate() {
-                        self.item(out, margin, item, &at.then(index));
+                        self.write_item(out, indent, item, &at.then(index));
                     }
                     continue;
                 }
-                plain => writeln!(out, "{margin}{key}: {}{beside}", flow(plain)),
+                plain => writeln!(out, "{indent}{key}: {}{comment}", flow(plain)),
             };
         }
     }
 
-    fn item(&self, out: &mut String, margin: &str, item: &Value, at: &FieldPath) {
+    fn write_item(&self, out: &mut String, indent: &str, item: &Value, at: &FieldPath) {
         let _ = match item {
             Value::Object(entries) if !entries.is_empty() => {
-                let mut below = String::new();
-                self.entries(&mut below, &format!("{margin}  "), entries, at);
+                let mut nested = String::new();
+                self.write_entries(&mut nested, &format!("{indent}  "), entries, at);
                 // The first of its lines begins the item.
-                let below = below.strip_prefix(margin).map_or("", |rest| &rest[2..]);
-                write!(out, "{margin}- {below}")
+                let nested = nested.strip_prefix(indent).map_or("", |rest| &rest[2..]);
+                write!(out, "{indent}- {nested}")
             }
-            plain => writeln!(out, "{margin}- {}{}", flow(plain), self.comment(at)),
+            plain => writeln!(out, "{indent}- {}{}", flow(plain), self.comment(at)),
         };
     }
 }
 
 /// That value as a map: made one, where it is none.
-pub fn map(value: &mut Value) -> &mut Map<String, Value> {
+pub fn ensure_map(value: &mut Value) -> &mut Map<String, Value> {
     if !value.is_object() {
         *value = Value::Object(Map::new());
     }
     value.as_object_mut().expect("it was made one")
 }
 
-fn list(value: &mut Value) -> &mut Vec<Value> {
+fn ensure_list(value: &mut Value) -> &mut Vec<Value> {
     if !value.is_array() {
         *value = Value::Array(Vec::new());
     }
@@ -186,15 +186,15 @@ fn flow(value: &Value) -> String {
 
 /// Text, in quotes where YAML could take it for something else.
 fn scalar(text: &str) -> String {
-    const WORDS: [&str; 9] = ["true", "false", "null", "yes", "no", "on", "off", "y", "n"];
+    const KEYWORDS: [&str; 9] = ["true", "false", "null", "yes", "no", "on", "off", "y", "n"];
     let letters = text.starts_with(|c: char| c.is_ascii_alphabetic() || c == '/');
     let plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '-' | '.' | '/');
     // An amount with its unit, and not a number of YAML's own, as 0x1f.
     let number = text.trim_end_matches(|c: char| c.is_ascii_alphabetic());
     let digits = !number.is_empty() && number.bytes().all(|b| b.is_ascii_digit());
     let amount = digits && number.len() < text.len() && !text.starts_with("0x");
-    let word = WORDS.contains(&text.to_lowercase().as_str());
-    if text.chars().all(plain) && (letters || amount) && !word {
+    let is_keyword = KEYWORDS.contains(&text.to_lowercase().as_str());
+    if text.chars().all(plain) && (letters || amount) && !is_keyword {
         text.to_owned()
     } else {
         escaped(&Value::from(text).to_string())
@@ -221,14 +221,14 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn what_is_written_is_read_again() {
+    fn yaml_round_trips() {
         let mut doc = Document::default();
         let tricky = json!({"name": "a: b", "x": ["on", "1e3", "", "~", "- a", "#", "a\nb", "\u{1f600}", "10m", "0x1", "0xA", "10Gi", "1e", "n",
             "a\u{7f}b\u{80}c\u{85}d\u{9f}e\u{feff}f\u{ffff}"],
             "nested": [[1, 2], {"a": {}, "b": []}, null], "y.es/No": true, "no": 1.5, "12": "12"});
         doc.set(&path("b").then(0), tricky.clone(), "from\nthe\u{9b}re");
         doc.set(&path("a"), "10m", "x");
-        let text = doc.yaml();
+        let text = doc.to_yaml();
         assert!(
             text.starts_with("a: 10m  # x\nb:\n- name: \"a: b\"\n"),
             "{text}"

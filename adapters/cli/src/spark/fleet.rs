@@ -1,7 +1,7 @@
 //! The fleet file that a Spark application's settings make.
 
 use super::{
-    conf::{Bad, Conf},
+    conf::{Conf, ImportError},
     document::{Document, path},
     pod,
     units::{self, duration},
@@ -13,18 +13,18 @@ const BATCH: &str = "spark.kubernetes.allocation.batch";
 const BACKOFF: &str = "spark.kubernetes.allocation.executor.backoff";
 
 /// Makes the document; `keep_ramp`: with the batches of Spark's, in place of the governor.
-pub fn document(conf: &Conf, keep_ramp: bool) -> Result<Document, Bad> {
+pub fn build_document(conf: &Conf, keep_ramp: bool) -> Result<Document, ImportError> {
     let mut doc = Document::default();
-    let (name, from) = name(conf);
-    doc.set(&path("fleet"), name, &from);
+    let (name, origin) = name_and_origin(conf);
+    doc.set(&path("fleet"), name, &origin);
     doc.set(&path("cluster"), "kube", "");
     let key = "spark.kubernetes.namespace";
-    doc.put(&path("namespace"), conf.get(key), key);
-    fleet_config(conf, keep_ramp, &mut doc)?;
+    doc.set_if_some(&path("namespace"), conf.get(key), key);
+    set_fleet_config(conf, keep_ramp, &mut doc)?;
     let group = path("groups.executors");
-    numbers(conf, &group, &mut doc)?;
-    extras(conf, &group, &mut doc)?;
-    pod::pod(conf, &mut doc, &group)?;
+    set_scaling(conf, &group, &mut doc)?;
+    set_roll_and_resize(conf, &group, &mut doc)?;
+    pod::build_pod(conf, &mut doc, &group)?;
     Ok(doc)
 }
 
@@ -36,34 +36,34 @@ pub fn given_name(conf: &Conf) -> Option<(String, &'static str)> {
 }
 
 /// The fleet's name, and where it is from.
-fn name(conf: &Conf) -> (String, String) {
-    let Some((text, from)) = given_name(conf) else {
-        let from = "made of the settings: no application is named there";
-        return (with_number("spark", &conf.text()), from.to_owned());
+fn name_and_origin(conf: &Conf) -> (String, String) {
+    let Some((text, origin)) = given_name(conf) else {
+        let origin = "made of the settings: no application is named there";
+        return (with_hash("spark", &conf.text()), origin.to_owned());
     };
     let name = fleet_name(&text);
-    let more = match name == words(&text) {
+    let note = match name == slug(&text) {
         true => "",
         false => "; the number tells it from others like it",
     };
-    (name, format!("{from}{more}"))
+    (name, format!("{origin}{note}"))
 }
 
 /// As long as a fleet's name may be.
-const LONGEST: usize = 40;
+const MAX_NAME_LEN: usize = 40;
 
 /// The name of the fleet for what is called so: two of them only where the names differ in no letter or digit.
 pub fn fleet_name(text: &str) -> String {
-    let name = words(text);
-    let lost = text.chars().any(|c| !c.is_ascii() && c.is_alphanumeric());
-    match lost || name.len() > LONGEST {
-        true => with_number(&name, text),
+    let name = slug(text);
+    let loses_characters = text.chars().any(|c| !c.is_ascii() && c.is_alphanumeric());
+    match loses_characters || name.len() > MAX_NAME_LEN {
+        true => with_hash(&name, text),
         false => name,
     }
 }
 
 /// What can stand in a name of Kubernetes.
-fn words(text: &str) -> String {
+fn slug(text: &str) -> String {
     let letters = text.to_lowercase();
     let words = letters.split(|c: char| !c.is_ascii_alphanumeric());
     let words: Vec<_> = words.filter(|word| !word.is_empty()).collect();
@@ -71,90 +71,93 @@ fn words(text: &str) -> String {
 }
 
 /// The name with a number that is of that text only.
-fn with_number(name: &str, text: &str) -> String {
+fn with_hash(name: &str, text: &str) -> String {
     // FNV-1a: the same in every version.
     let hash = text.bytes().fold(0x811c_9dc5_u32, |hash, byte| {
         (hash ^ u32::from(byte)).wrapping_mul(0x0100_0193)
     });
-    let number = format!("{hash:08x}");
-    let name = &name[..name.len().min(LONGEST - 1 - number.len())];
+    let suffix = format!("{hash:08x}");
+    let name = &name[..name.len().min(MAX_NAME_LEN - 1 - suffix.len())];
     match name.trim_end_matches('-') {
-        "" => format!("spark-{number}"),
-        name => format!("{name}-{number}"),
+        "" => format!("spark-{suffix}"),
+        name => format!("{name}-{suffix}"),
     }
 }
 
 /// What a setting says, as a fleet file says it.
-type Read = Result<Value, String>;
+type Converted = Result<Value, String>;
 
-fn millis(text: &str) -> Read {
+fn millis(text: &str) -> Converted {
     Ok(duration(units::time(text, 1)?).into())
 }
 
-fn seconds(text: &str) -> Read {
+fn seconds(text: &str) -> Converted {
     Ok(duration(units::time(text, 1000)?).into())
 }
 
-fn number(text: &str) -> Read {
+fn number(text: &str) -> Converted {
     Ok(units::number(text, 0)?.into())
 }
 
 /// A bound; Spark's largest number means none.
-fn bound(text: &str) -> Read {
+fn bound(text: &str) -> Converted {
     Ok(match units::number(text, 1)? {
-        most @ 0..2_147_483_647 => most.into(),
+        max @ 0..2_147_483_647 => max.into(),
         _ => "none".into(),
     })
 }
 
 /// A length of time, of which 0 and less are for ever.
-fn window(text: &str) -> Read {
+fn window(text: &str) -> Converted {
     if text.starts_with('-') || units::time(text, 1)? == 0 {
         return Ok("never".into());
     }
     millis(text)
 }
 
-fn fleet_config(conf: &Conf, keep_ramp: bool, doc: &mut Document) -> Result<(), Bad> {
+fn set_fleet_config(conf: &Conf, keep_ramp: bool, doc: &mut Document) -> Result<(), ImportError> {
     let config = path("config");
     let key = "spark.kubernetes.driver.pod.name";
     let owner = conf.get(key).map(|pod| json!({"kind": "Pod", "name": pod}));
-    doc.put(&config.then("owner"), owner, key);
+    doc.set_if_some(&config.then("owner"), owner, key);
     let time = |key: &str| conf.read(key, |text| units::time(text, 1));
     let (size_key, delay_key) = (format!("{BATCH}.size"), format!("{BATCH}.delay"));
     let key = "spark.kubernetes.allocation.executor.timeout";
     if let Some(timeout) = time(key)? {
-        let least = time(&delay_key)?.unwrap_or(1000).saturating_mul(5);
-        let from = match least > timeout {
+        let min = time(&delay_key)?.unwrap_or(1000).saturating_mul(5);
+        let origin = match min > timeout {
             true => format!("5 x {delay_key}, which is more than {key}"),
             false => key.to_owned(),
         };
-        let most = duration(timeout.max(least));
-        doc.set(&config.then("start_timeout"), most, &from);
+        let max = duration(timeout.max(min));
+        doc.set(&config.then("start_timeout"), max, &origin);
     }
     if keep_ramp {
         let size = conf.read(&size_key, |text| units::number(text, 1))?;
         let every = duration(time(&delay_key)?.unwrap_or(1000));
         let ramp = json!({"fixed": {"size": size.unwrap_or(20), "every": every}});
-        let from = "size, .delay; 20 and 1s where they are not set, as in Spark 4.2";
-        doc.set(&config.then("ramp"), ramp, &format!("{BATCH}.{from}"));
+        let origin = "size, .delay; 20 and 1s where they are not set, as in Spark 4.2";
+        doc.set(&config.then("ramp"), ramp, &format!("{BATCH}.{origin}"));
     } else {
-        let why = "creates go out as fast as the API server takes them, no tick is waited for; --keep-ramp keeps the batches";
-        conf.pass_over(&size_key, why);
-        conf.pass_over(&delay_key, why);
+        let reason = "creates go out as fast as the API server takes them, no tick is waited for; --keep-ramp keeps the batches";
+        conf.mark_unneeded(&size_key, reason);
+        conf.mark_unneeded(&delay_key, reason);
     }
-    let mut carry = |ours: &str, key: &str, read: fn(&str) -> Read| -> Result<(), Bad> {
-        doc.put(&config.then(ours), conf.read(key, read)?, key);
-        Ok(())
-    };
+    let mut carry =
+        |field: &str, key: &str, read: fn(&str) -> Converted| -> Result<(), ImportError> {
+            doc.set_if_some(&config.then(field), conf.read(key, read)?, key);
+            Ok(())
+        };
     let key = "spark.kubernetes.allocation.maxPendingPods";
     carry("max_pending", key, bound)?;
     let key = "spark.executor.decommission.forceKillTimeout";
     carry("drain_timeout", key, seconds)?;
     let key = "spark.kubernetes.executor.deleteOnTermination";
-    carry("keep_finished", key, |it| Ok((!units::switch(it)?).into()))?;
+    carry("keep_finished", key, |text| {
+        Ok((!units::boolean(text)?).into())
+    })?;
     let key = "spark.kubernetes.executor.checkAllContainers";
-    let switch = |it: &str| Ok(units::switch(it)?.into());
+    let switch = |text: &str| Ok(units::boolean(text)?.into());
     carry("check_all_containers", key, switch)?;
     let key = "spark.kubernetes.executor.missingPodDetectDelta";
     carry("missing_tolerance", key, millis)?;
@@ -162,11 +165,11 @@ fn fleet_config(conf: &Conf, keep_ramp: bool, doc: &mut Document) -> Result<(), 
     let key = "spark.executor.failuresValidityInterval";
     carry("failure_window", key, window)?;
     let enabled = format!("{BACKOFF}.enabled");
-    if conf.read(&enabled, units::switch)? == Some(false) {
-        conf.leave(&enabled, "backing off can't be turned off; only startup failures are held back, one probe at a time");
+    if conf.read(&enabled, units::boolean)? == Some(false) {
+        conf.mark_unsupported(&enabled, "backing off can't be turned off; only startup failures are held back, one probe at a time");
     }
     let key = format!("{BACKOFF}.failureThreshold");
-    let count = |it: &str| Ok(units::number(it, 1)?.into());
+    let count = |text: &str| Ok(units::number(text, 1)?.into());
     carry("backoff_after", &key, count)?;
     let key = format!("{BACKOFF}.failureInterval");
     carry("backoff_window", &key, millis)?;
@@ -177,49 +180,53 @@ fn fleet_config(conf: &Conf, keep_ramp: bool, doc: &mut Document) -> Result<(), 
 }
 
 /// How many executors.
-fn numbers(conf: &Conf, group: &FieldPath, doc: &mut Document) -> Result<(), Bad> {
+fn set_scaling(conf: &Conf, group: &FieldPath, doc: &mut Document) -> Result<(), ImportError> {
     let number = |key: &str| conf.read(key, |text| units::number(text, 0));
     let instances = number("spark.executor.instances")?;
     let dynamic = "spark.dynamicAllocation.enabled";
-    if conf.read(dynamic, units::switch)? == Some(true) {
-        let least = number("spark.dynamicAllocation.minExecutors")?.unwrap_or(0);
-        let first = number("spark.dynamicAllocation.initialExecutors")?.unwrap_or(least);
-        let target = first.max(least).max(instances.unwrap_or(0));
-        let from = "the most of spark.dynamicAllocation.minExecutors, .initialExecutors and spark.executor.instances";
-        doc.set(&group.then("target"), target, from);
+    if conf.read(dynamic, units::boolean)? == Some(true) {
+        let min = number("spark.dynamicAllocation.minExecutors")?.unwrap_or(0);
+        let initial = number("spark.dynamicAllocation.initialExecutors")?.unwrap_or(min);
+        let target = initial.max(min).max(instances.unwrap_or(0));
+        let origin = "the most of spark.dynamicAllocation.minExecutors, .initialExecutors and spark.executor.instances";
+        doc.set(&group.then("target"), target, origin);
         let key = "spark.dynamicAllocation.maxExecutors";
-        let most = |text: &str| match text.to_lowercase().as_str() {
+        let max = |text: &str| match text.to_lowercase().as_str() {
             "infinity" => Ok(u64::MAX),
             _ => units::number(text, 0),
         };
-        let most = conf.read(key, most)?.filter(|most| *most < 2_147_483_647);
-        if let Some(most) = most.filter(|most| *most < target) {
-            let what = format!("{most} is less than the {target} that Spark would begin with");
-            return Err(conf.bad(key, &what));
+        let max = conf.read(key, max)?.filter(|max| *max < 2_147_483_647);
+        if let Some(max) = max.filter(|max| *max < target) {
+            let message = format!("{max} is less than the {target} that Spark would begin with");
+            return Err(conf.invalid(key, &message));
         }
-        doc.put(&group.then("maximum"), most, key);
+        doc.set_if_some(&group.then("maximum"), max, key);
         doc.set(&group.then("shrink"), "idle", dynamic);
         let key = "spark.dynamicAllocation.executorIdleTimeout";
-        doc.put(&group.then("idle_timeout"), conf.read(key, seconds)?, key);
+        doc.set_if_some(&group.then("idle_timeout"), conf.read(key, seconds)?, key);
     } else {
-        let (target, from) = match instances {
+        let (target, origin) = match instances {
             Some(instances) => (instances, "spark.executor.instances"),
             None => (2, "Spark's default"),
         };
-        doc.set(&group.then("target"), target, from);
-        doc.set(&group.then("maximum"), target, from);
+        doc.set(&group.then("target"), target, origin);
+        doc.set(&group.then("maximum"), target, origin);
     }
     let key = "spark.kubernetes.allocation.maxPendingPodsPerRp";
-    doc.put(&group.then("max_pending"), conf.read(key, bound)?, key);
+    doc.set_if_some(&group.then("max_pending"), conf.read(key, bound)?, key);
     let key = "spark.kubernetes.allocation.pods.allocator";
     if conf.get(key).is_some_and(|allocator| allocator != "direct") {
-        conf.leave(key, "pods are always made directly: a set chooses its victims itself, and knows nothing of busy executors");
+        conf.mark_unsupported(key, "pods are always made directly: a set chooses its victims itself, and knows nothing of busy executors");
     }
     Ok(())
 }
 
 /// Rolling and resizing.
-fn extras(conf: &Conf, group: &FieldPath, doc: &mut Document) -> Result<(), Bad> {
+fn set_roll_and_resize(
+    conf: &Conf,
+    group: &FieldPath,
+    doc: &mut Document,
+) -> Result<(), ImportError> {
     let every = |key: &str| {
         let every = conf.read(key, |text| units::time(text, 1000))?;
         Ok(every.filter(|every| *every > 0))
@@ -228,24 +235,24 @@ fn extras(conf: &Conf, group: &FieldPath, doc: &mut Document) -> Result<(), Bad>
     if let Some(every) = every(key)? {
         let roll = group.then("roll");
         doc.set(&roll.then("every"), duration(every), key);
-        let (policy, from) = policy(conf, "spark.kubernetes.executor.rollPolicy")?;
-        doc.set(&roll.then("policy"), policy, from);
+        let (policy, origin) = policy(conf, "spark.kubernetes.executor.rollPolicy")?;
+        doc.set(&roll.then("policy"), policy, origin);
         let key = "spark.kubernetes.executor.minTasksPerExecutorBeforeRolling";
-        doc.put(&roll.then("min_tasks"), conf.read(key, number)?, key);
+        doc.set_if_some(&roll.then("min_tasks"), conf.read(key, number)?, key);
     }
     let interval = "spark.kubernetes.executor.resizeInterval";
     if every(interval)?.is_some() {
         let resize = group.then("resize");
-        for (ours, theirs, usual) in [
+        for (field, spark_key, default) in [
             ("threshold", "resizeThreshold", 90),
             ("percent", "resizeFactor", 10),
         ] {
-            let key = format!("spark.kubernetes.executor.{theirs}");
-            let (percent, from) = match conf.read(&key, percent)? {
+            let key = format!("spark.kubernetes.executor.{spark_key}");
+            let (percent, origin) = match conf.read(&key, percent)? {
                 Some(percent) => (percent, &*key),
-                None => (usual, interval),
+                None => (default, interval),
             };
-            doc.set(&resize.then(ours), percent, from);
+            doc.set(&resize.then(field), percent, origin);
         }
     }
     Ok(())
@@ -261,7 +268,7 @@ fn percent(text: &str) -> Result<u64, String> {
     Ok((units::factor(text)? * 100.0).round().min(10_000.0) as u64)
 }
 
-fn policy(conf: &Conf, key: &'static str) -> Result<(Value, &'static str), Bad> {
+fn policy(conf: &Conf, key: &'static str) -> Result<(Value, &'static str), ImportError> {
     const METRICS: &str = "TOTAL_GC_TIME TOTAL_DURATION AVERAGE_DURATION FAILED_TASKS PEAK_JVM_ONHEAP_MEMORY \
         PEAK_JVM_OFFHEAP_MEMORY TOTAL_SHUFFLE_WRITE DISK_USED";
     let outlier = json!({"outlier": "total_duration"});
@@ -272,20 +279,20 @@ fn policy(conf: &Conf, key: &'static str) -> Result<(Value, &'static str), Bad> 
         "ID" => "lowest_id".into(),
         "ADD_TIME" => "oldest".into(),
         "OUTLIER" => {
-            conf.leave(key, "an outlier is looked for in one metric, the total duration, and not in eight one after another");
+            conf.mark_unsupported(key, "an outlier is looked for in one metric, the total duration, and not in eight one after another");
             outlier
         }
         "OUTLIER_NO_FALLBACK" => {
-            conf.leave(
+            conf.mark_unsupported(
                 key,
                 "where nobody is an outlier, the highest is taken; Spark then takes nobody",
             );
             outlier
         }
-        metric if METRICS.split(' ').any(|it| it == metric) => {
+        metric if METRICS.split(' ').any(|known| known == metric) => {
             json!({"highest": metric.to_lowercase()})
         }
-        other => return Err(conf.bad(key, &format!("{other:?} is no policy of Spark's"))),
+        other => return Err(conf.invalid(key, &format!("{other:?} is no policy of Spark's"))),
     };
     Ok((policy, key))
 }

@@ -1,7 +1,7 @@
 //! How much memory an executor's pod gets, reckoned as Spark does.
 
 use super::{
-    conf::{Bad, Conf},
+    conf::{Conf, ImportError},
     units::{self, MIB},
 };
 
@@ -13,11 +13,11 @@ pub struct Memory {
     /// All that the pod asks for.
     pub total: u64,
     /// How that comes about.
-    pub from: String,
+    pub breakdown: String,
 }
 
 /// The heap, the overhead, and what is beside the heap.
-pub fn memory(conf: &Conf) -> Result<Memory, Bad> {
+pub fn compute(conf: &Conf) -> Result<Memory, ImportError> {
     let mib = |key: &str, unit: u64| {
         let read = |text: &str| Ok(units::size(text, unit)? / MIB);
         conf.read(key, read)
@@ -27,13 +27,15 @@ pub fn memory(conf: &Conf) -> Result<Memory, Bad> {
     let python = mib("spark.executor.pyspark.memory", MIB)?;
     // spark-submit sees what it is given. Here only Python's own settings tell.
     let files = || conf.get("spark.submit.pyFiles").unwrap_or_default();
-    let by_settings = || python.is_some() || !files().is_empty();
-    let kind = kind.or_else(|| by_settings().then(|| "python".to_owned()));
+    let has_python_settings = || python.is_some() || !files().is_empty();
+    let kind = kind.or_else(|| has_python_settings().then(|| "python".to_owned()));
     let factor = conf.read("spark.executor.memoryOverheadFactor", units::factor)?;
-    let usual = conf.read("spark.kubernetes.memoryOverheadFactor", units::factor)?;
+    let default_factor = conf.read("spark.kubernetes.memoryOverheadFactor", units::factor)?;
     let jvm = !matches!(kind.as_deref(), Some("python" | "r"));
-    let factor = factor.or(usual).unwrap_or(if jvm { 0.1 } else { 0.4 });
-    let least = mib("spark.executor.minMemoryOverhead", MIB)?.unwrap_or(384);
+    let factor = factor
+        .or(default_factor)
+        .unwrap_or(if jvm { 0.1 } else { 0.4 });
+    let min_overhead = mib("spark.executor.minMemoryOverhead", MIB)?.unwrap_or(384);
     let overhead = match mib("spark.executor.memoryOverhead", MIB)? {
         Some(overhead) => overhead,
         // Whole MiB, rounded down, as Spark's own conversion does.
@@ -43,15 +45,15 @@ pub fn memory(conf: &Conf) -> Result<Memory, Bad> {
             clippy::cast_precision_loss,
             reason = "a float is what Spark reckons with; `as` saturates"
         )]
-        None => ((factor * heap as f64) as u64).max(least),
+        None => ((factor * heap as f64) as u64).max(min_overhead),
     };
-    let mut from = format!("spark.executor.memory {heap}Mi, overhead {overhead}Mi");
+    let mut breakdown = format!("spark.executor.memory {heap}Mi, overhead {overhead}Mi");
     let mut total = heap.saturating_add(overhead);
-    let mut add = |what: &str, amount: u64| {
+    let mut add = |label: &str, amount: u64| {
         total = total.saturating_add(amount);
-        from.push_str(&format!(", {what} {amount}Mi"));
+        breakdown.push_str(&format!(", {label} {amount}Mi"));
     };
-    let off_heap = conf.read("spark.memory.offHeap.enabled", units::switch)? == Some(true);
+    let off_heap = conf.read("spark.memory.offHeap.enabled", units::boolean)? == Some(true);
     if off_heap && let Some(amount) = mib("spark.memory.offHeap.size", 1)? {
         add("off heap", amount);
     }
@@ -60,7 +62,11 @@ pub fn memory(conf: &Conf) -> Result<Memory, Bad> {
     {
         add("Python", amount);
     }
-    Ok(Memory { heap, total, from })
+    Ok(Memory {
+        heap,
+        total,
+        breakdown,
+    })
 }
 
 #[cfg(test)]
@@ -68,7 +74,7 @@ mod tests {
     use super::{super::properties, *};
 
     /// Settings, and what the memory comes to.
-    const RECKONED: &str = r#"
+    const CASES: &str = r#"
  | 1024 + 384
 spark.executor.memory 4g | 4096 + 409
 spark.executor.memory 8g; spark.executor.memoryOverheadFactor 0.25 | 8192 + 2048
@@ -86,8 +92,8 @@ spark.memory.offHeap.size 1g | 1024 + 384
 "#;
 
     #[test]
-    fn it_is_reckoned_as_spark_does() {
-        for row in RECKONED.trim_matches('\n').lines() {
+    fn memory_matches_spark() {
+        for row in CASES.trim_matches('\n').lines() {
             let (text, total) = row.split_once(" | ").expect("two cells");
             let parts = total
                 .split(" + ")
@@ -95,13 +101,13 @@ spark.memory.offHeap.size 1g | 1024 + 384
             let (text, total) = (text.replace("; ", "\n"), parts.sum());
             let conf = Conf::new(properties::read(&text, "f"));
             assert_eq!(
-                memory(&conf).map(|memory| memory.total),
+                compute(&conf).map(|memory| memory.total),
                 Ok(total),
                 "{text}"
             );
         }
         let conf = Conf::new(properties::read("\nspark.executor.memory 4.5g", "f"));
-        let Err(Bad(line)) = memory(&conf) else {
+        let Err(ImportError(line)) = compute(&conf) else {
             panic!("this was taken");
         };
         assert!(

@@ -11,15 +11,15 @@ mod table;
 pub mod units;
 mod volumes;
 
-use crate::import::{Application, Made, comments};
-pub use conf::Bad;
-use conf::{Became, Conf};
+use crate::import::{Application, Generated, append_comments};
+pub use conf::ImportError;
+use conf::{Conf, Outcome};
 use evenkeel::api::waits::one_line;
 pub use fleet::fleet_name;
 pub use properties::Setting;
 
 /// The table of Spark's keys, as Markdown.
-pub fn keys() -> String {
+pub fn keys_table() -> String {
     table::markdown()
 }
 
@@ -29,27 +29,35 @@ pub fn is_carried(key: &str) -> bool {
 }
 
 /// The fleet file of that application, with those settings over its own.
-pub fn made(
+pub fn generate(
     application: Application,
     set: &[(String, String)],
     name: &str,
     keep_ramp: bool,
-) -> Result<Made, Bad> {
+) -> Result<Generated, ImportError> {
     let mut settings = application.settings;
     let set = set.iter();
     settings.extend(set.map(|(key, value)| Setting::new(key, value, "--set")));
     let mut conf = Conf::new(settings);
     conf.template = application.template;
-    let mut made = make(&conf, name, keep_ramp)?;
-    let (left, needless) = (application.left, application.needless);
-    comments(&mut made.text, "Not carried over, beside settings:", &left);
-    comments(&mut made.text, "Not needed, beside settings:", &needless);
-    made.left.extend(left);
-    Ok(made)
+    let mut generated = generate_from_conf(&conf, name, keep_ramp)?;
+    let (unsupported, unneeded) = (application.unsupported, application.unneeded);
+    append_comments(
+        &mut generated.text,
+        "Not carried over, beside settings:",
+        &unsupported,
+    );
+    append_comments(
+        &mut generated.text,
+        "Not needed, beside settings:",
+        &unneeded,
+    );
+    generated.unsupported.extend(unsupported);
+    Ok(generated)
 }
 
-fn make(conf: &Conf, name: &str, keep_ramp: bool) -> Result<Made, Bad> {
-    let doc = fleet::document(conf, keep_ramp)?;
+fn generate_from_conf(conf: &Conf, name: &str, keep_ramp: bool) -> Result<Generated, ImportError> {
+    let doc = fleet::build_document(conf, keep_ramp)?;
     let engine = match conf.get("spark.driver.host") {
         Some(_) => "",
         None => " Your engine adds SPARK_DRIVER_URL to the environment of executors.",
@@ -58,102 +66,106 @@ fn make(conf: &Conf, name: &str, keep_ramp: bool) -> Result<Made, Bad> {
         "# Made by `evenkeel import` from {}. Beside each value stands what it was made from; at the end, what\n# was not carried over.{engine}\n",
         one_line(name),
     );
-    text.push_str(&doc.yaml());
-    let (mut left, mut needless) = (Vec::new(), Vec::new());
-    for (key, became) in conf.fates() {
-        match became {
-            Became::Carried => {}
-            Became::Needless(why) => needless.push((key.to_owned(), why)),
-            Became::Left(why) => left.push((key.to_owned(), why)),
+    text.push_str(&doc.to_yaml());
+    let (mut unsupported, mut unneeded) = (Vec::new(), Vec::new());
+    for (key, outcome) in conf.outcomes() {
+        match outcome {
+            Outcome::Carried => {}
+            Outcome::Unneeded(reason) => unneeded.push((key.to_owned(), reason)),
+            Outcome::Unsupported(reason) => unsupported.push((key.to_owned(), reason)),
         }
     }
-    comments(&mut text, "Not carried over:", &left);
-    comments(&mut text, "Not needed:", &needless);
-    let mut made = Made::new(text, name, left)?;
+    append_comments(&mut text, "Not carried over:", &unsupported);
+    append_comments(&mut text, "Not needed:", &unneeded);
+    let mut generated = Generated::new(text, name, unsupported)?;
     if fleet::given_name(conf).is_none() {
-        made.warnings.insert(0, "the settings don't name the application, and each needs a fleet name of its own: add --set spark.app.name=NAME".to_owned());
+        generated.warnings.insert(0, "the settings don't name the application, and each needs a fleet name of its own: add --set spark.app.name=NAME".to_owned());
     }
-    Ok(made)
+    Ok(generated)
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{table::Fate, *};
+    use super::{table::Mapping, *};
 
-    const LEAST: &str = "spark.kubernetes.container.image spark:4\n";
+    const MINIMAL: &str = "spark.kubernetes.container.image spark:4\n";
     const CLAIM: &str = "\
 spark.kubernetes.executor.volumes.persistentVolumeClaim.data.mount.path /data
 spark.kubernetes.executor.volumes.persistentVolumeClaim.data.options.claimName OnDemand
 spark.kubernetes.executor.volumes.persistentVolumeClaim.data.options.sizeLimit 5Gi
 ";
 
-    fn of(text: &str) -> (Conf, Made) {
+    fn import(text: &str) -> (Conf, Generated) {
         let conf = Conf::new(properties::read(text, "spark.conf"));
-        let made =
-            make(&conf, "spark.conf", true).unwrap_or_else(|Bad(what)| panic!("{what}\n{text}"));
-        (conf, made)
+        let generated = generate_from_conf(&conf, "spark.conf", true)
+            .unwrap_or_else(|ImportError(message)| panic!("{message}\n{text}"));
+        (conf, generated)
     }
 
     #[test]
-    fn each_key_of_the_table_becomes_what_the_table_says() {
-        let folder = tempfile::tempdir().expect("a folder");
-        let template = folder.path().join("pod.yaml");
+    fn each_key_is_imported_as_documented() {
+        let dir = tempfile::tempdir().expect("a folder");
+        let template = dir.path().join("pod.yaml");
         let text = "spec: {containers: [{name: other, image: i}, {name: main, image: j}]}\n";
         std::fs::write(&template, text).expect("it can be written");
-        let (_, plain) = of(LEAST);
+        let (_, baseline) = import(MINIMAL);
         for row in table::sections().flat_map(|(_, rows)| rows) {
             let example = row.example.replace("; ", "\n").replace("CLAIM\n", CLAIM);
             let example = example.replace("TEMPLATE", &template.display().to_string());
             let key = row.key.replace('*', "some");
-            let key = match row.fate {
-                Fate::Carried(_) => {
+            let key = match row.mapping {
+                Mapping::Carried(_) => {
                     let keys = properties::read(&example, "f")
                         .into_iter()
                         .map(|setting| setting.key);
-                    let mine = |key: &String| table::row(key).is_some_and(|of| of.key == row.key);
+                    let is_row_key =
+                        |key: &String| table::row(key).is_some_and(|found| found.key == row.key);
                     keys.into_iter()
-                        .find(mine)
+                        .find(is_row_key)
                         .unwrap_or_else(|| panic!("{} has no example of itself", row.key))
                 }
-                Fate::Needless | Fate::Left => key,
+                Mapping::Unneeded | Mapping::Unsupported => key,
             };
-            let text = match row.fate {
-                Fate::Carried(_) => format!("{LEAST}{example}"),
-                Fate::Needless | Fate::Left => format!("{LEAST}{key} x"),
+            let text = match row.mapping {
+                Mapping::Carried(_) => format!("{MINIMAL}{example}"),
+                Mapping::Unneeded | Mapping::Unsupported => format!("{MINIMAL}{key} x"),
             };
-            let (conf, made) = of(&text);
-            let fates = conf.fates();
-            let became = fates
+            let (conf, generated) = import(&text);
+            let outcomes = conf.outcomes();
+            let outcome = outcomes
                 .iter()
-                .find(|(of, _)| *of == key)
-                .map(|(_, became)| became);
-            match (row.fate, became) {
-                (Fate::Carried(_), Some(Became::Carried)) => {
-                    let alone = text.replace(&example, "");
-                    assert_eq!(alone, LEAST);
-                    let nothing =
+                .find(|(other, _)| *other == key)
+                .map(|(_, outcome)| outcome);
+            match (row.mapping, outcome) {
+                (Mapping::Carried(_), Some(Outcome::Carried)) => {
+                    let without_example = text.replace(&example, "");
+                    assert_eq!(without_example, MINIMAL);
+                    let is_noop =
                         row.key.ends_with(".enabled") || row.key.ends_with("pods.allocator");
-                    assert!(made.text != plain.text || nothing, "{key} changes nothing");
-                }
-                (Fate::Needless, Some(Became::Needless(why)))
-                | (Fate::Left, Some(Became::Left(why))) => {
-                    assert!(!why.is_empty(), "{key}");
                     assert!(
-                        made.text.contains(&format!("#   {key}: {why}\n")),
-                        "{}",
-                        made.text
+                        generated.text != baseline.text || is_noop,
+                        "{key} changes nothing"
                     );
                 }
-                (_, became) => panic!("{key} became {became:?}"),
+                (Mapping::Unneeded, Some(Outcome::Unneeded(reason)))
+                | (Mapping::Unsupported, Some(Outcome::Unsupported(reason))) => {
+                    assert!(!reason.is_empty(), "{key}");
+                    assert!(
+                        generated.text.contains(&format!("#   {key}: {reason}\n")),
+                        "{}",
+                        generated.text
+                    );
+                }
+                (_, outcome) => panic!("{key} became {outcome:?}"),
             }
         }
     }
 
     #[test]
-    fn every_row_is_reached_and_fits_a_tables_cell() {
+    fn every_row_is_reachable_and_fits_a_markdown_cell() {
         for row in table::sections().flat_map(|(_, rows)| rows) {
             let key = row.key.replace('*', "some");
-            assert_eq!(table::row(&key).map(|of| of.key), Some(row.key));
+            assert_eq!(table::row(&key).map(|found| found.key), Some(row.key));
             assert!(
                 !row.note.contains('|') && !row.note.contains('\n'),
                 "{}",

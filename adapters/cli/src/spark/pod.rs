@@ -1,7 +1,7 @@
 //! The pod of a Spark executor: the template file, where there is one, and what the settings put over it.
 
 use super::{
-    conf::{Bad, Conf},
+    conf::{Conf, ImportError},
     document::{Document, path},
     environment, memory, units, volumes,
 };
@@ -17,7 +17,7 @@ const CONTAINER: &str = "spark.kubernetes.executor.podTemplateContainerName";
 const EXECUTOR: &str = "spark.kubernetes.executor";
 
 /// Where the parts of the executors' pod are.
-pub struct Places {
+pub struct PodPaths {
     /// The group.
     pub group: FieldPath,
     /// The pod's spec.
@@ -27,65 +27,65 @@ pub struct Places {
 }
 
 /// Makes the group's template, and its claims.
-pub fn pod(conf: &Conf, doc: &mut Document, group: &FieldPath) -> Result<(), Bad> {
-    let template = template_file(conf)?;
-    let read = template.is_some() && conf.template.is_none();
+pub fn build_pod(conf: &Conf, doc: &mut Document, group: &FieldPath) -> Result<(), ImportError> {
+    let template = load_template(conf)?;
+    let is_from_file = template.is_some() && conf.template.is_none();
     let template = template.unwrap_or_else(|| json!({"spec": {}}));
     let at = group.then("template");
-    doc.set(&at, template, if read { FILE } else { "" });
+    doc.set(&at, template, if is_from_file { FILE } else { "" });
     let spec = at.then("spec");
-    let places = Places {
+    let paths = PodPaths {
         group: group.clone(),
         main: spec
             .then("containers")
             .then(main_container(conf, doc, &spec)),
         spec,
     };
-    let name = places.main.then("name");
+    let name = paths.main.then("name");
     if doc.get(&name).is_none() {
         doc.set(&name, "spark-kubernetes-executor", "Spark's default");
     }
-    image(conf, doc, &places)?;
-    resources(conf, doc, &places.main)?;
-    environment::environment(conf, doc, &places.main)?;
-    environment::arguments(doc, &places.main);
-    metadata(conf, doc, &at.then("metadata"));
-    spec_of(conf, doc, &places)?;
-    volumes::volumes(conf, doc, &places)
+    set_image(conf, doc, &paths)?;
+    set_resources(conf, doc, &paths.main)?;
+    environment::set_environment(conf, doc, &paths.main)?;
+    environment::set_arguments(doc, &paths.main);
+    set_metadata(conf, doc, &at.then("metadata"));
+    set_pod_spec(conf, doc, &paths)?;
+    volumes::add_volumes(conf, doc, &paths)
 }
 
 /// The text of the template file, less what is not a template's.
-fn template_file(conf: &Conf) -> Result<Option<Value>, Bad> {
+fn load_template(conf: &Conf) -> Result<Option<Value>, ImportError> {
     let Some(name) = conf.get(FILE) else {
         return Ok(conf.template.clone());
     };
     if conf.template.is_some() {
-        conf.leave(FILE, "the application has a template of its own");
+        conf.mark_unsupported(FILE, "the application has a template of its own");
         return Ok(conf.template.clone());
     }
     let local = ["file://", "file:", "local://", "local:"];
     let file = local.iter().find_map(|scheme| name.strip_prefix(scheme));
     let file = file.unwrap_or(&name);
     if file.contains(":/") {
-        let why = "can't be read from here; fetch it, and set the key to the copy";
-        conf.leave(FILE, &format!("{name} {why}"));
+        let reason = "can't be read from here; fetch it, and set the key to the copy";
+        conf.mark_unsupported(FILE, &format!("{name} {reason}"));
         return Ok(None);
     }
     let text = match evenkeel::file::text(Path::new(file)) {
         Ok(text) => text,
         Err(error) => {
-            conf.leave(FILE, &format!("{file} can't be read here ({}); run this where it is, or write it into the fleet file by hand", error.what));
+            conf.mark_unsupported(FILE, &format!("{file} can't be read here ({}); run this where it is, or write it into the fleet file by hand", error.what));
             return Ok(None);
         }
     };
-    let bad = |what: &str| conf.bad(FILE, what);
+    let invalid = |message: &str| conf.invalid(FILE, message);
     let value: Value =
-        evenkeel::file::from_yaml(&text, file).map_err(|error| bad(&error.to_string()))?;
+        evenkeel::file::from_yaml(&text, file).map_err(|error| invalid(&error.to_string()))?;
     let Some(mut template) = object::template_in(&value) else {
         let kind = object::kind_of(&value).map(|kind| format!("it is a {kind}"));
         let kind = kind.unwrap_or_else(|| "it has no kind".to_owned());
-        let what = format!("there is no pod template in {file}: {kind}; write a Pod");
-        return Err(bad(&what));
+        let message = format!("there is no pod template in {file}: {kind}; write a Pod");
+        return Err(invalid(&message));
     };
     match &mut template["spec"] {
         // Spark sets these itself; Evenkeel too.
@@ -94,8 +94,8 @@ fn template_file(conf: &Conf) -> Result<Option<Value>, Bad> {
             .for_each(|key| drop(spec.remove(key))),
         spec @ Value::Null => *spec = json!({}),
         _ => {
-            let what = format!("{file}: its spec is no map; write a pod's spec");
-            return Err(bad(&what));
+            let message = format!("{file}: its spec is no map; write a pod's spec");
+            return Err(invalid(&message));
         }
     }
     Ok(Some(template))
@@ -104,20 +104,23 @@ fn template_file(conf: &Conf) -> Result<Option<Value>, Bad> {
 /// Which container is the executor's; says so where that was named.
 fn main_container(conf: &Conf, doc: &mut Document, spec: &FieldPath) -> usize {
     let list = doc.list(&spec.then("containers"));
-    let given = (!list.is_empty()).then(|| conf.get(CONTAINER)).flatten();
-    let Some(name) = given else { return 0 };
-    let Some(index) = list.iter().position(|it| it["name"] == name.as_str()) else {
-        let why = "its first one is taken, as Spark does";
-        let why = format!("the template has no container {name:?}; {why}");
-        conf.leave(CONTAINER, &why);
+    let configured = (!list.is_empty()).then(|| conf.get(CONTAINER)).flatten();
+    let Some(name) = configured else { return 0 };
+    let Some(index) = list
+        .iter()
+        .position(|container| container["name"] == name.as_str())
+    else {
+        let reason = "its first one is taken, as Spark does";
+        let reason = format!("the template has no container {name:?}; {reason}");
+        conf.mark_unsupported(CONTAINER, &reason);
         return 0;
     };
     doc.set(&path("config.main_container"), name, CONTAINER);
     index
 }
 
-fn image(conf: &Conf, doc: &mut Document, places: &Places) -> Result<(), Bad> {
-    let image = places.main.then("image");
+fn set_image(conf: &Conf, doc: &mut Document, paths: &PodPaths) -> Result<(), ImportError> {
+    let image = paths.main.then("image");
     match conf.first([
         "spark.kubernetes.executor.container.image",
         "spark.kubernetes.container.image",
@@ -125,24 +128,24 @@ fn image(conf: &Conf, doc: &mut Document, places: &Places) -> Result<(), Bad> {
         Some((name, key)) => doc.set(&image, name, key),
         None if doc.get(&image).is_some() => {}
         None => {
-            return Err(Bad("no image is set, and Spark would not start without; add --set spark.kubernetes.container.image=NAME".to_owned()));
+            return Err(ImportError("no image is set, and Spark would not start without; add --set spark.kubernetes.container.image=NAME".to_owned()));
         }
     }
     let policy = conf.first(["spark.kubernetes.container.image.pullPolicy"]);
-    let usual = || ("IfNotPresent".to_owned(), "Spark's default");
-    let (policy, from) = policy.unwrap_or_else(usual);
-    doc.set(&places.main.then("imagePullPolicy"), policy, from);
+    let default = || ("IfNotPresent".to_owned(), "Spark's default");
+    let (policy, origin) = policy.unwrap_or_else(default);
+    doc.set(&paths.main.then("imagePullPolicy"), policy, origin);
     let key = "spark.kubernetes.container.image.pullSecrets";
     let names = conf.get(key).unwrap_or_default();
     let names = names.split(',').map(str::trim);
     for name in names.filter(|name| !name.is_empty()) {
-        let secrets = places.spec.then("imagePullSecrets");
-        doc.name(&secrets, json!({"name": name}), key);
+        let secrets = paths.spec.then("imagePullSecrets");
+        doc.upsert_named(&secrets, json!({"name": name}), key);
     }
     Ok(())
 }
 
-fn resources(conf: &Conf, doc: &mut Document, main: &FieldPath) -> Result<(), Bad> {
+fn set_resources(conf: &Conf, doc: &mut Document, main: &FieldPath) -> Result<(), ImportError> {
     let resources = main.then("resources");
     let (requests, limits) = (resources.then("requests"), resources.then("limits"));
     let cores = "spark.executor.cores";
@@ -152,66 +155,67 @@ fn resources(conf: &Conf, doc: &mut Document, main: &FieldPath) -> Result<(), Ba
         Err(error) => Err(error.to_string()),
     };
     let key = format!("{EXECUTOR}.request.cores");
-    let (request, from) = match (conf.read(&key, quantity)?, count) {
+    let (request, origin) = match (conf.read(&key, quantity)?, count) {
         (Some(request), _) => (request, &*key),
         (None, Some(count)) => (count.to_string(), cores),
         (None, None) => ("1".to_owned(), "Spark's default"),
     };
-    doc.set(&requests.then("cpu"), request, from);
+    doc.set(&requests.then("cpu"), request, origin);
     let key = format!("{EXECUTOR}.limit.cores");
-    doc.put(&limits.then("cpu"), conf.read(&key, quantity)?, &key);
-    let memory = memory::memory(conf)?;
+    doc.set_if_some(&limits.then("cpu"), conf.read(&key, quantity)?, &key);
+    let memory = memory::compute(conf)?;
     let amount = format!("{}Mi", memory.total);
-    doc.set(&requests.then("memory"), amount.as_str(), &memory.from);
+    doc.set(&requests.then("memory"), amount.as_str(), &memory.breakdown);
     doc.set(&limits.then("memory"), amount, "as requested");
     let (cores, heap) = (count.unwrap_or(1), memory.heap);
-    let usual = "as Spark sets it";
-    doc.variable(main, "SPARK_EXECUTOR_CORES", &cores.to_string(), usual);
-    doc.variable(main, "SPARK_EXECUTOR_MEMORY", &format!("{heap}m"), usual);
+    let origin = "as Spark sets it";
+    doc.set_env(main, "SPARK_EXECUTOR_CORES", &cores.to_string(), origin);
+    doc.set_env(main, "SPARK_EXECUTOR_MEMORY", &format!("{heap}m"), origin);
     let prefix = "spark.executor.resource.";
     for (key, rest, amount) in conf.with_prefix(prefix) {
-        let of = |name: &str, what: &str| conf.get(&format!("{prefix}{name}.{what}"));
+        let resource_option =
+            |name: &str, option: &str| conf.get(&format!("{prefix}{name}.{option}"));
         match rest.rsplit_once('.') {
             Some((name, "amount")) => {
-                let Some(vendor) = of(name, "vendor") else {
-                    let what = "vendor is not set, and Spark would not start without";
-                    return Err(conf.bad(&key, &format!("{prefix}{name}.{what}")));
+                let Some(vendor) = resource_option(name, "vendor") else {
+                    let message = "vendor is not set, and Spark would not start without";
+                    return Err(conf.invalid(&key, &format!("{prefix}{name}.{message}")));
                 };
                 let device = limits.then(&*format!("{vendor}/{name}"));
                 doc.set(&device, amount, &key);
             }
-            Some((name, "vendor")) if of(name, "amount").is_some() => {}
+            Some((name, "vendor")) if resource_option(name, "amount").is_some() => {}
             _ => {
-                let why = "the engine's own: which of its devices an executor finds";
-                conf.leave(&key, why);
+                let reason = "the engine's own: which of its devices an executor finds";
+                conf.mark_unsupported(&key, reason);
             }
         }
     }
     Ok(())
 }
 
-fn metadata(conf: &Conf, doc: &mut Document, metadata: &FieldPath) {
-    for (theirs, ours) in [("label", "labels"), ("annotation", "annotations")] {
-        for (key, name, value) in conf.with_prefix(&format!("{EXECUTOR}.{theirs}.")) {
-            let why = if !names::is_label_key(&name) {
+fn set_metadata(conf: &Conf, doc: &mut Document, metadata: &FieldPath) {
+    for (spark_name, field) in [("label", "labels"), ("annotation", "annotations")] {
+        for (key, name, value) in conf.with_prefix(&format!("{EXECUTOR}.{spark_name}.")) {
+            let reason = if !names::is_label_key(&name) {
                 "this is no key for a label or an annotation"
             } else if name.starts_with("evenkeel.dev/") || name == "app.kubernetes.io/managed-by" {
                 "Evenkeel sets this itself"
-            } else if ours == "labels" && !names::is_label_value(&value) {
+            } else if field == "labels" && !names::is_label_value(&value) {
                 "this is no value for a label"
             } else if value.contains("{{APP_ID}}") || value.contains("{{EXECUTOR_ID}}") {
                 "what stands in {{…}} is filled in by Spark only: annotations are the same for all executors"
             } else {
-                doc.set(&metadata.then(ours).then(&*name), value, &key);
+                doc.set(&metadata.then(field).then(&*name), value, &key);
                 continue;
             };
-            conf.leave(&key, why);
+            conf.mark_unsupported(&key, reason);
         }
     }
 }
 
-fn spec_of(conf: &Conf, doc: &mut Document, places: &Places) -> Result<(), Bad> {
-    let (spec, main) = (&places.spec, &places.main);
+fn set_pod_spec(conf: &Conf, doc: &mut Document, paths: &PodPaths) -> Result<(), ImportError> {
+    let (spec, main) = (&paths.spec, &paths.main);
     for prefix in ["spark.kubernetes", EXECUTOR] {
         for (key, name, value) in conf.with_prefix(&format!("{prefix}.node.selector.")) {
             doc.set(&spec.then("nodeSelector").then(&*name), value, &key);
@@ -225,33 +229,33 @@ fn spec_of(conf: &Conf, doc: &mut Document, places: &Places) -> Result<(), Bad> 
         "spark.kubernetes.authenticate.executor.serviceAccountName",
         "spark.kubernetes.authenticate.driver.serviceAccountName",
     ];
-    for (ours, keys) in [
+    for (field, keys) in [
         ("schedulerName", scheduler),
         ("serviceAccountName", account),
     ] {
         if let Some((value, key)) = conf.first(keys) {
-            doc.set(&spec.then(ours), value, key);
+            doc.set(&spec.then(field), value, key);
         }
     }
     for prefix in [EXECUTOR, "spark.kubernetes"] {
         let key = format!("{prefix}.securityContext.allowPrivilegeEscalation");
-        if let Some(allowed) = conf.read(&key, units::switch)? {
+        if let Some(allowed) = conf.read(&key, units::boolean)? {
             let context = main.then("securityContext");
             doc.set(&context.then("allowPrivilegeEscalation"), allowed, &key);
             break;
         }
     }
-    let ours = "terminationGracePeriodSeconds";
-    let key = format!("{EXECUTOR}.{ours}");
+    let field = "terminationGracePeriodSeconds";
+    let key = format!("{EXECUTOR}.{field}");
     let grace = conf.read(&key, |text| units::time(text, 1000))?;
     let grace = grace.map(|grace| grace.div_ceil(1000));
-    doc.put(&spec.then(ours), grace, &key);
-    if conf.read("spark.decommission.enabled", units::switch)? == Some(true) {
+    doc.set_if_some(&spec.then(field), grace, &key);
+    if conf.read("spark.decommission.enabled", units::boolean)? == Some(true) {
         let script = conf.get("spark.kubernetes.decommission.script");
         let script = script.unwrap_or_else(|| "/opt/decom.sh".to_owned());
         let hook = json!({"preStop": {"exec": {"command": [script]}}});
-        let from = "spark.decommission.enabled, spark.kubernetes.decommission.script";
-        doc.set(&main.then("lifecycle"), hook, from);
+        let origin = "spark.decommission.enabled, spark.kubernetes.decommission.script";
+        doc.set(&main.then("lifecycle"), hook, origin);
     }
     Ok(())
 }

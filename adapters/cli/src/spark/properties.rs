@@ -6,15 +6,15 @@ pub struct Setting {
     pub key: String,
     pub value: String,
     /// `FILE:LINE`, or `--set`.
-    pub place: String,
+    pub origin: String,
 }
 
 impl Setting {
-    pub fn new(key: &str, value: &str, place: &str) -> Self {
+    pub fn new(key: &str, value: &str, origin: &str) -> Self {
         Self {
             key: key.trim().to_owned(),
             value: value.trim().to_owned(),
-            place: place.to_owned(),
+            origin: origin.to_owned(),
         }
     }
 }
@@ -23,28 +23,30 @@ impl Setting {
 pub fn read(text: &str, name: &str) -> Vec<Setting> {
     let mut settings = Vec::new();
     let mut lines = text.lines().enumerate();
-    while let Some((at, line)) = lines.next() {
-        let line = line.trim_start_matches(blank);
+    while let Some((index, line)) = lines.next() {
+        let line = line.trim_start_matches(is_blank);
         if line.is_empty() || line.starts_with(['#', '!']) {
             continue;
         }
-        let mut whole = line.to_owned();
+        let mut logical_line = line.to_owned();
         // An odd number of backslashes at its end: it goes on in the next line.
-        while ends_open(&whole) {
-            whole.pop();
+        while is_continued(&logical_line) {
+            logical_line.pop();
             match lines.next() {
-                Some((_, more)) => whole.push_str(more.trim_start_matches(blank)),
+                Some((_, next_line)) => {
+                    logical_line.push_str(next_line.trim_start_matches(is_blank))
+                }
                 None => break,
             }
         }
-        let (key, value) = parts(&whole);
+        let (key, value) = split_key_value(&logical_line);
         settings.push(Setting {
             key,
             // Spark trims what it reads; Java does not.
             value: value
-                .trim_matches(|c: char| (c <= ' ' || blank(c)) && c != '\n' && c != '\r')
+                .trim_matches(|c: char| (c <= ' ' || is_blank(c)) && c != '\n' && c != '\r')
                 .to_owned(),
-            place: format!("{name}:{}", at + 1),
+            origin: format!("{name}:{}", index + 1),
         });
     }
     settings
@@ -52,39 +54,40 @@ pub fn read(text: &str, name: &str) -> Vec<Setting> {
 
 /// What separates a key from its value. Java knows the first three only, and takes the others, which no editor shows, for letters of
 /// the key: then Spark goes without the setting that was meant.
-fn blank(c: char) -> bool {
-    matches!(c, ' ' | '\t' | '\u{c}') || c != '\n' && c != '\r' && (c.is_whitespace() || unseen(c))
+fn is_blank(c: char) -> bool {
+    matches!(c, ' ' | '\t' | '\u{c}')
+        || c != '\n' && c != '\r' && (c.is_whitespace() || is_zero_width(c))
 }
 
 /// Characters without a width.
-fn unseen(c: char) -> bool {
+fn is_zero_width(c: char) -> bool {
     matches!(c, '\u{200b}'..='\u{200d}' | '\u{2060}' | '\u{feff}')
 }
 
-fn ends_open(line: &str) -> bool {
+fn is_continued(line: &str) -> bool {
     let backslashes = line.len() - line.trim_end_matches('\\').len();
     backslashes % 2 == 1
 }
 
 /// The key up to the first blank, `=` or `:` that is not escaped, and the value after it.
-fn parts(line: &str) -> (String, String) {
+fn split_key_value(line: &str) -> (String, String) {
     let mut escaped = false;
-    let ends = |(_, c): &(usize, char)| {
-        let end = !escaped && (blank(*c) || matches!(c, '=' | ':'));
+    let is_separator = |(_, c): &(usize, char)| {
+        let end = !escaped && (is_blank(*c) || matches!(c, '=' | ':'));
         escaped = !escaped && *c == '\\';
         end
     };
     let end = line
         .char_indices()
-        .find(ends)
-        .map_or(line.len(), |(at, _)| at);
+        .find(is_separator)
+        .map_or(line.len(), |(index, _)| index);
     let (key, rest) = line.split_at(end);
-    let rest = rest.trim_start_matches(blank);
+    let rest = rest.trim_start_matches(is_blank);
     let rest = rest.strip_prefix(['=', ':']).unwrap_or(rest);
-    (unescaped(key), unescaped(rest.trim_start_matches(blank)))
+    (unescape(key), unescape(rest.trim_start_matches(is_blank)))
 }
 
-fn unescaped(text: &str) -> String {
+fn unescape(text: &str) -> String {
     let mut out = String::new();
     let mut units: Vec<u16> = Vec::new();
     let mut chars = text.chars();
@@ -160,6 +163,6 @@ mod tests {
         }
         assert!(pairs("# spark.a 1\n! spark.b 2\n\n   \n").is_empty());
         let last = read("# a\nspark.a 1 \\\n 2\nspark.b 3\n", "f").pop();
-        assert_eq!(last.map(|last| last.place).as_deref(), Some("f:4"));
+        assert_eq!(last.map(|last| last.origin).as_deref(), Some("f:4"));
     }
 }

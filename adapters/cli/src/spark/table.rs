@@ -6,7 +6,7 @@ use std::{fmt::Write, sync::LazyLock};
 #[derive(Clone, Copy, Debug)]
 pub struct Row {
     pub key: &'static str,
-    pub fate: Fate,
+    pub mapping: Mapping,
     /// How it is carried over, or why it is not.
     pub note: &'static str,
     /// Settings under which it has its effect: a test plays each.
@@ -16,21 +16,21 @@ pub struct Row {
 
 /// What becomes of a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Fate {
+pub enum Mapping {
     /// It becomes this.
     Carried(&'static str),
     /// It needs no counterpart.
-    Needless,
+    Unneeded,
     /// There is none.
-    Left,
+    Unsupported,
 }
 
 impl Row {
     pub fn is_carried(&self) -> bool {
-        matches!(self.fate, Fate::Carried(_))
+        matches!(self.mapping, Mapping::Carried(_))
     }
 
-    fn covers(&self, key: &str) -> bool {
+    fn is_match(&self, key: &str) -> bool {
         match self.key.split_once('*') {
             Some((before, after)) => {
                 key.len() > before.len() + after.len()
@@ -42,7 +42,7 @@ impl Row {
     }
 
     /// How much it says of a key that it covers: what is said of all that end so goes before what is said of all that begin so.
-    fn weight(&self) -> (u8, usize) {
+    fn specificity(&self) -> (u8, usize) {
         let kind = match self.key.split_once('*') {
             None => 2,
             Some((_, "")) => 0,
@@ -205,15 +205,15 @@ spark.kubernetes.* | none | not in this table: check whether the executor's pod 
 spark.* | not needed | Spark's own: it says nothing of pods
 "#;
 
-fn read(row: &'static str) -> Row {
+fn parse_row(row: &'static str) -> Row {
     let mut cells = row.split('|').map(str::trim);
     let mut next = || cells.next().unwrap_or_default();
     Row {
         key: next(),
-        fate: match next() {
-            "not needed" => Fate::Needless,
-            "none" => Fate::Left,
-            ours => Fate::Carried(ours),
+        mapping: match next() {
+            "not needed" => Mapping::Unneeded,
+            "none" => Mapping::Unsupported,
+            equivalent => Mapping::Carried(equivalent),
         },
         note: next(),
         example: next(),
@@ -222,25 +222,25 @@ fn read(row: &'static str) -> Row {
 
 /// The row of that key: the one that says most of it.
 pub fn row(key: &str) -> Option<&'static Row> {
-    let covering = sections()
+    let matching = sections()
         .flat_map(|(_, rows)| rows)
-        .filter(|row| row.covers(key));
-    covering.max_by_key(|row| row.weight())
+        .filter(|row| row.is_match(key));
+    matching.max_by_key(|row| row.specificity())
 }
 
 /// The key that was probably meant by one that Spark does not know.
-pub fn meant(key: &str) -> Option<&'static str> {
+pub fn suggest(key: &str) -> Option<&'static str> {
     let known = row(key).filter(|row| !["spark.*", "spark.kubernetes.*"].contains(&row.key));
     if known.is_some() {
         return None;
     }
-    let wanted = key.to_lowercase();
+    let lowercase = key.to_lowercase();
     let keys = sections().flat_map(|(_, rows)| rows).map(|row| row.key);
-    let near = keys.filter(|key| !key.contains('*')).map(|key| {
-        let distance = strsim::damerau_levenshtein(&wanted, &key.to_lowercase());
+    let distances = keys.filter(|key| !key.contains('*')).map(|key| {
+        let distance = strsim::damerau_levenshtein(&lowercase, &key.to_lowercase());
         (distance, key)
     });
-    let (distance, key) = near.min()?;
+    let (distance, key) = distances.min()?;
     (distance <= 2).then_some(key)
 }
 
@@ -249,7 +249,7 @@ pub fn sections() -> impl Iterator<Item = (&'static str, &'static [Row])> {
     static SECTIONS: LazyLock<Vec<(&str, Vec<Row>)>> = LazyLock::new(|| {
         let section = |text: &'static str| {
             let (title, rows) = text.split_once('\n').unwrap_or((text, ""));
-            (title, rows.lines().map(read).collect())
+            (title, rows.lines().map(parse_row).collect())
         };
         TABLE.split("### ").skip(1).map(section).collect()
     });
@@ -265,12 +265,12 @@ pub fn markdown() -> String {
             "\n### {title}\n| Spark | Evenkeel | |\n| --- | --- | --- |\n"
         );
         for row in rows {
-            let ours = match row.fate {
-                Fate::Carried(ours) => ours,
-                Fate::Needless => "not needed",
-                Fate::Left => "none",
+            let equivalent = match row.mapping {
+                Mapping::Carried(equivalent) => equivalent,
+                Mapping::Unneeded => "not needed",
+                Mapping::Unsupported => "none",
             };
-            let _ = writeln!(out, "| `{}` | {ours} | {} |", row.key, row.note);
+            let _ = writeln!(out, "| `{}` | {equivalent} | {} |", row.key, row.note);
         }
     }
     out

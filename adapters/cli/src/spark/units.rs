@@ -16,13 +16,13 @@ pub fn time(text: &str, unit: u64) -> Result<u64, String> {
             _ => return None,
         })
     });
-    let wrong = || {
+    let invalid = || {
         format!(
             "{text:?} is no length of time; Spark takes a whole number with us, ms, s, m, min, h or d, as 30s"
         )
     };
     let millis = micros.and_then(|micros| u64::try_from(micros / 1000).ok());
-    millis.ok_or_else(wrong)
+    millis.ok_or_else(invalid)
 }
 
 /// That many milliseconds, as a fleet file writes them.
@@ -51,19 +51,19 @@ pub fn size(text: &str, unit: u64) -> Result<u64, String> {
 }
 
 /// A whole number of what `each` says that a suffix stands for.
-fn amount(text: &str, each: impl FnOnce(&str) -> Option<u64>) -> Option<u128> {
+fn amount(text: &str, multiplier: impl FnOnce(&str) -> Option<u64>) -> Option<u128> {
     let text = text.trim();
     let end = text.find(|c: char| !c.is_ascii_digit());
     let (number, suffix) = text.split_at(end.unwrap_or(text.len()));
     let number: u64 = number.parse().ok()?;
-    Some(u128::from(number) * u128::from(each(&suffix.to_lowercase())?))
+    Some(u128::from(number) * u128::from(multiplier(&suffix.to_lowercase())?))
 }
 
 /// Bytes.
 pub const MIB: u64 = 1 << 20;
 
 /// `true` or `false`.
-pub fn switch(text: &str) -> Result<bool, String> {
+pub fn boolean(text: &str) -> Result<bool, String> {
     match text.to_lowercase().as_str() {
         "true" => Ok(true),
         "false" => Ok(false),
@@ -72,16 +72,16 @@ pub fn switch(text: &str) -> Result<bool, String> {
 }
 
 /// A whole number from `least`.
-pub fn number(text: &str, least: u64) -> Result<u64, String> {
-    let number = text.parse().ok().filter(|number| *number >= least);
-    number.ok_or_else(|| format!("{text:?} is no whole number from {least}"))
+pub fn number(text: &str, min: u64) -> Result<u64, String> {
+    let number = text.parse().ok().filter(|number| *number >= min);
+    number.ok_or_else(|| format!("{text:?} is no whole number from {min}"))
 }
 
 /// A number of 0 or more.
 pub fn factor(text: &str) -> Result<f64, String> {
     let number = text.parse::<f64>().ok();
-    let good = number.filter(|number| number.is_finite() && *number >= 0.0);
-    good.ok_or_else(|| format!("{text:?} is no number of 0 or more"))
+    let valid = number.filter(|number| number.is_finite() && *number >= 0.0);
+    valid.ok_or_else(|| format!("{text:?} is no number of 0 or more"))
 }
 
 /// Java options as Spark splits them: only within double quotes does a backslash keep what follows.
@@ -90,7 +90,7 @@ pub fn java_options(text: &str) -> Vec<String> {
 }
 
 /// Words as a shell would see them.
-pub fn words(text: &str) -> Vec<String> {
+pub fn shell_words(text: &str) -> Vec<String> {
     marked_words(text, '$')
 }
 
@@ -103,31 +103,31 @@ pub fn marked_words(text: &str, mark: char) -> Vec<String> {
 
 /// `keeps` says, outside single quotes, whether a backslash stands for the character after it: by the quote that is open, and by
 /// that character.
-fn split(text: &str, mark: char, keeps: impl Fn(Option<char>, char) -> bool) -> Vec<String> {
+fn split(text: &str, mark: char, escapes: impl Fn(Option<char>, char) -> bool) -> Vec<String> {
     let mut words = Vec::new();
-    let (mut word, mut quote, mut begun) = (String::new(), None, false);
+    let (mut word, mut quote, mut in_word) = (String::new(), None, false);
     let mut chars = text.chars().peekable();
     while let Some(c) = chars.next() {
         match (quote, c) {
             (None, c) if c.is_whitespace() => {
-                if std::mem::take(&mut begun) {
+                if std::mem::take(&mut in_word) {
                     words.push(std::mem::take(&mut word));
                 }
                 continue;
             }
             (None, '"' | '\'') => quote = Some(c),
             (Some(open), c) if open == c => quote = None,
-            (None | Some('"'), '\\') => match chars.next_if(|next| keeps(quote, *next)) {
+            (None | Some('"'), '\\') => match chars.next_if(|next| escapes(quote, *next)) {
                 // The line goes on.
                 Some('\n') => continue,
-                kept => word.push(kept.unwrap_or(c)),
+                escaped => word.push(escaped.unwrap_or(c)),
             },
             (None | Some('"'), '$') => word.push(mark),
             (_, c) => word.push(c),
         }
-        begun = true;
+        in_word = true;
     }
-    words.extend(begun.then_some(word));
+    words.extend(in_word.then_some(word));
     words
 }
 
@@ -136,7 +136,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn times_and_sizes_are_sparks() {
+    fn durations_and_sizes_are_parsed_like_spark() {
         for (text, millis) in [
             ("100ms", 100),
             ("30s", 30_000),
@@ -177,16 +177,16 @@ mod tests {
     }
 
     #[test]
-    fn words_are_those_of_a_shell() {
+    fn words_are_split_like_a_shell() {
         assert_eq!(
-            words(r#" -Da=1  "-Db=x y" -Dc='\z'\ 1 "" "#),
+            shell_words(r#" -Da=1  "-Db=x y" -Dc='\z'\ 1 "" "#),
             ["-Da=1", "-Db=x y", r"-Dc=\z 1", ""]
         );
         assert_eq!(
-            words("a\\\\b \"\\d+ \\\" \\\\ \\$ \\`\" c \\\n  d\\\ne"),
+            shell_words("a\\\\b \"\\d+ \\\" \\\\ \\$ \\`\" c \\\n  d\\\ne"),
             [r"a\b", r#"\d+ " \ $ `"#, "c", "de"]
         );
-        assert!(words("  ").is_empty());
+        assert!(shell_words("  ").is_empty());
         assert_eq!(
             marked_words(r#"$a '$b' "$c" \$d"#, '?'),
             ["?a", "$b", "?c", "$d"]

@@ -1,9 +1,9 @@
 //! Volumes, secrets, claims, and the folders that shuffle data is written to.
 
 use super::{
-    conf::{Bad, Conf},
+    conf::{Conf, ImportError},
     document::Document,
-    pod::Places,
+    pod::PodPaths,
     units,
 };
 use evenkeel::{api::claim::VOLUME, file::QuantityText};
@@ -14,40 +14,41 @@ const VOLUMES: &str = "spark.kubernetes.executor.volumes.";
 const LOCAL: &str = "spark-local-dir-";
 
 /// Adds all volumes; an OnDemand claim becomes the group's.
-pub fn volumes(conf: &Conf, doc: &mut Document, places: &Places) -> Result<(), Bad> {
+pub fn add_volumes(conf: &Conf, doc: &mut Document, paths: &PodPaths) -> Result<(), ImportError> {
     for (key, secret, mount) in conf.with_prefix("spark.kubernetes.executor.secrets.") {
         let name = format!("{secret}-volume");
         let volume = json!({"name": name, "secret": {"secretName": secret}});
-        add(doc, places, volume, json!({"mountPath": mount}), &key);
+        add_volume(doc, paths, volume, json!({"mountPath": mount}), &key);
     }
-    let mut all = BTreeSet::new();
+    let mut volume_names = BTreeSet::new();
     for (key, rest, _) in conf.with_prefix(VOLUMES) {
         if rest.starts_with("label.") || rest.starts_with("annotation.") {
-            conf.leave(&key, "a claim has no labels or annotations of its own here");
+            conf.mark_unsupported(&key, "a claim has no labels or annotations of its own here");
             continue;
         }
         let mut steps = rest.splitn(3, '.').map(str::to_owned);
         let (Some(kind), Some(name), Some(_)) = (steps.next(), steps.next(), steps.next()) else {
-            return Err(conf.bad(&key, "it is to be TYPE.NAME.OPTION"));
+            return Err(conf.invalid(&key, "it is to be TYPE.NAME.OPTION"));
         };
-        all.insert((kind, name));
+        volume_names.insert((kind, name));
     }
     let (mut has_claim, mut claimed) = (false, Vec::new());
     let mut taken: BTreeMap<String, String> = BTreeMap::new();
-    for (kind, name) in all {
+    for (kind, name) in volume_names {
         let key = format!("{VOLUMES}{kind}.{name}");
         let volume = Volume { conf, key };
-        let path = volume.needed("mount.path")?;
+        let path = volume.required("mount.path")?;
         if let Some(other) = taken.insert(path.clone(), name.clone()) {
-            let what = format!("{other} is mounted at {path}, too; give each a path of its own");
-            return Err(conf.bad(&volume.key("mount.path"), &what));
+            let message = format!("{other} is mounted at {path}, too; give each a path of its own");
+            return Err(conf.invalid(&volume.key("mount.path"), &message));
         }
         if kind == "persistentVolumeClaim" && volume.is_on_demand()? {
             if has_claim {
-                volume.leave("an executor has one claim of its own, and this is another");
-            } else if volume.claim(&path, doc, places)? {
+                volume
+                    .mark_unsupported("an executor has one claim of its own, and this is another");
+            } else if volume.import_claim(&path, doc, paths)? {
                 has_claim = true;
-                claim_by_name(doc, places, &name, volume.mount(&path)?);
+                rename_claim_mounts(doc, paths, &name, volume.mount(&path)?);
                 claimed.extend(name.starts_with(LOCAL).then_some(path));
             }
             continue;
@@ -55,53 +56,57 @@ pub fn volumes(conf: &Conf, doc: &mut Document, places: &Places) -> Result<(), B
         let mut source = volume.source(&kind)?;
         source["name"] = name.into();
         let mount = volume.mount(&path)?;
-        volume.name_rest();
+        volume.report_unused_options();
         if kind == "persistentVolumeClaim" {
             for option in ["options.storageClass", "options.sizeLimit"] {
-                let why = "a claim with a name of its own is to be there; none is made";
-                conf.leave(&volume.key(option), why);
+                let reason = "a claim with a name of its own is to be there; none is made";
+                conf.mark_unsupported(&volume.key(option), reason);
             }
         }
-        add(doc, places, source, mount, &volume.key);
+        add_volume(doc, paths, source, mount, &volume.key);
     }
-    local_dirs(conf, doc, places, claimed)
+    set_local_dirs(conf, doc, paths, claimed)
 }
 
-fn add(doc: &mut Document, places: &Places, volume: Value, mut mount: Value, key: &str) {
+fn add_volume(doc: &mut Document, paths: &PodPaths, volume: Value, mut mount: Value, key: &str) {
     mount["name"] = volume["name"].clone();
-    doc.name(&places.spec.then("volumes"), volume, key);
-    doc.push(&places.main.then("volumeMounts"), mount, "");
+    doc.upsert_named(&paths.spec.then("volumes"), volume, key);
+    doc.push(&paths.main.then("volumeMounts"), mount, "");
 }
 
 /// Where executors write what they spill: what is mounted under a name for it, else an emptyDir for each folder.
-fn local_dirs(
+fn set_local_dirs(
     conf: &Conf,
     doc: &mut Document,
-    places: &Places,
+    paths: &PodPaths,
     claimed: Vec<String>,
-) -> Result<(), Bad> {
-    let mounts = doc.list(&places.main.then("volumeMounts")).iter();
-    let named = mounts.filter(|it| it["name"].as_str().is_some_and(|it| it.starts_with(LOCAL)));
-    let named = named.filter_map(|it| it["mountPath"].as_str().map(str::to_owned));
+) -> Result<(), ImportError> {
+    let mounts = doc.list(&paths.main.then("volumeMounts")).iter();
+    let named = mounts.filter(|item| {
+        item["name"]
+            .as_str()
+            .is_some_and(|item| item.starts_with(LOCAL))
+    });
+    let named = named.filter_map(|item| item["mountPath"].as_str().map(str::to_owned));
     let mut dirs: Vec<String> = named.chain(claimed).collect();
-    let mut from = format!("volumes named {LOCAL}…");
+    let mut origin = format!("volumes named {LOCAL}…");
     if dirs.is_empty() {
-        let usual = || ("/var/data/spark".to_owned(), "as Spark sets it");
-        let (text, key) = conf.first(["spark.local.dir"]).unwrap_or_else(usual);
-        from = key.to_owned();
+        let default = || ("/var/data/spark".to_owned(), "as Spark sets it");
+        let (text, key) = conf.first(["spark.local.dir"]).unwrap_or_else(default);
+        origin = key.to_owned();
         dirs = text.split(',').map(|dir| dir.trim().to_owned()).collect();
         let in_memory = "spark.kubernetes.local.dirs.tmpfs";
-        let (medium, key) = match conf.read(in_memory, units::switch)? {
+        let (medium, key) = match conf.read(in_memory, units::boolean)? {
             Some(true) => (json!({"medium": "Memory"}), in_memory),
             _ => (json!({}), key),
         };
         for (dir, index) in dirs.iter().zip(1..) {
             let volume = json!({"name": format!("{LOCAL}{index}"), "emptyDir": medium});
-            add(doc, places, volume, json!({"mountPath": dir}), key);
+            add_volume(doc, paths, volume, json!({"mountPath": dir}), key);
         }
     }
     let dirs = dirs.join(",");
-    doc.variable(&places.main, "SPARK_LOCAL_DIRS", &dirs, &from);
+    doc.set_env(&paths.main, "SPARK_LOCAL_DIRS", &dirs, &origin);
     Ok(())
 }
 
@@ -114,25 +119,26 @@ const MOUNT: [&str; 4] = [
 ];
 
 /// The executor's own claim has another name here than in the settings: containers that mount it by that one find it, too.
-fn claim_by_name(doc: &mut Document, places: &Places, name: &str, mut mount: Value) {
+fn rename_claim_mounts(doc: &mut Document, paths: &PodPaths, name: &str, mut mount: Value) {
     let mut found = mount.as_object().is_some_and(|mount| mount.len() > 1);
     for key in ["initContainers", "containers"] {
-        let list = places.spec.then(key);
+        let list = paths.spec.then(key);
         for container in 0..doc.list(&list).len() {
             let mounts = list.then(container).then("volumeMounts");
             for index in 0..doc.list(&mounts).len() {
-                let here = mounts.then(index).then("name");
-                if doc.get(&here).is_some_and(|mounted| mounted == name) {
-                    doc.set(&here, VOLUME, &format!("the claim {name}"));
+                let name_path = mounts.then(index).then("name");
+                if doc.get(&name_path).is_some_and(|mounted| mounted == name) {
+                    doc.set(&name_path, VOLUME, &format!("the claim {name}"));
                     found = true;
                 }
             }
         }
     }
     // Who mounts it says so for all containers.
-    let mounts = places.main.then("volumeMounts");
-    let theirs = |it: &Value| it["name"] == VOLUME && it["mountPath"] == mount["mountPath"];
-    if found && !doc.list(&mounts).iter().any(theirs) {
+    let mounts = paths.main.then("volumeMounts");
+    let is_main_mount =
+        |item: &Value| item["name"] == VOLUME && item["mountPath"] == mount["mountPath"];
+    if found && !doc.list(&mounts).iter().any(is_main_mount) {
         mount["name"] = VOLUME.into();
         doc.push(&mounts, mount, "");
     }
@@ -160,38 +166,40 @@ impl Volume<'_> {
     }
 
     /// That is wrong with it.
-    fn bad(&self, what: &str) -> Bad {
-        let some = self.options().into_iter().next();
-        let (key, ..) = some.unwrap_or_default();
-        self.conf.bad(&key, what)
+    fn invalid(&self, message: &str) -> ImportError {
+        let first = self.options().into_iter().next();
+        let (key, ..) = first.unwrap_or_default();
+        self.conf.invalid(&key, message)
     }
 
-    fn needed(&self, option: &str) -> Result<String, Bad> {
+    fn required(&self, option: &str) -> Result<String, ImportError> {
         self.get(option).ok_or_else(|| {
             let key = self.key(option);
-            self.bad(&format!(
+            self.invalid(&format!(
                 "{key} is not set, and Spark would not start without"
             ))
         })
     }
 
-    fn leave(&self, why: &str) {
+    fn mark_unsupported(&self, reason: &str) {
         for (key, ..) in self.options() {
-            self.conf.leave(&key, why);
+            self.conf.mark_unsupported(&key, reason);
         }
     }
 
-    fn read_only(&self) -> Result<bool, Bad> {
-        let given = self.conf.read(&self.key("mount.readOnly"), units::switch)?;
-        Ok(given.unwrap_or(false))
+    fn read_only(&self) -> Result<bool, ImportError> {
+        let configured = self
+            .conf
+            .read(&self.key("mount.readOnly"), units::boolean)?;
+        Ok(configured.unwrap_or(false))
     }
 
     /// How the executor's container has it.
-    fn mount(&self, path: &str) -> Result<Value, Bad> {
+    fn mount(&self, path: &str) -> Result<Value, ImportError> {
         let mut mount = json!({"mountPath": path});
-        for ours in ["subPath", "subPathExpr"] {
-            if let Some(given) = self.get(&format!("mount.{ours}")) {
-                mount[ours] = given.into();
+        for field in ["subPath", "subPathExpr"] {
+            if let Some(configured) = self.get(&format!("mount.{field}")) {
+                mount[field] = configured.into();
             }
         }
         if self.read_only()? {
@@ -201,26 +209,31 @@ impl Volume<'_> {
     }
 
     /// Spark makes a claim for each executor.
-    fn is_on_demand(&self) -> Result<bool, Bad> {
-        let claim = self.needed("options.claimName")?;
+    fn is_on_demand(&self) -> Result<bool, ImportError> {
+        let claim = self.required("options.claimName")?;
         Ok(claim.contains("OnDemand") || claim.contains("SPARK_EXECUTOR_ID"))
     }
 
     /// Makes it the group's claims, where it can be.
-    fn claim(&self, path: &str, doc: &mut Document, places: &Places) -> Result<bool, Bad> {
-        let claims = places.group.then("claims");
+    fn import_claim(
+        &self,
+        path: &str,
+        doc: &mut Document,
+        paths: &PodPaths,
+    ) -> Result<bool, ImportError> {
+        let claims = paths.group.then("claims");
         let key = self.key("options.sizeLimit");
         let Some(size) = self.get("options.sizeLimit") else {
-            self.leave("a claim is made with a size; set options.sizeLimit");
+            self.mark_unsupported("a claim is made with a size; set options.sizeLimit");
             return Ok(false);
         };
-        let good = QuantityText(size.clone()).bytes();
-        good.map_err(|what| self.conf.bad(&key, &what))?;
+        let bytes = QuantityText(size.clone()).bytes();
+        bytes.map_err(|message| self.conf.invalid(&key, &message))?;
         doc.set(&claims.then("size"), size, &key);
         let key = self.key("options.storageClass");
-        doc.put(&claims.then("class"), self.conf.get(&key), &key);
+        doc.set_if_some(&claims.then("class"), self.conf.get(&key), &key);
         doc.set(&claims.then("path"), path, &self.key("mount.path"));
-        let switch = |key: &str| self.conf.read(key, units::switch);
+        let switch = |key: &str| self.conf.read(key, units::boolean);
         let mut reused = true;
         for key in [
             "spark.kubernetes.driver.ownPersistentVolumeClaim",
@@ -234,39 +247,39 @@ impl Volume<'_> {
         let wait = "spark.kubernetes.driver.waitToReusePersistentVolumeClaim";
         match switch(wait)? {
             Some(true) if !reused => {
-                let why = "it has no effect where claims are not used again";
-                self.conf.leave(wait, why);
+                let reason = "it has no effect where claims are not used again";
+                self.conf.mark_unsupported(wait, reason);
             }
-            value => doc.put(&claims.then("wait"), value, wait),
+            value => doc.set_if_some(&claims.then("wait"), value, wait),
         }
-        self.name_rest();
+        self.report_unused_options();
         Ok(true)
     }
 
     /// The volume's source.
-    fn source(&self, kind: &str) -> Result<Value, Bad> {
+    fn source(&self, kind: &str) -> Result<Value, ImportError> {
         Ok(match kind {
             "hostPath" => {
                 let kind = self.get("options.type").unwrap_or_default();
-                json!({"hostPath": {"path": self.needed("options.path")?, "type": kind}})
+                json!({"hostPath": {"path": self.required("options.path")?, "type": kind}})
             }
             "nfs" => {
-                json!({"nfs": {"path": self.needed("options.path")?, "server": self.needed("options.server")?}})
+                json!({"nfs": {"path": self.required("options.path")?, "server": self.required("options.server")?}})
             }
             "persistentVolumeClaim" => json!({"persistentVolumeClaim": {
-                "claimName": self.needed("options.claimName")?, "readOnly": self.read_only()?
+                "claimName": self.required("options.claimName")?, "readOnly": self.read_only()?
             }}),
             "emptyDir" => {
                 let mut source = json!({});
-                for ours in ["medium", "sizeLimit"] {
-                    if let Some(given) = self.get(&format!("options.{ours}")) {
-                        source[ours] = given.into();
+                for field in ["medium", "sizeLimit"] {
+                    if let Some(configured) = self.get(&format!("options.{field}")) {
+                        source[field] = configured.into();
                     }
                 }
                 json!({"emptyDir": source})
             }
             "csi" => {
-                let driver = self.needed("options.driver")?;
+                let driver = self.required("options.driver")?;
                 let attributes = self.options().into_iter().filter_map(|(_, option, value)| {
                     let name = option.strip_prefix("options.")?;
                     (name != "driver").then(|| (name.to_owned(), value.into()))
@@ -274,18 +287,18 @@ impl Volume<'_> {
                 json!({"csi": {"driver": driver, "volumeAttributes": Value::Object(attributes.collect())}})
             }
             other => {
-                let what = format!("{other:?} is no type of volume that Spark knows");
-                return Err(self.bad(&what));
+                let message = format!("{other:?} is no type of volume that Spark knows");
+                return Err(self.invalid(&message));
             }
         })
     }
 
     /// Names what nothing was made of.
-    fn name_rest(&self) {
+    fn report_unused_options(&self) {
         for (key, option, _) in self.options() {
             if !MOUNT.contains(&&*option) && !option.starts_with("options.") {
-                let why = "nothing here stands for it; write it into the template";
-                self.conf.leave(&key, why);
+                let reason = "nothing here stands for it; write it into the template";
+                self.conf.mark_unsupported(&key, reason);
             }
         }
     }

@@ -1,13 +1,13 @@
 //! `evenkeel validate`: a fleet file is checked, and nothing is run.
 
-pub mod ask;
-pub mod foresee;
+pub mod cluster_check;
+pub mod dry_run;
 
 use crate::{
     args::{KubeArgs, ValidateArgs},
-    exit::{Exit, NoRun},
-    say,
-    words::{executors, number},
+    exit::{CliError, Exit},
+    messages::{executors, pluralize},
+    print,
 };
 use evenkeel::{
     file::{self, ClusterKind, FleetFile},
@@ -15,50 +15,50 @@ use evenkeel::{
 };
 
 /// Checks the file, and says what it is.
-pub fn validate(args: &ValidateArgs) -> Result<Exit, NoRun> {
+pub fn validate(args: &ValidateArgs) -> Result<Exit, CliError> {
     let file = file::read_for(&args.file, args.cluster.map(Into::into))?;
-    warn(&file);
-    warn_of_flags(&args.kube, false, file.cluster);
-    let good = format!("{}: {}", args.file.display(), what(&file));
+    print_warnings(&file);
+    warn_unused_flags(&args.kube, false, file.cluster);
+    let summary = format!("{}: {}", args.file.display(), summarize(&file));
     if file.cluster == ClusterKind::Kube && !args.offline {
-        ask::ask(args, file);
+        cluster_check::check_pods(args, file);
     }
-    Ok(say::line(&good))
+    Ok(print::line(&summary))
 }
 
 /// Says what is probably not meant, and what is not there to run.
-pub fn warn(file: &FleetFile) {
+pub fn print_warnings(file: &FleetFile) {
     for warning in &file.warnings {
-        say::warning(warning);
+        print::warning(warning);
     }
     if file.cluster == ClusterKind::Process {
         for (name, group) in &file.groups {
-            if let Some(why) = ProcessCluster::lacks(&group.template) {
-                say::warning(&format!("group {name} can't start here: {why}"));
+            if let Some(reason) = ProcessCluster::lacks(&group.template) {
+                print::warning(&format!("group {name} can't start here: {reason}"));
             }
         }
     }
 }
 
 /// Says which flags are for another cluster than the fleet's own.
-pub fn warn_of_flags(kube: &KubeArgs, state: bool, cluster: ClusterKind) {
+pub fn warn_unused_flags(kube: &KubeArgs, has_state_flag: bool, cluster: ClusterKind) {
     use ClusterKind::{Kube, Process};
-    for (flag, is_given, of) in [
+    for (flag, is_given, applies_to) in [
         ("--kubeconfig", kube.kubeconfig.is_some(), Kube),
         ("--context", kube.context.is_some(), Kube),
         ("--namespace", kube.namespace.is_some(), Kube),
-        ("--state", state, Process),
+        ("--state", has_state_flag, Process),
     ] {
-        if is_given && of != cluster {
-            let (of, cluster) = (name(of), name(cluster));
-            say::warning(&format!(
-                "{flag} has no effect on `cluster: {cluster}`, which this fleet is for; only --cluster {of} uses it"
+        if is_given && applies_to != cluster {
+            let (applies_to, cluster) = (cluster_name(applies_to), cluster_name(cluster));
+            print::warning(&format!(
+                "{flag} has no effect on `cluster: {cluster}`, which this fleet is for; only --cluster {applies_to} uses it"
             ));
         }
     }
 }
 
-fn name(cluster: ClusterKind) -> &'static str {
+fn cluster_name(cluster: ClusterKind) -> &'static str {
     match cluster {
         ClusterKind::Fake => "fake",
         ClusterKind::Kube => "kube",
@@ -67,10 +67,10 @@ fn name(cluster: ClusterKind) -> &'static str {
 }
 
 /// What a file describes, in a few words.
-fn what(file: &FleetFile) -> String {
-    let wanted = file.groups.values().map(|group| group.wish.target).sum();
-    let groups = number(file.groups.len() as u64, "group");
-    let (fleet, cluster) = (&file.fleet, name(file.cluster));
-    let wanted = executors(wanted);
-    format!("good: fleet {fleet} on {cluster}, {groups}, {wanted}")
+fn summarize(file: &FleetFile) -> String {
+    let desired = file.groups.values().map(|group| group.wish.target).sum();
+    let groups = pluralize(file.groups.len() as u64, "group");
+    let (fleet, cluster) = (&file.fleet, cluster_name(file.cluster));
+    let desired = executors(desired);
+    format!("good: fleet {fleet} on {cluster}, {groups}, {desired}")
 }

@@ -1,6 +1,6 @@
 //! The fields of a pod template, as Kubernetes publishes them. It refuses pods with others: they are asked for so that it does.
 
-use super::{check::Remark, decode::closest, words::whole_of};
+use super::{check::Diagnostic, decode::closest, values::exact_integer};
 use crate::template::{
     FieldPath,
     known::{field, fields_of},
@@ -8,24 +8,28 @@ use crate::template::{
 use serde_json::Value;
 
 /// Makes numbers and switches of what is written as text where a pod has those, as YAML's older rules and `kubectl` do: `defaultMode: 0400`.
-pub(super) fn settle(template: &mut Value) {
-    settled(template, "PodTemplateSpec");
+pub(super) fn coerce_scalars(template: &mut Value) {
+    coerce_fields(template, "PodTemplateSpec");
 }
 
-fn settled(value: &mut Value, of: &str) {
+fn coerce_fields(value: &mut Value, type_name: &str) {
     let map = match value {
-        Value::Array(items) => return items.iter_mut().for_each(|item| settled(item, of)),
+        Value::Array(items) => {
+            return items
+                .iter_mut()
+                .for_each(|item| coerce_fields(item, type_name));
+        }
         Value::Object(map) => map,
         _ => return,
     };
     for (key, value) in map {
-        let Some(field) = fields_of(of).and_then(|known| field(known, key)) else {
+        let Some(field) = fields_of(type_name).and_then(|known| field(known, key)) else {
             continue;
         };
-        let (mark, of) = field.split_once(':').unwrap_or((field, ""));
-        let settles = match (mark, value.as_str()) {
+        let (marker, type_name) = field.split_once(':').unwrap_or((field, ""));
+        let coerced = match (marker, value.as_str()) {
             // 30.0
-            ("#", None) => value.as_f64().and_then(whole_of).map(Value::from),
+            ("#", None) => value.as_f64().and_then(exact_integer).map(Value::from),
             ("#", Some(text)) => {
                 let octal = text.strip_prefix("0o").or_else(|| text.strip_prefix('0'));
                 let number = match octal.filter(|digits| !digits.is_empty()) {
@@ -36,47 +40,53 @@ fn settled(value: &mut Value, of: &str) {
             }
             ("?", Some(text)) => text.parse::<bool>().ok().map(Value::from),
             _ => {
-                settled(value, of);
+                coerce_fields(value, type_name);
                 None
             }
         };
-        if let Some(settled) = settles {
-            *value = settled;
+        if let Some(new_value) = coerced {
+            *value = new_value;
         }
     }
 }
 
 /// What is wrong with the fields of that template.
-pub(super) fn of_template(template: &Value, at: &FieldPath, found: &mut Vec<Remark>) {
-    fields(template, at, "PodTemplateSpec", found);
+pub(super) fn check_template(template: &Value, path: &FieldPath, warnings: &mut Vec<Diagnostic>) {
+    check_object(template, path, "PodTemplateSpec", warnings);
 }
 
 /// What is wrong with the fields of such tolerations.
-pub(super) fn of_tolerations(all: &[Value], at: &FieldPath, found: &mut Vec<Remark>) {
-    one(&all.into(), at, "*:Toleration", found);
+pub(super) fn check_tolerations(
+    tolerations: &[Value],
+    path: &FieldPath,
+    warnings: &mut Vec<Diagnostic>,
+) {
+    check_field(&tolerations.into(), path, "*:Toleration", warnings);
 }
 
-fn fields(value: &Value, at: &FieldPath, of: &str, found: &mut Vec<Remark>) {
-    let (Some(map), Some(known)) = (value.as_object(), fields_of(of)) else {
+fn check_object(value: &Value, path: &FieldPath, type_name: &str, warnings: &mut Vec<Diagnostic>) {
+    let (Some(map), Some(known)) = (value.as_object(), fields_of(type_name)) else {
         return;
     };
     for (key, value) in map {
-        let here = at.then(key.as_str());
+        let field_path = path.then(key.as_str());
         match field(known, key) {
-            None => found.push((here, unknown(key, known))),
-            Some(field) => one(value, &here, field, found),
+            None => warnings.push((field_path, unknown_field_message(key, known))),
+            Some(field) => check_field(value, &field_path, field, warnings),
         }
     }
 }
 
 /// What is wrong with a field that Kubernetes knows.
-fn one(value: &Value, at: &FieldPath, field: &str, found: &mut Vec<Remark>) {
-    let (mark, of) = field.split_once(':').unwrap_or((field, ""));
-    let text = |value: &Value| value.is_string() || value.is_null();
-    let (good, takes) = match (mark, of) {
+fn check_field(value: &Value, path: &FieldPath, field: &str, warnings: &mut Vec<Diagnostic>) {
+    let (marker, type_name) = field.split_once(':').unwrap_or((field, ""));
+    let is_text = |value: &Value| value.is_string() || value.is_null();
+    let (is_valid, expected) = match (marker, type_name) {
         ("*", _) => (value.is_array(), "a list: write each entry after a -"),
         ("%", _) => (
-            value.as_object().is_some_and(|map| map.values().all(text)),
+            value
+                .as_object()
+                .is_some_and(|map| map.values().all(is_text)),
             "a map of names to text; put numbers, true and false in quotes",
         ),
         ("#", _) => (
@@ -88,35 +98,37 @@ fn one(value: &Value, at: &FieldPath, field: &str, found: &mut Vec<Remark>) {
         ("", "") => (value.is_string(), "text; put it in quotes"),
         _ => (value.is_object(), "a map of keys and values"),
     };
-    if !good && !value.is_null() {
-        let what = format!("the cluster will refuse this: it takes {takes}");
-        found.push((at.clone(), what));
+    if !is_valid && !value.is_null() {
+        let message = format!("the cluster will refuse this: it takes {expected}");
+        warnings.push((path.clone(), message));
     } else if let Some(items) = value.as_array() {
-        let maps = items.iter().enumerate().filter(|_| !of.is_empty());
+        let maps = items.iter().enumerate().filter(|_| !type_name.is_empty());
         for (index, item) in maps {
-            one(item, &at.then(index), &format!(":{of}"), found);
+            check_field(item, &path.then(index), &format!(":{type_name}"), warnings);
         }
     } else {
-        fields(value, at, of, found);
+        check_object(value, path, type_name, warnings);
     }
 }
 
-fn unknown(key: &str, known: &str) -> String {
+fn unknown_field_message(key: &str, known: &str) -> String {
     let names = known.split(' ').map(|field| {
         let end = field.find(|c: char| !c.is_ascii_alphanumeric());
         &field[..end.unwrap_or(field.len())]
     });
     let names: Vec<_> = names.collect();
-    let meant = names
+    let suggestion = names
         .iter()
         .find(|name| name.eq_ignore_ascii_case(key))
         .copied();
-    let meant = meant.or_else(|| closest(key, &names));
-    let rest = "and the cluster refuses every pod with it";
-    match meant {
-        Some(meant) => format!("a pod has no such field, {rest}; did you mean {meant}?"),
+    let suggestion = suggestion.or_else(|| closest(key, &names));
+    let consequence = "and the cluster refuses every pod with it";
+    match suggestion {
+        Some(suggestion) => {
+            format!("a pod has no such field, {consequence}; did you mean {suggestion}?")
+        }
         None => format!(
-            "a pod has no such field here, {rest}; take it out, or move it to where it belongs"
+            "a pod has no such field here, {consequence}; take it out, or move it to where it belongs"
         ),
     }
 }
@@ -126,18 +138,18 @@ mod tests {
     use super::*;
     use serde_json::json;
 
-    fn said(template: &Value) -> Vec<String> {
-        let mut found = Vec::new();
-        of_template(template, &FieldPath::default(), &mut found);
-        found
+    fn messages(template: &Value) -> Vec<String> {
+        let mut warnings = Vec::new();
+        check_template(template, &FieldPath::default(), &mut warnings);
+        warnings
             .iter()
-            .map(|(at, what)| format!("{at}: {what}"))
+            .map(|(path, message)| format!("{path}: {message}"))
             .collect()
     }
 
     #[test]
-    fn a_good_template_has_nothing_unknown() {
-        let good = json!({"metadata": {"labels": {"any": "thing"}, "annotations": null}, "spec": {
+    fn valid_template_has_no_warnings() {
+        let valid = json!({"metadata": {"labels": {"any": "thing"}, "annotations": null}, "spec": {
             "nodeSelector": {"disk": "ssd"}, "tolerations": [{"key": "a", "operator": "Exists"}], "hostNetwork": true,
             "affinity": {"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": {"nodeSelectorTerms": [{"matchExpressions": [
                 {"key": "a", "operator": "In", "values": ["b"]}]}]}}},
@@ -145,14 +157,14 @@ mod tests {
             "containers": [{"name": "a", "image": "b", "args": ["c"], "resources": {"limits": {"cpu": 1, "example.com/x": "2"}},
                 "env": [{"name": "A", "valueFrom": {"fieldRef": {"fieldPath": "metadata.name"}}}],
                 "livenessProbe": {"httpGet": {"port": "http"}}}]}});
-        assert!(said(&good).is_empty(), "{:?}", said(&good));
+        assert!(messages(&valid).is_empty(), "{:?}", messages(&valid));
     }
 
     #[test]
-    fn numbers_in_quotes_are_numbers_and_modes_are_octal() {
+    fn quoted_numbers_are_coerced_and_modes_are_octal() {
         let mut template = json!({"spec": {"terminationGracePeriodSeconds": "30", "activeDeadlineSeconds": 60.0, "hostNetwork": "true", "hostname": "7",
             "volumes": [{"name": "a", "secret": {"defaultMode": "0400", "items": [{"key": "k", "path": "p", "mode": "0o644"}]}}]}});
-        settle(&mut template);
+        coerce_scalars(&mut template);
         assert_eq!(
             template,
             json!({"spec": {"terminationGracePeriodSeconds": 30, "activeDeadlineSeconds": 60, "hostNetwork": true, "hostname": "7",
@@ -161,12 +173,12 @@ mod tests {
     }
 
     #[test]
-    fn maps_of_the_servers_own_are_not_looked_into() {
+    fn free_form_maps_are_only_checked_for_type() {
         let entry = json!({"manager": "m", "fieldsV1": {"f:metadata": {}}});
-        assert!(said(&json!({"metadata": {"managedFields": [entry]}})).is_empty());
+        assert!(messages(&json!({"metadata": {"managedFields": [entry]}})).is_empty());
         let limits = json!({"spec": {"containers": [{"resources": {"limits": [1]}}]}});
         assert_eq!(
-            said(&limits),
+            messages(&limits),
             [
                 "spec.containers[0].resources.limits: the cluster will refuse this: it takes a map of keys and values"
             ]
@@ -174,31 +186,31 @@ mod tests {
     }
 
     #[test]
-    fn entries_of_lists_are_looked_at() {
+    fn list_items_are_checked() {
         let faulty = json!({"spec": {"volumes": ["data"], "securityContext": {"supplementalGroups": [1]},
             "containers": [{"name": "a", "args": ["b"], "ports": [8080]}]}});
-        let rest = "the cluster will refuse this: it takes a map of keys and values";
+        let consequence = "the cluster will refuse this: it takes a map of keys and values";
         assert_eq!(
-            said(&faulty),
+            messages(&faulty),
             [
-                format!("spec.containers[0].ports[0]: {rest}"),
-                format!("spec.volumes[0]: {rest}")
+                format!("spec.containers[0].ports[0]: {consequence}"),
+                format!("spec.volumes[0]: {consequence}")
             ]
         );
     }
 
     #[test]
-    fn what_the_cluster_would_refuse_is_named() {
+    fn unknown_and_mistyped_fields_are_reported() {
         let faulty = json!({"spec": {"nodeselector": {}, "toleration": [], "replicas": 2, "hostNetwork": "yes", "tolerations": {"key": "a"},
             "containers": [{"name": "a", "resource": {}, "env": [{"name": "A", "valuefrom": {}}]}]}});
-        let rest = "and the cluster refuses every pod with it";
-        assert_eq!(said(&faulty), [
-            format!("spec.containers[0].env[0].valuefrom: a pod has no such field, {rest}; did you mean valueFrom?"),
-            format!("spec.containers[0].resource: a pod has no such field, {rest}; did you mean resources?"),
+        let consequence = "and the cluster refuses every pod with it";
+        assert_eq!(messages(&faulty), [
+            format!("spec.containers[0].env[0].valuefrom: a pod has no such field, {consequence}; did you mean valueFrom?"),
+            format!("spec.containers[0].resource: a pod has no such field, {consequence}; did you mean resources?"),
             "spec.hostNetwork: the cluster will refuse this: it takes true or false, without quotes".to_owned(),
-            format!("spec.nodeselector: a pod has no such field, {rest}; did you mean nodeSelector?"),
-            format!("spec.replicas: a pod has no such field here, {rest}; take it out, or move it to where it belongs"),
-            format!("spec.toleration: a pod has no such field, {rest}; did you mean tolerations?"),
+            format!("spec.nodeselector: a pod has no such field, {consequence}; did you mean nodeSelector?"),
+            format!("spec.replicas: a pod has no such field here, {consequence}; take it out, or move it to where it belongs"),
+            format!("spec.toleration: a pod has no such field, {consequence}; did you mean tolerations?"),
             "spec.tolerations: the cluster will refuse this: it takes a list: write each entry after a -".to_owned(),
         ]);
     }

@@ -37,9 +37,10 @@ const KEYS: [(&[&str], &str, &str); 5] = [
 ];
 
 /// What to do instead of writing `found`, where those keys are known.
-pub(in crate::file) fn instead(found: &str, known: &[&str]) -> Option<&'static str> {
+pub(in crate::file) fn foreign_key_hint(found: &str, known: &[&str]) -> Option<&'static str> {
     let found = found.to_lowercase().replace('-', "_");
     let mut keys = KEYS.iter();
-    let key = keys.find(|(names, here, _)| names.contains(&&*found) && known.contains(here));
-    key.map(|(.., what)| *what)
+    let key = keys
+        .find(|(names, required_key, _)| names.contains(&&*found) && known.contains(required_key));
+    key.map(|(.., hint)| *hint)
 }

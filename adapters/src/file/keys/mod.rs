@@ -15,8 +15,8 @@ mod table;
 mod tests;
 
 pub(super) use define::{Row, keys};
-pub(super) use foreign::instead;
-pub(super) use renamed::{as_written, old_name, standard};
+pub(super) use foreign::foreign_key_hint;
+pub(super) use renamed::{current_name, old_name, with_names_as_written};
 pub use show::{json, markdown, text};
 pub use skeleton::skeleton;
 
@@ -95,26 +95,26 @@ pub fn all() -> impl Iterator<Item = &'static Key> {
 /// name may stand for NAME, and its path may have the older names or those of now.
 #[must_use]
 pub fn find(name: &str) -> Vec<&'static Key> {
-    let wanted: Vec<&str> = name.split('.').collect();
-    let ends = |key: &Key| {
+    let query: Vec<&str> = name.split('.').collect();
+    let is_match = |key: &Key| {
         let standard = key.standard_path();
         [key.path, &standard].into_iter().any(|path| {
             let path: Vec<&str> = path.split('.').collect();
-            let from = path.len().checked_sub(wanted.len());
-            from.is_some_and(|from| {
-                let mut pairs = path[from..].iter().zip(&wanted);
-                pairs.all(|(step, word)| step == word || from == 0 && *step == NAME)
+            let offset = path.len().checked_sub(query.len());
+            offset.is_some_and(|offset| {
+                let mut pairs = path[offset..].iter().zip(&query);
+                pairs.all(|(step, candidate)| step == candidate || offset == 0 && *step == NAME)
             })
         })
     };
-    let meant: Vec<&Key> = all().filter(|key| ends(key)).collect();
-    let below = |key: &Key, above: &Key| {
+    let matched: Vec<&Key> = all().filter(|key| is_match(key)).collect();
+    let is_within = |key: &Key, ancestor: &Key| {
         key.path
-            .strip_prefix(above.path)
+            .strip_prefix(ancestor.path)
             .is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
     };
     all()
-        .filter(|key| meant.iter().any(|above| below(key, above)))
+        .filter(|key| matched.iter().any(|ancestor| is_within(key, ancestor)))
         .collect()
 }
 
@@ -128,19 +128,24 @@ pub fn nearest(name: &str) -> Vec<&'static Key> {
             .to_lowercase()
             .replace('-', "_")
     };
-    let wanted = last(name);
-    let from = |word: String| {
-        let distance = strsim::damerau_levenshtein(&wanted, &word);
-        let part = wanted.len() > 3
-            && (word.contains(&wanted) || wanted.contains(&word) && word.len() > 3);
-        if part { distance.min(1) } else { distance }
+    let query = last(name);
+    let distance_to = |candidate: String| {
+        let distance = strsim::damerau_levenshtein(&query, &candidate);
+        let is_substring = query.len() > 3
+            && (candidate.contains(&query) || query.contains(&candidate) && candidate.len() > 3);
+        if is_substring {
+            distance.min(1)
+        } else {
+            distance
+        }
     };
-    let far = |key: &Key| from(last(key.path)).min(from(last(&key.standard_path())));
-    let bound = (wanted.len() / 2).max(1);
-    let mut likest: Vec<_> = all()
-        .map(|key| (far(key), key))
-        .filter(|(far, _)| *far <= bound)
+    let key_distance =
+        |key: &Key| distance_to(last(key.path)).min(distance_to(last(&key.standard_path())));
+    let max_distance = (query.len() / 2).max(1);
+    let mut candidates: Vec<_> = all()
+        .map(|key| (key_distance(key), key))
+        .filter(|(distance, _)| *distance <= max_distance)
         .collect();
-    likest.sort_by_key(|(far, _)| *far);
-    likest.into_iter().take(3).map(|(_, key)| key).collect()
+    candidates.sort_by_key(|(distance, _)| *distance);
+    candidates.into_iter().take(3).map(|(_, key)| key).collect()
 }

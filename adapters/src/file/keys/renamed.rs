@@ -19,57 +19,61 @@ const KEYS: [(&str, &str); 14] = [
 ];
 
 /// Words that stand as values: as they were, and as they are.
-const WORDS: [(&str, &str); 2] = [("governed", "adaptive"), ("asked", "manual")];
+const VALUES: [(&str, &str); 2] = [("governed", "adaptive"), ("asked", "manual")];
 
-fn last(path: &str) -> &str {
+fn last_segment(path: &str) -> &str {
     path.rsplit('.').next().unwrap_or(path)
 }
 
 /// All, each as it was and as it is.
 pub(super) fn all() -> impl Iterator<Item = (&'static str, String)> {
     let keys = KEYS.into_iter().map(|(old, _)| (old, standard_path(old)));
-    keys.chain(WORDS.map(|(old, new)| (old, new.to_owned())))
+    keys.chain(VALUES.map(|(old, new)| (old, new.to_owned())))
 }
 
 /// The older name of the key that is called so.
 pub(in crate::file) fn old_name(name: &str) -> Option<&'static str> {
     let mut keys = KEYS.iter();
-    keys.find(|(_, new)| *new == name).map(|(old, _)| last(old))
+    keys.find(|(_, new)| *new == name)
+        .map(|(old, _)| last_segment(old))
 }
 
 /// `text` with the names of keys that a file has: the older ones where `is_in_it` finds them.
-pub(in crate::file) fn as_written(text: &str, is_in_it: impl Fn(&str) -> bool) -> String {
+pub(in crate::file) fn with_names_as_written(
+    text: &str,
+    file_has_key: impl Fn(&str) -> bool,
+) -> String {
     // The others are words of other sentences too.
     let keys = KEYS.iter().filter(|(_, new)| new.contains('_'));
     keys.fold(text.to_owned(), |text, (old, new)| {
-        match text.contains(new) && is_in_it(last(old)) && !is_in_it(new) {
-            true => text.replace(new, last(old)),
+        match text.contains(new) && file_has_key(last_segment(old)) && !file_has_key(new) {
+            true => text.replace(new, last_segment(old)),
             false => text,
         }
     })
 }
 
 /// The standard name for `name`, which is one of those that are known in its place.
-pub(in crate::file) fn standard<'a>(name: &'a str, known: &[&'a str]) -> &'a str {
-    let mut of_it = KEYS.iter().chain(&WORDS);
-    let new = of_it.find(|(old, new)| last(old) == name && known.contains(new));
+pub(in crate::file) fn current_name<'a>(name: &'a str, known: &[&'a str]) -> &'a str {
+    let mut renames = KEYS.iter().chain(&VALUES);
+    let new = renames.find(|(old, new)| last_segment(old) == name && known.contains(new));
     new.map_or(name, |(_, new)| *new)
 }
 
 /// The path in standard names.
 pub(super) fn standard_path(path: &str) -> String {
     let steps: Vec<&str> = path.split('.').collect();
-    let standard = |nth: usize| {
-        let whole = steps[..=nth].join(".");
-        let renamed = KEYS.iter().find(|(old, _)| *old == whole);
-        renamed.map_or(steps[nth], |(_, new)| *new)
+    let standard = |index: usize| {
+        let prefix = steps[..=index].join(".");
+        let renamed = KEYS.iter().find(|(old, _)| *old == prefix);
+        renamed.map_or(steps[index], |(_, new)| *new)
     };
     let standard: Vec<&str> = (0..steps.len()).map(standard).collect();
     standard.join(".")
 }
 
 /// What a key takes, or its default, in standard words.
-pub(super) fn standard_words(text: &str) -> String {
-    let renamed = WORDS.iter();
+pub(super) fn with_current_values(text: &str) -> String {
+    let renamed = VALUES.iter();
     renamed.fold(text.to_owned(), |text, (old, new)| text.replace(old, new))
 }

@@ -2,7 +2,7 @@
 
 use super::{
     Default, Key, all,
-    renamed::{self, standard_words},
+    renamed::{self, with_current_values},
     table::{DURATION, QUANTITY},
 };
 use serde_json::{Value, json};
@@ -22,17 +22,23 @@ pub fn text(keys: &[&Key]) -> String {
         };
         let default = match key.default {
             Default::Required => "must be given".to_owned(),
-            _ => format!("default: {}", plain(&standard_words(key.default_text()))),
+            _ => format!(
+                "default: {}",
+                strip_backticks(&with_current_values(key.default_text()))
+            ),
         };
-        let (path, takes) = (key.standard_path(), plain(&standard_words(key.takes)));
-        let meaning = plain(key.meaning);
+        let (path, takes) = (
+            key.standard_path(),
+            strip_backticks(&with_current_values(key.takes)),
+        );
+        let meaning = strip_backticks(key.meaning);
         let _ = writeln!(out, "{path}{rule}\n    {takes}; {default}\n    {meaning}");
     }
     out
 }
 
 /// Without the marks of code.
-pub(super) fn plain(text: &str) -> String {
+pub(super) fn strip_backticks(text: &str) -> String {
     text.replace('`', "")
 }
 
@@ -44,18 +50,18 @@ pub fn json(keys: &[&Key]) -> Value {
             "key": key.path,
             "name": key.standard_path(),
             "rule": key.rule,
-            "takes": plain(key.takes),
-            "default": plain(key.default_text()),
+            "takes": strip_backticks(key.takes),
+            "default": strip_backticks(key.default_text()),
             "required": key.default == Default::Required,
             "example": key.example,
-            "meaning": plain(key.meaning),
+            "meaning": strip_backticks(key.meaning),
         })
     };
     keys.iter().map(object).collect()
 }
 
 /// What a key takes, for a table: without an article, and without the examples that the head of the page has.
-fn form(takes: &str) -> &str {
+fn short_type(takes: &str) -> &str {
     let takes = match takes {
         DURATION | QUANTITY => takes.split(':').next().unwrap_or(takes),
         "`true` or `false`" => "boolean",
@@ -67,7 +73,7 @@ fn form(takes: &str) -> &str {
 /// The page docs/config.md.
 #[must_use]
 pub fn markdown() -> String {
-    let mut out = String::from(HEAD);
+    let mut out = String::from(HEADER);
     let sections = [
         ("The file", ""),
         ("config", "config."),
@@ -79,35 +85,35 @@ pub fn markdown() -> String {
         out.push_str(
             "| key | rule | takes | default | meaning |\n| --- | --- | --- | --- | --- |\n",
         );
-        let mine = |key: &&Key| match prefix {
+        let in_section = |key: &&Key| match prefix {
             "" => !key.path.contains('.'),
             prefix => key.path.starts_with(prefix),
         };
-        for key in all().filter(mine) {
+        for key in all().filter(in_section) {
             let default = match key.default {
                 Default::Value(text) | Default::Implied(text) => format!("`{text}`"),
                 Default::Required => "required".to_owned(),
                 _ => key.default_text().to_owned(),
             };
-            let default = standard_words(&default);
+            let default = with_current_values(&default);
             let _ = writeln!(
                 out,
                 "| `{}` | {} | {} | {default} | {} |",
                 key.standard_path(),
                 key.rule,
-                standard_words(form(key.takes)),
+                with_current_values(short_type(key.takes)),
                 key.meaning
             );
         }
     }
-    out.push_str(OLD);
+    out.push_str(OLDER_NAMES_HEADER);
     for (old, new) in renamed::all() {
         let _ = writeln!(out, "| `{old}` | `{new}` |");
     }
     out
 }
 
-const OLD: &str = "\
+const OLDER_NAMES_HEADER: &str = "\
 \n## Older names
 These are still read, but not beside the new name in one place. Programs still get them from `evenkeel import-spark` and from
 `evenkeel config --format json`, which has the new ones in `name`. In Rust, fields have the old names.
@@ -116,7 +122,7 @@ These are still read, but not beside the new name in one place. Programs still g
 | --- | --- |
 ";
 
-const HEAD: &str = "\
+const HEADER: &str = "\
 # The keys of a fleet file
 
 `evenkeel config KEY` explains a key, and `evenkeel config --format yaml` prints a file with all of them. The [rules](rules.md) say what

@@ -1,6 +1,6 @@
 //! The table as a fleet file to start from.
 
-use super::{Default, Key, NAME, all, renamed::standard_words, show::plain};
+use super::{Default, Key, NAME, all, renamed::with_current_values, show::strip_backticks};
 use std::fmt::Write;
 
 /// The group that the skeleton has.
@@ -10,60 +10,67 @@ const GROUP: &str = "workers";
 /// is. Each has its rule, what it takes, and its meaning above it.
 #[must_use]
 pub fn skeleton() -> String {
-    let mut out = String::from(HEAD);
-    below(&mut out, "", 0, None);
+    let mut out = String::from(HEADER);
+    write_keys(&mut out, "", 0, None);
     out
 }
 
-const HEAD: &str = "\
+const HEADER: &str = "\
 # A fleet file with every key, made by `evenkeel config --format yaml`. Those that are written out are at their defaults,
 # and may be left out; those behind a # have none, or go with others only. fleet, groups and an image or a template must
 # be given.
 ";
 
 /// Writes the keys of the map at `parent`; `off` is the depth at which it was commented out.
-fn below(out: &mut String, parent: &str, depth: usize, off: Option<usize>) {
+fn write_keys(out: &mut String, parent: &str, depth: usize, comment_depth: Option<usize>) {
     for key in all().filter(|key| key.parent() == parent && key.path != parent) {
-        let leaf = !key.example.is_empty();
+        let is_leaf = !key.example.is_empty();
         // One of two ways: an image, or a template.
-        let given = match key.default {
+        let active_value = match key.default {
             Default::Value(text) => Some(text),
             Default::Required => Some(key.example),
             // A map with nothing in it is none.
             Default::Below => all()
-                .any(|in_it| {
-                    in_it.parent() == key.path && matches!(in_it.default, Default::Value(_))
+                .any(|child| {
+                    child.parent() == key.path && matches!(child.default, Default::Value(_))
                 })
                 .then_some(""),
             Default::Words(_) if key.name() == "image" => Some(key.example),
             Default::Implied(_) | Default::Words(_) => None,
         };
-        let off = off.or(given.is_none().then_some(depth));
-        let (margin, rest) = (off.unwrap_or(depth), depth - off.unwrap_or(depth));
-        let (margin, rest) = ("  ".repeat(margin), "  ".repeat(rest));
-        let mark = if off.is_some() { "#" } else { "" };
+        let comment_depth = comment_depth.or(active_value.is_none().then_some(depth));
+        let (margin, indent) = (
+            comment_depth.unwrap_or(depth),
+            depth - comment_depth.unwrap_or(depth),
+        );
+        let (margin, indent) = ("  ".repeat(margin), "  ".repeat(indent));
+        let comment_marker = if comment_depth.is_some() { "#" } else { "" };
         if depth == 0 {
             out.push('\n');
         }
-        let prose = if rest.is_empty() { "" } else { mark };
-        let comment = remark(key, given.map_or("", |_| key.example));
-        let _ = writeln!(out, "{margin}{prose}{rest}# {comment}");
+        let prose_marker = if indent.is_empty() {
+            ""
+        } else {
+            comment_marker
+        };
+        let comment = key_comment(key, active_value.map_or("", |_| key.example));
+        let _ = writeln!(out, "{margin}{prose_marker}{indent}# {comment}");
         let path = key.standard_path();
         let name = match path.rsplit('.').next() {
             Some(NAME) | None => GROUP,
             Some(name) => name,
         };
-        let colon = if leaf { ": " } else { ":" };
-        let value = standard_words(given.unwrap_or(key.example));
-        let _ = writeln!(out, "{margin}{mark}{rest}{name}{colon}{value}");
-        if !leaf {
-            below(out, key.path, depth + 1, off);
+        let colon = if is_leaf { ": " } else { ":" };
+        let value = with_current_values(active_value.unwrap_or(key.example));
+        let _ = writeln!(out, "{margin}{comment_marker}{indent}{name}{colon}{value}");
+        if !is_leaf {
+            write_keys(out, key.path, depth + 1, comment_depth);
         }
     }
 }
 
 /// What there is to say above a key: its rule, meaning, what it takes, and its default where the value is not that.
-fn remark(key: &Key, other: &str) -> String {
+fn key_comment(key: &Key, example: &str) -> String {
     let rule = match key.rule {
         "" => String::new(),
         rule => format!("{rule}: "),
@@ -74,9 +81,9 @@ fn remark(key: &Key, other: &str) -> String {
     };
     let default = match key.default {
         Default::Implied(text) | Default::Words(text) => format!(" Default: {text}."),
-        Default::Value(_) if other.starts_with('{') => format!(" Or: {other}."),
+        Default::Value(_) if example.starts_with('{') => format!(" Or: {example}."),
         _ => String::new(),
     };
-    let takes = standard_words(&format!("{takes}{default}"));
-    plain(&format!("{rule}{}{takes}", key.meaning))
+    let takes = with_current_values(&format!("{takes}{default}"));
+    strip_backticks(&format!("{rule}{}{takes}", key.meaning))
 }

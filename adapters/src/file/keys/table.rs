@@ -90,31 +90,31 @@ pub(super) static KEYS: LazyLock<Vec<Key>> = LazyLock::new(|| {
         let mut cells = row.split('|').map(str::trim);
         std::array::from_fn(|_| cells.next().unwrap_or_default())
     };
-    let others = TABLE.lines().filter(|row| !row.is_empty()).map(cells);
+    let table_rows = TABLE.lines().filter(|row| !row.is_empty()).map(cells);
     let rows = [ConfigKeys::ROWS, GroupKeys::ROWS, RollKeys::ROWS].concat();
-    let rows: Vec<Row> = others.chain(rows).collect();
+    let rows: Vec<Row> = table_rows.chain(rows).collect();
     let mut keys = Vec::new();
-    below("", &rows, &mut keys);
+    append_children("", &rows, &mut keys);
     keys
 });
 
 /// Each key is followed by those below it.
-fn below(parent: &str, rows: &[Row], keys: &mut Vec<Key>) {
-    for key in rows.iter().map(key) {
+fn append_children(parent: &str, rows: &[Row], keys: &mut Vec<Key>) {
+    for key in rows.iter().map(key_from_row) {
         if key.parent() == parent {
             let path = key.path;
             keys.push(key);
-            below(path, rows, keys);
+            append_children(path, rows, keys);
         }
     }
 }
 
-fn key([path, rule, takes, default, example, meaning]: &Row) -> Key {
+fn key_from_row([path, rule, takes, default, example, meaning]: &Row) -> Key {
     let known = TAKES.iter().find(|(name, _)| name == takes);
     Key {
         path,
         rule,
-        takes: known.map_or(takes, |(_, words)| words),
+        takes: known.map_or(takes, |(_, description)| description),
         default: self::default(default),
         example,
         meaning: meaning.trim(),

@@ -7,7 +7,7 @@ use super::{
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Maps whose keys are the user's.
-const FREE: [&str; 4] = [
+const FREE_FORM_MAPS: [&str; 4] = [
     "groups",
     "groups.NAME.env",
     "groups.NAME.node_selector",
@@ -59,16 +59,16 @@ fn standard_name(key: &Key) -> String {
 }
 
 /// The words that an error lists after `mark`.
-fn listed(doc: &Doc, mark: &str) -> Option<BTreeSet<String>> {
+fn names_in_error(doc: &Doc, marker: &str) -> Option<BTreeSet<String>> {
     let text = doc.text();
     let tree = node::Node::read(&text, "f").unwrap_or_else(|error| panic!("{error}\n{text}"));
     let error = decode::<FleetKeys>(&tree, "f").err()?;
-    let (_, words) = error.what.split_once(mark)?;
-    Some(words.split(", ").map(str::to_owned).collect())
+    let (_, names) = error.what.split_once(marker)?;
+    Some(names.split(", ").map(str::to_owned).collect())
 }
 
 #[test]
-fn each_key_that_a_file_may_have_is_in_the_table_and_no_other() {
+fn table_lists_exactly_the_accepted_keys() {
     let full = full();
     let text = full.text();
     let tree = node::Node::read(&text, "f").expect("YAML");
@@ -80,48 +80,49 @@ fn each_key_that_a_file_may_have_is_in_the_table_and_no_other() {
             .map(|key| key.path),
     );
     for map in maps {
-        if FREE.contains(&map) || !cfg!(feature = "fake") && map == "weather" {
+        if FREE_FORM_MAPS.contains(&map) || !cfg!(feature = "fake") && map == "weather" {
             continue;
         }
         let mut doc = full.clone();
         doc.set(&format!("{map}.Q"), "1");
-        let known = listed(&doc, "the keys are ").or_else(|| listed(&doc, "is not one of "));
+        let known = names_in_error(&doc, "the keys are ")
+            .or_else(|| names_in_error(&doc, "is not one of "));
         let known = known.unwrap_or_else(|| panic!("{map} takes any key"));
-        let told: BTreeSet<String> = all()
+        let documented: BTreeSet<String> = all()
             .filter(|key| key.parent() == map && key.path != map)
             .map(standard_name)
             .collect();
-        let words = all()
+        let accepted = all()
             .filter(|key| key.path == map)
-            .map(|key| renamed::standard_words(key.takes))
+            .map(|key| renamed::with_current_values(key.takes))
             .collect::<String>();
         // A way to write a value is told with the value.
-        let (missing, strange): (Vec<_>, Vec<_>) = (
+        let (missing, unexpected): (Vec<_>, Vec<_>) = (
             known
                 .iter()
-                .filter(|key| !told.contains(*key) && !words.contains(&format!("`{key}`")))
+                .filter(|key| !documented.contains(*key) && !accepted.contains(&format!("`{key}`")))
                 .collect(),
-            told.difference(&known).collect(),
+            documented.difference(&known).collect(),
         );
         assert!(
             missing.is_empty(),
             "{map} takes {missing:?}, which the table lacks"
         );
         assert!(
-            strange.is_empty(),
-            "the table has {strange:?} in {map}, which takes {known:?}"
+            unexpected.is_empty(),
+            "the table has {unexpected:?} in {map}, which takes {known:?}"
         );
     }
 }
 
 #[test]
-fn each_word_that_a_key_takes_is_told() {
-    for key in all().filter(|key| !key.example.is_empty() && !FREE.contains(&key.path)) {
+fn table_lists_every_accepted_value() {
+    for key in all().filter(|key| !key.example.is_empty() && !FREE_FORM_MAPS.contains(&key.path)) {
         let mut doc = full();
         doc.set(key.path, "Q");
-        for word in listed(&doc, "is not one of ").into_iter().flatten() {
-            let takes = renamed::standard_words(key.takes);
-            assert!(takes.contains(&word), "{} takes {word} too", key.path);
+        for value in names_in_error(&doc, "is not one of ").into_iter().flatten() {
+            let takes = renamed::with_current_values(key.takes);
+            assert!(takes.contains(&value), "{} takes {value} too", key.path);
         }
     }
 }
@@ -132,7 +133,7 @@ fn is_read(key: &Key) -> bool {
 }
 
 /// The least file in which that key counts.
-fn least(key: &Key) -> Doc {
+fn minimal_doc(key: &Key) -> Doc {
     let mut doc = Doc::default();
     doc.set("fleet", "demo");
     doc.set("groups.NAME.image", "worker:1");
@@ -167,12 +168,12 @@ fn read(doc: &Doc) -> (String, String) {
 }
 
 #[test]
-fn each_default_in_the_table_is_the_one_in_force() {
+fn documented_defaults_match_actual_defaults() {
     for key in all().filter(|key| is_read(key)) {
         let (Default::Value(default) | Default::Implied(default)) = key.default else {
             continue;
         };
-        let without = least(key);
+        let without = minimal_doc(key);
         let mut with = without.clone();
         with.set(key.path, default);
         let (without, with) = (read(&without), read(&with));
@@ -184,16 +185,16 @@ fn each_default_in_the_table_is_the_one_in_force() {
 }
 
 #[test]
-fn each_example_is_another_value_than_the_default() {
+fn examples_differ_from_defaults() {
     for key in all().filter(|key| !key.example.is_empty() && key.default != Default::Required) {
         // Those below a map that is given whole are part of its example.
-        let whole = |above: &Key| {
+        let covers_key = |above: &Key| {
             key.path.starts_with(&format!("{}.", above.path)) && !above.example.is_empty()
         };
-        if all().any(whole) {
+        if all().any(covers_key) {
             continue;
         }
-        let mut with = least(key);
+        let mut with = minimal_doc(key);
         let without = read(&with);
         match key.path {
             "groups.NAME.template" => {
@@ -206,7 +207,7 @@ fn each_example_is_another_value_than_the_default() {
 }
 
 #[test]
-fn each_key_has_its_line() {
+fn table_rows_are_unique_and_well_formed() {
     let mut seen = BTreeSet::new();
     for key in all() {
         assert!(seen.insert(key.path), "{} is there twice", key.path);
@@ -226,30 +227,34 @@ fn each_key_has_its_line() {
 }
 
 #[test]
-fn the_skeleton_is_the_least_file_and_has_every_key() {
+fn skeleton_equals_minimal_file_and_has_every_key() {
     let text = skeleton();
     let file = parse(&text, "f").unwrap_or_else(|error| panic!("{error}\n{text}"));
     assert!(file.warnings.is_empty(), "{:?}", file.warnings);
-    let least = "{fleet: demo, groups: {workers: {image: 'worker:2'}}}";
-    let least = parse(least, "f").expect("the least file");
-    assert_eq!(format!("{file:?}"), format!("{least:?}"));
+    let minimal = "{fleet: demo, groups: {workers: {image: 'worker:2'}}}";
+    let minimal = parse(minimal, "f").expect("the least file");
+    assert_eq!(format!("{file:?}"), format!("{minimal:?}"));
     // With each key that is commented out, one block at a time.
     let lines: Vec<&str> = text.lines().collect();
-    let starts = |line: &str| {
+    let starts_block = |line: &str| {
         line.trim_start()
             .strip_prefix('#')
             .is_some_and(|rest| rest.starts_with(|c: char| c.is_ascii_lowercase()))
     };
     let mut blocks = 0;
-    for (at, line) in lines.iter().enumerate().filter(|(_, line)| starts(line)) {
+    for (at, line) in lines
+        .iter()
+        .enumerate()
+        .filter(|(_, line)| starts_block(line))
+    {
         blocks += 1;
         let margin = line.len() - line.trim_start().len();
-        let same = |line: &&&str| {
+        let in_block = |line: &&&str| {
             line.len() > margin
                 && line[..margin].trim().is_empty()
                 && line[margin..].starts_with("#  ")
         };
-        let end = at + 1 + lines[at + 1..].iter().take_while(same).count();
+        let end = at + 1 + lines[at + 1..].iter().take_while(in_block).count();
         let mut written: Vec<String> = lines.iter().map(|line| (*line).to_owned()).collect();
         for line in &mut written[at..end] {
             line.remove(margin);
@@ -263,13 +268,13 @@ fn the_skeleton_is_the_least_file_and_has_every_key() {
         let above = |above: &Key| {
             key.path.starts_with(&format!("{}.", above.path)) && !above.example.is_empty()
         };
-        let told = key.name() == NAME || text.contains(&format!("{}:", standard_name(key)));
-        assert!(told || all().any(above), "{} is not in it", key.path);
+        let documented = key.name() == NAME || text.contains(&format!("{}:", standard_name(key)));
+        assert!(documented || all().any(above), "{} is not in it", key.path);
     }
 }
 
 #[test]
-fn a_key_is_found_by_its_end_and_with_those_below_it() {
+fn find_matches_path_suffix_and_includes_nested_keys() {
     let paths = |name: &str| find(name).iter().map(|key| key.path).collect::<Vec<_>>();
     assert_eq!(paths("config.max_pending"), ["config.max_pending"]);
     assert_eq!(
@@ -296,10 +301,10 @@ fn a_key_is_found_by_its_end_and_with_those_below_it() {
 }
 
 #[test]
-fn programs_find_the_names_that_keys_had_first() {
+fn table_and_json_keep_original_key_names() {
     let key = |path: &str| {
-        let mut those = all().filter(|key| key.path == path);
-        those.next().unwrap_or_else(|| panic!("no {path}"))
+        let mut matching = all().filter(|key| key.path == path);
+        matching.next().unwrap_or_else(|| panic!("no {path}"))
     };
     for (old, new) in renamed::all().filter(|(old, _)| old.contains('.')) {
         assert_eq!(key(old).standard_path(), new);

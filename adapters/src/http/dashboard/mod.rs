@@ -36,7 +36,7 @@ const SCRIPTS: [&str; 11] = [
 ];
 
 /// What reasons, findings and rules mean, as the command says it: a script with a table of each.
-fn words() -> String {
+fn explanations_script() -> String {
     let [reasons, findings] = meaning::all_explanations().map(BTreeMap::from_iter);
     let page::Names {
         rules, meanings, ..
@@ -65,7 +65,7 @@ fn files() -> [(&'static str, &'static str, String); 9] {
         (
             "/dashboard.js",
             SCRIPT,
-            script(&[&words(), &SCRIPTS.concat()]),
+            script(&[&explanations_script(), &SCRIPTS.concat()]),
         ),
         // The fleet's past, in the page of reports.
         ("/past", HTML, past),
@@ -80,9 +80,13 @@ fn files() -> [(&'static str, &'static str, String); 9] {
         (
             "/look.css",
             CSS,
-            [page::LOOK, include_str!("served.css")].concat(),
+            [page::THEME_CSS, include_str!("served.css")].concat(),
         ),
-        ("/shared.js", SCRIPT, script(&[&page::SHARED.concat(), api])),
+        (
+            "/shared.js",
+            SCRIPT,
+            script(&[&page::SHARED_SCRIPTS.concat(), api]),
+        ),
     ]
 }
 
@@ -91,9 +95,9 @@ pub(super) fn router() -> Router<Api> {
     let files = files()
         .into_iter()
         .chain([("/icon.svg", "image/svg+xml", icon)]);
-    files.fold(Router::new(), |router, (path, kind, text)| {
+    files.fold(Router::new(), |router, (path, content_type, text)| {
         let headers = [
-            (CONTENT_TYPE, kind),
+            (CONTENT_TYPE, content_type),
             (CONTENT_SECURITY_POLICY, POLICY),
             (X_CONTENT_TYPE_OPTIONS, "nosniff"),
             (REFERRER_POLICY, "no-referrer"),

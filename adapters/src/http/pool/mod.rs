@@ -1,16 +1,16 @@
 //! POOL: the requests by which executors wait, and programs hire them. Both answers go on for long, with a JSON object in each line.
 
-mod desk;
-mod news;
+mod events;
+mod service;
 
-pub(super) use desk::Desk;
+pub(super) use service::PoolService;
 
 use super::{
-    Api, FAREWELL,
-    auth::{May, User},
+    Api, SHUTDOWN_GRACE,
+    auth::{Access, User},
+    executor_ref,
     peer::Peer,
     problem::Problem,
-    who,
 };
 use crate::pool::Ask;
 use axum::{
@@ -20,7 +20,6 @@ use axum::{
     http::{StatusCode, header},
     response::{IntoResponse, Response},
 };
-use desk::Line;
 use evenkeel_core::{ExecutorId, Group};
 use futures::{
     FutureExt,
@@ -28,13 +27,14 @@ use futures::{
 };
 use serde::Deserialize;
 use serde_json::{Value, json};
+use service::ConnectionGuard;
 use std::{collections::BTreeMap, convert::Infallible, time::Duration};
 use tokio::time::{sleep, timeout};
 
 /// The most that a request for executors may say, in bytes: it is kept while it waits.
-pub(super) const LONGEST_HIRE: usize = 256 << 10;
+pub(super) const MAX_HIRE_BYTES: usize = 256 << 10;
 /// So many requests of one user may lack executors.
-const MOST_WAITING: usize = 1000;
+const MAX_PENDING_HIRES: usize = 1000;
 /// After so long without news, an empty line shows that the connection works.
 const HEARTBEAT: Duration = Duration::from_secs(15);
 /// The name of whoever may do all.
@@ -51,19 +51,19 @@ const OWNER: &str = "the owner";
 pub(super) async fn standby(
     State(api): State<Api>,
     ConnectInfo(peer): ConnectInfo<Peer>,
-    path: who::Named,
+    path: executor_ref::PathParam,
 ) -> Result<Response, Problem> {
-    let id = who::id(&api, path)?;
+    let id = executor_ref::id(&api, path)?;
     let snapshot = api.handle.snapshot().await?;
     let Some(executor) = snapshot.executor(id) else {
         return Err(Problem::not_found(format!("nothing is known of {id}")));
     };
     if !api.handle.is_pool(executor.group()) {
-        return Err(no_pool(executor.group()));
+        return Err(not_a_pool(executor.group()));
     }
-    let (line, order) = api.desk.stand_by(id);
-    let order = stream::once(order).filter_map(async |order| order.ok());
-    Ok(answer(&api, &peer, line, order))
+    let (connection, launch_spec) = api.pool.stand_by(id);
+    let launch_spec = stream::once(launch_spec).filter_map(async |launch_spec| launch_spec.ok());
+    Ok(streaming_response(&api, &peer, connection, launch_spec))
 }
 
 /// Asks a pool for executors.
@@ -102,77 +102,91 @@ pub(super) struct Hire {
 pub(super) async fn hire(
     State(api): State<Api>,
     ConnectInfo(peer): ConnectInfo<Peer>,
-    Extension(may): Extension<May>,
+    Extension(access): Extension<Access>,
     hire: Result<Json<Hire>, JsonRejection>,
 ) -> Result<Response, Problem> {
     let Json(hire) = hire?;
-    let user = match may {
-        May::Hire(user) => Some(user),
+    let user = match access {
+        Access::Hire(user) => Some(user),
         _ => None,
     };
     let count = hire.count.unwrap_or(hire.keep.is_empty().into());
-    let keep = hire.keep.iter().map(|it| receipted(user.as_ref(), it));
-    let ask = Ask {
+    let keep = hire
+        .keep
+        .iter()
+        .map(|receipt| verify_receipt(user.as_ref(), receipt));
+    let request = Ask {
         user: user.as_ref().map_or(OWNER.into(), |user| user.name.clone()),
         limit: user.as_ref().and_then(|user| user.limit),
         group: match count {
             0 => Group::default(),
-            _ => group(&api, hire.group.as_deref())?,
+            _ => select_pool(&api, hire.group.as_deref())?,
         },
         count,
         keep: keep.collect::<Result<_, _>>()?,
     };
-    if count > 0 && api.desk.read(|pool| pool.waiting(&ask.user)) >= MOST_WAITING {
-        let why = format!("{MOST_WAITING} requests of {} wait already", ask.user);
-        return Err(Problem::new(StatusCode::TOO_MANY_REQUESTS, why));
+    if count > 0 && api.pool.read(|pool| pool.waiting(&request.user)) >= MAX_PENDING_HIRES {
+        let reason = format!(
+            "{MAX_PENDING_HIRES} requests of {} wait already",
+            request.user
+        );
+        return Err(Problem::new(StatusCode::TOO_MANY_REQUESTS, reason));
     }
-    let (line, steps) = api.desk.hire(ask, order(&hire)?);
-    let news = news::lines(api.clone(), user, hire.log, steps);
-    Ok(answer(&api, &peer, line, news.map(|it| as_line(&it))))
+    let (connection, steps) = api.pool.hire(request, launch_spec(&hire)?);
+    let events = events::lines(api.clone(), user, hire.log, steps);
+    Ok(streaming_response(
+        &api,
+        &peer,
+        connection,
+        events.map(|event| as_line(&event)),
+    ))
 }
 
 /// The executor that a receipt is for. Whoever may do all needs no proof.
-fn receipted(user: Option<&User>, receipt: &str) -> Result<ExecutorId, Problem> {
+fn verify_receipt(user: Option<&User>, receipt: &str) -> Result<ExecutorId, Problem> {
     let executor = match user {
-        Some(user) => user.receipts.whose(receipt.as_bytes()),
+        Some(user) => user.receipts.verify(receipt.as_bytes()),
         None => receipt.parse().ok(),
     };
-    let why = "keep: one of these is no receipt that this user was given";
-    executor.ok_or_else(|| Problem::new(StatusCode::FORBIDDEN, why))
+    let reason = "keep: one of these is no receipt that this user was given";
+    executor.ok_or_else(|| Problem::new(StatusCode::FORBIDDEN, reason))
 }
 
 /// The pool of that name, or the only one.
-fn group(api: &Api, named: Option<&str>) -> Result<Group, Problem> {
+fn select_pool(api: &Api, name: Option<&str>) -> Result<Group, Problem> {
     let status = api.handle.status().borrow().clone();
-    let pools = status.groups.keys().filter(|it| api.handle.is_pool(it));
+    let pools = status
+        .groups
+        .keys()
+        .filter(|group| api.handle.is_pool(group));
     let pools: Vec<&str> = pools.map(|group| &**group).collect();
-    let why = match (named, &pools[..]) {
-        (Some(named), _) if pools.contains(&named) => return Ok(named.into()),
+    let reason = match (name, &pools[..]) {
+        (Some(name), _) if pools.contains(&name) => return Ok(name.into()),
         (None, [only]) => return Ok((*only).into()),
         (_, []) => "this fleet is no pool: none of its groups says pool: true".to_owned(),
-        (Some(named), _) => format!("there is no pool {named:?}, but {}", pools.join(", ")),
+        (Some(name), _) => format!("there is no pool {name:?}, but {}", pools.join(", ")),
         (None, _) => format!("name one of these groups: {}", pools.join(", ")),
     };
-    Err(Problem::new(StatusCode::CONFLICT, why))
+    Err(Problem::new(StatusCode::CONFLICT, reason))
 }
 
-fn no_pool(group: &str) -> Problem {
-    let why = format!("group {group} is no pool: write pool: true there");
-    Problem::new(StatusCode::CONFLICT, why)
+fn not_a_pool(group: &str) -> Problem {
+    let reason = format!("group {group} is no pool: write pool: true there");
+    Problem::new(StatusCode::CONFLICT, reason)
 }
 
 /// What executors are sent: nothing that a process can't be given.
-fn order(Hire { args, env, .. }: &Hire) -> Result<Bytes, Problem> {
-    let is_name = |name: &String| !name.is_empty() && !name.contains(['=', '\0']);
+fn launch_spec(Hire { args, env, .. }: &Hire) -> Result<Bytes, Problem> {
+    let is_valid_name = |name: &String| !name.is_empty() && !name.contains(['=', '\0']);
     let mut texts = args.iter().chain(env.values());
-    let why = if !env.keys().all(is_name) {
+    let reason = if !env.keys().all(is_valid_name) {
         "env: a variable has a name, without = in it"
     } else if texts.any(|text| text.contains('\0')) {
         "args and env can't have the character NUL"
     } else {
         return Ok(as_line(&json!({"args": args, "env": env})));
     };
-    Err(Problem::new(StatusCode::UNPROCESSABLE_ENTITY, why))
+    Err(Problem::new(StatusCode::UNPROCESSABLE_ENTITY, reason))
 }
 
 fn as_line(value: &Value) -> Bytes {
@@ -180,25 +194,28 @@ fn as_line(value: &Value) -> Bytes {
 }
 
 /// These lines, and empty ones between them; until they end, or the server does.
-fn answer(
+fn streaming_response(
     api: &Api,
     peer: &Peer,
-    line: Line,
+    connection: ConnectionGuard,
     lines: impl Stream<Item = Bytes> + Send + 'static,
 ) -> Response {
     // There are as many of these as executors, so they take no place from other clients.
-    peer.seat.leave();
-    let lines = stream::unfold((lines.boxed(), line), async |(mut lines, line)| {
-        let next = timeout(HEARTBEAT, lines.next()).await;
-        let next = next.unwrap_or(Some(Bytes::from_static(b"\n")))?;
-        Some((Ok::<_, Infallible>(next), (lines, line)))
-    });
-    let head = [
+    peer.slot.release();
+    let lines = stream::unfold(
+        (lines.boxed(), connection),
+        async |(mut lines, connection)| {
+            let next = timeout(HEARTBEAT, lines.next()).await;
+            let next = next.unwrap_or(Some(Bytes::from_static(b"\n")))?;
+            Some((Ok::<_, Infallible>(next), (lines, connection)))
+        },
+    );
+    let headers = [
         (header::CONTENT_TYPE, "application/x-ndjson"),
         (header::CONNECTION, "close"),
     ];
     // The ends of the fleet's last executors may still be on their way.
-    let closed = api.board.closed().then(|()| sleep(FAREWELL));
+    let closed = api.notices.closed().then(|()| sleep(SHUTDOWN_GRACE));
     let body = Body::from_stream(lines.take_until(closed));
-    (head, body).into_response()
+    (headers, body).into_response()
 }

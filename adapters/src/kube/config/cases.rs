@@ -28,11 +28,11 @@ pub struct Case {
 }
 
 /// What is filled in.
-pub struct Words<'a> {
+pub struct Placeholders<'a> {
     /// `https://HOST:PORT`.
     pub server: &'a str,
     pub token: &'a str,
-    pub other: &'a str,
+    pub other_token: &'a str,
     /// The server's authority, in PEM.
     pub authority: &'a str,
 }
@@ -47,51 +47,54 @@ impl Case {
     }
 
     /// Writes its files into that folder: what KUBECONFIG is then.
-    pub fn write(&self, folder: &Path, words: &Words<'_>) -> String {
-        let data = STANDARD.encode(words.authority);
+    pub fn write(&self, dir: &Path, placeholders: &Placeholders<'_>) -> String {
+        let data = STANDARD.encode(placeholders.authority);
         let lines: Vec<_> = data
             .as_bytes()
             .chunks(76)
             .map(String::from_utf8_lossy)
             .collect();
-        let filled = |text: &str| {
-            text.replace("SERVER", words.server)
-                .replace("ADDRESS", words.server.trim_start_matches("https://"))
-                .replace("TOKEN", words.token)
-                .replace("OTHER", words.other)
+        let substitute = |text: &str| {
+            text.replace("SERVER", placeholders.server)
+                .replace(
+                    "ADDRESS",
+                    placeholders.server.trim_start_matches("https://"),
+                )
+                .replace("TOKEN", placeholders.token)
+                .replace("OTHER", placeholders.other_token)
                 .replace("WRAPPED", &lines.join("\\n"))
                 .replace("DATA", &data)
-                .replace("FOLDER", &folder.display().to_string())
+                .replace("FOLDER", &dir.display().to_string())
         };
         let write =
-            |name: &str, text: &str| fs::write(folder.join(name), filled(text)).expect("written");
-        fs::create_dir_all(folder.join("bin")).expect("a folder");
-        fs::create_dir_all(folder.join("with space")).expect("a folder");
+            |name: &str, text: &str| fs::write(dir.join(name), substitute(text)).expect("written");
+        fs::create_dir_all(dir.join("bin")).expect("a folder");
+        fs::create_dir_all(dir.join("with space")).expect("a folder");
         write("tok", "TOKEN\n");
-        let authority = folder.join("with space/ca é.crt");
-        fs::write(authority, words.authority).expect("written");
-        let gives = |version: &str| {
+        let authority = dir.join("with space/ca é.crt");
+        fs::write(authority, placeholders.authority).expect("written");
+        let plugin_script = |version: &str| {
             let api = format!("client.authentication.k8s.io/{version}");
             format!(
                 r#"echo '{{"apiVersion": "{api}", "kind": "ExecCredential", "status": {{"token": "TOKEN"}}}}'"#
             )
         };
-        let asks = r#"case "$KUBERNETES_EXEC_INFO" in *'"server":"SERVER"'*) exec FOLDER/bin/plug;; esac; exit 1"#;
+        let cluster_info_script = r#"case "$KUBERNETES_EXEC_INFO" in *'"server":"SERVER"'*) exec FOLDER/bin/plug;; esac; exit 1"#;
         for (name, script) in [
-            ("bin/plug", &*gives("v1")),
-            ("bin/plug-beta", &gives("v1beta1")),
-            ("bin/asks", asks),
+            ("bin/plug", &*plugin_script("v1")),
+            ("bin/plug-beta", &plugin_script("v1beta1")),
+            ("bin/asks", cluster_info_script),
         ] {
             write(name, &format!("#!/bin/sh\n{script}\n"));
             let mode = fs::Permissions::from_mode(0o755);
-            fs::set_permissions(folder.join(name), mode).expect("to be run");
+            fs::set_permissions(dir.join(name), mode).expect("to be run");
         }
         for (name, text) in &self.files {
             write(name, text);
         }
         if self.files.is_empty() {
             let part =
-                |part: &Option<String>, usual: &str| part.clone().unwrap_or(usual.to_owned());
+                |part: &Option<String>, default: &str| part.clone().unwrap_or(default.to_owned());
             let cluster = part(
                 &self.cluster,
                 "server: 'SERVER', insecure-skip-tls-verify: true",
@@ -109,7 +112,7 @@ impl Case {
         let list = self.list.as_deref().unwrap_or("k").split(':');
         let path = |name: &str| match name {
             "" => String::new(),
-            name => folder.join(name).display().to_string(),
+            name => dir.join(name).display().to_string(),
         };
         list.map(path).collect::<Vec<_>>().join(":")
     }

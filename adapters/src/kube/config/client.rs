@@ -1,7 +1,7 @@
 //! The client that such a configuration makes.
 
 use super::error::ConnectError;
-use crate::kube::wire;
+use crate::kube::transport;
 use http::HeaderValue;
 use hyper_timeout::TimeoutConnector;
 use hyper_util::rt::{TokioExecutor, TokioTimer};
@@ -12,9 +12,9 @@ use kube::{
 use tower::{BoxError, ServiceBuilder};
 
 /// How many connections wait for the next request at most.
-const IDLE: usize = 16;
+const MAX_IDLE_CONNECTIONS: usize = 16;
 
-pub fn client(config: Config) -> Result<Client, ConnectError> {
+pub fn build_client(config: Config) -> Result<Client, ConnectError> {
     // Where a program's crates bring several TLS providers, rustls wants to be told; a second call changes nothing.
     #[allow(
         deprecated,
@@ -28,11 +28,11 @@ pub fn client(config: Config) -> Result<Client, ConnectError> {
         let what = "the user's token has a line break, or another character that no token has";
         return Err(ConnectError::Unusable { what: what.into() });
     }
-    pooled(config).map_err(|error| {
+    pooled_client(config).map_err(|error| {
         let what = match error {
-            kube::Error::Auth(AuthError::ReadTokenFile(why, path)) => {
+            kube::Error::Auth(AuthError::ReadTokenFile(source, path)) => {
                 format!(
-                    "the user's token can't be read from {}: {why}",
+                    "the user's token can't be read from {}: {source}",
                     path.display()
                 )
             }
@@ -41,7 +41,7 @@ pub fn client(config: Config) -> Result<Client, ConnectError> {
             kube::Error::ProxyProtocolUnsupported { .. } => {
                 "the proxy's protocol is not known".into()
             }
-            error => wire::why(&error),
+            error => transport::describe_error(&error),
         };
         ConnectError::Unusable { what }
     })
@@ -49,7 +49,7 @@ pub fn client(config: Config) -> Result<Client, ConnectError> {
 
 /// kube's client, but for how many idle connections are kept: it would keep all that a ramp has opened, each with buffers of
 /// some 40 kB here and as many there.
-fn pooled(config: Config) -> kube::Result<Client> {
+fn pooled_client(config: Config) -> kube::Result<Client> {
     if config.proxy_url.is_some() {
         // How kube reaches a proxy is its own business.
         return Client::try_from(config);
@@ -59,7 +59,7 @@ fn pooled(config: Config) -> kube::Result<Client> {
     let pool: hyper_util::client::legacy::Client<_, Body> =
         hyper_util::client::legacy::Client::builder(TokioExecutor::new())
             .pool_timer(TokioTimer::new())
-            .pool_max_idle_per_host(IDLE)
+            .pool_max_idle_per_host(MAX_IDLE_CONNECTIONS)
             .build(connector);
     let service = ServiceBuilder::new()
         .layer(config.base_uri_layer())

@@ -16,13 +16,14 @@ use std::{fs, path::Path};
 
 /// The way to that context's cluster, as its user.
 pub fn read(file: &Kubeconfig, name: &str) -> Result<Config, ConnectError> {
-    let (context, cluster) = file.find(name)?;
+    let (context, cluster) = file.find_context(name)?;
     let user = file.user(context);
-    let mut config = Config::new(server(cluster, &user)?);
-    config.proxy_url = proxy::between(cluster.proxy_url.as_deref(), &config.cluster_url, |name| {
-        std::env::var(name).ok()
-    })
-    .map_err(unusable)?;
+    let mut config = Config::new(server_url(cluster, &user)?);
+    config.proxy_url =
+        proxy::proxy_for(cluster.proxy_url.as_deref(), &config.cluster_url, |name| {
+            std::env::var(name).ok()
+        })
+        .map_err(unusable)?;
     config.accept_invalid_certs = cluster.insecure_skip_tls_verify;
     config.disable_compression = cluster.disable_compression;
     config.tls_server_name.clone_from(&cluster.tls_server_name);
@@ -30,31 +31,32 @@ pub fn read(file: &Kubeconfig, name: &str) -> Result<Config, ConnectError> {
         config.default_namespace.clone_from(namespace);
     }
     // That it is plain HTTP was nobody's word: no credentials go there, as with kubectl.
-    let is_guess = cluster
+    let scheme_is_inferred = cluster
         .server
         .as_ref()
-        .is_some_and(|it| !it.contains("://"));
-    if is_guess && config.cluster_url.scheme() == Some(&Scheme::HTTP) {
+        .is_some_and(|server| !server.contains("://"));
+    if scheme_is_inferred && config.cluster_url.scheme() == Some(&Scheme::HTTP) {
         return Ok(config);
     }
     // What stands in the kubeconfig itself goes before a file.
     let data = cluster.certificate_authority_data.as_deref();
-    let of_file = cluster.certificate_authority.as_deref();
+    let from_file = cluster.certificate_authority.as_deref();
     let what = "the cluster's certificate authority";
     let authority = match cluster.insecure_skip_tls_verify {
         true => None,
-        false => content(what, data, of_file)?,
+        false => inline_or_file(what, data, from_file)?,
     };
     if let Some(authority) = &authority {
         let certificates = CertificateDer::pem_slice_iter(authority);
-        let certificates = certificates.map(|it| it.map(|it| it.to_vec()));
+        let certificates =
+            certificates.map(|certificate| certificate.map(|certificate| certificate.to_vec()));
         let certificates: Vec<_> = Result::from_iter(certificates).unwrap_or_default();
         if certificates.is_empty() {
             return Err(unusable(format!("{what} holds no certificate in PEM")));
         }
         config.root_cert = Some(certificates);
         // The client reads it again each minute, as it does in a pod.
-        config.root_cert_file = of_file.filter(|_| data.is_none()).map(Into::into);
+        config.root_cert_file = from_file.filter(|_| data.is_none()).map(Into::into);
     }
     config.auth_info = auth_info(user, || ExecAuthCluster {
         server: cluster.server.clone(),
@@ -62,34 +64,36 @@ pub fn read(file: &Kubeconfig, name: &str) -> Result<Config, ConnectError> {
         certificate_authority_data: authority.clone(),
         proxy_url: cluster.proxy_url.clone(),
         tls_server_name: cluster.tls_server_name.clone(),
-        config: cluster.for_plugins().cloned(),
+        config: cluster.exec_extension().cloned(),
     })?;
     Ok(config)
 }
 
 /// The server's address. Where it has no scheme, it is that of a server with TLS if anything is said of its certificate or of
 /// ours; else plain HTTP is spoken, as by kubectl.
-fn server(cluster: &Cluster, user: &User) -> Result<Uri, ConnectError> {
+fn server_url(cluster: &Cluster, user: &User) -> Result<Uri, ConnectError> {
     let server = cluster.server.as_deref();
     let server = server.ok_or_else(|| unusable("the cluster has no server"))?;
-    let is_whole = server.contains("://");
+    let has_scheme = server.contains("://");
     let secure = cluster.insecure_skip_tls_verify
         || cluster.certificate_authority.is_some()
         || cluster.certificate_authority_data.is_some()
         || user.client_certificate.is_some()
         || user.client_certificate_data.is_some();
-    let url = match (is_whole, secure) {
+    let url = match (has_scheme, secure) {
         (true, _) => server.to_owned(),
         (false, true) => format!("https://{server}"),
         (false, false) => format!("http://{server}"),
     };
     let url: Option<Uri> = url.parse().ok();
-    let good = |url: &Uri| {
-        let known = [Some(&Scheme::HTTP), Some(&Scheme::HTTPS)].contains(&url.scheme());
-        known && url.host().is_some_and(|host| !host.is_empty()) && (is_whole || url.path() == "/")
+    let is_valid = |url: &Uri| {
+        let is_http = [Some(&Scheme::HTTP), Some(&Scheme::HTTPS)].contains(&url.scheme());
+        is_http
+            && url.host().is_some_and(|host| !host.is_empty())
+            && (has_scheme || url.path() == "/")
     };
     let what = "the cluster's server is no URL as https://HOST:PORT";
-    url.filter(good).ok_or_else(|| unusable(what))
+    url.filter(is_valid).ok_or_else(|| unusable(what))
 }
 
 fn auth_info(
@@ -97,8 +101,8 @@ fn auth_info(
     cluster: impl FnOnce() -> ExecAuthCluster,
 ) -> Result<AuthInfo, ConnectError> {
     let data = |what, data: &Option<String>, file: &Option<_>| {
-        let content = content(what, data.as_deref(), file.as_deref())?;
-        Ok(content.map(|content| STANDARD.encode(content)))
+        let bytes = inline_or_file(what, data.as_deref(), file.as_deref())?;
+        Ok(bytes.map(|bytes| STANDARD.encode(bytes)))
     };
     let certificate = "the user's client certificate";
     let certificate = data(
@@ -121,18 +125,18 @@ fn auth_info(
     }
     let exec = match user.exec {
         Some(plugin) => {
-            let told = plugin.provide_cluster_info.then(cluster);
-            let mut exec = plugin.exec()?;
-            exec.cluster = told;
+            let cluster_info = plugin.provide_cluster_info.then(cluster);
+            let mut exec = plugin.into_exec_config()?;
+            exec.cluster = cluster_info;
             Some(exec)
         }
         None => None,
     };
     // One in a file goes first. kube takes it with the newline at its end, and not at all where another one stands beside it.
-    let of_file = user.token_file.as_ref();
-    let of_file = of_file.and_then(|path| fs::read_to_string(path).ok());
-    let of_file = of_file.map(|text| text.trim().to_owned());
-    let token = of_file.filter(|token| !token.is_empty()).or(user.token);
+    let from_file = user.token_file.as_ref();
+    let from_file = from_file.and_then(|path| fs::read_to_string(path).ok());
+    let from_file = from_file.map(|text| text.trim().to_owned());
+    let token = from_file.filter(|token| !token.is_empty()).or(user.token);
     Ok(AuthInfo {
         username: user.username,
         password: user.password.map(Into::into),
@@ -144,9 +148,9 @@ fn auth_info(
         impersonate_uid: user.impersonate_uid,
         impersonate_groups: user.impersonate_groups,
         impersonate_user_extra: user.impersonate_extra,
-        auth_provider: user.auth_provider.map(|it| AuthProviderConfig {
-            name: it.name,
-            config: it.config,
+        auth_provider: user.auth_provider.map(|provider| AuthProviderConfig {
+            name: provider.name,
+            config: provider.config,
             ..AuthProviderConfig::default()
         }),
         exec,
@@ -155,21 +159,21 @@ fn auth_info(
 }
 
 /// What is given in the kubeconfig itself, with line breaks or without, or in a file.
-fn content(
+fn inline_or_file(
     what: &str,
     data: Option<&str>,
     file: Option<&Path>,
 ) -> Result<Option<Vec<u8>>, ConnectError> {
     if let Some(data) = data {
         let data: String = data.split_ascii_whitespace().collect();
-        let content = STANDARD.decode(data);
-        let content = content.map_err(|_| unusable(format!("{what} is no base64")))?;
-        return Ok(Some(content));
+        let bytes = STANDARD.decode(data);
+        let bytes = bytes.map_err(|_| unusable(format!("{what} is no base64")))?;
+        return Ok(Some(bytes));
     }
     let read = |file: &Path| {
-        let unreadable = |why| {
+        let unreadable = |error| {
             unusable(format!(
-                "{what} can't be read from {}: {why}",
+                "{what} can't be read from {}: {error}",
                 file.display()
             ))
         };

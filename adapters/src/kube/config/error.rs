@@ -51,7 +51,7 @@ pub enum ConnectError {
     )]
     Credentials,
     /// No connection, or no credentials from the kubeconfig's plugin.
-    #[error("{}", unreachable(server, why))]
+    #[error("{}", unreachable_message(server, why))]
     Unreachable {
         /// The API server's address, or the plugin's command.
         server: String,
@@ -84,13 +84,15 @@ pub enum ConnectError {
     },
 }
 
-fn unreachable(server: &str, why: &str) -> String {
+fn unreachable_message(server: &str, reason: &str) -> String {
     match server.contains("://") {
         true => {
-            format!("{server} cannot be reached: {why}; is that the right cluster, and is it up?")
+            format!(
+                "{server} cannot be reached: {reason}; is that the right cluster, and is it up?"
+            )
         }
         false => {
-            format!("the kubeconfig's credential plugin {server:?} gives no credentials: {why}")
+            format!("the kubeconfig's credential plugin {server:?} gives no credentials: {reason}")
         }
     }
 }

@@ -168,21 +168,23 @@ struct Variable {
 }
 
 /// What is empty is not set.
-fn filled<'de, D: Deserializer<'de>, T: From<String>>(from: D) -> Result<Option<T>, D::Error> {
-    let text = Option::<String>::deserialize(from)?;
+fn filled<'de, D: Deserializer<'de>, T: From<String>>(
+    deserializer: D,
+) -> Result<Option<T>, D::Error> {
+    let text = Option::<String>::deserialize(deserializer)?;
     Ok(text.filter(|text| !text.is_empty()).map(T::from))
 }
 
 fn or_default<'de, D: Deserializer<'de>, T: Default + Deserialize<'de>>(
-    from: D,
+    deserializer: D,
 ) -> Result<T, D::Error> {
-    Ok(Option::deserialize(from)?.unwrap_or_default())
+    Ok(Option::deserialize(deserializer)?.unwrap_or_default())
 }
 
 impl Kubeconfig {
     /// What these files say. Of several, some may be missing.
     pub fn read(files: &[PathBuf]) -> Result<Self, ConnectError> {
-        let mut all = Self::default();
+        let mut merged = Self::default();
         for path in files {
             let unreadable = |why: String| ConnectError::Unreadable {
                 path: path.clone(),
@@ -194,7 +196,7 @@ impl Kubeconfig {
                 }
                 read => read.map_err(|error| unreadable(error.to_string()))?,
             };
-            let text = decoded(bytes).ok_or_else(|| unreadable("it is no text".to_owned()))?;
+            let text = decode_text(bytes).ok_or_else(|| unreadable("it is no text".to_owned()))?;
             let options = serde_saphyr::options! {
                 duplicate_keys: DuplicateKeyPolicy::LastWins,
                 with_snippet: false,
@@ -209,24 +211,24 @@ impl Kubeconfig {
                     }
                 })?;
             for mut part in parts.into_iter().flatten() {
-                part.resolve(path);
-                all.add(part);
+                part.resolve_paths(path);
+                merged.merge(part);
             }
         }
-        Ok(all)
+        Ok(merged)
     }
 
     /// Paths in a file are seen from its folder.
-    fn resolve(&mut self, file: &Path) {
+    fn resolve_paths(&mut self, file: &Path) {
         let file = std::path::absolute(file).unwrap_or_else(|_| file.to_owned());
-        let folder = file.parent().unwrap_or(&file);
+        let dir = file.parent().unwrap_or(&file);
         let resolve = |path: &mut Option<PathBuf>| {
             if let Some(path) = path.as_mut().filter(|path| path.is_relative()) {
-                *path = joined(folder, path);
+                *path = join_lexically(dir, path);
             }
         };
-        for it in &mut self.clusters {
-            resolve(&mut it.cluster.certificate_authority);
+        for entry in &mut self.clusters {
+            resolve(&mut entry.cluster.certificate_authority);
         }
         for NamedUser { user, .. } in &mut self.users {
             resolve(&mut user.token_file);
@@ -234,13 +236,17 @@ impl Kubeconfig {
             resolve(&mut user.client_key);
             // One without a slash is looked for in PATH.
             let command = user.exec.as_mut().and_then(|exec| exec.command.as_mut());
-            if let Some(command) = command.filter(|it| it.contains('/') && !it.starts_with('/')) {
-                *command = joined(folder, Path::new(command)).display().to_string();
+            if let Some(command) =
+                command.filter(|command| command.contains('/') && !command.starts_with('/'))
+            {
+                *command = join_lexically(dir, Path::new(command))
+                    .display()
+                    .to_string();
             }
         }
     }
 
-    fn add(&mut self, next: Self) {
+    fn merge(&mut self, next: Self) {
         self.current_context = self.current_context.take().or(next.current_context);
         self.clusters.extend(next.clusters);
         self.users.extend(next.users);
@@ -248,18 +254,21 @@ impl Kubeconfig {
     }
 
     /// The names of its contexts.
-    pub fn names(&self) -> impl Iterator<Item = &String> + Clone {
-        self.contexts.iter().map(|it| &it.name)
+    pub fn context_names(&self) -> impl Iterator<Item = &String> + Clone {
+        self.contexts.iter().map(|entry| &entry.name)
     }
 
     /// The context of that name, and its cluster.
-    pub fn find(&self, name: &str) -> Result<(&Context, &Cluster), ConnectError> {
-        let context = self.contexts.iter().find(|it| it.name == name);
+    pub fn find_context(&self, name: &str) -> Result<(&Context, &Cluster), ConnectError> {
+        let context = self.contexts.iter().find(|entry| entry.name == name);
         let context = context.ok_or_else(|| ConnectError::NoSuchContext {
             name: name.to_owned(),
         })?;
         let context = &context.context;
-        let cluster = self.clusters.iter().find(|it| it.name == context.cluster);
+        let cluster = self
+            .clusters
+            .iter()
+            .find(|entry| entry.name == context.cluster);
         let cluster = cluster.ok_or_else(|| ConnectError::Unusable {
             what: format!("the context's cluster {:?} is not in it", context.cluster),
         })?;
@@ -269,22 +278,22 @@ impl Kubeconfig {
     /// A user that is not there is nobody.
     pub fn user(&self, context: &Context) -> User {
         let mut users = self.users.iter();
-        let user = users.find(|it| Some(&it.name) == context.user.as_ref());
-        user.map(|it| it.user.clone()).unwrap_or_default()
+        let user = users.find(|entry| Some(&entry.name) == context.user.as_ref());
+        user.map(|entry| entry.user.clone()).unwrap_or_default()
     }
 }
 
 impl Cluster {
     /// What plugins are told beside.
-    pub fn for_plugins(&self) -> Option<&Value> {
+    pub fn exec_extension(&self) -> Option<&Value> {
         let mut all = self.extensions.iter();
-        let ours = all.find(|it| it.name == "client.authentication.k8s.io/exec");
-        ours.map(|it| &it.extension)
+        let extension = all.find(|entry| entry.name == "client.authentication.k8s.io/exec");
+        extension.map(|entry| &entry.extension)
     }
 }
 
 impl Plugin {
-    pub fn exec(self) -> Result<ExecConfig, ConnectError> {
+    pub fn into_exec_config(self) -> Result<ExecConfig, ConnectError> {
         let interactive_mode = match self.interactive_mode.as_deref() {
             None => None,
             Some("Never") => Some(ExecInteractiveMode::Never),
@@ -298,8 +307,9 @@ impl Plugin {
                 });
             }
         };
-        let variable =
-            |it: Variable| HashMap::from([("name".into(), it.name), ("value".into(), it.value)]);
+        let variable = |entry: Variable| {
+            HashMap::from([("name".into(), entry.name), ("value".into(), entry.value)])
+        };
         Ok(ExecConfig {
             api_version: self.api_version,
             command: self.command,
@@ -314,8 +324,8 @@ impl Plugin {
 }
 
 /// `..` leads out of the folder that is written, wherever that is a link to.
-fn joined(folder: &Path, path: &Path) -> PathBuf {
-    let mut joined = folder.to_owned();
+fn join_lexically(dir: &Path, path: &Path) -> PathBuf {
+    let mut joined = dir.to_owned();
     for part in path.components() {
         match part {
             Component::ParentDir => drop(joined.pop()),
@@ -326,7 +336,7 @@ fn joined(folder: &Path, path: &Path) -> PathBuf {
     joined
 }
 
-fn decoded(bytes: Vec<u8>) -> Option<String> {
+fn decode_text(bytes: Vec<u8>) -> Option<String> {
     let text = utf16(&bytes).unwrap_or_else(|| String::from_utf8(bytes).ok())?;
     Some(text.trim_start_matches('\u{feff}').to_owned())
 }

@@ -6,16 +6,16 @@ mod client;
 mod context;
 mod error;
 mod file;
-mod place;
+mod source;
 #[cfg(test)]
 mod tests;
 
 pub use self::error::ConnectError;
-pub(super) use self::place::{in_cluster, own_namespace};
+pub(super) use self::source::{in_cluster, own_namespace};
 
 use self::{
-    client::client,
-    place::{Place, Surroundings},
+    client::build_client,
+    source::{ConfigSource, Environment},
 };
 use super::plugin::{self, Credentials};
 use jiff::{SignedDuration, Timestamp};
@@ -23,7 +23,7 @@ use kube::{Client, Config};
 use std::path::PathBuf;
 
 /// For how long a token from a file is used before the file is read again, as by kubectl.
-const TOKEN: SignedDuration = SignedDuration::from_secs(60);
+const TOKEN_FILE_TTL: SignedDuration = SignedDuration::from_secs(60);
 
 /// Where to look for the cluster. Each that is None is found as kubectl finds it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -37,96 +37,103 @@ pub struct KubeOptions {
 }
 
 /// A configuration with its credentials, and what they are of.
-pub(super) struct Found {
+pub(super) struct LoadedConfig {
     pub config: Config,
-    place: Place,
+    source: ConfigSource,
     /// Where a plugin gave them.
     credentials: Option<Credentials>,
-    read: Timestamp,
+    loaded_at: Timestamp,
 }
 
-impl Found {
+impl LoadedConfig {
     /// Where these options lead.
-    pub(super) async fn by(options: &KubeOptions) -> Result<Self, ConnectError> {
-        let place = Place::of(options, &Surroundings::here())?;
-        Self::at(place, None).await
+    pub(super) async fn load(options: &KubeOptions) -> Result<Self, ConnectError> {
+        let source = ConfigSource::new(options, &Environment::current())?;
+        Self::load_from(source, None).await
     }
 
     /// What is there by now. Credentials that a plugin gave are kept where they are accepted, until it is time for others; with
     /// `to_the_end` until they have run out.
-    pub(super) async fn anew(
+    pub(super) async fn reload(
         &self,
         accepted: bool,
-        to_the_end: bool,
+        keep_until_expiry: bool,
     ) -> Result<Self, ConnectError> {
-        let good = |it: &Credentials| {
-            let end = if to_the_end { it.until } else { it.ages };
+        let is_reusable = |credentials: &Credentials| {
+            let end = if keep_until_expiry {
+                credentials.expires_at
+            } else {
+                credentials.refresh_at
+            };
             accepted && end.is_none_or(|end| end > Timestamp::now())
         };
-        let known = self.credentials.clone().filter(good);
-        let mut found = Self::at(self.place.clone(), known).await?;
+        let cached = self.credentials.clone().filter(is_reusable);
+        let mut loaded = Self::load_from(self.source.clone(), cached).await?;
         // Some remove the file with their token once it was read.
-        let (user, before) = (&mut found.config.auth_info, &self.config.auth_info);
+        let (user, before) = (&mut loaded.config.auth_info, &self.config.auth_info);
         let same_file = user.token_file.is_some() && user.token_file == before.token_file;
         if accepted && same_file && user.token.is_none() {
             user.token.clone_from(&before.token);
         }
-        Ok(found)
+        Ok(loaded)
     }
 
-    async fn at(mut place: Place, known: Option<Credentials>) -> Result<Self, ConnectError> {
-        let mut config = place.read()?;
-        let credentials = plugin::fill_in(&mut config.auth_info, known).await?;
+    async fn load_from(
+        mut source: ConfigSource,
+        cached: Option<Credentials>,
+    ) -> Result<Self, ConnectError> {
+        let mut config = source.read()?;
+        let credentials = plugin::resolve_credentials(&mut config.auth_info, cached).await?;
         Ok(Self {
             config,
-            place,
+            source,
             credentials,
-            read: Timestamp::now(),
+            loaded_at: Timestamp::now(),
         })
     }
 
     /// Whether a plugin gave the credentials.
-    pub(super) fn is_of_plugin(&self) -> bool {
+    pub(super) fn uses_plugin(&self) -> bool {
         self.credentials.is_some()
     }
 
     /// When its credentials run out, as far as that is known.
-    pub(super) fn until(&self) -> Option<Timestamp> {
-        self.credentials.as_ref()?.until
+    pub(super) fn expires_at(&self) -> Option<Timestamp> {
+        self.credentials.as_ref()?.expires_at
     }
 
     /// When it is time for others.
-    pub(super) fn ages(&self) -> Option<Timestamp> {
+    pub(super) fn refresh_at(&self) -> Option<Timestamp> {
         if let Some(credentials) = &self.credentials {
-            return credentials.ages;
+            return credentials.refresh_at;
         }
         // In a pod, there is none but in the file: the client reads that itself.
         let user = &self.config.auth_info;
-        let of_file = user.token_file.is_some() && user.token.is_some();
-        of_file.then(|| self.read + TOKEN)
+        let from_file = user.token_file.is_some() && user.token.is_some();
+        from_file.then(|| self.loaded_at + TOKEN_FILE_TTL)
     }
 
     /// Whether it leads to the same server in the same way.
-    pub(super) fn is_as(&self, known: &Self) -> bool {
-        let (one, other) = (&self.config, &known.config);
+    pub(super) fn is_equivalent(&self, previous: &Self) -> bool {
+        let (this, other) = (&self.config, &previous.config);
         let user = |config: &Config| serde_json::to_value(&config.auth_info).ok();
-        one.cluster_url == other.cluster_url
-            && one.root_cert == other.root_cert
-            && one.tls_server_name == other.tls_server_name
-            && one.accept_invalid_certs == other.accept_invalid_certs
-            && one.proxy_url == other.proxy_url
-            && user(one) == user(other)
+        this.cluster_url == other.cluster_url
+            && this.root_cert == other.root_cert
+            && this.tls_server_name == other.tls_server_name
+            && this.accept_invalid_certs == other.accept_invalid_certs
+            && this.proxy_url == other.proxy_url
+            && user(this) == user(other)
     }
 
     pub(super) async fn client(&self) -> Result<Client, ConnectError> {
         let config = self.config.clone();
         if config.auth_info.auth_provider.is_none() {
-            return client(config);
+            return build_client(config);
         }
         // It may run a command, and kube waits for that on the spot.
-        let made = tokio::task::spawn_blocking(|| client(config));
-        match tokio::time::timeout(plugin::TAKES, made).await {
-            Ok(Ok(made)) => made,
+        let result = tokio::task::spawn_blocking(|| build_client(config));
+        match tokio::time::timeout(plugin::PLUGIN_TIMEOUT, result).await {
+            Ok(Ok(result)) => result,
             Ok(Err(_)) | Err(_) => Err(ConnectError::Credentials),
         }
     }

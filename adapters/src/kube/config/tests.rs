@@ -1,7 +1,7 @@
 //! The tables of kubeconfigs and proxies, and what they do not have.
 
 use super::{
-    cases::{Words, table},
+    cases::{Placeholders, table},
     *,
 };
 use std::path::Path;
@@ -21,51 +21,51 @@ AiEAmS0qVwjzW1Q2jR4txvGDvWxTKzKDge1kphttI0JbFrk=
 
 /// Which namespace is asked for by that KUBECONFIG, and by whom, in the words of the table.
 async fn outcome(list: String, server: &str) -> Result<String, ConnectError> {
-    let around = Surroundings {
+    let env = Environment {
         kubeconfig: Some(list.into()),
         home: None,
         in_cluster: false,
     };
-    let place = Place::of(&KubeOptions::default(), &around)?;
-    let found = Found::at(place, None).await?;
-    found.client().await?;
-    let config = &found.config;
+    let source = ConfigSource::new(&KubeOptions::default(), &env)?;
+    let loaded = LoadedConfig::load_from(source, None).await?;
+    loaded.client().await?;
+    let config = &loaded.config;
     if config.cluster_url.scheme_str() == Some("http") {
         return Ok("http".to_owned());
     }
     assert_eq!(address(config), server);
     let user = serde_json::to_value(&config.auth_info).expect("JSON");
-    let by = match user["token"].as_str() {
+    let user_suffix = match user["token"].as_str() {
         Some("very-secret") => "",
         Some("other-secret") => " as other",
         token => panic!("{token:?}"),
     };
-    Ok(format!("{}{by}", config.default_namespace))
+    Ok(format!("{}{user_suffix}", config.default_namespace))
 }
 
 #[tokio::test]
-async fn a_kubeconfig_is_read_as_by_kubectl() {
+async fn kubeconfig_cases_match_kubectl() {
     let server = "https://127.0.0.1:6443";
-    let words = Words {
+    let placeholders = Placeholders {
         server,
         token: "very-secret",
-        other: "other-secret",
+        other_token: "other-secret",
         authority: AUTHORITY,
     };
-    let mut wrong = Vec::new();
+    let mut mismatches = Vec::new();
     for case in table().cases {
-        let folder = tempfile::tempdir().expect("a folder");
-        let outcome = outcome(case.write(folder.path(), &words), server).await;
-        let told = outcome.unwrap_or_else(|error| {
-            let told = error.to_string();
-            assert!(!told.contains("secret"), "{}: {told}", case.case);
-            format!("no ({told})")
+        let dir = tempfile::tempdir().expect("a folder");
+        let outcome = outcome(case.write(dir.path(), &placeholders), server).await;
+        let message = outcome.unwrap_or_else(|error| {
+            let message = error.to_string();
+            assert!(!message.contains("secret"), "{}: {message}", case.case);
+            format!("no ({message})")
         });
-        if told.split(" (").next() != Some(case.evenkeel()) {
-            wrong.push(format!("{}: {told}, not {}", case.case, case.evenkeel()));
+        if message.split(" (").next() != Some(case.evenkeel()) {
+            mismatches.push(format!("{}: {message}, not {}", case.case, case.evenkeel()));
         }
     }
-    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+    assert!(mismatches.is_empty(), "{}", mismatches.join("\n"));
 }
 
 const FILE: &str = "
@@ -82,96 +82,97 @@ contexts:
 - {name: lost, context: {cluster: nowhere, user: me}}
 ";
 
-fn outside(kubeconfig: Option<&Path>, home: &Path) -> Surroundings {
-    Surroundings {
+fn env_outside_cluster(kubeconfig: Option<&Path>, home: &Path) -> Environment {
+    Environment {
         kubeconfig: kubeconfig.map(|path| path.as_os_str().to_owned()),
         home: Some(home.to_owned()),
         in_cluster: false,
     }
 }
 
-fn read(options: &KubeOptions, around: &Surroundings) -> Result<Config, ConnectError> {
-    Place::of(options, around)?.read()
+fn read(options: &KubeOptions, env: &Environment) -> Result<Config, ConnectError> {
+    ConfigSource::new(options, env)?.read()
 }
 
-fn folder(text: &str) -> (tempfile::TempDir, PathBuf) {
-    let folder = tempfile::tempdir().expect("a folder");
-    let path = folder.path().join("k");
+fn temp_kubeconfig(text: &str) -> (tempfile::TempDir, PathBuf) {
+    let dir = tempfile::tempdir().expect("a folder");
+    let path = dir.path().join("k");
     std::fs::write(&path, text).expect("written");
-    (folder, path)
+    (dir, path)
 }
 
 #[test]
-fn the_namespace_is_the_options_then_the_contexts_then_default() {
-    let (folder, path) = folder(FILE);
-    let around = outside(Some(&path), folder.path());
-    let found = |context: Option<&str>, namespace: Option<&str>| {
+fn namespace_comes_from_options_then_context_then_default() {
+    let (dir, path) = temp_kubeconfig(FILE);
+    let env = env_outside_cluster(Some(&path), dir.path());
+    let namespace_for = |context: Option<&str>, namespace: Option<&str>| {
         let options = KubeOptions {
             kubeconfig: None,
             context: context.map(str::to_owned),
             namespace: namespace.map(str::to_owned),
         };
-        let config = read(&options, &around).expect("found");
+        let config = read(&options, &env).expect("found");
         assert!(!config.default_retry && config.read_timeout.is_none());
         config.default_namespace
     };
-    assert_eq!(found(None, None), "work");
-    assert_eq!(found(None, Some("mine")), "mine");
-    assert_eq!(found(Some("two"), None), "default");
+    assert_eq!(namespace_for(None, None), "work");
+    assert_eq!(namespace_for(None, Some("mine")), "mine");
+    assert_eq!(namespace_for(Some("two"), None), "default");
 }
 
 #[test]
-fn each_error_names_its_cause_and_no_secret() {
-    let (folder, path) = folder(FILE);
-    let around = outside(Some(&path), folder.path());
+fn errors_name_the_cause_without_leaking_secrets() {
+    let (dir, path) = temp_kubeconfig(FILE);
+    let env = env_outside_cluster(Some(&path), dir.path());
     let with = |context: &str| KubeOptions {
         context: Some(context.into()),
         ..KubeOptions::default()
     };
-    let error = read(&with("three"), &around).expect_err("missing");
+    let error = read(&with("three"), &env).expect_err("missing");
     assert_eq!(
         error,
         ConnectError::NoSuchContext {
             name: "three".into()
         }
     );
-    let error = read(&with("lost"), &around).expect_err("missing");
+    let error = read(&with("lost"), &env).expect_err("missing");
     assert!(matches!(error, ConnectError::Unusable { .. }), "{error}");
 
-    let nowhere = outside(None, folder.path());
-    let error = read(&KubeOptions::default(), &nowhere).expect_err("none");
+    let empty_env = env_outside_cluster(None, dir.path());
+    let error = read(&KubeOptions::default(), &empty_env).expect_err("none");
     assert!(
         error.to_string().contains(".kube/config") && error.to_string().contains("KUBECONFIG"),
         "{error}"
     );
 
     let missing = KubeOptions {
-        kubeconfig: Some(folder.path().join("gone")),
+        kubeconfig: Some(dir.path().join("gone")),
         ..KubeOptions::default()
     };
-    let error = read(&missing, &around).expect_err("missing");
+    let error = read(&missing, &env).expect_err("missing");
     assert!(matches!(error, ConnectError::Unreadable { .. }), "{error}");
 
     std::fs::write(&path, "users: [{name: me, user: {token: very-secret: x").expect("written");
-    let error = read(&KubeOptions::default(), &around).expect_err("broken");
+    let error = read(&KubeOptions::default(), &env).expect_err("broken");
     assert!(!format!("{error} {error:?}").contains("very-secret"));
     assert!(error.to_string().contains("no kubeconfig"), "{error}");
 }
 
 #[tokio::test]
-async fn a_certificate_that_was_renewed_in_its_file_is_another_way() {
-    let (folder, path) =
-        folder(&FILE.replace("token: very-secret", "client-certificate: c, client-key: c"));
+async fn rotated_certificate_changes_the_config() {
+    let (dir, path) = temp_kubeconfig(
+        &FILE.replace("token: very-secret", "client-certificate: c, client-key: c"),
+    );
     let options = KubeOptions {
         kubeconfig: Some(path),
         ..KubeOptions::default()
     };
-    let renew = |text: &str| std::fs::write(folder.path().join("c"), text).expect("written");
+    let renew = |text: &str| std::fs::write(dir.path().join("c"), text).expect("written");
     renew("first");
-    let known = Found::by(&options).await.expect("found");
+    let original = LoadedConfig::load(&options).await.expect("found");
     let is_same = async || {
-        let found = known.anew(true, true).await;
-        found.expect("found").is_as(&known)
+        let loaded = original.reload(true, true).await;
+        loaded.expect("found").is_equivalent(&original)
     };
     assert!(is_same().await);
     renew("second");
@@ -179,65 +180,65 @@ async fn a_certificate_that_was_renewed_in_its_file_is_another_way() {
 }
 
 #[tokio::test]
-async fn a_token_in_a_file_goes_first_and_is_read_again() {
+async fn token_file_takes_precedence_and_is_reread() {
     let user = FILE.replace("token: very-secret", "token: expired, tokenFile: t");
-    let (folder, path) = folder(&user);
+    let (dir, path) = temp_kubeconfig(&user);
     let options = KubeOptions {
         kubeconfig: Some(path.clone()),
         ..KubeOptions::default()
     };
-    let token = |found: &Found| {
-        let user = serde_json::to_value(&found.config.auth_info).expect("JSON");
+    let token = |loaded: &LoadedConfig| {
+        let user = serde_json::to_value(&loaded.config.auth_info).expect("JSON");
         user["token"].as_str().map(str::to_owned)
     };
-    let file = folder.path().join("t");
+    let file = dir.path().join("t");
     std::fs::write(&file, "first\n").expect("written");
-    let first = Found::by(&options).await.expect("found");
+    let first = LoadedConfig::load(&options).await.expect("found");
     assert_eq!(token(&first).as_deref(), Some("first"));
-    let due = first.ages().expect("it is read again") - first.read;
-    assert_eq!((due.get_seconds(), first.until()), (60, None));
+    let due = first.refresh_at().expect("it is read again") - first.loaded_at;
+    assert_eq!((due.get_seconds(), first.expires_at()), (60, None));
 
     std::fs::write(&file, "second\n").expect("written");
-    let second = first.anew(true, false).await.expect("found");
+    let second = first.reload(true, false).await.expect("found");
     assert_eq!(token(&second).as_deref(), Some("second"));
     // Some remove it once it was read.
     std::fs::write(&path, user.replace("token: expired, ", "")).expect("written");
     std::fs::remove_file(&file).expect("it is there");
-    let kept = second.anew(true, false).await.expect("found");
-    assert!(kept.is_as(&second) && kept.client().await.is_ok());
-    let refused = second.anew(false, false).await.expect("found");
-    let told = refused.client().await.err().expect("no token").to_string();
-    assert!(told.contains("token can't be read from"), "{told}");
+    let kept = second.reload(true, false).await.expect("found");
+    assert!(kept.is_equivalent(&second) && kept.client().await.is_ok());
+    let refused = second.reload(false, false).await.expect("found");
+    let message = refused.client().await.err().expect("no token").to_string();
+    assert!(message.contains("token can't be read from"), "{message}");
 }
 
 #[tokio::test]
-async fn a_token_that_no_header_can_hold_is_an_error() {
+async fn token_with_invalid_header_characters_is_an_error() {
     let user = FILE.replace("token: very-secret", r#"token: "very-secret\n""#);
-    let (_folder, path) = folder(&user);
+    let (_folder, path) = temp_kubeconfig(&user);
     let options = KubeOptions {
         kubeconfig: Some(path),
         ..KubeOptions::default()
     };
-    let found = Found::by(&options).await.expect("found");
-    let error = found.client().await.err().expect("no client");
-    let told = error.to_string();
+    let loaded = LoadedConfig::load(&options).await.expect("found");
+    let error = loaded.client().await.err().expect("no client");
+    let message = error.to_string();
     assert!(
-        told.contains("line break") && !told.contains("secret"),
-        "{told}"
+        message.contains("line break") && !message.contains("secret"),
+        "{message}"
     );
 }
 
 #[test]
-fn it_is_read_where_it_was_first() {
-    let (folder, path) = folder(FILE);
-    let around = Surroundings {
+fn reload_uses_the_original_source() {
+    let (dir, path) = temp_kubeconfig(FILE);
+    let env = Environment {
         in_cluster: true,
-        ..outside(Some(&path), folder.path())
+        ..env_outside_cluster(Some(&path), dir.path())
     };
-    let place = || Place::of(&KubeOptions::default(), &around);
-    let mut in_file = place().expect("a place");
-    let namespace = |place: &mut Place| {
-        let config = place.read();
+    let new_source = || ConfigSource::new(&KubeOptions::default(), &env);
+    let mut in_file = new_source().expect("a place");
+    let namespace = |source: &mut ConfigSource| {
+        let config = source.read();
         config.map(|config| config.default_namespace)
     };
     assert_eq!(namespace(&mut in_file), Ok("work".to_owned()));
@@ -254,9 +255,9 @@ fn it_is_read_where_it_was_first() {
         matches!(missing, Err(ConnectError::Unreadable { .. })),
         "{missing:?}"
     );
-    let mut of_pod = place().expect("a place");
+    let mut in_pod = new_source().expect("a place");
     std::fs::write(&path, FILE).expect("written");
-    let none = namespace(&mut of_pod);
+    let none = namespace(&mut in_pod);
     assert!(
         matches!(none, Err(ConnectError::ServiceAccount { .. })),
         "{none:?}"

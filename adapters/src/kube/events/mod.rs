@@ -3,16 +3,16 @@
 //! They are about the executors' owner, else about the fleet's Lease. A fleet that is well has none, and however bad a day
 //! is, each kind of trouble is written once in five minutes at most.
 
-mod pace;
-mod wrong;
+mod problems;
+mod throttle;
 
-pub use pace::Pace;
+pub use throttle::Pace;
 
 use self::{
-    pace::{Lately, RECOVERED},
-    wrong::{Heard, wrong},
+    problems::{Observations, collect_problems},
+    throttle::{RECOVERED, Throttle},
 };
-use super::{KubeCluster, driver_pod, wire::encode};
+use super::{KubeCluster, driver_pod, transport::encode};
 use crate::{Event, Handle, api::pod::OwnerReference, shell::host_and_boot};
 use evenkeel_core::{
     Status,
@@ -29,9 +29,9 @@ use tokio::{
 };
 
 /// The status of a fleet that grows changes all the time: it is looked at this often at most.
-const LOOK: Duration = Duration::from_secs(1);
+const MIN_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// How long an answer is waited for.
-const PATIENCE: Duration = Duration::from_secs(10);
+const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Writes Events of a fleet, until the fleet ends or this is dropped. Pass each [`Event`] of the fleet to
 /// [`tell`](Self::tell).
@@ -39,8 +39,8 @@ const PATIENCE: Duration = Duration::from_secs(10);
 /// Needs the verbs `create` and `patch` on `events.events.k8s.io`; without, it says so once.
 #[derive(Debug)]
 pub struct Reporter {
-    heard: watch::Sender<Heard>,
-    trouble: mpsc::Receiver<String>,
+    observations: watch::Sender<Observations>,
+    warning_rx: mpsc::Receiver<String>,
     task: JoinHandle<()>,
 }
 
@@ -53,8 +53,8 @@ impl Reporter {
         handle: &Handle,
         pace: Pace,
     ) -> Self {
-        let (heard, hears) = watch::channel(Heard::default());
-        let (says, trouble) = mpsc::channel(1);
+        let (observations, observations_rx) = watch::channel(Observations::default());
+        let (warning_tx, warning_rx) = mpsc::channel(1);
         let writer = Writer {
             path: format!(
                 "/apis/events.k8s.io/v1/namespaces/{}/events",
@@ -63,13 +63,18 @@ impl Reporter {
             instance: driver_pod().unwrap_or_else(host_and_boot),
             cluster,
             owner,
-            written: BTreeMap::new(),
-            says: Some(says),
+            last_events: BTreeMap::new(),
+            warning_tx: Some(warning_tx),
         };
-        let task = tokio::spawn(run(writer, handle.status(), hears, Lately::new(pace)));
+        let task = tokio::spawn(run(
+            writer,
+            handle.status(),
+            observations_rx,
+            Throttle::new(pace),
+        ));
         Self {
-            heard,
-            trouble,
+            observations,
+            warning_rx,
             task,
         }
     }
@@ -77,19 +82,23 @@ impl Reporter {
     /// Takes note of what no status says.
     pub fn tell(&self, event: &Event) {
         match event {
-            Event::Trouble(trouble) => {
-                let Some(what) = trouble.of else { return };
-                self.heard.send_modify(|heard| {
-                    if trouble.over {
-                        heard.troubles.remove(what);
+            Event::Trouble(diagnostic) => {
+                let Some(operation) = diagnostic.of else {
+                    return;
+                };
+                self.observations.send_modify(|observations| {
+                    if diagnostic.over {
+                        observations.failing_operations.remove(operation);
                     } else {
-                        heard.troubles.insert(what, trouble.to_string());
+                        observations
+                            .failing_operations
+                            .insert(operation, diagnostic.to_string());
                     }
                 });
             }
             Event::Notice(Notice::Lost { cause, .. }) if cause.is_failure() => {
-                self.heard
-                    .send_modify(|heard| heard.failure = Some(cause.clone()));
+                self.observations
+                    .send_modify(|observations| observations.last_failure = Some(cause.clone()));
             }
             _ => {}
         }
@@ -97,7 +106,7 @@ impl Reporter {
 
     /// Why no Events can be written: said once at most. Cancellation-safe.
     pub async fn trouble(&mut self) -> Option<String> {
-        self.trouble.recv().await
+        self.warning_rx.recv().await
     }
 }
 
@@ -110,22 +119,25 @@ impl Drop for Reporter {
 async fn run(
     mut writer: Writer,
     mut status: watch::Receiver<Arc<Status>>,
-    mut heard: watch::Receiver<Heard>,
-    mut lately: Lately,
+    mut observations: watch::Receiver<Observations>,
+    mut throttle: Throttle,
 ) {
     loop {
-        let wrong = wrong(&status.borrow_and_update(), &heard.borrow_and_update());
-        lately.see(Instant::now(), wrong);
-        for (reason, note) in lately.due(Instant::now()) {
+        let problems = collect_problems(
+            &status.borrow_and_update(),
+            &observations.borrow_and_update(),
+        );
+        throttle.observe(Instant::now(), problems);
+        for (reason, note) in throttle.take_due(Instant::now()) {
             writer.write(reason, note).await;
         }
-        let wake = lately.wake();
+        let wake = throttle.next_wake();
         tokio::select! {
             changed = status.changed() => if changed.is_err() { return },
-            changed = heard.changed() => if changed.is_err() { return },
+            changed = observations.changed() => if changed.is_err() { return },
             () = sleep_until(wake.unwrap_or_else(Instant::now)), if wake.is_some() => {}
         }
-        sleep(LOOK).await;
+        sleep(MIN_CHECK_INTERVAL).await;
     }
 }
 
@@ -135,12 +147,12 @@ struct Writer {
     instance: String,
     path: String,
     /// The newest Event of each reason: told again, it is counted there.
-    written: BTreeMap<String, Written>,
+    last_events: BTreeMap<String, LastEvent>,
     /// None: it was said.
-    says: Option<mpsc::Sender<String>>,
+    warning_tx: Option<mpsc::Sender<String>>,
 }
 
-struct Written {
+struct LastEvent {
     name: String,
     note: String,
     count: u32,
@@ -151,51 +163,56 @@ impl Writer {
     async fn write(&mut self, reason: String, note: String) {
         let now = format!("{:.6}", Timestamp::now());
         let mut outcome = Outcome::Absent;
-        if let Some(last) = self.written.get_mut(&reason).filter(|it| it.note == note) {
+        if let Some(last) = self
+            .last_events
+            .get_mut(&reason)
+            .filter(|event| event.note == note)
+        {
             last.count += 1;
             let series = json!({"series": {"count": last.count, "lastObservedTime": now}});
             let path = format!("{}/{}", self.path, last.name);
-            outcome = in_time(self.cluster.patch(&path, &series)).await;
+            outcome = with_timeout(self.cluster.patch(&path, &series)).await;
         }
         if outcome == Outcome::Absent {
             let event = self.event(&reason, &note, &now);
             let name = event["metadata"]["name"].as_str().unwrap_or_default();
-            outcome = in_time(self.cluster.create(&self.path, event.to_string())).await;
+            outcome = with_timeout(self.cluster.create(&self.path, event.to_string())).await;
             if let Outcome::Done { .. } = outcome {
                 let (name, count) = (name.to_owned(), 1);
-                self.written.insert(reason, Written { name, note, count });
+                self.last_events
+                    .insert(reason, LastEvent { name, note, count });
             }
         }
         if let Outcome::Refused(Refusal::NotPermitted(_) | Refusal::Forbidden(_)) = outcome
-            && let Some(says) = self.says.take()
+            && let Some(warning_tx) = self.warning_tx.take()
         {
-            let why = "Events that say why the fleet is not well can't be written: that needs create and patch on events in \
+            let message = "Events that say why the fleet is not well can't be written: that needs create and patch on events in \
                 events.k8s.io";
             // Nobody may listen.
-            let _ = says.try_send(why.to_owned());
+            let _ = warning_tx.try_send(message.to_owned());
         }
     }
 
     fn event(&self, reason: &str, note: &str, now: &str) -> Value {
         let namespace = &self.cluster.namespace;
-        let mut about = match &self.owner {
+        let mut regarding = match &self.owner {
             Some(owner) => json!(owner),
             None => self.cluster.lease.reference(),
         };
-        about["namespace"] = json!(namespace);
+        regarding["namespace"] = json!(namespace);
         let number = Timestamp::now().as_nanosecond();
-        let name = about["name"].as_str().unwrap_or_default();
+        let name = regarding["name"].as_str().unwrap_or_default();
         json!({
             "apiVersion": "events.k8s.io/v1", "kind": "Event",
             "metadata": {"name": format!("{name}.{number:x}"), "namespace": namespace},
             "type": if reason == RECOVERED { "Normal" } else { "Warning" },
-            "reason": reason, "note": note, "action": "KeepFleet", "eventTime": now, "regarding": about,
+            "reason": reason, "note": note, "action": "KeepFleet", "eventTime": now, "regarding": regarding,
             "reportingController": "evenkeel", "reportingInstance": self.instance,
         })
     }
 }
 
-async fn in_time(sent: impl Future<Output = Outcome>) -> Outcome {
-    let silence = Outcome::Unclear(Failure::TimedOut);
-    timeout(PATIENCE, sent).await.unwrap_or(silence)
+async fn with_timeout(request: impl Future<Output = Outcome>) -> Outcome {
+    let timed_out = Outcome::Unclear(Failure::TimedOut);
+    timeout(WRITE_TIMEOUT, request).await.unwrap_or(timed_out)
 }

@@ -3,10 +3,10 @@
 
 use crate::shell::{
     Handle,
+    desired::DesiredState,
     groups::GroupSpec,
     handle::{AddError, Closed},
     message::Message,
-    wanted::Wanted,
 };
 use crate::{lock::lock, merge::merge, template::Template};
 use evenkeel_core::{
@@ -16,8 +16,8 @@ use evenkeel_core::{
 };
 
 /// What was said anew, where that is another than before; else what holds now.
-fn newer<T: PartialEq>(before: &T, after: T, now: T) -> T {
-    if *before == after { now } else { after }
+fn changed_or_current<T: PartialEq>(before: &T, after: T, current: T) -> T {
+    if *before == after { current } else { after }
 }
 
 impl Handle {
@@ -32,12 +32,12 @@ impl Handle {
         before: &GroupSpec,
         after: GroupSpec,
     ) -> Result<(), AddError> {
-        let (group, mut wanted) = (group.into(), lock(&self.wanted));
-        let spec = match wanted.wishes.get(&group) {
-            Some(wish) => merged(&wanted, &group, wish, before, after),
+        let (group, mut desired) = (group.into(), lock(&self.desired));
+        let spec = match desired.groups.get(&group) {
+            Some(desired_group) => merge_spec(&desired, &group, desired_group, before, after),
             None => after,
         };
-        self.put_group(&mut wanted, group, spec, DesiredChange::default())
+        self.put_group(&mut desired, group, spec, DesiredChange::default())
     }
 
     /// Changes the fleet's settings, without those of its groups, which [`set_group`](Self::set_group) changes, and without those that
@@ -46,42 +46,42 @@ impl Handle {
     /// # Errors
     /// The fleet has ended.
     pub fn configure(&self, config: Config) -> Result<(), Closed> {
-        let mut wanted = lock(&self.wanted);
-        let now = &mut wanted.requests_mut().config;
-        let mut config = config.for_running(now);
-        config.groups.clone_from(&now.groups);
-        now.clone_from(&config);
-        for (group, knobs) in &mut config.groups {
-            *knobs = wanted.rolls.knobs(group, knobs.clone());
+        let mut desired = lock(&self.desired);
+        let current = &mut desired.requests_mut().config;
+        let mut config = config.for_running(current);
+        config.groups.clone_from(&current.groups);
+        current.clone_from(&config);
+        for (group, group_config) in &mut config.groups {
+            *group_config = desired.rolls.apply_to_config(group, group_config.clone());
         }
         self.send(Message::Config(Box::new(config)))?;
         // The controller decides by it with what it hears next.
-        self.change(&mut wanted, DesiredChange::default())
+        self.change(&mut desired, DesiredChange::default())
     }
 
     /// Changes the main container of groups that are added by the control API; None: their template says it.
     pub fn set_main_container(&self, name: Option<String>) {
-        lock(&self.wanted).main_container = name;
+        lock(&self.desired).main_container = name;
     }
 }
 
-fn merged(
-    wanted: &Wanted,
+fn merge_spec(
+    desired: &DesiredState,
     group: &Group,
-    wish: &GroupWish,
+    desired_group: &GroupWish,
     before: &GroupSpec,
     after: GroupSpec,
 ) -> GroupSpec {
-    let requests = &wanted.requests;
-    let now = requests.templates.get(wish.template);
-    let own = template(&before.template, after.template.clone(), now);
+    let requests = &desired.requests;
+    let current = requests.templates.get(desired_group.template);
+    let primary = merge_template(&before.template, after.template.clone(), current);
     GroupSpec {
-        fallbacks: fallbacks(wanted, group, before, &after, &own),
-        template: own,
+        fallbacks: merge_fallbacks(desired, group, before, &after, &primary),
+        template: primary,
         target: after.target.filter(|_| before.target != after.target),
-        maximum: newer(&before.maximum, after.maximum, wish.maximum),
-        knobs: knobs(&before.knobs, after.knobs, requests.config.group(group)),
-        claim_path: newer(
+        maximum: changed_or_current(&before.maximum, after.maximum, desired_group.maximum),
+        config: merge_config(&before.config, after.config, requests.config.group(group)),
+        claim_path: changed_or_current(
             &before.claim_path,
             after.claim_path,
             requests.claim_paths.get(group).cloned(),
@@ -90,63 +90,63 @@ fn merged(
 }
 
 /// The template of now, with what differs between the others.
-pub(in crate::shell) fn template(
+pub(in crate::shell) fn merge_template(
     before: &Template,
     after: Template,
-    now: Option<&Template>,
+    current: Option<&Template>,
 ) -> Template {
-    let Some(now) = now.filter(|now| now.hash() != before.hash()) else {
+    let Some(current) = current.filter(|current| current.hash() != before.hash()) else {
         return after;
     };
     if before.hash() == after.hash() {
-        return now.clone();
+        return current.clone();
     }
-    match (before, &after, now) {
-        (Template::Same(before), Template::Same(new), Template::Same(now)) => {
-            now.merge_changes(before, new).map_or(after, Template::Same)
-        }
+    match (before, &after, current) {
+        (Template::Same(before), Template::Same(new), Template::Same(current)) => current
+            .merge_changes(before, new)
+            .map_or(after, Template::Same),
         _ => after,
     }
 }
 
-fn knobs(before: &GroupConfig, after: GroupConfig, now: &GroupConfig) -> GroupConfig {
-    let [old, new, said] =
-        [before, &after, now].map(|knobs| serde_json::to_value(knobs).unwrap_or_default());
-    let merged = serde_json::from_value(merge(&old, &new, &said));
+fn merge_config(before: &GroupConfig, after: GroupConfig, current: &GroupConfig) -> GroupConfig {
+    let [old, new, current_json] =
+        [before, &after, current].map(|config| serde_json::to_value(config).unwrap_or_default());
+    let merged = serde_json::from_value(merge(&old, &new, &current_json));
     GroupConfig {
         // Those of the spec are put in their place.
-        fallbacks: now.fallbacks.clone(),
+        fallbacks: current.fallbacks.clone(),
         ..merged.unwrap_or(after)
     }
 }
 
 /// NEXT: where both say the same, the group keeps those that it has. Else each is merged as its own template is; one that is new
 /// differs from that as it was said to.
-fn fallbacks(
-    wanted: &Wanted,
+fn merge_fallbacks(
+    desired: &DesiredState,
     group: &Group,
     before: &GroupSpec,
     after: &GroupSpec,
-    own: &Template,
+    primary: &Template,
 ) -> Vec<(Span, Template)> {
-    let now = wanted.fallbacks(group);
-    let said = |spec: &GroupSpec| -> Vec<(Span, u64)> {
+    let current = desired.fallbacks(group);
+    let fingerprint = |spec: &GroupSpec| -> Vec<(Span, u64)> {
         let all = spec.fallbacks.iter();
         all.map(|(after, template)| (*after, template.hash()))
             .collect()
     };
-    if said(before) == said(after) {
-        return now;
+    if fingerprint(before) == fingerprint(after) {
+        return current;
     }
-    let merged = |(nth, (span, new)): (usize, &(Span, Template))| {
+    let merge_one = |(index, (span, new)): (usize, &(Span, Template))| {
         let new = new.clone();
-        match before.fallbacks.get(nth).zip(now.get(nth)) {
-            Some(((old_span, old), (now_span, now))) => (
-                newer(old_span, *span, *now_span),
-                template(old, new, Some(now)),
+        match before.fallbacks.get(index).zip(current.get(index)) {
+            Some(((old_span, old), (current_span, current))) => (
+                changed_or_current(old_span, *span, *current_span),
+                merge_template(old, new, Some(current)),
             ),
-            None => (*span, template(&after.template, new, Some(own))),
+            None => (*span, merge_template(&after.template, new, Some(primary))),
         }
     };
-    after.fallbacks.iter().enumerate().map(merged).collect()
+    after.fallbacks.iter().enumerate().map(merge_one).collect()
 }

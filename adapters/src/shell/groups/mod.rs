@@ -1,15 +1,15 @@
 //! Groups that come, change and go while a fleet runs.
 
 pub(in crate::shell) mod amend;
+pub(in crate::shell) mod desired;
 pub(in crate::shell) mod request;
 pub(in crate::shell) mod rolls;
-pub(in crate::shell) mod wanted;
 
 use super::{
     Handle,
-    handle::{AddError, Closed, ScaleError, killed},
+    desired::DesiredState,
+    handle::{AddError, Closed, ScaleError, kill_requests},
     message::Message,
-    wanted::Wanted,
 };
 use crate::{lock::lock, template::Template};
 use evenkeel_core::{
@@ -25,7 +25,7 @@ pub struct GroupSpec {
     pub(crate) template: Template,
     pub(crate) target: Option<u64>,
     pub(crate) maximum: Option<u64>,
-    pub(crate) knobs: GroupConfig,
+    pub(crate) config: GroupConfig,
     pub(crate) claim_path: Option<String>,
     pub(crate) fallbacks: Vec<(Span, Template)>,
 }
@@ -37,7 +37,7 @@ impl GroupSpec {
             template: template.into(),
             target: None,
             maximum: None,
-            knobs: crate::defaults::group(),
+            config: crate::defaults::group(),
             claim_path: None,
             fallbacks: Vec::new(),
         }
@@ -60,7 +60,7 @@ impl GroupSpec {
     /// The group's settings. Begin with [`defaults::group`](crate::defaults::group).
     #[must_use]
     pub fn config(mut self, config: GroupConfig) -> Self {
-        self.knobs = config;
+        self.config = config;
         self
     }
 
@@ -87,43 +87,46 @@ impl Handle {
     /// # Errors
     /// The fleet has ended, or there can't be such a group.
     pub fn set_group(&self, group: impl Into<Group>, spec: GroupSpec) -> Result<(), AddError> {
-        self.set_group_and(group.into(), spec, DesiredChange::default())
+        self.set_group_with_removals(group.into(), spec, DesiredChange::default())
     }
 
     /// The same, with those who go with it.
-    pub(crate) fn set_group_and(
+    pub(crate) fn set_group_with_removals(
         &self,
         group: Group,
         spec: GroupSpec,
-        leavers: DesiredChange,
+        removals: DesiredChange,
     ) -> Result<(), AddError> {
-        self.put_group(&mut lock(&self.wanted), group, spec, leavers)
+        self.put_group(&mut lock(&self.desired), group, spec, removals)
     }
 
     pub(super) fn put_group(
         &self,
-        wanted: &mut Wanted,
+        desired: &mut DesiredState,
         group: Group,
         mut spec: GroupSpec,
         mut change: DesiredChange,
     ) -> Result<(), AddError> {
         let path = spec.claim_path.as_deref();
-        Wanted::check(&group, &spec.template, &spec.knobs, path)?;
+        DesiredState::validate(&group, &spec.template, &spec.config, path)?;
         for (_, template) in &spec.fallbacks {
-            Wanted::check(&group, template, &spec.knobs, path)?;
+            DesiredState::validate(&group, template, &spec.config, path)?;
         }
         let fallbacks = std::mem::take(&mut spec.fallbacks);
-        spec.knobs.fallbacks = wanted.add_fallbacks(&group, fallbacks);
-        let before = wanted.wishes.get(&group).map(|wish| wish.target);
-        let target = spec.target.or(before).unwrap_or(0);
-        self.set_knobs(wanted, &group, spec.knobs, spec.claim_path)?;
-        let wish = GroupWish {
+        spec.config.fallbacks = desired.add_fallbacks(&group, fallbacks);
+        let current_target = desired
+            .groups
+            .get(&group)
+            .map(|desired_group| desired_group.target);
+        let target = spec.target.or(current_target).unwrap_or(0);
+        self.set_group_config(desired, &group, spec.config, spec.claim_path)?;
+        let desired_group = GroupWish {
             target,
             maximum: spec.maximum,
-            template: wanted.add_template(&group, spec.template),
+            template: desired.add_template(&group, spec.template),
         };
-        change.groups.insert(group, wish);
-        Ok(self.change(wanted, change)?)
+        change.groups.insert(group, desired_group);
+        Ok(self.change(desired, change)?)
     }
 
     /// Sets a group's target, and drains and deletes these executors, in one step: no others are deleted for a smaller target, and
@@ -137,11 +140,11 @@ impl Handle {
         target: u64,
         executors: impl IntoIterator<Item = ExecutorId>,
     ) -> Result<(), ScaleError> {
-        let leavers = DesiredChange {
+        let removals = DesiredChange {
             release: executors.into_iter().collect(),
             ..DesiredChange::default()
         };
-        self.scale_and(group.into(), Some(target), leavers)
+        self.scale_with_removals(group.into(), Some(target), removals)
     }
 
     /// Like [`scale_and_release`](Self::scale_and_release), but deletes the executors now, with their pods' own grace period.
@@ -154,15 +157,15 @@ impl Handle {
         target: u64,
         executors: impl IntoIterator<Item = ExecutorId>,
     ) -> Result<(), ScaleError> {
-        let leavers = DesiredChange {
-            kill: killed(executors),
+        let removals = DesiredChange {
+            kill: kill_requests(executors),
             ..DesiredChange::default()
         };
-        self.scale_and(group.into(), Some(target), leavers)
+        self.scale_with_removals(group.into(), Some(target), removals)
     }
 
     /// Without a target it stays as it is.
-    pub(crate) fn scale_and(
+    pub(crate) fn scale_with_removals(
         &self,
         group: Group,
         target: Option<u64>,
@@ -171,22 +174,22 @@ impl Handle {
         if let Some(target) = target.filter(|target| *target > u64::from(ID_PART_MAX)) {
             return Err(ScaleError::TooLarge(target));
         }
-        let mut wanted = lock(&self.wanted);
-        let Some(wish) = wanted.wishes.get(&group) else {
+        let mut desired = lock(&self.desired);
+        let Some(desired_group) = desired.groups.get(&group) else {
             return Err(ScaleError::NoSuchGroup(group.to_string()));
         };
         if let Some(target) = target {
-            let mut wish = wish.clone();
-            wish.target = target;
-            change.groups.insert(group, wish);
+            let mut desired_group = desired_group.clone();
+            desired_group.target = target;
+            change.groups.insert(group, desired_group);
         }
-        Ok(self.change(&mut wanted, change)?)
+        Ok(self.change(&mut desired, change)?)
     }
 
     /// Whether that group is a pool (POOL).
     #[cfg(feature = "http")]
     pub(crate) fn is_pool(&self, group: &Group) -> bool {
-        lock(&self.wanted).requests.config.group(group).pool
+        lock(&self.desired).requests.config.group(group).pool
     }
 
     /// What keys of a fleet file say of a group, in the place of that fleet.
@@ -194,66 +197,68 @@ impl Handle {
     /// # Errors
     /// Says which key is wrong, and what to write.
     #[cfg(feature = "http")]
-    pub(crate) fn read_group(&self, name: &Group, keys: &str) -> Result<GroupSpec, String> {
-        let wanted = lock(&self.wanted);
+    pub(crate) fn parse_group(&self, name: &Group, keys: &str) -> Result<GroupSpec, String> {
+        let desired = lock(&self.desired);
         let (config, main_container) = (
-            wanted.requests.config.clone(),
-            wanted.main_container.clone(),
+            desired.requests.config.clone(),
+            desired.main_container.clone(),
         );
-        drop(wanted);
-        let within = crate::file::running::Within {
+        drop(desired);
+        let context = crate::file::running::FleetContext {
             config: &config,
             main_container,
             processes: self.cluster.runs_processes(),
         };
-        crate::file::running::group(keys, name, within)
+        crate::file::running::parse_group(keys, name, context)
     }
 
     /// NEXT: the group is to have this template, and its fallbacks differ from that as they did from the one before.
     pub(super) fn derive_fallbacks(
         &self,
-        wanted: &mut Wanted,
+        desired: &mut DesiredState,
         group: &Group,
         template: &Template,
     ) -> Result<(), Closed> {
-        let own = wanted.template(group).cloned();
-        if let Some(own) = own.filter(|own| own.hash() != template.hash()) {
-            let derived = |it: &Template| amend::template(&own, it.clone(), Some(template));
-            self.change_fallbacks(wanted, group, derived)?;
+        let primary = desired.template(group).cloned();
+        if let Some(primary) = primary.filter(|primary| primary.hash() != template.hash()) {
+            let derived = |fallback: &Template| {
+                amend::merge_template(&primary, fallback.clone(), Some(template))
+            };
+            self.map_fallbacks(desired, group, derived)?;
         }
         Ok(())
     }
 
     /// Makes another template of each of the group's fallbacks.
-    pub(super) fn change_fallbacks(
+    pub(super) fn map_fallbacks(
         &self,
-        wanted: &mut Wanted,
+        desired: &mut DesiredState,
         group: &Group,
         change: impl Fn(&Template) -> Template,
     ) -> Result<(), Closed> {
-        let mut fallbacks = wanted.fallbacks(group);
+        let mut fallbacks = desired.fallbacks(group);
         if fallbacks.is_empty() {
             return Ok(());
         }
         for (_, template) in &mut fallbacks {
             *template = change(template);
         }
-        let mut knobs = wanted.requests.config.group(group).clone();
-        knobs.fallbacks = wanted.add_fallbacks(group, fallbacks);
-        let path = wanted.requests.claim_paths.get(group).cloned();
-        self.set_knobs(wanted, group, knobs, path)
+        let mut config = desired.requests.config.group(group).clone();
+        config.fallbacks = desired.add_fallbacks(group, fallbacks);
+        let path = desired.requests.claim_paths.get(group).cloned();
+        self.set_group_config(desired, group, config, path)
     }
 
-    pub(super) fn set_knobs(
+    pub(super) fn set_group_config(
         &self,
-        wanted: &mut Wanted,
+        desired: &mut DesiredState,
         group: &Group,
-        knobs: GroupConfig,
+        config: GroupConfig,
         claim_path: Option<String>,
     ) -> Result<(), Closed> {
-        let requests = wanted.requests_mut();
-        requests.configure(group.clone(), knobs.clone(), claim_path);
-        let knobs = Box::new(wanted.rolls.knobs(group, knobs));
-        self.send(Message::Knobs(group.clone(), knobs))
+        let requests = desired.requests_mut();
+        requests.configure(group.clone(), config.clone(), claim_path);
+        let config = Box::new(desired.rolls.apply_to_config(group, config));
+        self.send(Message::GroupConfig(group.clone(), config))
     }
 }

@@ -35,7 +35,7 @@ impl RequestMaker {
     /// There is nothing to make it from (no template of the hash, no claims in the group's config), or the template's
     /// function panicked: certainly no effect.
     pub fn request(&mut self, action: &Action) -> Result<Request, Refusal> {
-        self.with(action, &self.config, &Extras::default())
+        self.build(action, &self.config, &Extras::default())
     }
 
     /// The request of that action, with all that this controller has decided of the executor that it is about.
@@ -43,11 +43,11 @@ impl RequestMaker {
     /// # Errors
     /// As of [`request`](Self::request).
     pub fn decided(&self, action: &Action, controller: &Controller) -> Result<Request, Refusal> {
-        self.with(action, controller.config(), &decided(action, controller))
+        self.build(action, controller.config(), &extras_for(action, controller))
     }
 
     /// The same with these extras, where a pod is made. A claim is as that config says, by which it was decided: ours may be newer.
-    pub(in crate::shell) fn with(
+    pub(in crate::shell) fn build(
         &self,
         action: &Action,
         config: &Config,
@@ -83,7 +83,7 @@ impl RequestMaker {
                 uid,
                 memory,
             } => {
-                let template = self.newest(*executor, group)?;
+                let template = self.newest_template(*executor, group)?;
                 Request::Resize {
                     name: name(executor),
                     uid: uid.clone(),
@@ -96,8 +96,8 @@ impl RequestMaker {
             }
             Action::CreateClaim { name, group } => {
                 let claims = config.group(group).claims.as_ref();
-                let claims = claims.ok_or_else(|| refused(group, "it uses no claims"))?;
-                let manifest = claim_manifest(&self.place(group, None), name, claims);
+                let claims = claims.ok_or_else(|| invalid(group, "it uses no claims"))?;
+                let manifest = claim_manifest(&self.pod_context(group, None), name, claims);
                 let name = name.clone();
                 Request::CreateClaim { name, manifest }
             }
@@ -106,7 +106,7 @@ impl RequestMaker {
     }
 
     /// The request of a create with its pod as Pod Security's `restricted` asks, where it can be made so.
-    pub(in crate::shell) fn restricted(
+    pub(in crate::shell) fn build_restricted(
         &self,
         action: &Action,
         extras: &Extras,
@@ -120,15 +120,15 @@ impl RequestMaker {
         else {
             return None;
         };
-        let can = guarded(group, *executor, || {
+        let can_restrict = catch_template_panic(group, *executor, || {
             self.templates.can_restrict(group, *template, *executor)
         });
-        if !can.unwrap_or(false) {
+        if !can_restrict.unwrap_or(false) {
             return None;
         }
         let mut restricted = self.clone();
         restricted.templates.set_restricted(true);
-        Some(restricted.with(action, &self.config, extras))
+        Some(restricted.build(action, &self.config, extras))
     }
 
     fn pod(
@@ -146,25 +146,25 @@ impl RequestMaker {
                 let path = path.map_or(CLAIM_PATH, String::as_str).to_owned();
                 Some(ClaimMount { claim, path })
             }
-            _ => return Err(refused(group, "an executor uses one claim")),
+            _ => return Err(invalid(group, "an executor uses one claim")),
         };
-        let place = self.place(group, claim);
-        let made = guarded(group, executor, || {
+        let context = self.pod_context(group, claim);
+        let manifest = catch_template_panic(group, executor, || {
             self.templates
-                .manifest_with_extras(&place, template, executor, extras)
+                .manifest_with_extras(&context, template, executor, extras)
         })?;
-        made.ok_or_else(|| refused(group, &format!("no template has the hash {template:016x}")))
+        manifest.ok_or_else(|| invalid(group, &format!("no template has the hash {template:016x}")))
     }
 
     /// The group's newest template, as it is for that executor.
-    fn newest(&self, executor: ExecutorId, group: &Group) -> Result<PodTemplate, Refusal> {
-        let newest = self.templates.newest(group);
-        let template = newest.and_then(|hash| self.templates.get(hash));
-        let template = template.ok_or_else(|| refused(group, "it has no template"))?;
-        guarded(group, executor, || template.of(executor))
+    fn newest_template(&self, executor: ExecutorId, group: &Group) -> Result<PodTemplate, Refusal> {
+        let newest_template = self.templates.newest(group);
+        let template = newest_template.and_then(|hash| self.templates.get(hash));
+        let template = template.ok_or_else(|| invalid(group, "it has no template"))?;
+        catch_template_panic(group, executor, || template.of(executor))
     }
 
-    fn place(&self, group: &Group, claim: Option<ClaimMount>) -> Place {
+    fn pod_context(&self, group: &Group, claim: Option<ClaimMount>) -> Place {
         Place {
             fleet: self.fleet.clone(),
             group: group.clone(),
@@ -176,7 +176,7 @@ impl RequestMaker {
 }
 
 /// What that controller has decided of the executor whose pod is made.
-pub(in crate::shell) fn decided(action: &Action, controller: &Controller) -> Extras {
+pub(in crate::shell) fn extras_for(action: &Action, controller: &Controller) -> Extras {
     match action {
         Action::Create {
             executor, group, ..
@@ -188,15 +188,19 @@ pub(in crate::shell) fn decided(action: &Action, controller: &Controller) -> Ext
     }
 }
 
-fn refused(group: &Group, why: &str) -> Refusal {
-    Refusal::Invalid(format!("group {group}: {why}").into())
+fn invalid(group: &Group, reason: &str) -> Refusal {
+    Refusal::Invalid(format!("group {group}: {reason}").into())
 }
 
 /// A template may be a function of the user's: its panic is that executor's failure, and no more.
-fn guarded<T>(group: &Group, executor: ExecutorId, make: impl FnOnce() -> T) -> Result<T, Refusal> {
+fn catch_template_panic<T>(
+    group: &Group,
+    executor: ExecutorId,
+    make: impl FnOnce() -> T,
+) -> Result<T, Refusal> {
     catch_unwind(AssertUnwindSafe(make)).map_err(|_| {
-        let why = format!("the template's function panicked for {executor}");
-        refused(group, &why)
+        let reason = format!("the template's function panicked for {executor}");
+        invalid(group, &reason)
     })
 }
 
@@ -250,7 +254,7 @@ mod tests {
     }
 
     #[test]
-    fn a_resize_keeps_the_distance_of_request_and_limit() {
+    fn resize_preserves_gap_between_request_and_limit() {
         let both = |request: u64, limit: u64| {
             maker(json!({"requests": {"memory": request}, "limits": {"memory": limit}}))
         };
@@ -262,7 +266,7 @@ mod tests {
     }
 
     #[test]
-    fn a_pod_gets_its_claim_at_the_groups_path() {
+    fn claim_is_mounted_at_the_configured_path() {
         let mut maker = maker(json!({}));
         let template = maker.templates.newest("small").expect("it has one");
         let create = |maker: &mut RequestMaker, claims: Vec<Name>| {
@@ -287,12 +291,12 @@ mod tests {
         maker.claim_paths.insert("small".into(), "/scratch".into());
         assert_eq!(create(&mut maker, one()), Ok("/scratch".into()));
         let two = create(&mut maker, vec!["a".into(), "b".into()]);
-        let why = Refusal::Invalid("group small: an executor uses one claim".into());
-        assert_eq!(two, Err(why));
+        let expected = Refusal::Invalid("group small: an executor uses one claim".into());
+        assert_eq!(two, Err(expected));
     }
 
     #[test]
-    fn a_claim_is_made_only_for_a_group_that_uses_them() {
+    fn claim_is_created_only_if_the_group_uses_claims() {
         let mut maker = maker(json!({}));
         let mut create = |group: &str| {
             maker.request(&Action::CreateClaim {
@@ -304,7 +308,7 @@ mod tests {
             create("small"),
             Ok(Request::CreateClaim { manifest, .. }) if manifest.contains("1Gi")
         ));
-        let why = Refusal::Invalid("group other: it uses no claims".into());
-        assert_eq!(create("other"), Err(why));
+        let expected = Refusal::Invalid("group other: it uses no claims".into());
+        assert_eq!(create("other"), Err(expected));
     }
 }

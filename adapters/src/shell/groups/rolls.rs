@@ -12,10 +12,10 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
 /// The annotation that carries them.
-const ROLLS: &str = "evenkeel.dev/rolls";
+const ROLLS_ANNOTATION: &str = "evenkeel.dev/rolls";
 
 /// How long it may be, beside the Lease's memory. What was rolled first is left out.
-const LONGEST: usize = 32 << 10;
+const MAX_ANNOTATION_BYTES: usize = 32 << 10;
 
 /// The last roll of each group that is wanted.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -33,12 +33,13 @@ struct Roll {
 /// that was rolled has its group's template, and one that is still to be rolled has another.
 #[must_use]
 pub fn as_said(lease: &Lease, mut listing: Listing) -> Listing {
-    let rolls = Rolls::of(lease);
+    let rolls = Rolls::from_lease(lease);
     for labels in listing.pods.iter_mut().map(|pod| &mut pod.labels) {
-        let roll = labels.group.as_ref().and_then(|it| rolls.0.get(it));
+        let roll = labels.group.as_ref().and_then(|group| rolls.0.get(group));
         let pairs = roll.into_iter().flat_map(|roll| &roll.templates);
-        let mut both_ways = pairs.flat_map(|(said, rolled)| [(said, rolled), (rolled, said)]);
-        let other = both_ways.find(|(made, _)| labels.template == Some(**made));
+        let mut both_ways =
+            pairs.flat_map(|(original, rolled)| [(original, rolled), (rolled, original)]);
+        let other = both_ways.find(|(hash, _)| labels.template == Some(**hash));
         labels.template = other.map(|(_, other)| *other).or(labels.template);
     }
     listing
@@ -46,21 +47,21 @@ pub fn as_said(lease: &Lease, mut listing: Listing) -> Listing {
 
 impl Rolls {
     /// What that Lease says; nothing where it says nothing.
-    pub fn of(lease: &Lease) -> Self {
-        let text = lease.spec.annotations.get(ROLLS);
+    pub fn from_lease(lease: &Lease) -> Self {
+        let text = lease.spec.annotations.get(ROLLS_ANNOTATION);
         let rolls = text.and_then(|text| serde_json::from_str(text).ok());
         rolls.unwrap_or_default()
     }
 
     pub fn write(&self, annotations: &mut BTreeMap<String, String>) {
         let mut rolls = self.clone();
-        annotations.remove(ROLLS);
+        annotations.remove(ROLLS_ANNOTATION);
         while let Some(oldest) = rolls.0.iter().min_by_key(|(_, roll)| roll.at) {
             let oldest = oldest.0.clone();
             if let Ok(text) = serde_json::to_string(&rolls)
-                && text.len() <= LONGEST
+                && text.len() <= MAX_ANNOTATION_BYTES
             {
-                annotations.insert(ROLLS.to_owned(), text);
+                annotations.insert(ROLLS_ANNOTATION.to_owned(), text);
                 return;
             }
             rolls.0.remove(&oldest);
@@ -70,61 +71,64 @@ impl Rolls {
     /// The group is rolled now, with all templates that it may be made from.
     pub fn begin<'a>(&mut self, group: Group, templates: impl IntoIterator<Item = &'a Template>) {
         let at = Timestamp::now();
-        let mark = at.to_string();
+        let marker = at.to_string();
         let templates = templates.into_iter();
-        let templates = templates.map(|said| (said.hash(), said.anew(&mark).hash()));
+        let templates = templates.map(|original| (original.hash(), original.anew(&marker).hash()));
         let templates = templates.collect();
         self.0.insert(group, Roll { at, templates });
     }
 
     /// Takes over what another controller has rolled since, of groups that are wanted; says which those are.
-    pub fn take_over(&mut self, others: Self, wishes: &BTreeMap<Group, GroupWish>) -> Vec<Group> {
-        let mut news = Vec::new();
+    pub fn merge_newer(&mut self, others: Self, groups: &BTreeMap<Group, GroupWish>) -> Vec<Group> {
+        let mut updated = Vec::new();
         for (group, roll) in others.0 {
             let known = self.0.get(&group);
-            if wishes.contains_key(&group) && known.is_none_or(|known| known.at < roll.at) {
-                news.push(group.clone());
+            if groups.contains_key(&group) && known.is_none_or(|known| known.at < roll.at) {
+                updated.push(group.clone());
                 self.0.insert(group, roll);
             }
         }
-        news
+        updated
     }
 
     /// Only groups that are wanted have one.
-    pub fn keep(&mut self, wishes: &BTreeMap<Group, GroupWish>) {
-        self.0.retain(|group, _| wishes.contains_key(group));
+    pub fn retain_groups(&mut self, groups: &BTreeMap<Group, GroupWish>) {
+        self.0.retain(|group, _| groups.contains_key(group));
     }
 
     /// What the group's executors are made from where that template is said.
-    pub fn template(&self, group: &Group, said: Template) -> Template {
+    pub fn rolled_template(&self, group: &Group, original: Template) -> Template {
         match self.0.get(group) {
-            Some(roll) if roll.templates.contains_key(&said.hash()) => {
-                said.anew(&roll.at.to_string())
+            Some(roll) if roll.templates.contains_key(&original.hash()) => {
+                original.anew(&roll.at.to_string())
             }
-            _ => said,
+            _ => original,
         }
     }
 
-    fn hash(&self, group: &Group, said: u64) -> u64 {
-        let rolled = self.0.get(group).and_then(|roll| roll.templates.get(&said));
-        rolled.copied().unwrap_or(said)
+    fn rolled_hash(&self, group: &Group, original: u64) -> u64 {
+        let rolled = self
+            .0
+            .get(group)
+            .and_then(|roll| roll.templates.get(&original));
+        rolled.copied().unwrap_or(original)
     }
 
     /// The same of a change.
-    pub fn change(&self, mut said: DesiredChange) -> DesiredChange {
-        let whole = said.whole.iter_mut().flatten();
-        for (group, wish) in whole.chain(&mut said.groups) {
-            wish.template = self.hash(group, wish.template);
+    pub fn apply_to_change(&self, mut change: DesiredChange) -> DesiredChange {
+        let whole = change.whole.iter_mut().flatten();
+        for (group, desired_group) in whole.chain(&mut change.groups) {
+            desired_group.template = self.rolled_hash(group, desired_group.template);
         }
-        said
+        change
     }
 
     /// The same of a group's knobs, which name its fallbacks (NEXT).
-    pub fn knobs(&self, group: &Group, mut said: GroupConfig) -> GroupConfig {
-        for fallback in &mut said.fallbacks {
-            fallback.template = self.hash(group, fallback.template);
+    pub fn apply_to_config(&self, group: &Group, mut config: GroupConfig) -> GroupConfig {
+        for fallback in &mut config.fallbacks {
+            fallback.template = self.rolled_hash(group, fallback.template);
         }
-        said
+        config
     }
 }
 
@@ -135,7 +139,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn the_newest_fit_into_an_object() {
+    fn oldest_rollouts_are_dropped_to_fit_the_annotation() {
         let spec = json!({"spec": {"containers": [{"name": "a", "image": "i"}]}});
         let template = Template::from(PodTemplate::from_value(spec).expect("a good template"));
         let name = |n: u32| Group::from(format!("{n:063}"));
@@ -145,8 +149,8 @@ mod tests {
         }
         let mut annotations = BTreeMap::new();
         rolls.write(&mut annotations);
-        let text = &annotations[ROLLS];
-        assert!((LONGEST / 2..=LONGEST).contains(&text.len()));
+        let text = &annotations[ROLLS_ANNOTATION];
+        assert!((MAX_ANNOTATION_BYTES / 2..=MAX_ANNOTATION_BYTES).contains(&text.len()));
         let written: Rolls = serde_json::from_str(text).expect("whole");
         assert_eq!(written.0.get(&name(0)), rolls.0.get(&name(0)));
         assert_eq!(written.0.get(&name(599)), None);

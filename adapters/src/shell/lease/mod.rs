@@ -1,13 +1,13 @@
 //! LIVE-1, LIVE-2: what a wish about the Lease takes, step by step, by compare and swap. No I/O: requests out, answers in.
 
+pub(in crate::shell) mod checkpoint;
 pub(in crate::shell) mod identity;
-pub(in crate::shell) mod memory;
 pub(in crate::shell) mod numbers;
 
 use super::{
+    checkpoint::{restore_checkpoint, save_checkpoint},
     identity::Identity,
-    memory::{recall, remember},
-    numbers::{Numbers, Written as Counted},
+    numbers::{Numbering as Counted, Numbers},
     rolls::Rolls,
 };
 use crate::port::{Lease, LeaseError, LeaseRequest, LeaseSpec};
@@ -22,13 +22,13 @@ use std::collections::BTreeMap;
 /// Keeps one fleet's Lease for one holder.
 #[derive(Clone, Debug)]
 pub struct LeaseKeeper {
-    me: Identity,
+    identity: Identity,
     duration: Span,
-    doing: Doing,
+    state: State,
     /// As we last read or wrote it.
-    known: Option<Lease>,
+    last_known: Option<Lease>,
     /// Since when, by our own clock, another's lease has not changed.
-    still_since: Option<(Lease, Time)>,
+    unchanged_since: Option<(Lease, Time)>,
     /// The executors' numbers, where the Lease is to have them.
     numbers: Option<Numbers>,
     /// What was rolled, where it is to have that.
@@ -37,8 +37,8 @@ pub struct LeaseKeeper {
 
 /// What becomes of a wish where no lease is taken: nobody else knows the cluster, it is ours.
 #[must_use]
-pub fn always_ours(wish: &LeaseWish) -> LeaseNews {
-    match wish {
+pub fn always_ours(operation: &LeaseWish) -> LeaseNews {
+    match operation {
         LeaseWish::Take => LeaseNews::Held {
             incarnation: 1,
             until: Time::NEVER,
@@ -52,11 +52,15 @@ pub fn always_ours(wish: &LeaseWish) -> LeaseNews {
 /// Who keeps the fleet with that Lease, in words for people; None: nobody, as far as that can be told from here.
 #[must_use]
 pub fn keeper_of(lease: &Lease) -> Option<String> {
-    let (spec, me) = (&lease.spec, Identity::of_this_process(None));
-    let holder = spec.holder.as_deref().filter(|it| !me.knows_dead(it))?;
+    let (spec, identity) = (&lease.spec, Identity::of_this_process(None));
+    let holder = spec
+        .holder
+        .as_deref()
+        .filter(|holder| !identity.knows_dead(holder))?;
     // Clocks differ: one that was renewed a little too long ago may still be held.
-    let silent = Timestamp::now().as_second() - spec.renewed?.as_second();
-    (silent < 4 * i64::from(spec.duration_s)).then(|| me.says_who(holder))
+    let seconds_since_renewal = Timestamp::now().as_second() - spec.renewed?.as_second();
+    (seconds_since_renewal < 4 * i64::from(spec.duration_s))
+        .then(|| identity.describe_holder(holder))
 }
 
 /// What comes next.
@@ -69,10 +73,10 @@ pub enum LeaseStep {
 }
 
 #[derive(Clone, Debug)]
-enum Doing {
-    Nothing,
+enum State {
+    Idle,
     /// The Lease is read for that wish.
-    Looking(LeaseWish),
+    Reading(LeaseWish),
     /// It is written for that wish, since that moment.
     Writing(LeaseWish, Time, Timestamp),
 }
@@ -80,13 +84,13 @@ enum Doing {
 impl LeaseKeeper {
     /// A keeper that takes a lease for `duration`.
     #[must_use]
-    pub fn new(me: Identity, duration: Span) -> Self {
+    pub fn new(identity: Identity, duration: Span) -> Self {
         Self {
-            me,
+            identity,
             duration,
-            doing: Doing::Nothing,
-            known: None,
-            still_since: None,
+            state: State::Idle,
+            last_known: None,
+            unchanged_since: None,
             numbers: None,
             rolls: None,
         }
@@ -99,39 +103,42 @@ impl LeaseKeeper {
     }
 
     /// What was rolled is written down from now on.
-    pub(super) fn keep_rolls(&mut self, rolls: Rolls) {
+    pub(super) fn set_rolls(&mut self, rolls: Rolls) {
         self.rolls = Some(rolls);
     }
 
     /// What was rolled, as the Lease says it.
     pub(super) fn rolls(&self) -> Rolls {
-        self.known.as_ref().map(Rolls::of).unwrap_or_default()
+        self.last_known
+            .as_ref()
+            .map(Rolls::from_lease)
+            .unwrap_or_default()
     }
 
     /// Whose lease we wait for, in words for people; None: that is not known, or there is none.
     #[must_use]
     pub fn waits_for(&self) -> Option<String> {
-        let (lease, _) = self.still_since.as_ref()?;
-        Some(self.me.says_who(lease.spec.holder.as_deref()?))
+        let (lease, _) = self.unchanged_since.as_ref()?;
+        Some(self.identity.describe_holder(lease.spec.holder.as_deref()?))
     }
 
     /// Begins with a wish. `now` is the shell's own clock, `wall` the wall clock, which only others read.
-    pub fn begin(&mut self, now: Time, wall: Timestamp, wish: LeaseWish) -> LeaseStep {
-        let request = match (&wish, &self.known) {
-            (LeaseWish::Take, _) => return self.look(wish),
-            (LeaseWish::Renew { .. }, None) => return self.say(LeaseNews::Lost),
-            (LeaseWish::GiveUp | LeaseWish::Remove, None) => return self.say(LeaseNews::Gone),
+    pub fn begin(&mut self, now: Time, wall: Timestamp, operation: LeaseWish) -> LeaseStep {
+        let request = match (&operation, &self.last_known) {
+            (LeaseWish::Take, _) => return self.start_read(operation),
+            (LeaseWish::Renew { .. }, None) => return self.finish(LeaseNews::Lost),
+            (LeaseWish::GiveUp | LeaseWish::Remove, None) => return self.finish(LeaseNews::Gone),
             (
                 LeaseWish::Renew {
                     incarnation,
                     memory,
                 },
-                Some(known),
-            ) => self.renewal(wall, known, *incarnation, memory.as_ref()),
-            (LeaseWish::GiveUp, Some(known)) => self.giving_up(wall, known),
-            (LeaseWish::Remove, Some(known)) => self.removal(wall, known),
+                Some(last_known),
+            ) => self.renew_request(wall, last_known, *incarnation, memory.as_ref()),
+            (LeaseWish::GiveUp, Some(last_known)) => self.release_request(wall, last_known),
+            (LeaseWish::Remove, Some(last_known)) => self.remove_request(wall, last_known),
         };
-        self.write(now, wall, wish, request)
+        self.start_write(now, wall, operation, request)
     }
 
     /// Goes on with the answer to what was asked.
@@ -139,27 +146,29 @@ impl LeaseKeeper {
         &mut self,
         now: Time,
         wall: Timestamp,
-        answer: Result<Option<Lease>, LeaseError>,
+        response: Result<Option<Lease>, LeaseError>,
     ) -> LeaseStep {
-        match (std::mem::replace(&mut self.doing, Doing::Nothing), answer) {
-            (Doing::Looking(wish), Err(LeaseError::Absent)) => self.found(now, wall, wish, None),
-            (Doing::Looking(wish), Ok(found)) => self.found(now, wall, wish, found),
-            (Doing::Writing(LeaseWish::Take, asked, wall), Ok(Some(lease))) => {
-                self.taken(asked, wall, lease)
+        match (std::mem::replace(&mut self.state, State::Idle), response) {
+            (State::Reading(operation), Err(LeaseError::Absent)) => {
+                self.on_read(now, wall, operation, None)
             }
-            (Doing::Writing(LeaseWish::Renew { .. }, asked, _), Ok(Some(lease))) => {
-                self.learn(lease);
-                let until = asked.after(self.duration);
-                self.say(LeaseNews::Renewed { until })
+            (State::Reading(operation), Ok(found)) => self.on_read(now, wall, operation, found),
+            (State::Writing(LeaseWish::Take, sent_at, wall), Ok(Some(lease))) => {
+                self.on_acquired(sent_at, wall, lease)
+            }
+            (State::Writing(LeaseWish::Renew { .. }, sent_at, _), Ok(Some(lease))) => {
+                self.record_written(lease);
+                let until = sent_at.after(self.duration);
+                self.finish(LeaseNews::Renewed { until })
             }
             // Whoever removed it: nobody has it.
-            (Doing::Writing(..), Err(LeaseError::Absent))
-            | (Doing::Writing(LeaseWish::GiveUp | LeaseWish::Remove, ..), Ok(_)) => {
-                self.without(LeaseNews::Gone)
+            (State::Writing(..), Err(LeaseError::Absent))
+            | (State::Writing(LeaseWish::GiveUp | LeaseWish::Remove, ..), Ok(_)) => {
+                self.finish_without_lease(LeaseNews::Gone)
             }
             // Too large, with what others have written there: the lease matters more than what it remembers.
             (
-                Doing::Writing(
+                State::Writing(
                     LeaseWish::Renew {
                         incarnation,
                         memory,
@@ -172,168 +181,170 @@ impl LeaseKeeper {
                     self.rolls = None;
                 }
                 let memory = None;
-                let wish = LeaseWish::Renew {
+                let operation = LeaseWish::Renew {
                     incarnation,
                     memory,
                 };
-                self.begin(now, wall, wish)
+                self.begin(now, wall, operation)
             }
             (
-                Doing::Writing(LeaseWish::Take, ..) | Doing::Looking(_) | Doing::Nothing,
+                State::Writing(LeaseWish::Take, ..) | State::Reading(_) | State::Idle,
                 Err(LeaseError::Conflict | LeaseError::Absent),
-            ) => self.say(LeaseNews::HeldByOther),
+            ) => self.finish(LeaseNews::HeldByOther),
             // Somebody wrote it since. It may have been a request of our own whose answer was lost.
-            (Doing::Writing(wish, ..), Err(LeaseError::Conflict)) => self.look(wish),
-            (_, Err(LeaseError::Failed(failure))) => self.say(LeaseNews::Failed(failure)),
-            (_, Ok(_)) => self.say(LeaseNews::Failed(Failure::Undecodable)),
+            (State::Writing(operation, ..), Err(LeaseError::Conflict)) => {
+                self.start_read(operation)
+            }
+            (_, Err(LeaseError::Failed(failure))) => self.finish(LeaseNews::Failed(failure)),
+            (_, Ok(_)) => self.finish(LeaseNews::Failed(Failure::Undecodable)),
         }
     }
 
-    fn look(&mut self, wish: LeaseWish) -> LeaseStep {
-        self.doing = Doing::Looking(wish);
+    fn start_read(&mut self, operation: LeaseWish) -> LeaseStep {
+        self.state = State::Reading(operation);
         LeaseStep::Ask(LeaseRequest::Get)
     }
 
-    fn write(
+    fn start_write(
         &mut self,
         now: Time,
         wall: Timestamp,
-        wish: LeaseWish,
+        operation: LeaseWish,
         request: LeaseRequest,
     ) -> LeaseStep {
-        self.doing = Doing::Writing(wish, now, wall);
+        self.state = State::Writing(operation, now, wall);
         LeaseStep::Ask(request)
     }
 
-    fn say(&mut self, news: LeaseNews) -> LeaseStep {
-        self.doing = Doing::Nothing;
-        LeaseStep::Say(news)
+    fn finish(&mut self, result: LeaseNews) -> LeaseStep {
+        self.state = State::Idle;
+        LeaseStep::Say(result)
     }
 
     /// There is no lease of ours any more.
-    fn without(&mut self, news: LeaseNews) -> LeaseStep {
-        self.known = None;
-        self.say(news)
+    fn finish_without_lease(&mut self, result: LeaseNews) -> LeaseStep {
+        self.last_known = None;
+        self.finish(result)
     }
 
     /// Goes on from what was read. What was written meanwhile by ourselves was for an earlier wish.
-    fn found(
+    fn on_read(
         &mut self,
         now: Time,
         wall: Timestamp,
-        wish: LeaseWish,
+        operation: LeaseWish,
         found: Option<Lease>,
     ) -> LeaseStep {
-        match (wish, found) {
+        match (operation, found) {
             (LeaseWish::Take, None) => {
-                self.known = None;
+                self.last_known = None;
                 let spec = self.spec(wall, 1, BTreeMap::new());
-                self.write(now, wall, LeaseWish::Take, LeaseRequest::Create(spec))
+                self.start_write(now, wall, LeaseWish::Take, LeaseRequest::Create(spec))
             }
-            (LeaseWish::Take, Some(lease)) if !self.may_take(now, &lease) => {
-                self.say(LeaseNews::HeldByOther)
+            (LeaseWish::Take, Some(lease)) if !self.can_acquire(now, &lease) => {
+                self.finish(LeaseNews::HeldByOther)
             }
             (LeaseWish::Take, Some(lease)) => {
                 let last = lease.spec.transitions;
                 // Where the answer to a try of ours was lost, nobody has led by its number.
-                let is_unused = lease.spec.holder == Some(self.me.to_string())
+                let is_unused = lease.spec.holder == Some(self.identity.to_string())
                     && self
-                        .known
+                        .last_known
                         .as_ref()
-                        .is_none_or(|it| it.spec.transitions < last);
+                        .is_none_or(|lease| lease.spec.transitions < last);
                 let transitions = last.saturating_add(u32::from(!is_unused));
                 let spec = self.spec(wall, transitions, lease.spec.annotations.clone());
-                self.write(now, wall, LeaseWish::Take, replace(&lease, spec))
+                self.start_write(now, wall, LeaseWish::Take, replace_request(&lease, spec))
             }
-            (wish, Some(lease)) if lease.spec.holder == Some(self.me.to_string()) => {
-                self.known = Some(lease);
-                self.begin(now, wall, wish)
+            (operation, Some(lease)) if lease.spec.holder == Some(self.identity.to_string()) => {
+                self.last_known = Some(lease);
+                self.begin(now, wall, operation)
             }
-            (LeaseWish::Renew { .. }, Some(_)) => self.without(LeaseNews::Lost),
-            _ => self.without(LeaseNews::Gone),
+            (LeaseWish::Renew { .. }, Some(_)) => self.finish_without_lease(LeaseNews::Lost),
+            _ => self.finish_without_lease(LeaseNews::Gone),
         }
     }
 
     /// Free, ours, a dead process's, or by our own clock not renewed for as long as its holder said that it would last.
-    fn may_take(&mut self, now: Time, lease: &Lease) -> bool {
+    fn can_acquire(&mut self, now: Time, lease: &Lease) -> bool {
         let Some(holder) = &lease.spec.holder else {
             return true;
         };
-        if *holder == self.me.to_string() || self.me.knows_dead(holder) {
+        if *holder == self.identity.to_string() || self.identity.knows_dead(holder) {
             return true;
         }
-        match &self.still_since {
-            Some((seen, since)) if seen == lease => now.since(*since) >= self.lasts(lease),
+        match &self.unchanged_since {
+            Some((seen, since)) if seen == lease => now.since(*since) >= self.duration_of(lease),
             _ => {
-                self.still_since = Some((lease.clone(), now));
+                self.unchanged_since = Some((lease.clone(), now));
                 false
             }
         }
     }
 
     /// For how long a lease is its holder's after each renewal: as that one said, which may have other settings than we do.
-    fn lasts(&self, lease: &Lease) -> Span {
+    fn duration_of(&self, lease: &Lease) -> Span {
         match lease.spec.duration_s {
             0 => self.duration,
             seconds => Span::seconds(seconds.into()),
         }
     }
 
-    fn taken(&mut self, asked: Time, wall: Timestamp, lease: Lease) -> LeaseStep {
-        let memory = recall(&lease.spec.annotations, wall);
+    fn on_acquired(&mut self, sent_at: Time, wall: Timestamp, lease: Lease) -> LeaseStep {
+        let memory = restore_checkpoint(&lease.spec.annotations, wall);
         let incarnation = lease.spec.transitions;
-        self.learn(lease);
-        self.still_since = None;
-        self.say(LeaseNews::Held {
+        self.record_written(lease);
+        self.unchanged_since = None;
+        self.finish(LeaseNews::Held {
             incarnation,
-            until: asked.after(self.duration),
+            until: sent_at.after(self.duration),
             memory,
         })
     }
 
-    fn renewal(
+    fn renew_request(
         &self,
         wall: Timestamp,
-        known: &Lease,
+        last_known: &Lease,
         incarnation: u32,
         memory: Option<&Memory>,
     ) -> LeaseRequest {
         let mut spec = LeaseSpec {
             renewed: Some(wall),
             transitions: incarnation,
-            ..known.spec.clone()
+            ..last_known.spec.clone()
         };
         if let Some(memory) = memory {
-            remember(&mut spec.annotations, memory, wall);
+            save_checkpoint(&mut spec.annotations, memory, wall);
         }
-        spec.annotations = self.counting(incarnation, spec.annotations);
+        spec.annotations = self.with_numbering(incarnation, spec.annotations);
         self.write_rolls(&mut spec);
-        replace(known, spec)
+        replace_request(last_known, spec)
     }
 
     /// An orderly end: the next one starts with a clean slate, under the next number.
-    fn giving_up(&self, wall: Timestamp, known: &Lease) -> LeaseRequest {
+    fn release_request(&self, wall: Timestamp, last_known: &Lease) -> LeaseRequest {
         let mut spec = LeaseSpec {
             holder: None,
             renewed: Some(wall),
-            ..known.spec.clone()
+            ..last_known.spec.clone()
         };
         // But for what groups have come to: their executors run on; and nobody is made for those who sleep.
-        let left = Memory {
+        let checkpoint = Memory {
             failures: Vec::new(),
             halted: false,
             startup_failures: Vec::new(),
             backoffs: BTreeMap::new(),
-            ..recall(&spec.annotations, wall)
+            ..restore_checkpoint(&spec.annotations, wall)
         };
-        remember(&mut spec.annotations, &left, wall);
+        save_checkpoint(&mut spec.annotations, &checkpoint, wall);
         if let Some(numbers) = &self.numbers {
-            let mut counted = Counted::read(&spec.annotations);
-            numbers.to_close(&mut counted);
-            counted.write(&mut spec.annotations);
+            let mut numbering = Counted::read(&spec.annotations);
+            numbers.update_for_release(&mut numbering);
+            numbering.write(&mut spec.annotations);
         }
         self.write_rolls(&mut spec);
-        replace(known, spec)
+        replace_request(last_known, spec)
     }
 
     fn write_rolls(&self, spec: &mut LeaseSpec) {
@@ -343,13 +354,13 @@ impl LeaseKeeper {
     }
 
     /// The fleet is over. Where numbers were given, the Lease stays for them: free, and as if no life had been.
-    fn removal(&self, wall: Timestamp, known: &Lease) -> LeaseRequest {
-        let counted = Counted::read(&known.spec.annotations);
+    fn remove_request(&self, wall: Timestamp, last_known: &Lease) -> LeaseRequest {
+        let numbering = Counted::read(&last_known.spec.annotations);
         let numbers = self.numbers.as_ref();
-        let Some(counted) = numbers.and_then(|numbers| numbers.to_end(counted)) else {
+        let Some(numbering) = numbers.and_then(|numbers| numbers.final_numbering(numbering)) else {
             return LeaseRequest::Delete {
-                uid: known.uid.clone(),
-                revision: known.revision,
+                uid: last_known.uid.clone(),
+                revision: last_known.revision,
             };
         };
         let mut spec = LeaseSpec {
@@ -357,34 +368,34 @@ impl LeaseKeeper {
             transitions: 0,
             acquired: None,
             renewed: Some(wall),
-            ..known.spec.clone()
+            ..last_known.spec.clone()
         };
-        remember(&mut spec.annotations, &Memory::default(), wall);
+        save_checkpoint(&mut spec.annotations, &Memory::default(), wall);
         Rolls::default().write(&mut spec.annotations);
-        counted.write(&mut spec.annotations);
-        replace(known, spec)
+        numbering.write(&mut spec.annotations);
+        replace_request(last_known, spec)
     }
 
     /// The annotations with what is to be said of numbers while that life goes on.
-    fn counting(
+    fn with_numbering(
         &self,
-        life: u32,
+        incarnation: u32,
         mut annotations: BTreeMap<String, String>,
     ) -> BTreeMap<String, String> {
         if let Some(numbers) = &self.numbers {
-            let mut counted = Counted::read(&annotations);
-            numbers.to_renew(life, &mut counted);
-            counted.write(&mut annotations);
+            let mut numbering = Counted::read(&annotations);
+            numbers.update_for_renewal(incarnation, &mut numbering);
+            numbering.write(&mut annotations);
         }
         annotations
     }
 
     /// That is the lease by now, and what is written there may be given out.
-    fn learn(&mut self, lease: Lease) {
+    fn record_written(&mut self, lease: Lease) {
         if let Some(numbers) = &self.numbers {
-            numbers.are(Counted::read(&lease.spec.annotations));
+            numbers.set_persisted(Counted::read(&lease.spec.annotations));
         }
-        self.known = Some(lease);
+        self.last_known = Some(lease);
     }
 
     fn spec(
@@ -394,18 +405,18 @@ impl LeaseKeeper {
         annotations: BTreeMap<String, String>,
     ) -> LeaseSpec {
         LeaseSpec {
-            holder: Some(self.me.to_string()),
+            holder: Some(self.identity.to_string()),
             transitions,
             duration_s: u32::try_from(self.duration.0.div_ceil(1000)).unwrap_or(u32::MAX),
             acquired: Some(wall),
             renewed: Some(wall),
-            annotations: self.counting(transitions, annotations),
+            annotations: self.with_numbering(transitions, annotations),
         }
     }
 }
 
 /// That lease is to say this from now on.
-fn replace(lease: &Lease, spec: LeaseSpec) -> LeaseRequest {
+fn replace_request(lease: &Lease, spec: LeaseSpec) -> LeaseRequest {
     LeaseRequest::Replace {
         uid: lease.uid.clone(),
         revision: lease.revision,
@@ -416,7 +427,7 @@ fn replace(lease: &Lease, spec: LeaseSpec) -> LeaseRequest {
 #[cfg(test)]
 mod tests {
     use super::{
-        super::memory::tests::{backoff, grown},
+        super::checkpoint::tests::{backoff, group_with_grant},
         *,
     };
     use evenkeel_core::{
@@ -424,7 +435,7 @@ mod tests {
         input::{GroupMemory, Usage},
     };
 
-    const TERM: Span = Span::seconds(15);
+    const LEASE_DURATION: Span = Span::seconds(15);
 
     fn wall(seconds: i64) -> Timestamp {
         Timestamp::from_second(1_900_000_000 + seconds).expect("a moment")
@@ -476,12 +487,17 @@ mod tests {
             Ok(self.lease.clone())
         }
 
-        fn wish(&mut self, keeper: &mut LeaseKeeper, now: Time, wish: LeaseWish) -> LeaseNews {
+        fn operation(
+            &mut self,
+            keeper: &mut LeaseKeeper,
+            now: Time,
+            operation: LeaseWish,
+        ) -> LeaseNews {
             let at = wall(i64::try_from(now.0 / 1000).expect("small"));
-            let mut step = keeper.begin(now, at, wish);
+            let mut step = keeper.begin(now, at, operation);
             loop {
                 match step {
-                    LeaseStep::Say(news) => return news,
+                    LeaseStep::Say(result) => return result,
                     LeaseStep::Ask(request) => step = keeper.answered(now, at, self.lease(request)),
                 }
             }
@@ -489,7 +505,7 @@ mod tests {
     }
 
     fn keeper() -> LeaseKeeper {
-        LeaseKeeper::new(Identity::of_this_process(None), TERM)
+        LeaseKeeper::new(Identity::of_this_process(None), LEASE_DURATION)
     }
 
     fn renew(incarnation: u32) -> LeaseWish {
@@ -500,9 +516,9 @@ mod tests {
     }
 
     #[test]
-    fn each_taking_is_one_more_transition() {
+    fn each_acquisition_increments_transitions() {
         let (mut store, mut first, mut second) = (Store::default(), keeper(), keeper());
-        let held = store.wish(&mut first, Time(0), LeaseWish::Take);
+        let held = store.operation(&mut first, Time(0), LeaseWish::Take);
         assert!(matches!(
             held,
             LeaseNews::Held {
@@ -512,71 +528,79 @@ mod tests {
             }
         ));
         assert_eq!(
-            store.wish(&mut first, Time(1000), LeaseWish::GiveUp),
+            store.operation(&mut first, Time(1000), LeaseWish::GiveUp),
             LeaseNews::Gone
         );
-        let held = store.wish(&mut second, Time(2000), LeaseWish::Take);
+        let held = store.operation(&mut second, Time(2000), LeaseWish::Take);
         assert!(matches!(held, LeaseNews::Held { incarnation: 2, .. }));
     }
 
     #[test]
-    fn anothers_lease_is_taken_when_it_stood_still_for_its_term() {
+    fn unrenewed_lease_is_taken_over_after_its_duration() {
         let (mut store, mut first, mut second) = (Store::default(), keeper(), keeper());
-        store.wish(&mut first, Time(0), LeaseWish::Take);
+        store.operation(&mut first, Time(0), LeaseWish::Take);
         assert_eq!(
-            store.wish(&mut second, Time(100), LeaseWish::Take),
+            store.operation(&mut second, Time(100), LeaseWish::Take),
             LeaseNews::HeldByOther
         );
-        store.wish(&mut first, Time(5000), renew(1));
-        for late in [6_000, 15_100, 20_999] {
+        store.operation(&mut first, Time(5000), renew(1));
+        for now_ms in [6_000, 15_100, 20_999] {
             assert_eq!(
-                store.wish(&mut second, Time(late), LeaseWish::Take),
+                store.operation(&mut second, Time(now_ms), LeaseWish::Take),
                 LeaseNews::HeldByOther,
-                "{late}"
+                "{now_ms}"
             );
         }
-        let held = store.wish(&mut second, Time(21_000), LeaseWish::Take);
+        let held = store.operation(&mut second, Time(21_000), LeaseWish::Take);
         assert!(matches!(held, LeaseNews::Held { incarnation: 2, .. }));
         assert_eq!(
-            store.wish(&mut first, Time(21_001), renew(1)),
+            store.operation(&mut first, Time(21_001), renew(1)),
             LeaseNews::Lost
         );
     }
 
     #[test]
-    fn anothers_lease_lasts_for_as_long_as_that_one_said() {
+    fn takeover_uses_the_holders_lease_duration() {
         for (theirs, ours) in [(60, 5), (5, 60)] {
             let keeper =
                 |seconds| LeaseKeeper::new(Identity::of_this_process(None), Span::seconds(seconds));
             let (mut store, mut first, mut second) =
                 (Store::default(), keeper(theirs), keeper(ours));
-            store.wish(&mut first, Time(0), LeaseWish::Take);
-            for late in [0, theirs * 1000 - 1] {
-                let news = store.wish(&mut second, Time(late), LeaseWish::Take);
-                assert_eq!(news, LeaseNews::HeldByOther, "{theirs} s, after {late} ms");
+            store.operation(&mut first, Time(0), LeaseWish::Take);
+            for now_ms in [0, theirs * 1000 - 1] {
+                let result = store.operation(&mut second, Time(now_ms), LeaseWish::Take);
+                assert_eq!(
+                    result,
+                    LeaseNews::HeldByOther,
+                    "{theirs} s, after {now_ms} ms"
+                );
             }
-            let held = store.wish(&mut second, Time(theirs * 1000), LeaseWish::Take);
+            let held = store.operation(&mut second, Time(theirs * 1000), LeaseWish::Take);
             assert!(matches!(held, LeaseNews::Held { .. }), "{theirs} s");
         }
     }
 
     #[test]
-    fn a_lease_that_does_not_say_how_long_it_lasts_is_like_ours() {
+    fn lease_without_duration_uses_our_duration() {
         let (mut store, mut first, mut second) = (Store::default(), keeper(), keeper());
-        store.wish(&mut first, Time(0), LeaseWish::Take);
+        store.operation(&mut first, Time(0), LeaseWish::Take);
         store.lease.as_mut().expect("taken").spec.duration_s = 0;
-        for (at, taken) in [(0, false), (14_999, false), (15_000, true)] {
-            let news = store.wish(&mut second, Time(at), LeaseWish::Take);
-            assert_eq!(matches!(news, LeaseNews::Held { .. }), taken, "{at}");
+        for (at, is_acquired) in [(0, false), (14_999, false), (15_000, true)] {
+            let result = store.operation(&mut second, Time(at), LeaseWish::Take);
+            assert_eq!(
+                matches!(result, LeaseNews::Held { .. }),
+                is_acquired,
+                "{at}"
+            );
         }
     }
 
     #[test]
-    fn a_lease_that_somebody_deletes_is_nobodys() {
+    fn deleted_lease_is_reported_gone() {
         let (mut store, mut keeper) = (Store::default(), keeper());
-        for wish in [renew(1), LeaseWish::Take] {
-            store.wish(&mut keeper, Time(0), LeaseWish::Take);
-            let mut step = keeper.begin(Time(0), wall(0), wish);
+        for operation in [renew(1), LeaseWish::Take] {
+            store.operation(&mut keeper, Time(0), LeaseWish::Take);
+            let mut step = keeper.begin(Time(0), wall(0), operation);
             if step == LeaseStep::Ask(LeaseRequest::Get) {
                 step = keeper.answered(Time(0), wall(0), Ok(store.lease.clone()));
             }
@@ -588,9 +612,9 @@ mod tests {
     }
 
     #[test]
-    fn a_renewal_whose_answer_was_lost_is_no_loss() {
+    fn lost_renewal_response_does_not_lose_the_lease() {
         let (mut store, mut keeper) = (Store::default(), keeper());
-        store.wish(&mut keeper, Time(0), LeaseWish::Take);
+        store.operation(&mut keeper, Time(0), LeaseWish::Take);
         let LeaseStep::Ask(request) = keeper.begin(Time(5000), wall(5), renew(1)) else {
             panic!("asks")
         };
@@ -601,7 +625,7 @@ mod tests {
             Err(LeaseError::Failed(Failure::TimedOut)),
         );
         assert_eq!(lost, LeaseStep::Say(LeaseNews::Failed(Failure::TimedOut)));
-        let renewed = store.wish(&mut keeper, Time(10_000), renew(1));
+        let renewed = store.operation(&mut keeper, Time(10_000), renew(1));
         assert_eq!(
             renewed,
             LeaseNews::Renewed {
@@ -612,16 +636,16 @@ mod tests {
 
     /// LIVE-2: another number would say that somebody else has led meanwhile.
     #[test]
-    fn a_taking_whose_answer_was_lost_is_the_same_one() {
+    fn retried_acquisition_keeps_the_incarnation() {
         let (mut store, mut keeper) = (Store::default(), keeper());
         for incarnation in [1, 2] {
-            let mut answer = None;
-            while answer.is_none() {
+            let mut response = None;
+            while response.is_none() {
                 let mut step = keeper.begin(Time(0), wall(0), LeaseWish::Take);
                 while let LeaseStep::Ask(request) = step {
                     let writes = request != LeaseRequest::Get;
-                    answer = Some(store.lease(request)).filter(|_| writes);
-                    step = match &answer {
+                    response = Some(store.lease(request)).filter(|_| writes);
+                    step = match &response {
                         None => keeper.answered(Time(0), wall(0), Ok(store.lease.clone())),
                         Some(_) => {
                             let lost = Err(LeaseError::Failed(Failure::TimedOut));
@@ -630,22 +654,23 @@ mod tests {
                     };
                 }
             }
-            let held = store.wish(&mut keeper, Time(0), LeaseWish::Take);
+            let held = store.operation(&mut keeper, Time(0), LeaseWish::Take);
             let LeaseNews::Held {
-                incarnation: by, ..
+                incarnation: acquired,
+                ..
             } = held
             else {
                 panic!("{held:?}")
             };
-            assert_eq!(by, incarnation);
+            assert_eq!(acquired, incarnation);
         }
     }
 
     #[test]
     fn a_higher_incarnation_is_written_back() {
         let (mut store, mut keeper) = (Store::default(), keeper());
-        store.wish(&mut keeper, Time(0), LeaseWish::Take);
-        store.wish(&mut keeper, Time(1), renew(8));
+        store.operation(&mut keeper, Time(0), LeaseWish::Take);
+        store.operation(&mut keeper, Time(1), renew(8));
         assert_eq!(
             store.lease.as_ref().map(|lease| lease.spec.transitions),
             Some(8)
@@ -653,15 +678,15 @@ mod tests {
     }
 
     #[test]
-    fn what_groups_have_come_to_outlives_an_orderly_end() {
+    fn group_state_survives_a_clean_shutdown() {
         let (mut store, mut first, mut second) = (Store::default(), keeper(), keeper());
-        store.wish(&mut first, Time(0), LeaseWish::Take);
+        store.operation(&mut first, Time(0), LeaseWish::Take);
         let used = GroupMemory {
             usage: Usage {
                 used: 7_000,
                 cost: 12,
             },
-            ..grown(7)
+            ..group_with_grant(7)
         };
         let memory = Memory {
             halted: true,
@@ -670,49 +695,49 @@ mod tests {
             asleep: Some([("a".into(), 3)].into()),
             ..Memory::default()
         };
-        let wish = LeaseWish::Renew {
+        let operation = LeaseWish::Renew {
             incarnation: 1,
             memory: Some(memory),
         };
-        store.wish(&mut first, Time(5000), wish);
-        store.wish(&mut first, Time(6000), LeaseWish::GiveUp);
-        let held = store.wish(&mut second, Time(20_000), LeaseWish::Take);
+        store.operation(&mut first, Time(5000), operation);
+        store.operation(&mut first, Time(6000), LeaseWish::GiveUp);
+        let held = store.operation(&mut second, Time(20_000), LeaseWish::Take);
         let LeaseNews::Held { memory, .. } = held else {
             panic!("{held:?}")
         };
-        let left = Memory {
+        let expected = Memory {
             groups: [("a".into(), used)].into(),
             counted: Some(15_000),
             asleep: Some([("a".into(), 3)].into()),
             ..Memory::default()
         };
-        assert_eq!(memory, left);
+        assert_eq!(memory, expected);
     }
 
     #[test]
-    fn failures_are_as_old_as_they_are_when_the_next_one_reads_them() {
+    fn restored_checkpoint_includes_elapsed_time() {
         let (mut store, mut first, mut second) = (Store::default(), keeper(), keeper());
-        store.wish(&mut first, Time(0), LeaseWish::Take);
-        let waits = |rests| GroupMemory {
+        store.operation(&mut first, Time(0), LeaseWish::Take);
+        let group_memory = |rests| GroupMemory {
             lacks: 1000,
             rests,
-            ..grown(7)
+            ..group_with_grant(7)
         };
         let memory = Memory {
             failures: vec![("a".into(), 4000)],
             halted: true,
             startup_failures: vec![("a".into(), 3000)],
             backoffs: [("a".into(), backoff(2000))].into(),
-            groups: [("a".into(), waits(60_000))].into(),
+            groups: [("a".into(), group_memory(60_000))].into(),
             ..Memory::default()
         };
-        let wish = LeaseWish::Renew {
+        let operation = LeaseWish::Renew {
             incarnation: 1,
             memory: Some(memory),
         };
-        store.wish(&mut first, Time(5000), wish);
-        store.wish(&mut second, Time(5000), LeaseWish::Take);
-        let held = store.wish(&mut second, Time(20_000), LeaseWish::Take);
+        store.operation(&mut first, Time(5000), operation);
+        store.operation(&mut second, Time(5000), LeaseWish::Take);
+        let held = store.operation(&mut second, Time(20_000), LeaseWish::Take);
         let LeaseNews::Held { memory, .. } = held else {
             panic!("{held:?}")
         };
@@ -723,25 +748,25 @@ mod tests {
                 halted: true,
                 startup_failures: vec![("a".into(), 18_000)],
                 backoffs: [("a".into(), backoff(17_000))].into(),
-                groups: [("a".into(), waits(45_000))].into(),
+                groups: [("a".into(), group_memory(45_000))].into(),
                 ..Memory::default()
             }
         );
     }
 
     #[test]
-    fn a_lease_that_takes_no_more_is_renewed_all_the_same() {
+    fn oversized_lease_is_renewed_without_the_checkpoint() {
         let (mut store, mut keeper) = (Store::default(), keeper());
-        store.wish(&mut keeper, Time(0), LeaseWish::Take);
+        store.operation(&mut keeper, Time(0), LeaseWish::Take);
         let memory = Some(Memory {
             halted: true,
             ..Memory::default()
         });
-        let wish = LeaseWish::Renew {
+        let operation = LeaseWish::Renew {
             incarnation: 1,
             memory,
         };
-        let LeaseStep::Ask(_) = keeper.begin(Time(5000), wall(5), wish) else {
+        let LeaseStep::Ask(_) = keeper.begin(Time(5000), wall(5), operation) else {
             panic!("asks")
         };
         let too_large = Err(LeaseError::Failed(Failure::Server(422)));
@@ -754,19 +779,19 @@ mod tests {
     }
 
     #[test]
-    fn what_is_removed_is_gone_and_only_ours_is() {
+    fn only_the_holder_can_remove_the_lease() {
         let (mut store, mut first, mut second) = (Store::default(), keeper(), keeper());
-        store.wish(&mut first, Time(0), LeaseWish::Take);
-        store.wish(&mut second, Time(0), LeaseWish::Take);
-        let held = store.wish(&mut second, Time(15_000), LeaseWish::Take);
+        store.operation(&mut first, Time(0), LeaseWish::Take);
+        store.operation(&mut second, Time(0), LeaseWish::Take);
+        let held = store.operation(&mut second, Time(15_000), LeaseWish::Take);
         assert!(matches!(held, LeaseNews::Held { .. }));
         assert_eq!(
-            store.wish(&mut first, Time(15_001), LeaseWish::Remove),
+            store.operation(&mut first, Time(15_001), LeaseWish::Remove),
             LeaseNews::Gone
         );
         assert!(store.lease.is_some(), "it is the other's");
         assert_eq!(
-            store.wish(&mut second, Time(15_002), LeaseWish::Remove),
+            store.operation(&mut second, Time(15_002), LeaseWish::Remove),
             LeaseNews::Gone
         );
         assert!(store.lease.is_none());

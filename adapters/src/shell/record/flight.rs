@@ -1,6 +1,6 @@
 //! Flight records as JSON lines: written while a fleet runs, and played again.
 
-use crate::shell::black_box::BlackBox;
+use crate::shell::buffer::RecordBuffer;
 use evenkeel_core::{
     Config, Controller, Group, Input, Output, Time,
     config::GroupConfig,
@@ -16,15 +16,15 @@ use std::{
 pub type Sink = Box<dyn Write + Send>;
 
 /// The knobs that groups got while the fleet ran.
-type Knobs = BTreeMap<Group, GroupConfig>;
+type GroupConfigs = BTreeMap<Group, GroupConfig>;
 
 /// Writes a flight record: to a sink, into memory, to both, or not at all.
 pub(in crate::shell) struct Recorder {
     pub sink: Option<Sink>,
-    pub black_box: Option<BlackBox>,
+    pub buffer: Option<RecordBuffer>,
     /// What the fleet got since the last step, and what groups got after that.
     config: Option<Config>,
-    knobs: Knobs,
+    group_configs: GroupConfigs,
     /// The step that is written, as a line.
     step: Vec<u8>,
 }
@@ -35,7 +35,8 @@ struct StepRef<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     config: Option<&'a Config>,
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    knobs: &'a Knobs,
+    #[serde(rename = "knobs")]
+    group_configs: &'a GroupConfigs,
     at: Time,
     input: &'a Input,
     outputs: &'a [Output],
@@ -43,41 +44,41 @@ struct StepRef<'a> {
 
 impl Recorder {
     /// In memory there are at most so many bytes.
-    pub fn begin(mut sink: Option<Sink>, in_memory: usize, head: Head) -> io::Result<Self> {
+    pub fn begin(mut sink: Option<Sink>, buffer_bytes: usize, head: Head) -> io::Result<Self> {
         if let Some(sink) = &mut sink {
-            line(&mut *sink, &head)?;
+            write_json_line(&mut *sink, &head)?;
             sink.flush()?;
         }
         Ok(Self {
             sink,
-            black_box: (in_memory > 0).then(|| BlackBox::new(in_memory, head)),
+            buffer: (buffer_bytes > 0).then(|| RecordBuffer::new(buffer_bytes, head)),
             config: None,
-            knobs: Knobs::new(),
+            group_configs: GroupConfigs::new(),
             step: Vec::new(),
         })
     }
 
-    pub fn is_on(&self) -> bool {
-        self.sink.is_some() || self.black_box.is_some()
+    pub fn is_enabled(&self) -> bool {
+        self.sink.is_some() || self.buffer.is_some()
     }
 
     /// Groups got these knobs: written with the next step.
-    pub fn configured(&mut self, knobs: &Knobs) {
-        if self.is_on() {
-            self.knobs.extend(knobs.clone());
+    pub fn record_group_configs(&mut self, group_configs: &GroupConfigs) {
+        if self.is_enabled() {
+            self.group_configs.extend(group_configs.clone());
         }
     }
 
     /// The fleet got these knobs: written with the next step.
-    pub fn reconfigured(&mut self, config: &Config) {
-        if self.is_on() {
+    pub fn record_config(&mut self, config: &Config) {
+        if self.is_enabled() {
             self.config = Some(config.clone());
-            self.knobs.clear();
+            self.group_configs.clear();
         }
     }
 
     /// Writes a step; the controller is as it was left by that. A sink that fails gets no more.
-    pub fn step(
+    pub fn record_step(
         &mut self,
         at: Time,
         input: &Input,
@@ -85,17 +86,17 @@ impl Recorder {
         controller: &Controller,
     ) -> io::Result<()> {
         self.step.clear();
-        let (config, knobs) = (self.config.take(), std::mem::take(&mut self.knobs));
+        let (config, group_configs) = (self.config.take(), std::mem::take(&mut self.group_configs));
         let step = StepRef {
             config: config.as_ref(),
-            knobs: &knobs,
+            group_configs: &group_configs,
             at,
             input,
             outputs,
         };
-        line(&mut self.step, &step)?;
-        if let Some(black_box) = &mut self.black_box {
-            black_box.keep(&self.step, controller);
+        write_json_line(&mut self.step, &step)?;
+        if let Some(buffer) = &mut self.buffer {
+            buffer.push(&self.step, controller);
         }
         let Some(sink) = &mut self.sink else {
             return Ok(());
@@ -113,10 +114,13 @@ impl Recorder {
     }
 }
 
-pub(in crate::shell) fn line(mut to: impl Write, value: &impl Serialize) -> io::Result<()> {
+pub(in crate::shell) fn write_json_line(
+    mut writer: impl Write,
+    value: &impl Serialize,
+) -> io::Result<()> {
     let mut line = serde_json::to_vec(value)?;
     line.push(b'\n');
-    to.write_all(&line)
+    writer.write_all(&line)
 }
 
 /// What a replay showed.
@@ -182,18 +186,18 @@ struct Format {
 pub fn is_record(path: &std::path::Path) -> bool {
     let mut first = String::new();
     let file = std::fs::File::open(path).map(io::BufReader::new);
-    let read = file.and_then(|file| file.take(LONGEST_HEAD).read_line(&mut first));
+    let read = file.and_then(|file| file.take(MAX_HEAD_BYTES).read_line(&mut first));
     read.is_ok() && serde_json::from_str::<Format>(&first).is_ok()
 }
 
 /// A head has the knobs of each group; more than this it never is.
-const LONGEST_HEAD: u64 = 64 << 20;
+const MAX_HEAD_BYTES: u64 = 64 << 20;
 
 /// The steps of a record, one after another.
 pub struct Steps<R: BufRead> {
     lines: std::iter::Peekable<std::iter::Zip<std::ops::RangeFrom<u64>, io::Lines<R>>>,
     truncated: bool,
-    beside: Beside,
+    config_changes: ConfigChanges,
 }
 
 /// Reads the head of a record; its steps follow.
@@ -214,7 +218,7 @@ pub fn open<R: BufRead>(record: R) -> Result<(Head, Steps<R>), ReplayError> {
     let steps = Steps {
         lines: (2..).zip(lines).peekable(),
         truncated: false,
-        beside: Beside::default(),
+        config_changes: ConfigChanges::default(),
     };
     Ok((head, steps))
 }
@@ -228,22 +232,23 @@ impl<R: BufRead> Steps<R> {
     /// The knobs that groups got just before the step that was given last: for
     /// [`Replay::configure`](evenkeel_core::flight::Replay::configure), before it is played.
     pub fn knobs(&self) -> &BTreeMap<Group, GroupConfig> {
-        &self.beside.knobs
+        &self.config_changes.group_configs
     }
 
     /// The knobs that the fleet got before those of [`knobs`](Self::knobs): for
     /// [`Replay::reconfigure`](evenkeel_core::flight::Replay::reconfigure).
     pub fn config(&self) -> Option<&Config> {
-        self.beside.config.as_ref()
+        self.config_changes.config.as_ref()
     }
 }
 
 /// What a step's line may have beside the step.
 #[derive(Default, Deserialize)]
 #[serde(default)]
-struct Beside {
+struct ConfigChanges {
     config: Option<Config>,
-    knobs: Knobs,
+    #[serde(rename = "knobs")]
+    group_configs: GroupConfigs,
 }
 
 impl<R: BufRead> Iterator for Steps<R> {
@@ -256,13 +261,16 @@ impl<R: BufRead> Iterator for Steps<R> {
             Ok(text) => text,
             Err(error) => return Some(Err(error.into())),
         };
-        let has_any = [r#"{"config":"#, r#"{"knobs":"#];
-        let beside = match has_any.iter().any(|begins| text.starts_with(begins)) {
+        let config_prefixes = [r#"{"config":"#, r#"{"knobs":"#];
+        let config_changes = match config_prefixes
+            .iter()
+            .any(|prefix| text.starts_with(prefix))
+        {
             true => serde_json::from_str(&text),
-            false => Ok(Beside::default()),
+            false => Ok(ConfigChanges::default()),
         };
-        let step = beside.and_then(|beside| {
-            self.beside = beside;
+        let step = config_changes.and_then(|config_changes| {
+            self.config_changes = config_changes;
             serde_json::from_str(&text)
         });
         match step {

@@ -13,7 +13,7 @@ use std::{
 use tokio::time::Instant;
 
 /// Suspensions count from this length on: two clocks are never read in the very same moment. Half of the lease's margin.
-const COUNTS: Duration = Duration::from_secs(1);
+const MIN_SUSPENSION: Duration = Duration::from_secs(1);
 
 #[derive(Clone, Debug)]
 pub(in crate::shell) struct Clock {
@@ -21,7 +21,7 @@ pub(in crate::shell) struct Clock {
     /// For how long the machine had been suspended by then, since its boot.
     suspended_before: Duration,
     /// For how long it was since then, in milliseconds: as far as that counts.
-    suspended: Arc<AtomicU64>,
+    suspended_ms: Arc<AtomicU64>,
 }
 
 impl Clock {
@@ -29,7 +29,7 @@ impl Clock {
         Self {
             start: Instant::now(),
             suspended_before: suspended(),
-            suspended: Arc::default(),
+            suspended_ms: Arc::default(),
         }
     }
 
@@ -39,26 +39,29 @@ impl Clock {
     }
 
     /// When that moment is, if the machine stays awake; None where it is too far off to come.
-    pub fn at(&self, time: Time) -> Option<Instant> {
+    pub fn instant_of(&self, time: Time) -> Option<Instant> {
         let awake = Duration::from_millis(time.0).saturating_sub(self.suspended());
         self.start.checked_add(awake)
     }
 
     /// For how long the machine was suspended since the start. Never gets less.
     pub fn suspended(&self) -> Duration {
-        let by_now = suspended().saturating_sub(self.suspended_before);
-        let counted = Duration::from_millis(self.suspended.load(Ordering::Relaxed));
-        if by_now.saturating_sub(counted) < COUNTS {
+        let measured = suspended().saturating_sub(self.suspended_before);
+        let counted = Duration::from_millis(self.suspended_ms.load(Ordering::Relaxed));
+        if measured.saturating_sub(counted) < MIN_SUSPENSION {
             return counted;
         }
-        let millis = u64::try_from(by_now.as_millis()).unwrap_or(u64::MAX);
-        let before = self.suspended.fetch_max(millis, Ordering::Relaxed);
+        let millis = u64::try_from(measured.as_millis()).unwrap_or(u64::MAX);
+        let before = self.suspended_ms.fetch_max(millis, Ordering::Relaxed);
         Duration::from_millis(before.max(millis))
     }
 
     /// What comes of it; None where it is given up, because the machine was suspended meanwhile: what was about to be done is
     /// not done so much later.
-    pub async fn while_awake<T, E>(&self, work: impl Future<Output = Result<T, E>>) -> Option<T> {
+    pub async fn run_unless_suspended<T, E>(
+        &self,
+        work: impl Future<Output = Result<T, E>>,
+    ) -> Option<T> {
         let before = self.suspended();
         let mut work = std::pin::pin!(work);
         std::future::poll_fn(|cx| match self.suspended() > before {
@@ -70,9 +73,9 @@ impl Clock {
 
     /// As if the machine had been suspended for so long just now.
     #[cfg(test)]
-    pub fn suspend(&self, lasted: Duration) {
-        let millis = u64::try_from(lasted.as_millis()).expect("not that long");
-        self.suspended.fetch_add(millis, Ordering::Relaxed);
+    pub fn suspend(&self, duration: Duration) {
+        let millis = u64::try_from(duration.as_millis()).expect("not that long");
+        self.suspended_ms.fetch_add(millis, Ordering::Relaxed);
     }
 }
 
@@ -82,8 +85,8 @@ impl Clock {
 fn suspended() -> Duration {
     use rustix::time::{ClockId, Timespec, clock_gettime};
     let since_boot = |time: Timespec| Duration::try_from(time).unwrap_or_default();
-    let with_it = since_boot(clock_gettime(ClockId::Boottime));
-    with_it.saturating_sub(since_boot(clock_gettime(ClockId::Monotonic)))
+    let including_suspend = since_boot(clock_gettime(ClockId::Boottime));
+    including_suspend.saturating_sub(since_boot(clock_gettime(ClockId::Monotonic)))
 }
 
 /// Not known here.
@@ -97,14 +100,14 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn a_suspension_is_time_that_passed() {
+    async fn suspension_counts_as_elapsed_time() {
         let clock = Clock::start();
         tokio::time::advance(Duration::from_secs(3)).await;
         assert_eq!(clock.now(), Time(3000));
         clock.suspend(Duration::from_secs(60));
         assert_eq!(clock.now(), Time(63_000));
         let in_two_seconds = Instant::now() + Duration::from_secs(2);
-        assert_eq!(clock.at(Time(65_000)), Some(in_two_seconds));
-        assert_eq!(clock.at(Time(1)), Some(clock.start), "it is over");
+        assert_eq!(clock.instant_of(Time(65_000)), Some(in_two_seconds));
+        assert_eq!(clock.instant_of(Time(1)), Some(clock.start), "it is over");
     }
 }

@@ -7,7 +7,7 @@ use evenkeel_core::{
 };
 
 /// What the pods that are shown by `input` say of it.
-pub(in crate::shell) fn limits(input: &Input) -> Vec<EngineReport> {
+pub(in crate::shell) fn exceeded_limits(input: &Input) -> Vec<EngineReport> {
     let pods = match input {
         Input::Listed {
             outcome: Ok(listing),
@@ -19,11 +19,11 @@ pub(in crate::shell) fn limits(input: &Input) -> Vec<EngineReport> {
         } => std::slice::from_ref(pod),
         _ => &[],
     };
-    pods.iter().filter_map(limit).collect()
+    pods.iter().filter_map(exceeded_limit).collect()
 }
 
 /// As in `… exceeds the limit "6Gi". `. None: it is that of several together, or of its node.
-fn limit(pod: &PodView) -> Option<EngineReport> {
+fn exceeded_limit(pod: &PodView) -> Option<EngineReport> {
     let evicted = pod.reason.as_deref() == Some("Evicted");
     let (_, rest) = pod.message.as_deref()?.split_once("limit \"")?;
     let (amount, _) = rest.split_once('"').filter(|_| evicted)?;

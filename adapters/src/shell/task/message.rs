@@ -21,15 +21,15 @@ pub(in crate::shell) enum Message {
         within: Duration,
     },
     /// A group has these knobs from now on; a wish follows.
-    Knobs(Group, Box<GroupConfig>),
+    GroupConfig(Group, Box<GroupConfig>),
     /// The fleet has these knobs from now on; an input follows.
     Config(Box<Config>),
     /// A watch is open.
-    Watching,
+    WatchOpened,
     /// What does the controller know?
     Snapshot(oneshot::Sender<Snapshot>),
     /// The same, with the status that goes with it.
-    Look(oneshot::Sender<(Snapshot, Arc<Status>)>),
+    SnapshotAndStatus(oneshot::Sender<(Snapshot, Arc<Status>)>),
     /// What was recorded?
     Flight(oneshot::Sender<Option<Flight>>),
 }
@@ -41,11 +41,11 @@ impl From<Input> for Message {
 }
 
 /// Asks the fleet's task for something.
-pub(in crate::shell) async fn ask<T>(
+pub(in crate::shell) async fn query<T>(
     task: &mpsc::UnboundedSender<Message>,
-    ask: impl FnOnce(oneshot::Sender<T>) -> Message,
+    make_message: impl FnOnce(oneshot::Sender<T>) -> Message,
 ) -> Result<T, Closed> {
-    let (to, answer) = oneshot::channel();
-    task.send(ask(to)).map_err(|_| Closed)?;
-    answer.await.map_err(|_| Closed)
+    let (reply_tx, reply_rx) = oneshot::channel();
+    task.send(make_message(reply_tx)).map_err(|_| Closed)?;
+    reply_rx.await.map_err(|_| Closed)
 }

@@ -1,33 +1,33 @@
 //! The task that interprets a controller's outputs. It begins what it is told, tells what came of it, and decides nothing.
 
+pub(in crate::shell) mod actions;
 pub(in crate::shell) mod clock;
 pub(in crate::shell) mod disk;
-pub(in crate::shell) mod effects;
+pub(in crate::shell) mod eviction_protection;
 pub(in crate::shell) mod lost;
-pub(in crate::shell) mod marks;
 pub(in crate::shell) mod message;
 pub(in crate::shell) mod owner;
 
 use super::{
     LeaseKeeper, LeaseStep, RequestMaker,
-    black_box::BlackBox,
-    brief::shorten,
+    actions::PendingAction,
+    buffer::RecordBuffer,
     clock::Clock,
     costs,
-    effects::Effect,
-    fallbacks::Next,
+    desired::DesiredState,
+    diagnostics::Diagnostics,
+    fallbacks::FallbackReporter,
     flight::Recorder,
-    grants::Grants,
+    grants::GrantReporter,
     handle::{Event, Handle, RunError},
     lease,
-    lost::{Lost, unhealthy},
+    lost::{LostExecutors, kill_as_unhealthy},
     message::Message,
     meter::Meter,
     numbers::Numbers,
-    owner::Owned,
-    trouble::Troubles,
-    waits::Words,
-    wanted::Wanted,
+    owner::OwnerState,
+    pending_reasons::PendingReasons,
+    truncate::truncate_refusal,
 };
 use crate::{
     api::pod::OwnerReference,
@@ -53,7 +53,7 @@ use tokio::{
 };
 
 /// More nodes than a cluster has.
-const MOST_ZONES: usize = 20_000;
+const MAX_NODE_ZONES: usize = 20_000;
 
 /// How the lease is kept.
 pub(super) enum Lease {
@@ -72,162 +72,167 @@ pub(super) struct Task {
     #[cfg(any(feature = "http", feature = "kube"))]
     pub tokens: Option<super::token::ExecutorTokens>,
     pub numbers: Numbers,
-    pub owned: Owned,
+    pub owner_state: OwnerState,
     /// GROW-7: the nodes that the last executor was made not to go to.
-    pub left_out: Vec<Name>,
+    pub excluded_nodes: Vec<Name>,
     /// What was told of groups that are not made as their own template says, or not at all.
-    pub next: Next,
+    pub fallbacks: FallbackReporter,
     /// MORE: what was told of that.
-    pub grants: Grants,
+    pub grants: GrantReporter,
     /// A group may be gone.
-    pub forgets: bool,
+    pub needs_group_cleanup: bool,
     /// COST: what was told of that.
-    pub costs: costs::Told,
+    pub costs: costs::CostReporter,
     /// The zones of nodes that the core was told.
     pub zones: BTreeMap<Name, String>,
     /// None while a wish is under way: it has it.
     pub lease: Option<Lease>,
     pub recorder: Recorder,
-    pub effects: bool,
+    pub emit_actions: bool,
     pub inputs: mpsc::UnboundedSender<Message>,
     pub inbox: mpsc::UnboundedReceiver<Message>,
     pub status: watch::Sender<Arc<Status>>,
     pub events: mpsc::UnboundedSender<Event>,
     /// Resolves when the last handle is dropped.
-    pub gone: oneshot::Receiver<()>,
-    pub tasks: JoinSet<Done>,
-    pub lost: Lost,
+    pub handles_dropped: oneshot::Receiver<()>,
+    pub tasks: JoinSet<TaskResult>,
+    pub lost: LostExecutors,
     /// What [`Output::Close`] may end.
     pub streams: BTreeMap<RequestId, AbortHandle>,
-    pub troubles: Troubles,
+    pub diagnostics: Diagnostics,
     pub meter: Meter,
-    pub words: Words,
+    pub pending_reasons: PendingReasons,
 }
 
 /// What a task of ours leaves when it is done.
-pub(super) enum Done {
+pub(super) enum TaskResult {
     Nothing,
     Stream(RequestId),
     Lease(Lease, LeaseNews),
     /// An executor that the engine has lost is given up now, unless it has called in since.
-    GivenUp(ExecutorId, Name, Instant),
+    GraceExpired(ExecutorId, Name, Instant),
     /// Whether all have their owner.
-    Owned(bool),
+    OwnerSet(bool),
     /// The owner as it is now.
-    Owner(Result<Option<OwnerReference>, Failure>),
+    OwnerFetched(Result<Option<OwnerReference>, Failure>),
     /// A create that was refused over its pod's security context, and is not answered yet.
-    Denied(Effect, Action, Outcome),
+    Denied(PendingAction, Action, Outcome),
     /// A create that was refused so worked with a restricted pod, and is not answered yet.
-    Restricted(Effect, Outcome),
+    Restricted(PendingAction, Outcome),
 }
 
 impl Task {
     /// What executors are made with, as it is now.
     pub(super) fn requests(&self) -> Arc<RequestMaker> {
-        lock(&self.handle.wanted).requests.clone()
+        lock(&self.handle.desired).requests.clone()
     }
 
     /// Runs the fleet until the controller has finished.
     pub async fn run(mut self) -> Result<(), RunError> {
-        let mut engine_is_there = true;
+        let mut has_handles = true;
         loop {
             if self.inbox.is_empty() {
-                if std::mem::take(&mut self.forgets) {
-                    self.forget_groups();
+                if std::mem::take(&mut self.needs_group_cleanup) {
+                    self.clean_up_groups();
                 }
                 self.flush_record();
-                self.meter.status(&self.status.borrow());
-                self.meter.requests(self.cluster.calls());
-                self.words.queue(self.controller.snapshot());
+                self.meter.record_status(&self.status.borrow());
+                self.meter.record_requests(self.cluster.calls());
+                self.pending_reasons
+                    .update_queued(self.controller.snapshot());
             }
             let wake = self.controller.wake_at();
-            let wake = wake.and_then(|(at, _)| self.clock.at(at));
+            let wake = wake.and_then(|(at, _)| self.clock.instant_of(at));
             let input = tokio::select! {
-                Some(message) = self.inbox.recv() => self.read(message),
-                Some(done) = self.tasks.join_next() => match done {
-                    Ok(done) => self.finish(done),
+                Some(message) = self.inbox.recv() => self.on_message(message),
+                Some(result) = self.tasks.join_next() => match result {
+                    Ok(result) => self.on_task_finished(result),
                     Err(error) if error.is_panic() => std::panic::resume_unwind(error.into_panic()),
                     // It was closed.
                     Err(_) => None,
                 },
-                _ = &mut self.gone, if engine_is_there => {
-                    engine_is_there = false;
+                _ = &mut self.handles_dropped, if has_handles => {
+                    has_handles = false;
                     let shutdown = Some(Shutdown::Leave);
                     Some(Input::Desired(DesiredChange { shutdown, ..DesiredChange::default() }))
                 }
                 () = sleep_until(wake.unwrap_or_else(Instant::now)), if wake.is_some() => Some(Input::Wake),
             };
-            if input.is_some_and(|input| self.take(input)) {
+            if input.is_some_and(|input| self.handle_input(input)) {
                 self.flush_record();
-                self.meter.requests(self.cluster.calls());
-                self.meter.end();
+                self.meter.record_requests(self.cluster.calls());
+                self.meter.reset_gauges();
                 return Ok(());
             }
         }
     }
 
     /// Engines may add a group for each of their jobs: nothing is kept of one that is neither wanted nor there any more.
-    fn forget_groups(&mut self) {
-        let mut wanted = lock(&self.handle.wanted);
+    fn clean_up_groups(&mut self) {
+        let mut desired = lock(&self.handle.desired);
         // What is said of a group is said with this locked, and is not to be forgotten half.
         if !self.inbox.is_empty() {
-            self.forgets = true;
+            self.needs_group_cleanup = true;
             return;
         }
-        let Wanted {
-            wishes,
+        let DesiredState {
+            groups: desired_groups,
             requests,
-            from_start,
+            initial_groups,
             ..
-        } = &mut *wanted;
+        } = &mut *desired;
         let status = self.controller.status();
         let is_kept = |group: &Group| {
-            let is_wanted = wishes.contains_key(group) || from_start.contains(group);
-            is_wanted || status.groups.contains_key(group)
+            let is_desired = desired_groups.contains_key(group) || initial_groups.contains(group);
+            is_desired || status.groups.contains_key(group)
         };
-        Arc::make_mut(requests).keep(is_kept);
-        self.grants.keep(is_kept);
+        Arc::make_mut(requests).retain_groups(is_kept);
+        self.grants.retain_groups(is_kept);
     }
 
     /// What the end of a task of ours has for the controller.
-    fn finish(&mut self, done: Done) -> Option<Input> {
-        match done {
-            Done::Nothing => {}
-            Done::Lease(lease, news) => {
-                if let (Lease::On(keeper), LeaseNews::HeldByOther) = (&lease, &news)
-                    && let Some(other) = keeper.waits_for().or_else(|| self.cluster.kept_by())
-                    && let Some(event) = self.troubles.kept_by(other)
+    fn on_task_finished(&mut self, result: TaskResult) -> Option<Input> {
+        match result {
+            TaskResult::Nothing => {}
+            TaskResult::Lease(lease, lease_result) => {
+                if let (Lease::On(keeper), LeaseNews::HeldByOther) = (&lease, &lease_result)
+                    && let Some(holder) = keeper.waits_for().or_else(|| self.cluster.kept_by())
+                    && let Some(event) = self.diagnostics.on_lease_held_by(holder)
                 {
-                    self.tell(event);
+                    self.emit(event);
                 }
-                if let (Lease::On(keeper), LeaseNews::Held { .. }) = (&lease, &news) {
+                if let (Lease::On(keeper), LeaseNews::Held { .. }) = (&lease, &lease_result) {
                     // Before the pods are listed anew, and so before anything is done by it.
-                    let _ = self.handle.take_over(keeper.rolls());
+                    let _ = self.handle.resume_rollouts(keeper.rolls());
                 }
                 self.lease = Some(lease);
-                return Some(Input::Lease(news));
+                return Some(Input::Lease(lease_result));
             }
-            Done::Stream(request) => drop(self.streams.remove(&request)),
-            Done::GivenUp(executor, reason, at) => return self.lost.give_up(executor, reason, at),
-            Done::Denied(effect, action, refused) => self.restrict(effect, &action, refused),
-            Done::Restricted(effect, outcome) => {
+            TaskResult::Stream(request) => drop(self.streams.remove(&request)),
+            TaskResult::GraceExpired(executor, reason, at) => {
+                return self.lost.expire(executor, reason, at);
+            }
+            TaskResult::Denied(pending, action, refused) => {
+                self.retry_restricted(pending, &action, refused)
+            }
+            TaskResult::Restricted(pending, outcome) => {
                 // Before the answer: it may have more of them made.
-                self.restricts();
-                effect.answer(outcome, &self.inputs);
+                self.enable_restricted_pods();
+                pending.complete(outcome, &self.inputs);
             }
-            Done::Owned(all) => self.owned.all &= all,
-            Done::Owner(found) => self.owner_is(found),
+            TaskResult::OwnerSet(all) => self.owner_state.all_owned &= all,
+            TaskResult::OwnerFetched(found) => self.on_owner_fetched(found),
         }
         None
     }
 
     /// What a message has for the controller.
-    fn read(&mut self, message: Message) -> Option<Input> {
+    fn on_message(&mut self, message: Message) -> Option<Input> {
         // Who has asked may have gone.
         match message {
             Message::Input(input) => {
                 if let Input::Engine(EngineReport::Registered(executor)) = &input {
-                    self.lost.is_back(*executor);
+                    self.lost.cancel(*executor);
                 }
                 return Some(input);
             }
@@ -237,35 +242,35 @@ impl Task {
                 within,
             } => {
                 if within.is_zero() {
-                    return Some(unhealthy(executor, reason));
+                    return Some(kill_as_unhealthy(executor, reason));
                 }
                 // Of one that never was, there is nothing to wait for.
                 if !self.controller.snapshot().never_issued(executor)
-                    && let Some(waits) = self.lost.add(executor, reason, within)
+                    && let Some(timer) = self.lost.add(executor, reason, within)
                 {
-                    let waits = self.tasks.spawn(waits);
-                    self.lost.waits(executor, waits);
+                    let timer = self.tasks.spawn(timer);
+                    self.lost.set_timer(executor, timer);
                 }
             }
-            Message::Knobs(group, knobs) => {
-                let groups = BTreeMap::from([(group, *knobs)]);
+            Message::GroupConfig(group, config) => {
+                let groups = BTreeMap::from([(group, *config)]);
                 self.controller.configure(&groups);
-                self.recorder.configured(&groups);
+                self.recorder.record_group_configs(&groups);
             }
             Message::Config(config) => self.reconfigure(*config),
-            Message::Watching => {
-                if let Some(event) = self.troubles.watches() {
-                    self.tell(event);
+            Message::WatchOpened => {
+                if let Some(event) = self.diagnostics.on_watch_opened() {
+                    self.emit(event);
                 }
             }
-            Message::Snapshot(to) => drop(to.send(self.controller.snapshot().clone())),
-            Message::Look(to) => {
+            Message::Snapshot(reply_tx) => drop(reply_tx.send(self.controller.snapshot().clone())),
+            Message::SnapshotAndStatus(reply_tx) => {
                 let status = self.controller.status().clone();
-                drop(to.send((self.controller.snapshot().clone(), status)));
+                drop(reply_tx.send((self.controller.snapshot().clone(), status)));
             }
-            Message::Flight(to) => {
-                let flight = self.recorder.black_box.as_ref().map(BlackBox::flight);
-                drop(to.send(flight));
+            Message::Flight(reply_tx) => {
+                let flight = self.recorder.buffer.as_ref().map(RecordBuffer::flight);
+                drop(reply_tx.send(flight));
             }
         }
         None
@@ -273,42 +278,46 @@ impl Task {
 
     /// The fleet has these knobs from now on.
     fn reconfigure(&mut self, config: Config) {
-        self.words.ends_soon_within(config.failing.short_life);
-        self.recorder.reconfigured(&config);
+        self.pending_reasons
+            .set_short_life(config.failing.short_life);
+        self.recorder.record_config(&config);
         self.controller.reconfigure(config);
     }
 
     /// Passes an input in, and does what comes out. Says whether that was the end.
-    pub fn take(&mut self, mut input: Input) -> bool {
-        shorten(&mut input);
-        for report in disk::limits(&input) {
-            if self.take(Input::Engine(report)) {
+    pub fn handle_input(&mut self, mut input: Input) -> bool {
+        truncate_refusal(&mut input);
+        for report in disk::exceeded_limits(&input) {
+            if self.handle_input(Input::Engine(report)) {
                 return true;
             }
         }
-        if let Some(event) = self.troubles.note(&input) {
-            self.tell(event);
+        if let Some(event) = self.diagnostics.on_input(&input) {
+            self.emit(event);
         }
         if let Input::Answered { action, outcome } = &input {
             tracing::debug!(id = action.0, ?outcome, "answered");
-            self.words.answered(*action, outcome);
-            if self.effects {
+            self.pending_reasons.on_action_completed(*action, outcome);
+            if self.emit_actions {
                 let (id, outcome) = (*action, outcome.clone());
-                self.tell(Event::Answer { id, outcome });
+                self.emit(Event::Answer { id, outcome });
             }
         }
-        let adopts = matches!(&input, Input::Listed { outcome: Ok(listing), .. } if !listing.pods.is_empty());
+        let listed_pods = matches!(&input, Input::Listed { outcome: Ok(listing), .. } if !listing.pods.is_empty());
         let at = self.clock.now();
-        let kept = self.recorder.is_on().then(|| input.clone());
-        let goes_on = |controller: &Controller| controller.desired().shutdown.is_none();
-        let by_itself = !matches!(input, Input::Desired(_)) && goes_on(&self.controller);
+        let recorded_input = self.recorder.is_enabled().then(|| input.clone());
+        let is_running = |controller: &Controller| controller.desired().shutdown.is_none();
+        let may_idle_out = !matches!(input, Input::Desired(_)) && is_running(&self.controller);
         self.controller.handle(at, input);
-        if by_itself && !goes_on(&self.controller) {
-            self.handle.idles_out(self.controller.desired().shutdown);
-            self.say(costs::ends(&self.controller.config().costs));
+        if may_idle_out && !is_running(&self.controller) {
+            self.handle
+                .record_idle_shutdown(self.controller.desired().shutdown);
+            self.emit_diagnostics(costs::idle_shutdown_message(
+                &self.controller.config().costs,
+            ));
         }
         let outputs: Vec<Output> = std::iter::from_fn(|| self.controller.poll()).collect();
-        if let Some(input) = kept {
+        if let Some(input) = recorded_input {
             self.record(at, &input, &outputs);
         }
         let mut finished = false;
@@ -316,46 +325,49 @@ impl Task {
             finished |= self.interpret(output);
         }
         let (snapshot, config) = (self.controller.snapshot(), self.controller.config());
-        let news = self.costs.news(snapshot, config);
-        self.say(news);
-        if adopts && self.controller.snapshot().is_acting() {
-            self.own();
+        let messages = self.costs.new_messages(snapshot, config);
+        self.emit_diagnostics(messages);
+        if listed_pods && self.controller.snapshot().is_acting() {
+            self.set_owner_references();
         }
-        let news = self.next.news(&self.controller);
-        self.say(news);
+        let messages = self.fallbacks.new_messages(&self.controller);
+        self.emit_diagnostics(messages);
         finished
     }
 
     fn record(&mut self, at: Time, input: &Input, outputs: &[Output]) {
-        let written = self.recorder.step(at, input, outputs, &self.controller);
-        self.tell_unwritten(written);
+        let written = self
+            .recorder
+            .record_step(at, input, outputs, &self.controller);
+        self.report_record_error(written);
     }
 
     fn flush_record(&mut self) {
         let written = self.recorder.flush();
-        self.tell_unwritten(written);
+        self.report_record_error(written);
     }
 
-    fn tell_unwritten(&self, written: io::Result<()>) {
-        let why = |error| format!("the flight record can't be written, and ends here: {error}");
-        self.say(written.err().map(why));
+    fn report_record_error(&self, written: io::Result<()>) {
+        let describe =
+            |error| format!("the flight record can't be written, and ends here: {error}");
+        self.emit_diagnostics(written.err().map(describe));
     }
 
     /// Tells what is good to know.
-    pub(super) fn say(&self, news: impl IntoIterator<Item = String>) {
-        for told in news {
-            self.tell(Event::Trouble(told.into()));
+    pub(super) fn emit_diagnostics(&self, messages: impl IntoIterator<Item = String>) {
+        for message in messages {
+            self.emit(Event::Trouble(message.into()));
         }
     }
 
     /// Tells the engine, if it still listens.
-    pub(super) fn tell(&self, event: Event) {
+    pub(super) fn emit(&self, event: Event) {
         match &event {
             Event::Notice(notice) => {
                 self.meter.notice(notice);
                 tracing::info!(?notice, "told");
             }
-            Event::Trouble(trouble) => tracing::warn!("{trouble}"),
+            Event::Trouble(diagnostic) => tracing::warn!("{diagnostic}"),
             Event::Action { .. } | Event::Answer { .. } => {}
         }
         let _ = self.events.send(event);
@@ -382,7 +394,7 @@ impl Task {
             }
             Output::Lease(wish) => {
                 tracing::debug!(?wish, "lease");
-                self.keep_lease(wish);
+                self.start_lease_operation(wish);
             }
             Output::Notice(notice) => {
                 if let Notice::Lost {
@@ -390,18 +402,20 @@ impl Task {
                     ..
                 } = &notice
                 {
-                    self.doubt_owner();
+                    self.recheck_owner();
                 }
-                self.words.hear(&notice, self.controller.snapshot());
-                self.tell_zone(&notice);
-                self.tell(Event::Notice(notice));
+                self.pending_reasons
+                    .on_notice(&notice, self.controller.snapshot());
+                self.report_zone(&notice);
+                self.emit(Event::Notice(notice));
             }
             Output::Status(status) => {
                 let before = self.status.borrow();
-                self.forgets |= !status.groups.keys().eq(before.groups.keys());
+                self.needs_group_cleanup |= !status.groups.keys().eq(before.groups.keys());
                 drop(before);
-                self.words.rest(&status);
-                self.words.queue(self.controller.snapshot());
+                self.pending_reasons.clear_converged_groups(&status);
+                self.pending_reasons
+                    .update_queued(self.controller.snapshot());
                 self.status.send_replace(status);
             }
             Output::Finished => return true,
@@ -410,8 +424,8 @@ impl Task {
     }
 
     /// SHRINK-2: where a group's template spreads its pods over zones, the core is told which node is in which.
-    fn tell_zone(&mut self, notice: &Notice) {
-        if self.zones.len() >= MOST_ZONES {
+    fn report_zone(&mut self, notice: &Notice) {
+        if self.zones.len() >= MAX_NODE_ZONES {
             // Nodes come and go: once there were many, each is told anew.
             self.zones.clear();
         }
@@ -443,54 +457,55 @@ impl Task {
         duration(self.controller.config().growing.request_timeout)
     }
 
-    fn list(&mut self, request: RequestId, wish: ListWish) {
+    fn list(&mut self, request: RequestId, options: ListWish) {
         let started = self.clock.now();
         let (cluster, inputs) = (self.cluster.clone(), self.inputs.clone());
-        let at_most = self.request_timeout();
+        let time_limit = self.request_timeout();
         let task = self.tasks.spawn(async move {
-            let outcome = cluster.list_within(wish, at_most).await;
+            let outcome = cluster.list_within(options, time_limit).await;
             let listed = Input::Listed {
                 request,
                 started,
                 outcome,
             };
             let _ = inputs.send(listed.into());
-            Done::Stream(request)
+            TaskResult::Stream(request)
         });
         self.streams.insert(request, task);
     }
 
     fn watch(&mut self, request: RequestId, from: Revision) {
         let (cluster, inputs) = (self.cluster.clone(), self.inputs.clone());
-        let at_most = self.request_timeout();
+        let time_limit = self.request_timeout();
         let task = self.tasks.spawn(async move {
-            let end = follow(cluster, request, from, at_most, &inputs).await;
+            let end = forward_watch(cluster, request, from, time_limit, &inputs).await;
             let event = WatchEvent::Ended(end);
             let _ = inputs.send(Input::Watched { request, event }.into());
-            Done::Stream(request)
+            TaskResult::Stream(request)
         });
         self.streams.insert(request, task);
     }
 
-    fn keep_lease(&mut self, wish: LeaseWish) {
+    fn start_lease_operation(&mut self, operation: LeaseWish) {
         // The controller has one wish at a time.
         let Some(mut lease) = self.lease.take() else {
             return;
         };
         if let Lease::On(keeper) = &mut lease {
-            keeper.keep_rolls(self.handle.rolls());
+            keeper.set_rolls(self.handle.rolls());
         }
         let (clock, cluster) = (self.clock.clone(), self.cluster.clone());
         let third = Span(self.controller.config().living.lease_duration.0 / 3);
-        let at_most = duration(third).min(self.request_timeout());
+        let time_limit = duration(third).min(self.request_timeout());
         self.tasks.spawn(async move {
             match lease {
-                Lease::Off => Done::Lease(Lease::Off, lease::always_ours(&wish)),
+                Lease::Off => TaskResult::Lease(Lease::Off, lease::always_ours(&operation)),
                 Lease::On(mut keeper) => {
-                    let asked = fulfil(&clock, &*cluster, &mut keeper, wish);
-                    let news = timeout(at_most, asked).await;
-                    let news = news.unwrap_or(LeaseNews::Failed(Failure::TimedOut));
-                    Done::Lease(Lease::On(keeper), news)
+                    let operation_future =
+                        run_lease_operation(&clock, &*cluster, &mut keeper, operation);
+                    let result = timeout(time_limit, operation_future).await;
+                    let result = result.unwrap_or(LeaseNews::Failed(Failure::TimedOut));
+                    TaskResult::Lease(Lease::On(keeper), result)
                 }
             }
         });
@@ -498,20 +513,20 @@ impl Task {
 }
 
 /// Passes a watch's events on, until it ends.
-async fn follow(
+async fn forward_watch(
     cluster: Arc<dyn Cluster>,
     request: RequestId,
     from: Revision,
-    at_most: Duration,
+    time_limit: Duration,
     inputs: &mpsc::UnboundedSender<Message>,
 ) -> WatchEnd {
-    let opened = timeout(at_most, cluster.watch(from)).await;
+    let opened = timeout(time_limit, cluster.watch(from)).await;
     let mut events = match opened.unwrap_or(Err(WatchEnd::Failed(Failure::TimedOut))) {
         Ok(events) => events,
         Err(end) => return end,
     };
     // Until something changes it may say nothing for long.
-    let _ = inputs.send(Message::Watching);
+    let _ = inputs.send(Message::WatchOpened);
     while let Some(event) = events.next().await {
         match event {
             WatchEvent::Ended(end) => return end,
@@ -526,19 +541,19 @@ async fn follow(
     WatchEnd::Closed
 }
 
-async fn fulfil(
+async fn run_lease_operation(
     clock: &Clock,
     cluster: &dyn Cluster,
     keeper: &mut LeaseKeeper,
-    wish: LeaseWish,
+    operation: LeaseWish,
 ) -> LeaseNews {
-    let mut step = keeper.begin(clock.now(), Timestamp::now(), wish);
+    let mut step = keeper.begin(clock.now(), Timestamp::now(), operation);
     loop {
         match step {
-            LeaseStep::Say(news) => return news,
+            LeaseStep::Say(result) => return result,
             LeaseStep::Ask(request) => {
-                let answer = cluster.lease(request).await;
-                step = keeper.answered(clock.now(), Timestamp::now(), answer);
+                let response = cluster.lease(request).await;
+                step = keeper.answered(clock.now(), Timestamp::now(), response);
             }
         }
     }
@@ -566,7 +581,7 @@ mod tests {
 
     /// LIVE-1: another one has taken the lease meanwhile, and what this one knows is old.
     #[tokio::test(start_paused = true)]
-    async fn who_was_suspended_does_nothing_before_it_has_the_lease_again() {
+    async fn controller_does_not_act_after_suspend_until_it_holds_the_lease() {
         let cluster = FakeCluster::new(World::new(WorldConfig::default()), "demo");
         let spec = json!({"spec": {"containers": [{"name": "main", "image": "worker:1"}]}});
         let template = PodTemplate::from_value(spec).expect("a good template");
@@ -577,8 +592,8 @@ mod tests {
         let builder = Fleet::builder("demo").config(config);
         let fleet = builder.group("a", 2, template);
         let fleet = fleet.start(Arc::new(cluster.clone())).expect("starts");
-        let there = fleet.handle.wait_until_at_target().await;
-        there.expect("gets there");
+        let reached = fleet.handle.wait_until_at_target().await;
+        reached.expect("gets there");
 
         fleet.handle.clock.suspend(Duration::from_secs(60));
         cluster.world(|world| {
@@ -600,7 +615,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn of_groups_that_are_gone_nothing_is_kept() {
+    async fn state_of_removed_groups_is_dropped() {
         let spec = json!({"spec": {"containers": [{"name": "main", "image": "worker:1"}]}});
         let template = PodTemplate::from_value(spec).expect("a good template");
         let cluster = FakeCluster::new(World::new(WorldConfig::default()), "demo");
@@ -613,8 +628,8 @@ mod tests {
         let fleet = builder.start(Arc::new(cluster)).expect("starts");
         let handle = &fleet.handle;
         let known = || {
-            let wanted = lock(&handle.wanted);
-            let requests = &wanted.requests;
+            let desired = lock(&handle.desired);
+            let requests = &desired.requests;
             let templates = requests.templates.groups().map(|(group, _)| group);
             let all = templates.chain(requests.config.groups.keys());
             all.map(ToString::to_string).collect::<Vec<_>>()
@@ -641,8 +656,8 @@ mod tests {
         // The controller still has its knobs: it is told others, or it would wait for a claim that nobody makes.
         let again = handle.add_group("job-1", 1, template);
         again.expect("runs");
-        let gets_there = handle.wait_until_at_target();
-        let in_time = tokio::time::timeout(Duration::from_secs(600), gets_there).await;
+        let reached = handle.wait_until_at_target();
+        let in_time = tokio::time::timeout(Duration::from_secs(600), reached).await;
         in_time.expect("in time").expect("runs");
     }
 }

@@ -3,7 +3,7 @@
 
 use crate::api::pod::OwnerReference;
 use crate::lock::lock;
-use crate::shell::task::{Done, Task};
+use crate::shell::task::{Task, TaskResult};
 use evenkeel_core::{
     Name,
     input::{Failure, Refusal},
@@ -13,96 +13,104 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout};
 
 /// It is read again at most this often.
-const BETWEEN: Duration = Duration::from_secs(10);
+const RECHECK_INTERVAL: Duration = Duration::from_secs(10);
 
 /// What is known of the owner.
 #[derive(Debug, Default)]
-pub(in crate::shell) struct Owned {
+pub(in crate::shell) struct OwnerState {
     /// All executors name it, also those that an earlier version made.
-    pub all: bool,
+    pub all_owned: bool,
     /// When it was last read again.
-    last: Option<Instant>,
+    last_read: Option<Instant>,
     /// It is being read, or will be soon.
-    reads: bool,
+    is_reading: bool,
     /// There is none: why nothing is made.
-    gone: Option<Name>,
+    missing_reason: Option<Name>,
 }
 
 impl Task {
     /// Once, where it succeeds; else again after the next listing.
-    pub(in crate::shell) fn own(&mut self) {
+    pub(in crate::shell) fn set_owner_references(&mut self) {
         let owner = self.requests().owner.clone();
-        let has_pods_of_its_own = |it: &OwnerReference| !it.may_be_controller();
-        let Some(owner) = owner.filter(has_pods_of_its_own) else {
+        let is_non_controller = |owner: &OwnerReference| !owner.may_be_controller();
+        let Some(owner) = owner.filter(is_non_controller) else {
             return;
         };
-        if !std::mem::replace(&mut self.owned.all, true) {
+        if !std::mem::replace(&mut self.owner_state.all_owned, true) {
             let cluster = self.cluster.clone();
             self.tasks.spawn(async move {
                 let owned = cluster.own(&owner).await;
                 if let Err(why) = &owned {
                     tracing::warn!(?why, "not all executors have their owner");
                 }
-                Done::Owned(owned.is_ok())
+                TaskResult::OwnerSet(owned.is_ok())
             });
         }
     }
 
     /// Somebody else has deleted an executor: the cluster itself, if the owner that it names is gone.
-    pub(in crate::shell) fn doubt_owner(&mut self) {
-        let lately = self.owned.last.is_some_and(|at| at.elapsed() < BETWEEN);
-        if !self.owned.reads && !lately {
+    pub(in crate::shell) fn recheck_owner(&mut self) {
+        let read_recently = self
+            .owner_state
+            .last_read
+            .is_some_and(|at| at.elapsed() < RECHECK_INTERVAL);
+        if !self.owner_state.is_reading && !read_recently {
             self.read_owner(Duration::ZERO);
         }
     }
 
-    fn read_owner(&mut self, after: Duration) {
+    fn read_owner(&mut self, delay: Duration) {
         let Some(owner) = self.requests().owner.clone() else {
             return;
         };
-        (self.owned.last, self.owned.reads) = (Some(Instant::now()), true);
-        let (cluster, at_most) = (self.cluster.clone(), self.request_timeout());
+        (self.owner_state.last_read, self.owner_state.is_reading) = (Some(Instant::now()), true);
+        let (cluster, time_limit) = (self.cluster.clone(), self.request_timeout());
         self.tasks.spawn(async move {
-            sleep(after).await;
-            let found = timeout(at_most, cluster.owner_now(&owner)).await;
-            Done::Owner(found.unwrap_or(Err(Failure::TimedOut)))
+            sleep(delay).await;
+            let found = timeout(time_limit, cluster.owner_now(&owner)).await;
+            TaskResult::OwnerFetched(found.unwrap_or(Err(Failure::TimedOut)))
         });
     }
 
     /// That is the owner by now.
-    pub(in crate::shell) fn owner_is(&mut self, found: Result<Option<OwnerReference>, Failure>) {
-        self.owned.reads = false;
+    pub(in crate::shell) fn on_owner_fetched(
+        &mut self,
+        found: Result<Option<OwnerReference>, Failure>,
+    ) {
+        self.owner_state.is_reading = false;
         let Some(known) = self.requests().owner.clone() else {
             return;
         };
-        let named = format!("{} {:?}", known.kind, known.name);
+        let description = format!("{} {:?}", known.kind, known.name);
         match found {
             Ok(Some(owner)) => {
                 if owner != known {
-                    self.say([format!("{named} was made anew, and owns new executors")]);
-                    lock(&self.handle.wanted).requests_mut().owner = Some(owner);
-                    self.owned.all = false;
+                    self.emit_diagnostics([format!(
+                        "{description} was made anew, and owns new executors"
+                    )]);
+                    lock(&self.handle.desired).requests_mut().owner = Some(owner);
+                    self.owner_state.all_owned = false;
                 }
-                self.owned.gone = None;
+                self.owner_state.missing_reason = None;
             }
-            Ok(None) if self.owned.gone.is_none() => {
-                let why = format!("there is no {named} {}", Refusal::NO_OWNER);
-                self.say([format!("{why}: none are made until there is")]);
-                self.owned.gone = Some(why.into());
+            Ok(None) if self.owner_state.missing_reason.is_none() => {
+                let reason = format!("there is no {description} {}", Refusal::NO_OWNER);
+                self.emit_diagnostics([format!("{reason}: none are made until there is")]);
+                self.owner_state.missing_reason = Some(reason.into());
             }
             Ok(None) => {}
             Err(why) => tracing::warn!(?why, "the executors' owner can't be read again"),
         }
-        if self.owned.gone.is_some() {
-            self.read_owner(BETWEEN);
+        if self.owner_state.missing_reason.is_some() {
+            self.read_owner(RECHECK_INTERVAL);
         }
     }
 
     /// What names an owner that is gone would be deleted as soon as it is made.
-    pub(in crate::shell) fn has_owner_for(&self, action: &Action) -> Result<(), Refusal> {
-        match (&self.owned.gone, action) {
-            (Some(why), Action::Create { .. } | Action::CreateClaim { .. }) => {
-                Err(Refusal::NotPermitted(why.clone()))
+    pub(in crate::shell) fn check_owner_exists(&self, action: &Action) -> Result<(), Refusal> {
+        match (&self.owner_state.missing_reason, action) {
+            (Some(reason), Action::Create { .. } | Action::CreateClaim { .. }) => {
+                Err(Refusal::NotPermitted(reason.clone()))
             }
             _ => Ok(()),
         }

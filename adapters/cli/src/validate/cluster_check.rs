@@ -1,0 +1,189 @@
+//! What a cluster says of the pods that a fleet file describes. Nothing is made there.
+
+use crate::{args::ValidateArgs, print, runtime::runtime};
+use evenkeel::{
+    api::{
+        answer::{Refused, asks_for_restricted},
+        waits::one_line,
+    },
+    core::{ExecutorId, Group, types::ID_PART_MAX},
+    file::{FleetFile, GroupFile},
+    kube::{ConnectError, KubeCluster, KubeOptions},
+    template::{ClaimMount, Place, PodTemplate},
+};
+use std::{
+    collections::BTreeMap,
+    sync::{
+        Arc,
+        mpsc::{RecvTimeoutError, Sender, channel},
+    },
+    time::{Duration, Instant},
+};
+use tokio::sync::Semaphore;
+
+/// How long all of it may take.
+const TIMEOUT: Duration = Duration::from_secs(3);
+/// How many groups are asked about at a time.
+const MAX_CONCURRENT: usize = 8;
+
+/// What the cluster says of a group's pods, in words: none where it has nothing against them.
+type GroupWarnings = Result<(Group, Vec<String>), ConnectError>;
+
+/// Asks the cluster about one pod of each group, and tells what it says as warnings.
+pub fn check_pods(args: &ValidateArgs, file: FleetFile) {
+    let deadline = Instant::now() + TIMEOUT;
+    // Not on this thread: a kubeconfig's credential plugin may keep its own for as long as it likes.
+    let runtime = match runtime() {
+        Ok(runtime) => runtime,
+        Err(error) => return print_skipped(&error),
+    };
+    let options = args.kube.options(&file);
+    let mut remaining = file.groups.len();
+    let (sender, receiver) = channel();
+    runtime.spawn(check_groups(options, file, sender));
+    let mut groups_by_warning: BTreeMap<String, Vec<Group>> = BTreeMap::new();
+    let mut failure = None;
+    while remaining > 0 && failure.is_none() {
+        match receiver.recv_timeout(deadline.saturating_duration_since(Instant::now())) {
+            Ok(Ok((group, warnings))) => {
+                remaining -= 1;
+                for warning in warnings {
+                    groups_by_warning
+                        .entry(warning)
+                        .or_default()
+                        .push(group.clone());
+                }
+            }
+            Ok(Err(ConnectError::NotConfigured { .. })) => {
+                failure = Some("none is configured".to_owned());
+            }
+            Ok(Err(error)) => failure = Some(error.to_string()),
+            Err(RecvTimeoutError::Timeout) => {
+                failure = Some(format!("no answer within {} s", TIMEOUT.as_secs()));
+            }
+            Err(RecvTimeoutError::Disconnected) => {
+                failure = Some("asking it broke off".to_owned());
+            }
+        }
+    }
+    runtime.shutdown_background();
+    for (warning, mut groups) in groups_by_warning {
+        groups.sort_unstable();
+        let noun = if groups.len() == 1 { "group" } else { "groups" };
+        print::warning(&format!("{noun} {}: {warning}", groups.join(", ")));
+    }
+    if let Some(reason) = failure {
+        print_skipped(&reason);
+    }
+}
+
+fn print_skipped(reason: &dyn std::fmt::Display) {
+    print::info(&format!(
+        "the file was checked without the cluster's word: {reason}"
+    ));
+}
+
+async fn check_groups(options: KubeOptions, file: FleetFile, sender: Sender<GroupWarnings>) {
+    // That nobody listens any more is no trouble.
+    let cluster = match KubeCluster::connect(&options, &file.fleet).await {
+        Ok(cluster) => Arc::new(cluster),
+        Err(error) => return drop(sender.send(Err(error))),
+    };
+    let permits = Arc::new(Semaphore::new(MAX_CONCURRENT));
+    for (name, group) in file.groups {
+        let (cluster, permits, sender) = (cluster.clone(), permits.clone(), sender.clone());
+        let placement = Place {
+            fleet: file.fleet.clone(),
+            group: name.clone(),
+            owner: None,
+            url: None,
+            claim: group.claim_path.clone().map(|path| ClaimMount {
+                claim: format!("{}-claim-1-1", file.fleet).into(),
+                path,
+            }),
+        };
+        tokio::spawn(async move {
+            let _permit = permits.acquire().await;
+            let warnings = check_group(&cluster, &group, &placement).await;
+            let _ = sender.send(warnings.map(|warnings| (name, warnings)));
+        });
+    }
+}
+
+/// What the cluster says of the pods of a group: of each template once, and of a fallback what it does not say of the group's own.
+async fn check_group(
+    cluster: &KubeCluster,
+    group: &GroupFile,
+    placement: &Place,
+) -> Result<Vec<String>, ConnectError> {
+    let mut warnings = check_template(cluster, &group.template, placement).await?;
+    for (index, template) in group.fallbacks.iter().enumerate() {
+        let mut fallback_warnings = check_template(cluster, template, placement).await?;
+        fallback_warnings.retain(|warning| !warnings.contains(warning));
+        warnings.extend(
+            fallback_warnings
+                .iter()
+                .map(|warning| format!("fallbacks[{index}]: {warning}")),
+        );
+    }
+    Ok(warnings)
+}
+
+async fn check_template(
+    cluster: &KubeCluster,
+    template: &PodTemplate,
+    placement: &Place,
+) -> Result<Vec<String>, ConnectError> {
+    // The same for all groups, so that the same is said of them; and no executor's.
+    let placeholder_id = ExecutorId::new(1, ID_PART_MAX);
+    let namespace = cluster.namespace();
+    let mut warnings = Vec::new();
+    let mut result = cluster
+        .dry_run(template.manifest(placement, placeholder_id))
+        .await?;
+    let restricted = template.where_restricted();
+    if let (Some(refused), Some(restricted)) = (&result.refused, &restricted)
+        && asks_for_restricted(&refused.message)
+    {
+        warnings.push(format!(
+            "namespace {namespace} takes only restricted pods, and so they are made restricted; write restricted: true to say so, and see \
+             that the image does not run as root"
+        ));
+        result = cluster
+            .dry_run(restricted.manifest(placement, placeholder_id))
+            .await?;
+    }
+    for warning in result.warnings {
+        warnings.push(if restricted.is_some() && asks_for_restricted(&warning) {
+            format!(
+                "namespace {namespace} asks for restricted pods, and takes others with a warning; restricted: true fits where the image does \
+                 not run as root"
+            )
+        } else {
+            format!("the server warns of its pods: {}", one_line(&warning))
+        });
+    }
+    warnings.extend(
+        result
+            .refused
+            .map(|refused| format_rejection(&refused, namespace)),
+    );
+    Ok(warnings)
+}
+
+fn format_rejection(refused: &Refused, namespace: &str) -> String {
+    let message = match one_line(&refused.message) {
+        message if message.is_empty() => format!("it answers {}", refused.code),
+        message => message,
+    };
+    if message.contains("does not support dry run") {
+        format!("whether its pods are taken shows only when they are made: {message}")
+    } else if asks_for_restricted(&message) {
+        format!(
+            "namespace {namespace} takes only restricted pods, and refuses these; restricted: true fits, in place of run_as_root or \
+             template: {message}"
+        )
+    } else {
+        format!("the server refuses its pods: {message}")
+    }
+}

@@ -1,0 +1,327 @@
+//! `evenkeel run --dry-run`: what would become of a fleet by its file. Nothing is made, deleted or led.
+
+use crate::{args::Format, exit::Exit, messages, print};
+use evenkeel::{
+    core::{
+        Controller, ExecutorId, Group, Input, Output, Span, Time,
+        input::{DesiredChange, Failure, LeaseNews, Listing, Memory},
+        output::Why,
+        plan::Unmet,
+    },
+    file::FleetFile,
+    meaning,
+    port::Lease,
+    shell,
+};
+use serde::Serialize;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// What keeps executors from being made at once, as the last controller has left it: its word, and in full.
+const HELD_BACK: [(Unmet, &str, &str); 4] = [
+    (
+        Unmet::Halted,
+        "halted",
+        "to be made once the fleet is resumed: too many failures have halted it",
+    ),
+    (
+        Unmet::Suspended,
+        "suspended",
+        "to be made once a target changes, or the fleet is resumed: nobody had work (max_idle)",
+    ),
+    (
+        Unmet::BackingOff,
+        "backing_off",
+        "to be made one by one at first: the group backs off",
+    ),
+    (
+        Unmet::MaxExecutors,
+        "max_executors",
+        "to be made, as far as max_executors, max_executor_hours and max_cost allow",
+    ),
+];
+
+/// What is there already.
+pub struct CurrentState {
+    /// Where that is, in words.
+    pub location: String,
+    /// The fleet's executors.
+    pub listing: Listing,
+    /// The fleet's Lease, where there is one; or why that is not known.
+    pub lease: Result<Option<Lease>, Failure>,
+}
+
+/// What would become of a group.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+pub struct GroupPreview {
+    /// How many executors it is to have.
+    pub desired: u64,
+    /// How many would be made, beside those that replace others.
+    pub create: u64,
+    /// Why they would not all be made at once: the word in `HELD_BACK`.
+    pub held_back: Option<&'static str>,
+    /// How many stay.
+    pub keep: u64,
+    /// How many would be replaced, one after another: they were made from another template.
+    pub replace: u64,
+    /// How many would be let go, by the reason.
+    pub release: BTreeMap<&'static str, u64>,
+}
+
+/// Says what would be.
+pub fn print_preview(file: &FleetFile, current: CurrentState, format: Format) -> Exit {
+    let lease = current.lease.as_ref().ok().and_then(Option::as_ref);
+    let memory = lease.map(shell::memory_of).unwrap_or_default();
+    let header = format_header(file, &current);
+    let listing = match lease {
+        Some(lease) => shell::as_said(lease, current.listing),
+        None => current.listing,
+    };
+    let previews = predict(file, listing, memory);
+    let mut lines = Vec::new();
+    if format == Format::Json {
+        for (group, preview) in &previews {
+            let mut line = serde_json::json!(preview);
+            (line["type"], line["group"]) = ("foreseen".into(), (&**group).into());
+            lines.push(line.to_string());
+        }
+    } else {
+        lines.push(header);
+        lines.extend(
+            previews
+                .iter()
+                .map(|(group, preview)| format_group(group, preview)),
+        );
+        lines.push("a dry run: nothing was made or deleted".to_owned());
+    }
+    let lines: String = lines.iter().map(|line| format!("{line}\n")).collect();
+    print::text(&lines)
+}
+
+/// Which fleet it is, and who keeps it.
+fn format_header(file: &FleetFile, current: &CurrentState) -> String {
+    let holder = current.lease.as_ref();
+    let holder = match holder.map(|lease| lease.as_ref().and_then(shell::keeper_of)) {
+        Ok(Some(holder)) => format!(
+            "{holder} keeps it; this is what the file asks for, and not what it was told otherwise"
+        ),
+        Ok(None) => "nobody keeps it now".to_owned(),
+        Err(error) => format!("who keeps it can't be read: {}", messages::failure(error)),
+    };
+    format!("fleet {} on {}: {holder}", file.fleet, current.location)
+}
+
+fn format_group(group: &Group, preview: &GroupPreview) -> String {
+    let mut parts = Vec::new();
+    let mut add = |count: u64, description: String| {
+        if count > 0 {
+            parts.push(format!("{count} {description}"));
+        }
+    };
+    let mut held_back = HELD_BACK.iter();
+    let delay = held_back.find(|(_, name, _)| preview.held_back == Some(*name));
+    let create_description = delay.map_or("to be made", |(.., description)| *description);
+    add(preview.create, create_description.to_owned());
+    add(preview.keep, "kept".to_owned());
+    let replaced = "to be replaced, one after another: made from another template";
+    add(preview.replace, replaced.to_owned());
+    for (reason, count) in &preview.release {
+        add(*count, format!("to be released: {reason}"));
+    }
+    let excess = (preview.keep + preview.replace).saturating_sub(preview.desired);
+    let excess_description =
+        "more than desired, until the engine releases them or says that they are idle";
+    add(excess, excess_description.to_owned());
+    if parts.is_empty() {
+        parts.push("nothing to do".to_owned());
+    }
+    format!("{group}: {} desired; {}", preview.desired, parts.join("; "))
+}
+
+/// Plays a controller's start with that listing and what the last one has left, and looks at what it decides.
+fn predict(file: &FleetFile, listing: Listing, memory: Memory) -> BTreeMap<Group, GroupPreview> {
+    let id = |text: &str| text.parse::<ExecutorId>().ok();
+    let templates: BTreeMap<ExecutorId, Option<u64>> = listing
+        .pods
+        .iter()
+        .filter_map(|pod| Some((id(pod.labels.executor.as_deref()?)?, pod.labels.template)))
+        .collect();
+    let newest = templates.keys().map(|id| id.incarnation).max();
+    let mut config = file.config.clone();
+    // What is only a matter of time is to be seen at once.
+    config.growing.max_in_flight = u32::MAX;
+    config.shrinking.pending_protection = Span(0);
+    config.shrinking.max_deletes = None;
+    let mut controller = Controller::new(config, file.fleet.clone());
+    let now = Time(0);
+    let change = DesiredChange {
+        whole: Some(file.wishes()),
+        ..DesiredChange::default()
+    };
+    controller.handle(now, Input::Desired(change));
+    let held = LeaseNews::Held {
+        incarnation: newest.unwrap_or(0).saturating_add(1),
+        until: Time::NEVER,
+        memory,
+    };
+    controller.handle(now, Input::Lease(held));
+    let list_request = std::iter::from_fn(|| controller.poll()).find_map(|output| match output {
+        Output::List { request, .. } => Some(request),
+        _ => None,
+    });
+    if let Some(request) = list_request {
+        let listed = Input::Listed {
+            request,
+            started: now,
+            outcome: Ok(listing),
+        };
+        controller.handle(now, listed);
+    }
+    let on_fallbacks = controller.snapshot().fallbacks_in_use();
+    let on_fallbacks: BTreeSet<&Group> = on_fallbacks.map(|(group, _)| group).collect();
+    let mut previews: BTreeMap<Group, GroupPreview> = BTreeMap::new();
+    for (id, state) in controller.snapshot().executors() {
+        let Some(template) = templates.get(&id).filter(|_| !state.has_ended()) else {
+            continue;
+        };
+        let group = state.group();
+        let (group_file, group_config) = (file.groups.get(group), file.config.group(group));
+        // Where a better template finds its place again, those of a fallback may have to go.
+        let keeps_fallbacks = !group_config.replace_fallbacks || on_fallbacks.contains(group);
+        let is_replaced = |hash: u64| {
+            let is_main = group_file.is_some_and(|group| group.wish.template == hash);
+            let mut fallbacks = group_config.fallbacks.iter();
+            !is_main
+                && match fallbacks.any(|fallback| fallback.template == hash) {
+                    true => !keeps_fallbacks,
+                    false => group_config.roll.on_change,
+                }
+        };
+        let preview = previews.entry(group.clone()).or_default();
+        match state.leaves_by() {
+            Some(Why::Roll) => preview.replace += 1,
+            Some(reason) => {
+                let reason = release_reason(reason, group_file.is_some());
+                *preview.release.entry(reason).or_default() += 1;
+            }
+            // It goes already.
+            None if !state.counts() => {}
+            // One without that label says nothing.
+            None if template.is_some_and(is_replaced) => preview.replace += 1,
+            None => preview.keep += 1,
+        }
+    }
+    for (group, spec) in file.wishes() {
+        let preview = previews.entry(group.clone()).or_default();
+        preview.desired = spec.target;
+        let existing = preview.keep + preview.replace;
+        preview.create = spec.target.saturating_sub(existing);
+        let status = controller.status().groups.get(&group);
+        let has_reason = |reason| status.is_some_and(|status| status.unmet.contains_key(reason));
+        let held_back = HELD_BACK.iter().find(|(reason, ..)| has_reason(reason));
+        preview.held_back = held_back.map(|(_, name, _)| *name);
+    }
+    previews
+}
+
+fn release_reason(reason: Why, is_in_file: bool) -> &'static str {
+    match reason {
+        // With no engine the file asks.
+        Why::Shrink1 | Why::Shrink2 => "more than desired",
+        Why::Shrink4 if is_in_file => "the fleet or the group rests (max_idle, minimum)",
+        Why::Shrink4 => "the file has no such group",
+        reason => meaning::rule(reason),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use evenkeel::{
+        core::{
+            Revision,
+            input::{BackoffMemory, PodView},
+        },
+        file,
+    };
+    use serde_json::json;
+
+    fn listing(pods: Vec<PodView>) -> Listing {
+        Listing {
+            revision: Revision::new(1).expect("not 0"),
+            pods,
+            claims: Vec::new(),
+            undecodable: Vec::new(),
+        }
+    }
+
+    #[test]
+    fn only_outdated_templates_are_replaced() {
+        let text =
+            "fleet: f\ngroups: {a: {target: 1, image: i, fallbacks: [{resources: {cpu: 2}}]}}\n";
+        let file = file::parse(text, "f").expect("a good file");
+        let is_main = file.groups["a"].wish.template;
+        let fallback = file.config.group("a").fallbacks[0].template;
+        for (template, replace) in [
+            (Some(is_main), 0),
+            (Some(fallback), 0),
+            (None, 0),
+            (Some(is_main ^ fallback), 1),
+        ] {
+            let pod = json!({
+                "name": "f-exec-1-1", "labels": {"executor": "1-1", "group": "a", "template": template}, "uid": "u",
+                "revision": 1, "age_ms": 60000, "phase": "Running", "node": "n", "ready": true, "sidecar_failed": false,
+            });
+            let pod = serde_json::from_value(pod).expect("a pod");
+            let preview = &predict(&file, listing(vec![pod]), Memory::default())["a"];
+            assert_eq!((preview.keep, preview.replace), (1 - replace, replace));
+            assert_eq!(preview.create, 0);
+        }
+    }
+
+    #[test]
+    fn previous_controller_state_is_reported() {
+        let text = "fleet: f\nconfig: {max_idle: 30m}\ngroups: {a: {target: 3, image: i}}\n";
+        let file = file::parse(text, "f").expect("a good file");
+        let listing = || listing(Vec::new());
+        let halted = Memory {
+            halted: true,
+            ..Memory::default()
+        };
+        let backs_off = Memory {
+            backoffs: BTreeMap::from([("a".into(), BackoffMemory::default())]),
+            ..Memory::default()
+        };
+        let suspended = |target| Memory {
+            asleep: Some(BTreeMap::from([("a".into(), target)])),
+            ..Memory::default()
+        };
+        for (memory, held_back) in [
+            (Memory::default(), None),
+            (halted, Some("halted")),
+            (backs_off, Some("backing_off")),
+            (suspended(3), Some("suspended")),
+            // The file wants others by now.
+            (suspended(2), None),
+        ] {
+            let preview = &predict(&file, listing(), memory)["a"];
+            assert_eq!((preview.create, preview.held_back), (3, held_back));
+        }
+        let current = |lease| CurrentState {
+            location: "x".to_owned(),
+            listing: listing(),
+            lease,
+        };
+        for (lease, description) in [
+            (Ok(None), "nobody keeps it now"),
+            (
+                Err(Failure::Forbidden),
+                "who keeps it can't be read: forbidden",
+            ),
+        ] {
+            assert_eq!(
+                format_header(&file, &current(lease)),
+                format!("fleet f on x: {description}")
+            );
+        }
+    }
+}

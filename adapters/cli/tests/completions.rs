@@ -1,0 +1,142 @@
+//! What shells offer after the words that are typed.
+
+use crate::{
+    kit::decode_output,
+    manage::{FAKE, Machine, kill_and_wait},
+};
+use rustix::process::{Pid, Signal, kill_process};
+use std::{
+    io::ErrorKind,
+    net::TcpListener,
+    process::Command,
+    time::{Duration, Instant},
+};
+
+/// In an interactive bash, TAB sets these: the words split at = and :, and of the last one what is behind them.
+const TAB: &str = r#"
+source <(evenkeel completions bash)
+COMP_WORDS=("$@") COMP_CWORD=$(($# - 1)) COMP_TYPE=9
+last=${COMP_WORDS[COMP_CWORD]}
+[[ $last == [=:] ]] && last=
+_clap_complete_evenkeel evenkeel "$last" "${COMP_WORDS[COMP_CWORD - 1]}"
+printf '%s\n' "${COMPREPLY[@]}"
+"#;
+
+/// What bash offers after those words. Nothing goes wrong in it.
+#[track_caller]
+fn completions(machine: &Machine, words: &[&str]) -> Vec<String> {
+    let program = machine.command(&[]);
+    let dir = std::path::Path::new(program.get_program()).parent();
+    let path = std::env::var("PATH").expect("a path");
+    let path = format!("{}:{path}", dir.expect("a folder").display());
+    let mut bash = Command::new("bash");
+    bash.args(["--norc", "-c", TAB, "bash", "evenkeel"]);
+    bash.args(words)
+        .current_dir(machine.path())
+        .env("PATH", path);
+    for (name, value) in program.get_envs() {
+        bash.env(name, value.expect("it is set"));
+    }
+    let (_, out, err) = decode_output(&bash.output().expect("it starts"));
+    assert_eq!(err, "", "{words:?}");
+    let offered = out.lines().filter(|line| !line.is_empty());
+    offered.map(str::to_owned).collect()
+}
+
+/// It offers that, on a busy machine at a later try.
+#[track_caller]
+fn assert_completions(machine: &Machine, words: &[&str], expected: &[&str]) {
+    let deadline = Instant::now() + Duration::from_secs(30);
+    while completions(machine, words) != expected {
+        assert!(
+            Instant::now() < deadline,
+            "{words:?}: {:?}",
+            completions(machine, words)
+        );
+    }
+}
+
+#[test]
+fn groups_and_executors_are_those_of_the_fleet_that_is_named() {
+    let machine = Machine::new();
+    let demo = machine.start_until_ready(FAKE, "demo");
+    for (words, expected) in [
+        (&["stop", "d"][..], &["demo"][..]),
+        (&["logs", ""], &["demo", "1-1", "1-2", "1-3"]),
+        (&["kill", "1-1", "1-"], &["1-1", "1-2", "1-3"]),
+        (&["scale", "s"], &["small="]),
+        (&["scale", "small", "=", "5", "l"], &["large="]),
+        (&["scale", "--log", "=", "off", "demo", "l"], &["large="]),
+        (&["status", "--format", "=", "j"], &["json"]),
+        (&["logs", "demo", "--t"], &["--token-file", "--tail"]),
+    ] {
+        assert_completions(&machine, words, expected);
+    }
+    // A number is to follow, or has begun.
+    for words in [
+        &["scale", "small", "="][..],
+        &["scale", "demo", "small", "="],
+        &["scale", "demo", "small", ""],
+        &["scale", "small", "=", "5"],
+    ] {
+        assert!(completions(&machine, words).is_empty(), "{words:?}");
+    }
+
+    // Another machine is not asked, nor the fleet here in its place.
+    let other = TcpListener::bind("127.0.0.1:0").expect("a port");
+    other.set_nonblocking(true).expect("it can be");
+    let port = other.local_addr().expect("bound").port().to_string();
+    for command in ["roll", "scale", "kill", "logs", "explain"] {
+        let words = [command, "http", ":", "//127.0.0.1", ":", &port, ""];
+        assert!(completions(&machine, &words).is_empty(), "{command}");
+        let words = [command, "demo", ":", &port, ""];
+        assert!(completions(&machine, &words).is_empty(), "{command}");
+    }
+    let error = other.accept().expect_err("nobody comes");
+    assert_eq!(error.kind(), ErrorKind::WouldBlock);
+
+    // A second run, and a fleet that is called as the command and as its own group.
+    let file = FAKE.replace("small", "tiny");
+    let twin = machine.spawn_fleet(&file, "twin");
+    machine.until(&["status", "demo.2"], |out| out.contains(": at target"));
+    let file = FAKE
+        .replace("demo", "evenkeel")
+        .replace("small", "evenkeel");
+    let same = machine.start_until_ready(&file, "evenkeel");
+    for (words, expected) in [
+        (&["roll", "demo.2", ""][..], &["large", "tiny"][..]),
+        (&["roll", "demo.1", ""], &["large", "small"]),
+        (&["explain", "evenkeel", ""], &["evenkeel", "large"]),
+        (&["scale", "evenkeel", ""], &["evenkeel=", "large="]),
+        (&["roll", ""], &["demo", "evenkeel"]),
+    ] {
+        assert_completions(&machine, words, expected);
+    }
+    assert!(completions(&machine, &["scale", "evenkeel", "="]).is_empty());
+    for run in [demo, twin, same] {
+        kill_and_wait(run);
+    }
+}
+
+#[test]
+fn hung_fleet_does_not_block_completion() {
+    let machine = Machine::new();
+    let run = machine.start_until_ready(FAKE, "demo");
+    assert_completions(&machine, &["logs", "demo", ""], &["1-1", "1-2", "1-3"]);
+    let id = Pid::from_child(&run);
+    kill_process(id, Signal::STOP).expect("ours");
+    let begun = Instant::now();
+    let offered = completions(&machine, &["logs", ""]);
+    let took = begun.elapsed();
+    kill_and_wait(run);
+    assert_eq!(offered, ["demo"]);
+    assert!(took < Duration::from_secs(5), "{took:?}");
+}
+
+#[test]
+fn nothing_is_completed_without_a_running_fleet() {
+    let machine = Machine::new();
+    for words in [&["logs", ""][..], &["scale", "demo", ""], &["stop", ""]] {
+        assert!(completions(&machine, words).is_empty(), "{words:?}");
+    }
+}

@@ -1,0 +1,458 @@
+//! `status`, `scale`, `roll`, `kill`, `logs`, `suspend`, `resume` and `stop`, on fleets that run here: found by their names.
+
+use crate::serving::start_serving;
+use serde_json::Value;
+use std::{
+    fs,
+    io::{BufRead, BufReader, Read},
+    os::unix::fs::symlink,
+    path::Path,
+    process::{Child, Command, Stdio},
+    thread::sleep,
+    time::{Duration, Instant, SystemTime},
+};
+use tempfile::TempDir;
+
+const TIMEOUT: Duration = Duration::from_secs(60);
+pub const FAKE: &str = "fleet: demo
+config: {engine: none, healthy_after: 100ms}
+groups: {small: {target: 2, image: worker}, large: {target: 1, image: worker}}
+simulation: {start: 100ms, stop: 50ms}
+";
+const PROCESSES: &str = "fleet: laptop
+cluster: process
+config: {engine: none, healthy_after: 100ms}
+groups:
+  workers:
+    target: 2
+    command: [sh, -c, 'echo first of $(EVENKEEL_EXECUTOR_ID); n=0; while sleep 0.1; do n=$((n+1)); echo line $n; done']
+";
+
+/// A user's machine: fleets of other tests are not on it.
+pub struct Machine(TempDir);
+
+impl Machine {
+    pub fn new() -> Self {
+        Self(tempfile::tempdir().expect("a folder"))
+    }
+
+    pub fn path(&self) -> &Path {
+        self.0.path()
+    }
+
+    pub fn command(&self, args: &[&str]) -> Command {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_evenkeel"));
+        command
+            .args(args)
+            .current_dir(self.path())
+            .env("XDG_RUNTIME_DIR", self.path())
+            .env("XDG_STATE_HOME", self.path().join("states"))
+            .env("TMPDIR", self.path());
+        command
+    }
+
+    /// What that says: its status, and both outputs.
+    fn run(&self, args: &[&str]) -> (i32, String, String) {
+        let output = self.command(args).output().expect("it starts");
+        let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
+        let status = output.status.code().expect("no signal ended it");
+        (status, text(&output.stdout), text(&output.stderr))
+    }
+
+    /// What it prints, where all is well.
+    #[track_caller]
+    fn run_ok(&self, args: &[&str]) -> String {
+        let (status, out, err) = self.run(args);
+        assert_eq!(status, 0, "{args:?}: {err}");
+        out
+    }
+
+    /// The same, until that is so.
+    #[track_caller]
+    pub fn until(&self, args: &[&str], predicate: impl Fn(&str) -> bool) -> String {
+        let deadline = Instant::now() + TIMEOUT;
+        loop {
+            let (_, out, err) = self.run(args);
+            if predicate(&out) {
+                return out;
+            }
+            assert!(Instant::now() < deadline, "{args:?}: {out}{err}");
+            sleep(Duration::from_millis(50));
+        }
+    }
+
+    /// A fleet that runs, and is at its target.
+    pub fn start_until_ready(&self, file: &str, name: &str) -> Child {
+        let run = self.spawn_fleet(file, name);
+        self.until(&["status", name], |out| out.contains(": at target"));
+        run
+    }
+
+    pub fn spawn_fleet(&self, file: &str, name: &str) -> Child {
+        let path = format!("{name}.yaml");
+        fs::write(self.path().join(&path), file).expect("written");
+        let state = format!("{name}.state");
+        let mut run = self.command(&["run", &path, "--state", &state]);
+        let run = run.stdout(Stdio::piped()).stderr(Stdio::piped());
+        run.spawn().expect("it starts")
+    }
+}
+
+/// How it ended, and what it had said.
+fn wait_for_exit(run: Child) -> (Option<i32>, String) {
+    let output = run.wait_with_output().expect("it ends");
+    let combined = [output.stdout, output.stderr].concat();
+    (
+        output.status.code(),
+        String::from_utf8_lossy(&combined).into_owned(),
+    )
+}
+
+pub fn kill_and_wait(mut run: Child) {
+    run.kill().expect("ours");
+    run.wait().expect("it is dead");
+}
+
+#[test]
+fn fake_fleet_is_managed_by_name() {
+    let machine = Machine::new();
+    let run = machine.start_until_ready(FAKE, "demo");
+    let status = machine.run_ok(&["status"]);
+    let rows: Vec<Vec<&str>> = status
+        .lines()
+        .map(|line| line.split_whitespace().collect())
+        .collect();
+    assert_eq!(rows[1], ["GROUP", "DESIRED", "CURRENT", "READY", "WHY"]);
+    assert_eq!(rows[2], ["large", "1", "1", "1"]);
+    assert_eq!(rows[3], ["small", "2", "2", "2"]);
+    let json = machine.run_ok(&["status", "demo", "--executors", "--format", "json"]);
+    let json: Value = serde_json::from_str(&json).expect("JSON");
+    assert_eq!(json["at_target"], true);
+    let executors = json["executors"].as_array().expect("a list");
+    assert_eq!(executors.len(), 3);
+    assert!(
+        executors.iter().all(|entry| entry["age_ms"].is_u64()),
+        "{json}"
+    );
+
+    assert_eq!(
+        machine.run_ok(&["scale", "small=4", "large=0"]),
+        "large is to have 0 executors instead of 1\nsmall is to have 4 executors instead of 2\n"
+    );
+    let four = |out: &str| out.contains(": at target") && out.matches("small").count() == 5;
+    let before = machine.until(&["status", "demo", "-e"], four);
+    let ids = |status: &str| -> Vec<String> {
+        let rows = status.lines().filter(|line| line.starts_with("1-"));
+        rows.filter_map(|row| Some(row.split_whitespace().next()?.to_owned()))
+            .collect()
+    };
+    assert!(
+        machine
+            .run_ok(&["roll", "demo", "small"])
+            .contains("4 executors")
+    );
+    let old = ids(&before);
+    machine.until(&["status", "demo", "-e"], |out| {
+        four(out) && !ids(out).iter().any(|id| old.contains(id))
+    });
+    assert!(machine.run_ok(&["suspend"]).contains("lets 4 executors go"));
+    machine.until(&["status", "-e"], |out| {
+        ids(out).is_empty() && out.contains("suspended")
+    });
+    assert!(
+        machine
+            .run_ok(&["resume", "demo"])
+            .contains("was suspended")
+    );
+    let back = machine.until(&["status", "demo", "-e"], four);
+    for args in [&["explain", "demo", "small"][..], &["explain", "small"]] {
+        assert_eq!(machine.run_ok(args), "small is at its target of 4.\n");
+    }
+
+    // Nothing runs there, and so nothing is written.
+    let (code, out, err) = machine.run(&["logs", &ids(&back)[0]]);
+    assert_eq!((code, &*out), (0, ""));
+    assert!(err.contains("nothing runs on the fake cluster"), "{err}");
+
+    let victims = &ids(&back)[..2];
+    let killed = machine.run_ok(&["kill", &victims[0], &format!("demo-exec-{}", victims[1])]);
+    let expected = format!(
+        "2 executors will be ended and replaced: {}\n",
+        victims.join(", ")
+    );
+    assert_eq!(killed, expected);
+    machine.until(&["status", "demo", "-e"], |out| {
+        four(out) && !ids(out).iter().any(|id| victims.contains(id))
+    });
+
+    for (args, status, expected) in [
+        (&["scale", "demo", "big=1"][..], 2, "it has large, small"),
+        (&["kill"], 2, "which executors are to go"),
+        (&["kill", "demo"], 2, "which executors are to go"),
+        (&["kill", "demo", "small"], 2, "write its id, as 1-3"),
+        (
+            &["kill", "9-9"],
+            2,
+            "demo has no executor 9-9; there are 1-",
+        ),
+        (&["kill", "demo", "other-exec-1-1"], 2, "of another fleet"),
+        (&["kill", "other-exec-1-1"], 3, "no fleet other runs"),
+        (&["scale", "small"], 2, "as small=5"),
+        (&["scale", "demo"], 2, "as small=5"),
+        (&["scale", "small=many"], 2, "write it as small=5"),
+        (
+            &["scale", "large=1", "small=9999999999"],
+            2,
+            "9999999999 is too large",
+        ),
+        (&["roll", "big"], 2, "it has large, small"),
+        (&["roll"], 2, "the group is missing"),
+        (&["logs", "small"], 2, "write its id, as 1-3"),
+        (&["logs", "9-9"], 2, "nothing is known of 9-9; there are 1-"),
+        (
+            &["status", "other"],
+            3,
+            "no fleet other runs on this machine",
+        ),
+    ] {
+        let (code, _, err) = machine.run(args);
+        assert!(
+            code == status && err.contains(expected),
+            "{args:?}: {code} {err}"
+        );
+    }
+
+    let stopped = machine.run_ok(&["stop"]);
+    assert_eq!(stopped, "demo has ended: 4 executors gone (4 killed)\n");
+    let (code, output) = wait_for_exit(run);
+    assert_eq!(code, Some(0), "{output}");
+    let (code, _, err) = machine.run(&["status"]);
+    assert!(
+        code == 3 && err.contains("no fleet runs on this machine"),
+        "{err}"
+    );
+    let leftover = fs::read_dir(machine.path().join("evenkeel")).expect("a folder");
+    assert_eq!(leftover.count(), 0);
+}
+
+#[test]
+fn process_logs_are_readable_and_next_run_adopts_processes() {
+    let machine = Machine::new();
+    let run = machine.start_until_ready(PROCESSES, "laptop");
+    machine.until(&["logs", "1-1"], |out| out.contains("line 5\n"));
+    let log = machine.run_ok(&["logs", "laptop-exec-1-1"]);
+    assert!(log.starts_with("first of 1-1\nline 1\nline 2\n"), "{log}");
+    let last = machine.run_ok(&["logs", "laptop", "1-1", "--tail", "2"]);
+    assert_eq!(last.lines().count(), 2, "{last}");
+
+    // Who follows hears of what is written later, until its writer ends.
+    let mut follow = machine.command(&["logs", "laptop", "-f", "1-2", "--tail", "0"]);
+    let mut follow = follow.stdout(Stdio::piped()).spawn().expect("it starts");
+    let mut out = BufReader::new(follow.stdout.take().expect("piped"));
+    let mut line = String::new();
+    out.read_line(&mut line).expect("text");
+    assert!(line.starts_with("line "), "{line}");
+    machine.run_ok(&["scale", "workers=0"]);
+    let mut rest = String::new();
+    out.read_to_string(&mut rest).expect("it ends");
+    assert_eq!(follow.wait().expect("it ends").code(), Some(0));
+    machine.until(&["status"], |out| out.contains(": at target"));
+    let (code, out, err) = machine.run(&["logs", "1-2"]);
+    assert!(code == 0 && err.contains("it has ended"), "{out}{err}");
+
+    machine.run_ok(&["scale", "workers=1"]);
+    machine.until(&["status", "-e"], |out| {
+        out.contains(": at target") && out.contains("\n1-3 ")
+    });
+    let stopped = machine.run_ok(&["stop", "laptop", "--executors", "leave"]);
+    assert_eq!(
+        stopped,
+        "laptop has ended: 1 executor left to the next run\n"
+    );
+    assert_eq!(wait_for_exit(run).0, Some(0));
+    let pod = machine.path().join("laptop.state/pods/laptop-exec-1-3");
+    // As version 0.1 told a pod's age.
+    let written = fs::read_to_string(pod.join("process")).expect("written");
+    let mut process: Value = serde_json::from_str(&written).expect("JSON");
+    process.as_object_mut().expect("a map").remove("born");
+    fs::write(pod.join("process"), process.to_string()).expect("written");
+    let pod = fs::File::options()
+        .write(true)
+        .open(pod.join("pod.json"))
+        .expect("it is there");
+    let hour = Duration::from_secs(3600);
+    pod.set_modified(SystemTime::now() - hour).expect("ours");
+    let again = machine.start_until_ready(&PROCESSES.replace("target: 2", "target: 1"), "laptop");
+    let status = machine.run_ok(&["status", "-e"]);
+    assert!(status.contains(" 1h00m "), "{status}");
+    let log = machine.run_ok(&["logs", "1-3"]);
+    assert!(log.starts_with("first of 1-3\n"), "{log}");
+    let stopped = machine.run_ok(&["stop", "--format", "json"]);
+    let stopped: Value = serde_json::from_str(&stopped).expect("JSON");
+    assert_eq!(
+        stopped["lost"],
+        serde_json::json!({"killed": 1}),
+        "{stopped}"
+    );
+    let (code, output) = wait_for_exit(again);
+    assert!(
+        code == Some(0) && output.contains("adopted 1-3"),
+        "{output}"
+    );
+}
+
+#[test]
+fn leftover_executors_are_listed_with_cleanup_advice() {
+    let machine = Machine::new();
+    let file = format!("shutdown: leave\n{PROCESSES}");
+    fs::write(machine.path().join("laptop.yaml"), file).expect("written");
+    machine.run_ok(&["run", "laptop.yaml", "--until-converged"]);
+    let leftover = "laptop has left 2 executors running: 1-1, 1-2; ";
+    for args in [&["stop"][..], &["status", "laptop"]] {
+        let (code, _, err) = machine.run(args);
+        assert!(code == 3 && err.contains(leftover), "{args:?}: {err}");
+    }
+    // As it says then.
+    let mut run = machine.command(&["run", "laptop.yaml"]);
+    let run = run.stdout(Stdio::piped()).spawn().expect("it starts");
+    machine.until(&["status"], |out| out.contains(": at target"));
+    let stopped = machine.run_ok(&["stop", "laptop", "--executors", "delete"]);
+    assert_eq!(stopped, "laptop has ended: 2 executors gone (2 killed)\n");
+    assert_eq!(wait_for_exit(run).0, Some(0));
+    let (_, _, err) = machine.run(&["stop"]);
+    assert!(err.contains("start one by evenkeel run"), "{err}");
+}
+
+#[test]
+fn last_output_of_deleted_executor_is_available() {
+    let machine = Machine::new();
+    let fails = "fleet: laptop
+cluster: process
+config: {engine: none}
+groups: {workers: {target: 1, command: [sh, -c, 'echo no such table >&2; exit 3']}}
+";
+    let run = machine.spawn_fleet(fails, "laptop");
+    machine.until(&["logs", "1-1"], |out| out == "no such table\n");
+    let has_termination_note =
+        |err: &str| err.contains("1-1: it has ended") && err.contains("told with its end");
+    let deadline = Instant::now() + TIMEOUT;
+    while !has_termination_note(&machine.run(&["logs", "1-1"]).2) {
+        assert!(
+            Instant::now() < deadline,
+            "{:?}",
+            machine.run(&["logs", "1-1"])
+        );
+        sleep(Duration::from_millis(50));
+    }
+    let explanation = machine.until(&["explain"], |out| out.contains("1-1 failed"));
+    assert!(explanation.contains("no such table"), "{explanation}");
+    machine.run_ok(&["stop"]);
+    assert_eq!(wait_for_exit(run).0, Some(0));
+}
+
+#[test]
+fn ambiguous_fleet_names_are_disambiguated() {
+    let machine = Machine::new();
+    let first = machine.start_until_ready(PROCESSES, "laptop");
+    let other = machine.start_until_ready(FAKE, "demo");
+    let (code, _, err) = machine.run(&["status"]);
+    assert!(code == 2 && err.contains("demo, laptop"), "{code} {err}");
+    // A second run of one fleet waits for the first one's end.
+    let second = machine.spawn_fleet(PROCESSES, "laptop");
+    machine.until(&["status", "laptop.2"], |out| out.contains("not at target"));
+    let status = machine.run_ok(&["status", "laptop"]);
+    assert!(status.contains(": at target"), "{status}");
+    let stopped = machine.run_ok(&["stop", "laptop.2"]);
+    assert!(stopped.contains("not kept from here"), "{stopped}");
+    assert_eq!(wait_for_exit(second).0, Some(0));
+    // On the fake each has a cluster of its own.
+    let twin = machine.spawn_fleet(FAKE, "demo");
+    machine.until(&["status", "demo.2"], |out| out.contains(": at target"));
+    let (code, _, err) = machine.run(&["status", "demo"]);
+    let both = "demo.1 (a fake cluster), demo.2 (a fake cluster)";
+    assert!(code == 2 && err.contains(both), "{code} {err}");
+    kill_and_wait(twin);
+    // What a killed run leaves is no fleet, and the next one takes its place.
+    kill_and_wait(other);
+    let (code, _, err) = machine.run(&["status", "demo"]);
+    assert!(code == 3 && err.contains("there is laptop"), "{code} {err}");
+    let again = machine.start_until_ready(FAKE, "demo");
+    let sockets = fs::read_dir(machine.path().join("evenkeel")).expect("a folder");
+    let names: Vec<_> = sockets.flatten().map(|entry| entry.file_name()).collect();
+    assert!(names.contains(&"demo.sock".into()), "{names:?}");
+    for (run, name) in [(again, "demo"), (first, "laptop")] {
+        machine.run_ok(&["stop", name, "--no-wait"]);
+        assert_eq!(wait_for_exit(run).0, Some(0));
+    }
+}
+
+#[test]
+fn standby_run_is_not_mistaken_for_the_fleet() {
+    let (elsewhere, machine) = (Machine::new(), Machine::new());
+    let holder = elsewhere.start_until_ready(PROCESSES, "laptop");
+    let state = "laptop.state";
+    symlink(elsewhere.path().join(state), machine.path().join(state)).expect("made");
+    let standby = machine.spawn_fleet(PROCESSES, "laptop");
+    machine.until(&["status"], |out| out.contains("not at target"));
+    let (code, _, err) = machine.run(&["stop"]);
+    assert!(code == 2 && err.contains("laptop.1 means"), "{code} {err}");
+    machine.run_ok(&["stop", "laptop.1"]);
+    assert_eq!(wait_for_exit(standby).0, Some(0));
+    assert!(elsewhere.run_ok(&["status"]).contains(": at target"));
+    elsewhere.run_ok(&["stop"]);
+    assert_eq!(wait_for_exit(holder).0, Some(0));
+}
+
+#[test]
+fn remote_fleet_is_managed_by_url() {
+    let machine = Machine::new();
+    fs::write(machine.path().join("fleet.yaml"), FAKE).expect("written");
+    fs::write(machine.path().join("token"), "canary\n").expect("written");
+    let (run, url) = start_serving(machine.path(), &["--token-file", "token"]);
+    let (code, _, err) = machine.run(&["scale", &url, "small=3"]);
+    assert!(code == 2 && err.contains("--token-file"), "{code} {err}");
+    let token = ["--token-file", "token"];
+    machine.run_ok(&[&["scale", &url, "small=3"][..], &token].concat());
+    let status = [&["status", &url][..], &token].concat();
+    machine.until(&status, |out| {
+        out.contains(": at target") && out.contains("3")
+    });
+    machine.run_ok(&[&["stop", &url, "--executors", "delete"][..], &token].concat());
+    assert_eq!(wait_for_exit(run).0, Some(0));
+    let (code, _, err) = machine.run(&status);
+    assert!(code == 3 && err.contains("--listen"), "{code} {err}");
+}
+
+#[test]
+fn a_fleet_is_found_again_after_its_socket_was_removed() {
+    let machine = Machine::new();
+    let run = machine.start_until_ready(FAKE, "demo");
+    let dir = machine.path().join("evenkeel");
+    fs::remove_file(dir.join("demo.sock")).expect("it was there");
+    machine.until(&["status", "demo"], |out| out.contains(": at target"));
+    // As a last logout does.
+    fs::remove_dir_all(&dir).expect("it was there");
+    machine.until(&["scale", "demo", "small=3"], |out| out.contains("3 exec"));
+    machine.run_ok(&["stop", "demo"]);
+    let (code, output) = wait_for_exit(run);
+    let count = output.matches("was gone, and is made again").count();
+    assert_eq!((code, count), (Some(0), 2), "{output}");
+}
+
+#[test]
+fn run_without_socket_directory_warns_and_continues() {
+    let machine = Machine::new();
+    fs::write(machine.path().join("fleet.yaml"), FAKE).expect("written");
+    let mut run = machine.command(&["run", "fleet.yaml", "--until-converged"]);
+    let run = run
+        .env("XDG_RUNTIME_DIR", "/nowhere")
+        .env("TMPDIR", "/dev/null");
+    let output = run.output().expect("it starts");
+    let err = String::from_utf8_lossy(&output.stderr);
+    assert_eq!(output.status.code(), Some(0), "{err}");
+    assert_eq!(
+        err.matches("can't be found by its name").count(),
+        1,
+        "{err}"
+    );
+}

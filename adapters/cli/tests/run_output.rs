@@ -1,0 +1,85 @@
+//! `evenkeel run` says what the rules do: causes, why a group is short, a backoff with its next probe, rolls.
+
+use crate::kit;
+use std::{
+    fs,
+    process::{Command, Stdio},
+    thread,
+};
+
+/// What runs of that fleet file print in these formats, at the same time.
+fn run_in_formats<const N: usize>(text: &str, formats: [&str; N]) -> [String; N] {
+    let dir = tempfile::tempdir().expect("a folder");
+    let path = dir.path().join("fleet.yaml");
+    fs::write(&path, text).expect("it can be written");
+    let runs = formats.map(|format| {
+        let mut run = Command::new(env!("CARGO_BIN_EXE_evenkeel"));
+        let run = run.arg("run").arg(&path);
+        let run = run.args(["--for", "6s", "--format", format]);
+        run.stdout(Stdio::piped()).spawn().expect("it starts")
+    });
+    let outputs = runs.map(|run| thread::spawn(|| run.wait_with_output()));
+    outputs.map(|output| {
+        let output = output.join().expect("no panic").expect("it ends");
+        String::from_utf8(output.stdout).expect("text")
+    })
+}
+
+#[track_caller]
+fn assert_contains_all(output: &str, expected: &[&str]) {
+    expected
+        .iter()
+        .for_each(|part| kit::assert_contains(output, part));
+}
+
+#[test]
+fn a_backoff_is_shown_with_its_next_probe() {
+    let fleet = "fleet: demo
+config: {engine: none, healthy_after: 60s, backoff_first: 20s, max_failures: 100}
+groups: {small: {target: 3, image: worker}}
+simulation: {start: 50ms, stop: 50ms, crash_rate: 600/min}
+";
+    let [text, json] = run_in_formats(fleet, ["text", "json"]);
+    assert_contains_all(
+        &text,
+        &[
+            ": app_failed, exit code ",
+            "group small backs off, next try at ",
+            "backing off (1",
+        ],
+    );
+    assert_contains_all(
+        &json,
+        &[
+            r#""notice":"backoff""#,
+            r#""backing_off":{"executors":"#,
+            r#""cause":{"app_failed":{"exit_code":"#,
+        ],
+    );
+}
+
+#[test]
+fn rollout_progress_is_shown() {
+    let fleet = "fleet: demo
+config: {engine: none, healthy_after: 100ms}
+groups: {small: {target: 2, image: worker, roll: {every: 1s}}}
+simulation: {start: 300ms, stop: 300ms}
+";
+    let [text, json] = run_in_formats(fleet, ["text", "json"]);
+    assert_contains_all(
+        &text,
+        &["1 being replaced", "lost 1-1: rolled", "delete 1-1"],
+    );
+    assert_contains_all(&json, &[r#""rolling":1"#, r#""cause":"rolled""#]);
+}
+
+#[test]
+fn a_cap_that_holds_a_group_is_named() {
+    let fleet = "fleet: demo
+config: {engine: none, healthy_after: 100ms, max_executors: 3}
+groups: {a: {target: 2, image: worker}, b: {target: 4, image: worker}}
+simulation: {start: 300ms, stop: 300ms}
+";
+    let [text] = run_in_formats(fleet, ["text"]);
+    assert_contains_all(&text, &["b 1/4 (3 max_executors)"]);
+}

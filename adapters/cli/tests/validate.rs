@@ -1,0 +1,200 @@
+//! `evenkeel validate` asks a cluster what it says of a file's pods: a server of the test's own plays it.
+
+use crate::{
+    kit::assert_contains,
+    server::{kubeconfig, serve},
+};
+use serde_json::{Value, json};
+use std::{
+    fs,
+    net::SocketAddr,
+    process::Command,
+    sync::{Arc, Mutex},
+    thread,
+    time::{Duration, Instant},
+};
+use tempfile::TempDir;
+
+/// What the server answers to a pod: a status code, a refusal's message, and a warning.
+type Responder = fn(&Value) -> (u16, String, &'static str);
+
+struct Server {
+    address: SocketAddr,
+    /// The first lines of all requests.
+    requests: Arc<Mutex<Vec<String>>>,
+}
+
+impl Server {
+    fn start(respond: Responder) -> Self {
+        let requests = Arc::new(Mutex::new(Vec::new()));
+        let recorded = requests.clone();
+        let address = serve(move |first, body| {
+            recorded.lock().expect("no panic").push(first.to_owned());
+            let pod: Value = serde_json::from_slice(body).expect("a pod");
+            let (code, message, warning) = respond(&pod);
+            let body = if code == 201 {
+                pod
+            } else {
+                json!({"kind": "Status", "code": code, "reason": "Forbidden", "message": message})
+            };
+            let warning = match warning {
+                "" => String::new(),
+                text => format!("Warning: 299 - {}\r\n", Value::from(text)),
+            };
+            (code, warning, body.to_string())
+        });
+        Self { address, requests }
+    }
+
+    fn requests(&self) -> Vec<String> {
+        self.requests.lock().expect("no panic").clone()
+    }
+}
+
+/// A folder with a fleet file, and a kubeconfig that leads to that server.
+fn fleet_dir(groups: &str, server: &Server) -> TempDir {
+    let dir = tempfile::tempdir().expect("a folder");
+    let file = format!("fleet: demo\ncluster: kube\nnamespace: engines\ngroups: {{{groups}}}\n");
+    fs::write(dir.path().join("fleet.yaml"), file).expect("written");
+    let config = kubeconfig(server.address);
+    fs::write(dir.path().join("kubeconfig"), config).expect("written");
+    dir
+}
+
+/// What `validate` says on standard error; the file is always found good.
+fn validate(dir: &TempDir, args: &[&str]) -> String {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_evenkeel"));
+    let command = command.args(["validate", "fleet.yaml"]).args(args);
+    let command = command.current_dir(dir.path()).env_remove("KUBECONFIG");
+    let command = command.env_remove("KUBERNETES_SERVICE_HOST");
+    // Nobody is asked for the way to this machine.
+    let command = command.envs(["HTTP_PROXY", "HTTPS_PROXY"].map(|name| (name, "127.0.0.1:1")));
+    let command = command.env("NO_PROXY", "example.org,");
+    let output = command.env("HOME", "/nonexistent").output().expect("runs");
+    let out = String::from_utf8(output.stdout).expect("text");
+    assert!(
+        out.starts_with("fleet.yaml: good: fleet demo on kube"),
+        "{out}"
+    );
+    assert_eq!(output.status.code(), Some(0));
+    String::from_utf8(output.stderr).expect("text")
+}
+
+const KUBECONFIG: &[&str] = &["--kubeconfig", "kubeconfig"];
+
+fn runs_as_non_root(pod: &Value) -> bool {
+    let spec = &pod["spec"];
+    let contexts =
+        [spec, &spec["containers"][0]].map(|spec| &spec["securityContext"]["runAsNonRoot"]);
+    contexts.contains(&&Value::Bool(true))
+}
+
+#[test]
+fn restricted_namespace_warning_suggests_the_right_key() {
+    let server = Server::start(|pod| {
+        let violates = r#"pods "p" is forbidden: violates PodSecurity "restricted:latest": runAsNonRoot != true"#;
+        if runs_as_non_root(pod) {
+            (201, String::new(), "")
+        } else {
+            (403, violates.to_owned(), "")
+        }
+    });
+    let groups = "a: {image: i}, b: {image: i}, c: {image: i, run_as_root: true}, d: {image: i, restricted: true}";
+    let stderr = validate(&fleet_dir(groups, &server), KUBECONFIG);
+    let lines: Vec<&str> = stderr.lines().collect();
+    assert_eq!(lines.len(), 2, "{stderr}");
+    let starts = |with: &str| lines.iter().find(|line| line.starts_with(with));
+    let ordinary = starts("warning: groups a, b: namespace engines ").expect("told");
+    assert!(ordinary.contains("write restricted: true"), "{stderr}");
+    let as_root = starts("warning: group c: namespace engines ").expect("told");
+    assert!(as_root.contains("in place of run_as_root"), "{stderr}");
+    assert!(as_root.contains("runAsNonRoot != true"), "{stderr}");
+    let requests = server.requests();
+    // Of a and b the restricted form, too.
+    assert_eq!(requests.len(), 6, "{requests:?}");
+    for line in requests {
+        let path = "POST /api/v1/namespaces/engines/pods?";
+        assert!(
+            line.starts_with(path) && line.contains("&dryRun=All "),
+            "{line}"
+        );
+    }
+}
+
+#[test]
+fn other_rejections_and_warnings_quote_the_server() {
+    let server = Server::start(|pod| match pod["spec"]["containers"][0]["image"].as_str() {
+        Some("full") => (403, "exceeded quota: few".to_owned(), ""),
+        Some("hook") => (
+            400,
+            "admission webhook \"w\" denied the request:\n\n  no".to_owned(),
+            "",
+        ),
+        Some("dry") => (
+            400,
+            "admission webhook \"w\" does not support dry run".to_owned(),
+            "",
+        ),
+        Some("old") => (201, String::new(), "spec.x is deprecated"),
+        Some("loose") => (
+            201,
+            String::new(),
+            r#"would violate PodSecurity "restricted:latest": seccompProfile"#,
+        ),
+        other => panic!("{other:?}"),
+    });
+    let groups =
+        ["full", "hook", "dry", "old", "loose"].map(|image| format!("{image}: {{image: {image}}}"));
+    let stderr = validate(&fleet_dir(&groups.join(", "), &server), KUBECONFIG);
+    for line in [
+        "warning: group full: the server refuses its pods: exceeded quota: few",
+        "warning: group hook: the server refuses its pods: admission webhook \"w\" denied the request: no",
+        "warning: group old: the server warns of its pods: spec.x is deprecated",
+    ] {
+        assert!(stderr.lines().any(|printed| printed == line), "{stderr}");
+    }
+    assert_contains(&stderr, "shows only when they are made");
+    assert_contains(
+        &stderr,
+        "group loose: namespace engines asks for restricted pods",
+    );
+    assert_eq!(stderr.lines().count(), 5, "{stderr}");
+}
+
+#[test]
+fn file_is_validated_without_a_cluster() {
+    let server = Server::start(|_| (201, String::new(), ""));
+    let dir = fleet_dir("a: {image: i}", &server);
+    let unconfigured = validate(&dir, &[]);
+    assert_eq!(
+        unconfigured,
+        "the file was checked without the cluster's word: none is configured\n"
+    );
+    assert_eq!(
+        validate(&dir, &["--offline", "--kubeconfig", "kubeconfig"]),
+        ""
+    );
+    assert_eq!(server.requests(), [""; 0]);
+    let args = ["--kubeconfig", "kubeconfig", "--namespace", "other"];
+    assert_eq!(validate(&dir, &args), "");
+    assert!(server.requests()[0].contains("/namespaces/other/pods?"));
+    let args = ["--kubeconfig", "kubeconfig", "--context", "gone"];
+    let wrong = validate(&dir, &args);
+    assert_contains(&wrong, "no context \"gone\"");
+    assert_eq!(wrong.lines().count(), 1, "{wrong}");
+}
+
+#[test]
+fn unresponsive_cluster_times_out() {
+    let silent = Server::start(|_| {
+        thread::sleep(Duration::from_secs(60));
+        (201, String::new(), "")
+    });
+    let dir = fleet_dir("a: {image: i}, b: {image: i}", &silent);
+    let began = Instant::now();
+    let stderr = validate(&dir, KUBECONFIG);
+    let took = began.elapsed();
+    assert_contains(&stderr, "no answer within 3 s");
+    assert_eq!(stderr.lines().count(), 1, "{stderr}");
+    assert!(took < Duration::from_secs(10), "{took:?}");
+}

@@ -1,0 +1,54 @@
+//! Containers that are started again in the same pod, as where a webhook has changed its `restartPolicy`.
+
+use super::super::{
+    Answer,
+    containers::{Exit, running_since, set_not_ready, set_readiness, set_terminated},
+    timers::PodStep,
+    world::World,
+};
+use crate::api::{pod::Pod, view::main_container};
+use evenkeel_core::Span;
+
+impl World {
+    /// A container ends now, and is started again in the same pod after a while: in between the pod is Running and
+    /// its container is Terminated, and then that runs again, with one more restart. Nothing happens where it does not
+    /// run.
+    ///
+    /// # Errors
+    /// There is no such pod.
+    pub fn restart_container(&mut self, name: &str, exit: &Exit, after: Span) -> Answer<()> {
+        let existing = self.get_pod(name)?;
+        let target = exit
+            .container
+            .as_deref()
+            .or_else(|| main_container(&existing));
+        let mut pod = Pod::clone(&existing);
+        let mut statuses = pod.status.container_statuses.iter_mut();
+        let running =
+            statuses.find(|status| Some(&*status.name) == target && status.state.running.is_some());
+        let Some(status) = running.filter(|_| self.is_kubelet_running(&existing)) else {
+            return Ok(());
+        };
+        set_terminated(status, exit);
+        set_not_ready(&mut pod.status, "ContainersNotReady");
+        let target = target.unwrap_or_default().into();
+        let pod = self.write_pod(pod);
+        self.plan_pod_step(after, &pod, PodStep::Restart(target));
+        Ok(())
+    }
+
+    pub(in crate::fake) fn restart_in_place(&mut self, existing: &Pod, container: &str) {
+        let mut pod = existing.clone();
+        let now = self.wall_second();
+        let mut statuses = pod.status.container_statuses.iter_mut();
+        let ended =
+            statuses.find(|status| &*status.name == container && status.state.terminated.is_some());
+        let Some(status) = ended else {
+            return;
+        };
+        status.restart_count += 1;
+        status.state = running_since(now);
+        set_readiness(&mut pod.status, true);
+        self.write_pod(pod);
+    }
+}

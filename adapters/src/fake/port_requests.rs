@@ -1,0 +1,334 @@
+//! The front door: the requests of the `Cluster` port against a world, without time. What the async wrapper and the
+//! simulator share, so that nothing is decided twice.
+
+use super::{
+    DeleteOptions, ListOptions, Patch, Resize,
+    audit::{Kind, Verb},
+    injection::RequestError,
+    views,
+    watch::{Event, WatchId},
+    world::World,
+};
+use crate::{
+    api::{
+        answer::{self, Write},
+        claim::Claim,
+        decode, labels,
+        pod::{Metadata, Pod},
+    },
+    port::{Lease, LeaseError, LeaseRequest, ListWish, Request},
+};
+use evenkeel_core::{
+    Name, Revision, Span, Uid,
+    input::{Failure, Listing, Outcome, Refusal, WatchEnd, WatchEvent},
+};
+use std::sync::Arc;
+
+/// Clients ask for lists in pages of this many.
+const PAGE_SIZE: usize = 500;
+
+impl World {
+    /// Carries out one effect of that fleet, and says what is known of it: [`send_effect`](Self::send_effect), and
+    /// where the name is taken, [`look_after`](Self::look_after).
+    pub fn execute(&mut self, fleet: &str, request: &Request) -> Outcome {
+        match self.send_effect(fleet, request) {
+            Outcome::Exists(None) => self.look_after(fleet, request),
+            outcome => outcome,
+        }
+    }
+
+    /// The GET after `AlreadyExists`, and what it makes of that answer.
+    pub fn look_after(&mut self, fleet: &str, request: &Request) -> Outcome {
+        match request {
+            Request::Create { name, .. } => self.look(fleet, name),
+            Request::CreateClaim { name, .. } => self.get_existing_claim(fleet, name),
+            // Nothing else is answered so.
+            _ => Outcome::Exists(None),
+        }
+    }
+
+    /// Sends one effect. A name that is taken is answered `Exists(None)`: who it is, [`look`](Self::look) says.
+    pub fn send_effect(&mut self, fleet: &str, request: &Request) -> Outcome {
+        let client_name: Name = fleet.into();
+        let pod_done = |pod: Arc<Pod>| done(&pod.metadata);
+        let claim_done = |claim: Arc<Claim>| done(&claim.metadata);
+        let (write, result) = match request {
+            Request::Create { name, manifest } => {
+                self.queue_group_fault(manifest);
+                let target = (Kind::Pods, Verb::Create, &**name);
+                let sent = self.send(&client_name, target, |api| api.create(manifest));
+                (Write::Create, sent.map(pod_done))
+            }
+            Request::Delete {
+                name,
+                uid,
+                revision,
+            } => {
+                let options = DeleteOptions {
+                    uid: uid.clone(),
+                    revision: *revision,
+                    grace: None,
+                };
+                let target = (Kind::Pods, Verb::Delete, &**name);
+                let sent = self.send(&client_name, target, |api| api.delete(name, &options));
+                (Write::Delete, sent.map(pod_done))
+            }
+            Request::MarkFinished { name, uid } => {
+                let patch = Patch {
+                    uid: Some(uid.clone()),
+                    labels: [(labels::FINISHED.to_owned(), Some("true".to_owned()))].into(),
+                    ..Patch::default()
+                };
+                let target = (Kind::Pods, Verb::Patch, &**name);
+                let sent = self.send(&client_name, target, |api| api.patch(name, &patch));
+                (Write::Patch, sent.map(pod_done))
+            }
+            Request::Resize {
+                name,
+                uid,
+                container,
+                request,
+                limit,
+            } => {
+                let resize = Resize {
+                    uid: Some(uid.clone()),
+                    container: container.to_string(),
+                    request: *request,
+                    limit: *limit,
+                };
+                let target = (Kind::PodResize, Verb::Patch, &**name);
+                let sent = self.send(&client_name, target, |api| api.resize(name, &resize));
+                (Write::Resize, sent.map(pod_done))
+            }
+            Request::CreateClaim { name, manifest } => {
+                let target = (Kind::Claims, Verb::Create, &**name);
+                let sent = self.send(&client_name, target, |api| api.create_claim(manifest));
+                (Write::Create, sent.map(claim_done))
+            }
+            Request::DeleteClaim { name } => {
+                let target = (Kind::Claims, Verb::Get, &**name);
+                let existing = self.send(&client_name, target, |api| api.get_claim(name));
+                // Only one of the fleet's own.
+                if existing.as_ref().is_ok_and(|claim| !claim.is_of(fleet)) {
+                    return Outcome::Absent;
+                }
+                let target = (Kind::Claims, Verb::Delete, &**name);
+                let sent = existing
+                    .and_then(|_| self.send(&client_name, target, |api| api.delete_claim(name)));
+                (Write::Delete, sent.map(claim_done))
+            }
+        };
+        match result {
+            Ok(done) => done,
+            Err(RequestError::Refused(refused)) => answer::outcome(write, &refused),
+            Err(RequestError::Lost) => Outcome::Unclear(Failure::Unreachable),
+            Err(RequestError::NotSent) => Outcome::Refused(Refusal::NotSent(Failure::Unreachable)),
+        }
+    }
+
+    /// The GET after `AlreadyExists` (GROW-3): `Exists` with what it showed, or `Unclear` where it failed.
+    pub fn look(&mut self, fleet: &str, name: &str) -> Outcome {
+        let client_name: Name = fleet.into();
+        let target = (Kind::Pods, Verb::Get, name);
+        let pod = self.send(&client_name, target, |api| api.get(name));
+        let outcome = pod.map(|pod| match self.view(&pod, fleet) {
+            Ok(view) => Outcome::Exists(Some(Box::new(view))),
+            Err(_) => Outcome::Unclear(Failure::Undecodable),
+        });
+        outcome.unwrap_or_else(outcome_of_failed_get)
+    }
+
+    /// The same for a claim: `Done` where it is the fleet's own and stays, `Exists(None)` where the name is not to be used.
+    fn get_existing_claim(&mut self, fleet: &str, name: &str) -> Outcome {
+        let target = (Kind::Claims, Verb::Get, name);
+        let claim = self.send(&fleet.into(), target, |api| api.get_claim(name));
+        claim.map_or_else(outcome_of_failed_get, |claim| claim.taken(fleet))
+    }
+
+    /// All pages of a listing, at this moment.
+    ///
+    /// # Errors
+    /// A page failed; there is no listing then.
+    pub fn listing(&mut self, fleet: &str, options: ListWish) -> Result<Listing, Failure> {
+        let mut pages = Pages::new(fleet, options);
+        while !pages.next(self)? {}
+        pages.listing()
+    }
+
+    /// Opens a watch on the fleet's pods.
+    ///
+    /// # Errors
+    /// It could not be opened. That its revision is too old is told by the watch itself.
+    pub fn watch_open(&mut self, fleet: &str, from: Revision) -> Result<WatchId, WatchEnd> {
+        let client_name: Name = fleet.into();
+        let selector = labels::selector(fleet, false);
+        let target = (Kind::Pods, Verb::Watch, "");
+        self.send(&client_name, target, |api| api.watch(&selector, from.get()))
+            .map_err(|error| match error {
+                RequestError::Refused(refused) => decode::gone(&refused),
+                _ => WatchEnd::Failed(Failure::Unreachable),
+            })
+    }
+
+    /// The next event of a fleet's watch, if there is one by now. After `Ended` the watch is closed.
+    pub fn watch_poll(&mut self, fleet: &str, id: WatchId) -> Option<WatchEvent> {
+        let event = self.watch_event(id)?;
+        let mut to_event = |pod: &Arc<Pod>, event: fn(_) -> WatchEvent| {
+            self.view(pod, fleet).map_or_else(
+                |_| WatchEvent::Undecodable(pod.metadata.name.as_str().into()),
+                event,
+            )
+        };
+        Some(match event {
+            Event::Added(pod) | Event::Modified(pod) => to_event(&pod, WatchEvent::Seen),
+            Event::Deleted(pod) => to_event(&pod, WatchEvent::Left),
+            Event::Bookmark(revision) => match Revision::new(revision) {
+                Some(revision) => WatchEvent::Bookmark(revision),
+                None => WatchEvent::Ended(WatchEnd::Failed(Failure::Undecodable)),
+            },
+            Event::Error(refused) => WatchEvent::Ended(decode::gone(&refused)),
+            Event::Closed => WatchEvent::Ended(WatchEnd::Closed),
+        })
+    }
+
+    /// One step with the fleet's Lease.
+    ///
+    /// # Errors
+    /// It did not take effect, or that is not known.
+    pub fn lease(
+        &mut self,
+        fleet: &str,
+        request: &LeaseRequest,
+    ) -> Result<Option<Lease>, LeaseError> {
+        let client_name: Name = fleet.into();
+        let name = Self::lease_name(fleet);
+        let target = |verb| (Kind::Leases, verb, &*name);
+        let is_create = matches!(request, LeaseRequest::Create(_));
+        let result = match request {
+            LeaseRequest::Get => self.send(&client_name, target(Verb::Get), |api| {
+                api.get_lease(&name).map(Some)
+            }),
+            LeaseRequest::Create(spec) => self.send(&client_name, target(Verb::Create), |api| {
+                api.create_lease(&name, spec).map(Some)
+            }),
+            LeaseRequest::Replace {
+                uid,
+                revision,
+                spec,
+            } => self.send(&client_name, target(Verb::Update), |api| {
+                api.replace_lease(&name, uid, *revision, spec).map(Some)
+            }),
+            LeaseRequest::Delete { uid, revision } => {
+                self.send(&client_name, target(Verb::Delete), |api| {
+                    api.delete_lease(&name, uid, *revision).map(|_| None)
+                })
+            }
+        };
+        result.map_err(|error| match &error {
+            // Where it was to be made, the namespace is missing.
+            RequestError::Refused(refused) if refused.code == 404 && !is_create => {
+                LeaseError::Absent
+            }
+            RequestError::Refused(refused) if refused.code == 409 => LeaseError::Conflict,
+            _ => LeaseError::Failed(failure(&error)),
+        })
+    }
+
+    /// How long a request takes: before its effect, and after it.
+    pub fn latency(&mut self) -> (Span, Span) {
+        let total = self.rng.api.around(self.config.weather.api_latency);
+        let before = Span(self.rng.api.between(0, total.0));
+        (before, Span(total.0 - before.0))
+    }
+}
+
+pub(super) fn done(object: &Metadata) -> Outcome {
+    Outcome::Done {
+        revision: object.resource_version.parse().ok(),
+        uid: Some(Uid::from(object.uid.as_str())),
+    }
+}
+
+/// What is known of the one under a name, where the GET shows nobody.
+fn outcome_of_failed_get(error: RequestError) -> Outcome {
+    match error {
+        RequestError::Refused(refused) if refused.code == 404 => Outcome::Exists(None),
+        error => Outcome::Unclear(failure(&error)),
+    }
+}
+
+fn failure(error: &RequestError) -> Failure {
+    match error {
+        RequestError::Refused(refused) => answer::failure(refused),
+        RequestError::Lost | RequestError::NotSent => Failure::Unreachable,
+    }
+}
+
+/// A listing under way, page by page.
+#[derive(Clone, Debug)]
+pub struct Pages {
+    fleet: Name,
+    options: ListWish,
+    token: Option<String>,
+    /// What was read so far: the pods, then the claims.
+    partial: Option<Listing>,
+    is_complete: bool,
+}
+
+impl Pages {
+    /// A listing of that fleet's pods and what is wished for beside, of which no page was asked for yet.
+    #[must_use]
+    pub fn new(fleet: &str, options: ListWish) -> Self {
+        Self {
+            fleet: fleet.into(),
+            options,
+            token: None,
+            partial: None,
+            is_complete: false,
+        }
+    }
+
+    /// Asks for the next page, and says whether it was the last.
+    ///
+    /// # Errors
+    /// The page failed; there is no listing then.
+    pub fn next(&mut self, world: &mut World) -> Result<bool, Failure> {
+        let failed = |error| failure(&error);
+        if let Some(listing) = self.partial.as_mut().filter(|_| self.token.is_none()) {
+            let selector = labels::selector(&self.fleet, true);
+            let target = (Kind::Claims, Verb::List, "");
+            let list = world.send(&self.fleet, target, |api| api.list_claims(&selector));
+            world.add_claim_views(list.map_err(failed)?.items.iter(), listing);
+            self.is_complete = true;
+            return Ok(true);
+        }
+        let page_options = ListOptions {
+            selector: labels::selector(&self.fleet, self.options.all),
+            limit: Some(PAGE_SIZE),
+            continue_token: self.token.take(),
+            resource_version: None,
+        };
+        let target = (Kind::Pods, Verb::List, "");
+        let page = world.send(&self.fleet, target, |api| api.list(&page_options));
+        let page = page.map_err(failed)?;
+        // A token goes on at the revision of the first page, or is refused.
+        let revision = Revision::new(page.revision).ok_or(Failure::Undecodable)?;
+        let listing = self
+            .partial
+            .get_or_insert_with(|| views::empty_listing(revision));
+        listing.revision = revision;
+        world.add_pod_views(page.items.iter(), &self.fleet, listing);
+        self.token = page.next;
+        self.is_complete = self.token.is_none() && !self.options.claims;
+        Ok(self.is_complete)
+    }
+
+    /// The whole, once the last page is there.
+    ///
+    /// # Errors
+    /// It is not yet.
+    pub fn listing(self) -> Result<Listing, Failure> {
+        let complete = self.partial.filter(|_| self.is_complete);
+        complete.ok_or(Failure::Undecodable)
+    }
+}

@@ -1,0 +1,420 @@
+//! How fleet files write durations, numbers and amounts.
+
+use crate::api::quantity::{NoQuantity, Quantity};
+use evenkeel_core::{Span, types::ID_PART_MAX};
+use serde::{
+    Deserialize, Deserializer,
+    de::{Error, MapAccess, Unexpected, Visitor, value::MapAccessDeserializer},
+};
+use serde_json::Value;
+use std::{fmt, str::FromStr};
+
+/// The most executors that a group can number, and so its largest target.
+pub const MOST_EXECUTORS: u64 = ID_PART_MAX as u64;
+
+/// A length of time as `500ms`, `90s`, `10m` or `1h`; `0` needs no unit.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Duration(pub Span);
+
+/// A length of time, or `never` (None).
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct OrNever(pub Option<Span>);
+
+/// A bound: a whole number, or `none` where there is no bound.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Bound(pub Option<u64>);
+
+/// A Kubernetes quantity as it was written: text, or a plain number.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct QuantityText(pub String);
+
+/// A share of a whole as `0.5`, kept in percent; or `never` (None).
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Share(pub Option<u32>);
+
+/// How many times as much, as `1.5`, kept in percent: more than as much, up to ten times.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Factor(pub u32);
+
+/// An amount of anything as `0.25` or `100`, kept in millionths; or `none` (None).
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Amount(pub Option<u64>);
+
+/// Converts keys to what the core has, and back.
+macro_rules! stands_for {
+    ($($key:ident: $core:ty),+) => {$(
+        impl From<$core> for $key {
+            fn from(core: $core) -> Self {
+                Self(core)
+            }
+        }
+
+        impl From<$key> for $core {
+            fn from(key: $key) -> Self {
+                key.0
+            }
+        }
+    )+};
+}
+
+pub(super) use stands_for;
+
+stands_for!(Duration: Span, OrNever: Option<Span>, Bound: Option<u64>, Share: Option<u32>, Amount: Option<u64>);
+
+impl Default for Factor {
+    fn default() -> Self {
+        Self(150)
+    }
+}
+
+impl Duration {
+    const UNITS: [(u64, &str); 4] = [(3_600_000, "h"), (60_000, "m"), (1000, "s"), (1, "ms")];
+
+    /// Reads `500ms`, `90s`, `10m`, `1h`.
+    ///
+    /// # Errors
+    /// It is none of that kind; the text says what to write.
+    pub fn parse(text: &str) -> Result<Self, String> {
+        let end = text.find(|c: char| !c.is_ascii_digit());
+        let (digits, unit) = text.split_at(end.unwrap_or(text.len()));
+        let unit_millis = Self::UNITS.iter().find(|(_, name)| *name == unit);
+        match unit_millis.filter(|_| !digits.is_empty()) {
+            Some((unit_millis, _)) => {
+                let number = digits.parse::<u64>().ok();
+                let millis = number.and_then(|number| number.checked_mul(*unit_millis));
+                let millis = millis.map(|millis| Self(Span(millis)));
+                millis.ok_or_else(|| format!("{text} is longer than can be counted"))
+            }
+            None if unit.is_empty() && digits.starts_with('0') && digits.parse() == Ok(0) => {
+                Ok(Self(Span(0)))
+            }
+            None if unit.is_empty() && !digits.is_empty() => {
+                Err(format!("{text} has no unit; write {text}s for seconds"))
+            }
+            None if parse_canonical::<i128>(text).is_some() => Err(format!(
+                "{text} is negative; a duration is 0 or more, as 90s"
+            )),
+            None => Err(format!(
+                "{} is no duration; write a whole number and ms, s, m or h, as 90s",
+                quote(text)
+            )),
+        }
+    }
+}
+
+impl fmt::Display for Duration {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let millis = self.0.0;
+        let fits = |(unit_millis, _): &(u64, &str)| {
+            millis >= *unit_millis && millis.is_multiple_of(*unit_millis)
+        };
+        let (unit_millis, unit) = Self::UNITS.into_iter().find(fits).unwrap_or((1000, "s"));
+        write!(f, "{}{unit}", millis / unit_millis)
+    }
+}
+
+/// The whole number that this is, where it is one.
+pub(super) fn exact_integer(value: f64) -> Option<i64> {
+    // Up to here, each has its own.
+    const MAX_EXACT: f64 = 9_007_199_254_740_992.0;
+    #[allow(
+        clippy::cast_possible_truncation,
+        reason = "`as` saturates, and the bound is asked for"
+    )]
+    let integer = value as i64;
+    (value.fract() == 0.0 && value.abs() < MAX_EXACT).then_some(integer)
+}
+
+/// Reads one scalar, which `expects` puts in words, as it would be written in quotes: other tools put all that they write there, numbers
+/// too.
+fn scalar<'de, D: Deserializer<'de>, T>(
+    deserializer: D,
+    expects: &str,
+    parse: impl FnOnce(&str) -> Result<T, String>,
+) -> Result<T, D::Error> {
+    let type_error = |found| Err(D::Error::invalid_type(found, &expects));
+    let text = match Value::deserialize(deserializer)? {
+        Value::Null => return type_error(Unexpected::Unit),
+        Value::Array(_) => return type_error(Unexpected::Seq),
+        Value::Object(_) => return type_error(Unexpected::Map),
+        Value::String(text) => text,
+        Value::Bool(value) => value.to_string(),
+        // Some tools write all numbers as 10.0.
+        Value::Number(number) => match number.as_f64().filter(|_| number.is_f64()) {
+            Some(real) => real.to_string(),
+            None => number.to_string(),
+        },
+    };
+    parse(&text).map_err(D::Error::custom)
+}
+
+/// The number that a text is: only as it would be written without quotes.
+fn parse_canonical<N: FromStr + ToString>(text: &str) -> Option<N> {
+    let number = text.parse().ok();
+    number.filter(|number: &N| number.to_string() == text)
+}
+
+/// How many hundredths, say, a number is that is not below 0.
+fn parse_scaled(text: &str, scale: u32) -> Option<u64> {
+    if let Some(integer) = parse_canonical::<u64>(text) {
+        return integer.checked_mul(scale.into());
+    }
+    let scaled = parse_canonical::<f64>(text)? * f64::from(scale);
+    u64::try_from(exact_integer(scaled.round())?).ok()
+}
+
+/// A text as an error shows it: numbers and switches without quotes.
+fn quote(text: &str) -> String {
+    match parse_canonical::<f64>(text).is_some() || parse_canonical::<bool>(text).is_some() {
+        true => text.to_owned(),
+        false => format!("{text:?}"),
+    }
+}
+
+impl<'de> Deserialize<'de> for Duration {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        scalar(deserializer, "a duration, as 90s", Self::parse)
+    }
+}
+
+impl<'de> Deserialize<'de> for OrNever {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let parse = |text: &str| match (text, Duration::parse(text)) {
+            ("never", _) => Ok(Self(None)),
+            (_, Ok(duration)) => Ok(Self(Some(duration.0))),
+            (_, Err(message)) => Err(format!("{message}, or never")),
+        };
+        scalar(deserializer, "a duration, as 90s, or never", parse)
+    }
+}
+
+impl<'de> Deserialize<'de> for Share {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let parse = |text: &str| match parse_scaled(text, 100) {
+            None if text == "never" => Ok(Self(None)),
+            Some(percent @ 1..=100) => Ok(Self(Some(percent as u32))),
+            _ => Err(format!(
+                "{} is no share; write a number from 0.01 to 1, as 0.5, or never",
+                quote(text)
+            )),
+        };
+        scalar(deserializer, "a share, as 0.5, or never", parse)
+    }
+}
+
+impl<'de> Deserialize<'de> for Amount {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let parse = |text: &str| match parse_scaled(text, 1_000_000) {
+            None if text != "none" => Err(format!(
+                "{} is no amount; write a number from 0, as 0.25, or none",
+                quote(text)
+            )),
+            amount => Ok(Self(amount)),
+        };
+        scalar(deserializer, "a number, as 0.25, or none", parse)
+    }
+}
+
+impl<'de> Deserialize<'de> for Factor {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let parse = |text: &str| match parse_scaled(text, 100) {
+            Some(percent @ 101..=1000) => Ok(Self(percent as u32)),
+            _ => Err(format!(
+                "{} is no factor; write a number above 1, up to 10, as 1.5",
+                quote(text)
+            )),
+        };
+        scalar(deserializer, "a number, as 1.5", parse)
+    }
+}
+
+impl fmt::Display for Share {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.0 {
+            None => f.write_str("never"),
+            Some(percent) => write!(f, "{}", f64::from(percent) / 100.0),
+        }
+    }
+}
+
+/// A whole number up to `most`; errors call it by `name`.
+fn parse_integer<N: TryFrom<i128>>(text: &str, name: &str, max: u64) -> Result<N, String> {
+    let problem = match parse_canonical::<i128>(text) {
+        None => "no whole number",
+        Some(..0) => "negative",
+        Some(number) => match N::try_from(number) {
+            Ok(value) if number <= max.into() => return Ok(value),
+            _ => "too large",
+        },
+    };
+    Err(format!(
+        "{} is {problem}; {name} is a whole number from 0 to {max}",
+        quote(text)
+    ))
+}
+
+impl<'de> Deserialize<'de> for Bound {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let parse = |text: &str| match text {
+            "none" => Ok(Self(None)),
+            _ if parse_canonical::<i128>(text).is_none() => Err(format!(
+                "{} is no bound; write a whole number, or none for no bound",
+                quote(text)
+            )),
+            _ => parse_integer(text, "a bound", MOST_EXECUTORS).map(|bound| Self(Some(bound))),
+        };
+        scalar(deserializer, "a whole number, or none", parse)
+    }
+}
+
+/// A target: how many executors.
+pub(super) fn target<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u64, D::Error> {
+    let parse = |text: &str| parse_integer(text, "a target", MOST_EXECUTORS);
+    scalar(deserializer, "a whole number", parse)
+}
+
+/// A whole number that may be absent.
+pub(super) fn number<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<u64>, D::Error> {
+    let parse = |text: &str| parse_integer(text, "this", MOST_EXECUTORS).map(Some);
+    scalar(deserializer, "a whole number", parse)
+}
+
+/// A number of things at once, which none would make no sense of.
+pub(super) fn at_least_one<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u32, D::Error> {
+    let parse = |text: &str| match parse_integer(text, "this", MOST_EXECUTORS)? {
+        0 => Err("0 would let nothing happen, ever; write 1 or more".to_owned()),
+        number => Ok(number),
+    };
+    scalar(deserializer, "a whole number", parse)
+}
+
+/// A number of tasks, from 0.
+pub(super) fn tasks<'de, D: Deserializer<'de>>(deserializer: D) -> Result<i64, D::Error> {
+    let parse = |text: &str| parse_integer(text, "a number of tasks", i64::MAX.unsigned_abs());
+    scalar(deserializer, "a whole number", parse)
+}
+
+/// `on` or `off`; true and false mean the same.
+pub(super) fn switch<'de, D: Deserializer<'de>>(deserializer: D) -> Result<bool, D::Error> {
+    let parse = |text: &str| match text {
+        "on" | "true" => Ok(true),
+        "off" | "false" => Ok(false),
+        other => Err(format!("{} is neither on nor off", quote(other))),
+    };
+    scalar(deserializer, "on or off", parse)
+}
+
+/// An amount of memory or storage in bytes, written as a Kubernetes quantity; rounded up, and not 0.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Bytes(pub u64);
+
+impl<'de> Deserialize<'de> for Bytes {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let parse = |text: &str| match quantity(text)?.bytes() {
+            Some(bytes) if bytes > 0 => Ok(Self(bytes)),
+            _ => Err(format!(
+                "{text} is no size; write an amount above 0, as 10Gi"
+            )),
+        };
+        scalar(deserializer, "a quantity, as 10Gi", parse)
+    }
+}
+
+fn quantity(text: &str) -> Result<Quantity, String> {
+    text.parse().map_err(|error: NoQuantity| error.to_string())
+}
+
+impl QuantityText {
+    /// How many bytes it is, rounded up.
+    ///
+    /// # Errors
+    /// It is no amount, negative, or more than can be counted.
+    pub fn bytes(&self) -> Result<u64, String> {
+        let bytes = quantity(&self.0)?.bytes();
+        bytes.ok_or_else(|| format!("{} is more bytes than can be counted", self.0))
+    }
+}
+
+impl<'de> Deserialize<'de> for QuantityText {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let parse = |text: &str| match quantity(text)?.is_negative() {
+            true => Err(format!("{text} is negative; a resource is 0 or more")),
+            false => Ok(Self(text.to_owned())),
+        };
+        scalar(deserializer, "a quantity, as 500m or 1Gi", parse)
+    }
+}
+
+/// What is written as one of a few words, or as a map of keys.
+struct KeywordOrMap<K, T> {
+    expects: &'static str,
+    keyword: fn(&str) -> Option<T>,
+    map: fn(K) -> T,
+}
+
+impl<'de, K: Deserialize<'de>, T> Visitor<'de> for KeywordOrMap<K, T> {
+    type Value = T;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.expects)
+    }
+
+    fn visit_str<E: Error>(self, text: &str) -> Result<T, E> {
+        (self.keyword)(text).ok_or_else(|| E::invalid_value(Unexpected::Str(text), &self))
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<T, A::Error> {
+        K::deserialize(MapAccessDeserializer::new(map)).map(self.map)
+    }
+}
+
+/// Reads one of the words that `word` knows, or the keys that `map` makes it of.
+pub(super) fn keyword_or_map<'de, K: Deserialize<'de>, T, D: Deserializer<'de>>(
+    deserializer: D,
+    expects: &'static str,
+    keyword: fn(&str) -> Option<T>,
+    map: fn(K) -> T,
+) -> Result<T, D::Error> {
+    deserializer.deserialize_any(KeywordOrMap {
+        expects,
+        keyword,
+        map,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn durations_parse_and_round_trip() {
+        for (text, millis) in [
+            ("500ms", 500),
+            ("90s", 90_000),
+            ("10m", 600_000),
+            ("1h", 3_600_000),
+            ("0", 0),
+            ("0s", 0),
+        ] {
+            assert_eq!(Duration::parse(text), Ok(Duration(Span(millis))), "{text}");
+        }
+        for text in ["500ms", "90s", "10m", "1h", "0s"] {
+            let back = Duration::parse(text).map(|duration| duration.to_string());
+            assert_eq!(back.as_deref(), Ok(text));
+        }
+        for text in [
+            "",
+            "s",
+            "5",
+            "1.5s",
+            "-1s",
+            "5 s",
+            "5d",
+            "1m30s",
+            "99999999999999999999s",
+            "9999999999999999h",
+        ] {
+            assert!(Duration::parse(text).is_err(), "{text}");
+        }
+    }
+}

@@ -1,0 +1,291 @@
+//! Inputs and outputs in words, a sentence each: what only pages tell, beside the words that the command has too.
+
+use crate::messages::{self as common, failure};
+pub use crate::messages::{action, cause, finding, why};
+use evenkeel_core::{
+    Input, Output, ends,
+    input::{
+        ContainerView, DesiredChange, EngineReport, Failure, KillReason, LeaseNews, Outcome,
+        PodView, WatchEnd, WatchEvent,
+    },
+    output::{Cause, Evidence, LeaseWish, Notice},
+};
+use std::{collections::BTreeMap, fmt::Write as _};
+
+/// More pods of a listing, or executors of a wish, are counted and not named.
+const MAX_NAMED: usize = 12;
+
+/// What came in.
+pub fn input(input: &Input) -> String {
+    match input {
+        Input::Wake => "time has passed".to_owned(),
+        Input::Relist => "somebody doubts the view: list anew".to_owned(),
+        Input::Desired(change) => desired(change),
+        Input::Engine(report) => engine(report),
+        Input::Lease(result) => lease_result(result),
+        Input::Listed { outcome, .. } => match outcome {
+            Ok(listing) => format!(
+                "a listing at revision {} has {} pods and {} claims: {}",
+                listing.revision,
+                listing.pods.len(),
+                listing.claims.len(),
+                join_limited(listing.pods.iter().map(pod), "; ")
+            ),
+            Err(error) => list_failure(error),
+        },
+        Input::Watched { event, .. } => match event {
+            WatchEvent::Seen(view) => format!("seen: {}", pod(view)),
+            WatchEvent::Left(view) => format!("out of the watch: {}", pod(view)),
+            WatchEvent::Bookmark(revision) => format!("the watch is at revision {revision}"),
+            WatchEvent::Undecodable(name) => format!("{name} does not decode"),
+            WatchEvent::Ended(end) => watch_end(end),
+        },
+        Input::Answered { action, outcome } => {
+            format!("answer to action {}: {}", action.0, self::outcome(outcome))
+        }
+    }
+}
+
+pub fn list_failure(error: &Failure) -> String {
+    format!("the listing failed: {}", failure(error))
+}
+
+/// How a watch ended.
+pub fn watch_end(end: &WatchEnd) -> String {
+    match end {
+        WatchEnd::Closed => "the server closed the watch".to_owned(),
+        WatchEnd::Expired => "the watch is too far behind: its history is forgotten".to_owned(),
+        WatchEnd::Failed(error) => format!("the watch broke: {}", failure(error)),
+    }
+}
+
+/// What the engine wants.
+pub fn desired(change: &DesiredChange) -> String {
+    let mut parts = Vec::new();
+    let targets = |groups: &std::collections::BTreeMap<_, evenkeel_core::input::GroupWish>| {
+        let items = groups
+            .iter()
+            .map(|(group, spec): (&evenkeel_core::Group, _)| format!("{group} {}", spec.target));
+        join_limited(items, ", ")
+    };
+    if let Some(groups) = &change.whole {
+        parts.push(format!("all that is wanted: {}", targets(groups)));
+    }
+    if !change.groups.is_empty() {
+        parts.push(format!("now wanted: {}", targets(&change.groups)));
+    }
+    if !change.remove.is_empty() {
+        let groups = change.remove.iter().map(ToString::to_string);
+        parts.push(format!("no longer wanted: {}", join_limited(groups, ", ")));
+    }
+    if !change.release.is_empty() {
+        let items = change.release.iter().map(ToString::to_string);
+        parts.push(format!("to be let go: {}", join_limited(items, ", ")));
+    }
+    if !change.kill.is_empty() {
+        let items = change.kill.iter().map(|(id, reason)| match reason {
+            KillReason::Asked => id.to_string(),
+            KillReason::Unhealthy(message) => format!("{id} (unhealthy: {message})"),
+        });
+        parts.push(format!("to be killed: {}", join_limited(items, ", ")));
+    }
+    match change.suspend {
+        Some(true) => parts.push("suspended".to_owned()),
+        Some(false) if change.whole.is_none() => parts.push("no longer suspended".to_owned()),
+        _ => {}
+    }
+    if let Some(shutdown) = change.shutdown {
+        parts.push(format!("shutdown: {shutdown:?}").to_lowercase());
+    }
+    if change.resume_after_halt {
+        parts.push("go on after the halt".to_owned());
+    }
+    if parts.is_empty() {
+        return "the engine wants nothing new".to_owned();
+    }
+    format!("the engine says: {}", parts.join("; "))
+}
+
+/// What the engine reports.
+pub fn engine(report: &EngineReport) -> String {
+    match report {
+        EngineReport::Registered(id) => format!("{id} has registered"),
+        EngineReport::Idle { executor, keep } => format!("{executor} is idle (keep {keep})"),
+        EngineReport::Busy(id) => format!("{id} has work again"),
+        EngineReport::Drained(id) => format!("{id} has drained"),
+        EngineReport::Disrupted {
+            executor,
+            reason,
+            deadline,
+        } => {
+            let mut text = format!("{executor} will soon be lost: {}", cause(reason));
+            if let Some(deadline) = deadline {
+                let _ = write!(text, ", at {} ms of its process's clock", deadline.0);
+            }
+            text
+        }
+        EngineReport::Metric {
+            executor,
+            name,
+            value,
+        } => format!("{executor}: {name} is {value}"),
+    }
+}
+
+/// What became of a wish about the lease.
+pub fn lease_result(result: &LeaseNews) -> String {
+    match result {
+        LeaseNews::Held { incarnation, .. } => {
+            format!("the lease is ours: incarnation {incarnation}")
+        }
+        LeaseNews::Renewed { .. } => "the lease is renewed".to_owned(),
+        LeaseNews::HeldByOther => "another one holds the lease".to_owned(),
+        LeaseNews::Lost => "the lease was ours, and another one has taken it".to_owned(),
+        LeaseNews::Gone => "the lease is given up".to_owned(),
+        LeaseNews::Failed(error) => format!("the lease request failed: {}", failure(error)),
+    }
+}
+
+/// What the answer to an effect was.
+pub fn outcome(outcome: &Outcome) -> String {
+    match outcome {
+        Outcome::Done {
+            revision: Some(revision),
+            ..
+        } => format!("done, at revision {revision}"),
+        Outcome::Exists(Some(view)) => format!("exists already: {}", pod(view)),
+        Outcome::Absent => "is not there".to_owned(),
+        other => common::trouble(other).unwrap_or_else(|| "done".to_owned()),
+    }
+}
+
+/// A pod as it was seen.
+fn pod(view: &PodView) -> String {
+    let mut text = format!(
+        "{} at revision {}, {:?}",
+        view.name, view.revision, view.phase
+    );
+    if let Some(grace) = view.deleting {
+        let _ = write!(text, ", deleting with {grace} s of grace");
+    }
+    match &view.main {
+        Some(ContainerView::Terminated { exit_code, reason }) => {
+            let _ = write!(text, ", exit {exit_code} {reason}");
+        }
+        Some(ContainerView::Waiting(reason)) => {
+            let _ = write!(text, ", waits: {reason}");
+        }
+        Some(ContainerView::Running) | None => {}
+    }
+    for (label, value) in [
+        ("reason", &view.reason),
+        ("disruption", &view.disruption),
+        ("node", &view.node),
+    ] {
+        if let Some(value) = value {
+            let _ = write!(text, ", {label} {value}");
+        }
+    }
+    if view.labels.executor.is_none() {
+        text += ", without our label";
+    }
+    text
+}
+
+/// What went out.
+pub fn output(output: &Output) -> String {
+    match output {
+        Output::Execute { id, action, .. } => format!("action {}: {}", id.0, self::action(action)),
+        Output::List {
+            all: items, claims, ..
+        } => format!(
+            "list{}{}",
+            if *items { " also those finished" } else { "" },
+            if *claims { " with claims" } else { "" }
+        ),
+        Output::Watch { from, .. } => format!("watch from revision {from}"),
+        Output::Close { .. } => "close a listing or watch".to_owned(),
+        Output::Lease(request) => lease_request(request).to_owned(),
+        Output::Notice(notice) => format!("tell the engine: {}", self::notice(notice)),
+        Output::Status(status) => {
+            format!("status: {}", common::status(status, &BTreeMap::new(), None))
+        }
+        Output::Finished => "finished: nothing more will come".to_owned(),
+    }
+}
+
+/// A wish about the lease.
+pub fn lease_request(request: &LeaseWish) -> &'static str {
+    match request {
+        LeaseWish::Take => "take the lease",
+        LeaseWish::Renew { memory: None, .. } => "renew the lease",
+        LeaseWish::Renew { .. } => "renew the lease, and write down what is new",
+        LeaseWish::GiveUp => "give up the lease",
+        LeaseWish::Remove => "remove the lease",
+    }
+}
+
+/// What the engine is told.
+pub fn notice(notice: &Notice) -> String {
+    match notice {
+        // Until when, the process says by a clock of its own.
+        Notice::Backoff {
+            group,
+            until: Some(_),
+        } => format!("group {group} backs off"),
+        other => common::notice(other),
+    }
+}
+
+/// What an end means, where its cause does not say that already, and what was seen of it.
+pub fn evidence(cause: &Cause, evidence: &Evidence) -> String {
+    let mut parts = Vec::new();
+    let end = ends::of(cause, evidence).filter(|end| !end.is_plain());
+    parts.extend(end.map(|end| end.says.to_owned()));
+    if let Some(phase) = evidence.phase {
+        parts.push(format!("phase {phase:?}"));
+    }
+    if let Some(code) = evidence.exit_code {
+        parts.push(format!("exit {code}"));
+    }
+    for (label, value) in [
+        ("reason", &evidence.reason),
+        ("disruption", &evidence.disruption),
+        ("message", &evidence.message),
+    ] {
+        if let Some(value) = value {
+            parts.push(format!("{label} {}", elide_middle(value)));
+        }
+    }
+    parts.join(", ")
+}
+
+/// A program's output says at its end why it ended, a server's message at its start.
+fn elide_middle(text: &str) -> String {
+    const CHARS_PER_END: usize = 400;
+    let start = text.char_indices().nth(CHARS_PER_END);
+    let end = text.char_indices().nth_back(CHARS_PER_END);
+    match (start, end) {
+        (Some((start, _)), Some((end, _))) if start < end => {
+            format!("{} … {}", &text[..start], &text[end..])
+        }
+        _ => text.to_owned(),
+    }
+}
+
+/// Texts come from the cluster, and may be of any length: they are not shown whole beyond so many bytes.
+pub fn truncate(mut text: String) -> String {
+    const MAX_BYTES: usize = 1_000;
+    if text.len() > MAX_BYTES {
+        let mut offsets = (0..=MAX_BYTES).rev();
+        let boundary = offsets.find(|at| text.is_char_boundary(*at));
+        text.truncate(boundary.unwrap_or(0));
+        text += " … (cut off here)";
+    }
+    text
+}
+
+/// The first of them, and how many more there are.
+fn join_limited(items: impl ExactSizeIterator<Item = String>, separator: &str) -> String {
+    common::some(items, MAX_NAMED, separator)
+}

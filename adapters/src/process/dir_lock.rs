@@ -1,0 +1,178 @@
+//! Which driver has a state folder: one at a time, also where somebody takes the folder away under it.
+
+use super::{procfs, state_dir::private_file_options};
+use crate::lock::lock;
+use rustix::process::geteuid;
+use std::{
+    fs::{self, File, TryLockError},
+    hash::{DefaultHasher, Hash, Hasher},
+    io,
+    os::unix::{fs::MetadataExt, net::UnixListener},
+    path::{Path, PathBuf},
+    sync::Mutex,
+};
+
+/// The lock of a folder.
+#[derive(Debug)]
+pub(super) struct DirLock {
+    path: PathBuf,
+    held: Mutex<Option<LockGuard>>,
+}
+
+#[derive(Debug)]
+struct LockGuard {
+    file: File,
+    /// Nobody can remove a name that is in no folder. Who makes the folder anew finds by it that this driver lives.
+    _socket: Option<UnixListener>,
+}
+
+impl DirLock {
+    pub fn new(dir: &Path) -> Self {
+        Self {
+            path: dir.join("lock"),
+            held: Mutex::default(),
+        }
+    }
+
+    /// Whether this driver has it from now on: no other one that lives does.
+    pub fn try_acquire(&self) -> io::Result<bool> {
+        let mut held = lock(&self.held);
+        // The name first: a lock that is only tried here would keep the driver that lives from locking the folder it has made again.
+        let Some(socket) = take_name(&self.path) else {
+            return Ok(false);
+        };
+        let Some(file) = self.try_lock_file()? else {
+            return Ok(false);
+        };
+        *held = Some(LockGuard {
+            file,
+            _socket: socket,
+        });
+        Ok(true)
+    }
+
+    /// The lock file as it is there now, if nobody else has it.
+    fn try_lock_file(&self) -> io::Result<Option<File>> {
+        let file = private_file_options().append(true).open(&self.path)?;
+        let is_ours = was_acquired(file.try_lock())? && self.is_current_lock_file(&file);
+        Ok(is_ours.then_some(file))
+    }
+
+    fn is_current_lock_file(&self, file: &File) -> bool {
+        let file_id = |file: fs::Metadata| (file.dev(), file.ino());
+        let on_disk = fs::metadata(&self.path).map(file_id);
+        on_disk.is_ok_and(|on_disk| file.metadata().is_ok_and(|file| file_id(file) == on_disk))
+    }
+
+    /// Whether the folder still has the file that this driver has locked.
+    pub fn is_intact(&self) -> bool {
+        let held = lock(&self.held);
+        held.as_ref()
+            .is_some_and(|held| self.is_current_lock_file(&held.file))
+    }
+
+    /// Locks the folder that has taken the place of this driver's. Whether no other one was faster.
+    pub fn reacquire(&self) -> io::Result<bool> {
+        let mut held = lock(&self.held);
+        let file = self.try_lock_file()?;
+        let is_ours = file.is_some();
+        if let (Some(held), Some(file)) = (held.as_mut(), file) {
+            held.file = file;
+        }
+        Ok(is_ours)
+    }
+
+    /// Another driver may have it.
+    pub fn release(&self) {
+        // A child that has just been started may have the file, too, for a moment.
+        if let Some(held) = lock(&self.held).take()
+            && let Err(error) = held.file.unlock()
+        {
+            tracing::warn!(%error, path = %self.path.display(), "the state can't be unlocked");
+        }
+    }
+}
+
+fn was_acquired(lock: Result<(), TryLockError>) -> io::Result<bool> {
+    match lock {
+        Ok(()) => Ok(true),
+        Err(TryLockError::WouldBlock) => Ok(false),
+        Err(TryLockError::Error(error)) => {
+            let message = format!("files can't be locked there: {error}");
+            Err(io::Error::new(error.kind(), message))
+        }
+    }
+}
+
+/// Takes a name for that path which only one process has, on systems that have such names; None: another driver of this user's
+/// has it.
+#[cfg(target_os = "linux")]
+fn take_name(path: &Path) -> Option<Option<UnixListener>> {
+    use std::os::{linux::net::SocketAddrExt, unix::net::SocketAddr};
+    let mut hash = DefaultHasher::new();
+    path.hash(&mut hash);
+    let name = format!("evenkeel-{}-{:x}", geteuid().as_raw(), hash.finish());
+    let listener = SocketAddr::from_abstract_name(&name);
+    match listener.and_then(|name| UnixListener::bind_addr(&name)) {
+        Err(error) if error.kind() == io::ErrorKind::AddrInUse && is_bound_by_same_user(&name) => {
+            None
+        }
+        // Other accounts can take such names, too, and are to keep nobody from anything by it.
+        listener => Some(listener.ok()),
+    }
+}
+
+#[cfg(not(target_os = "linux"))]
+fn take_name(_: &Path) -> Option<Option<UnixListener>> {
+    Some(None)
+}
+
+/// Whether a process of this user's has that name.
+fn is_bound_by_same_user(name: &str) -> bool {
+    let sockets = fs::read_to_string("/proc/net/unix").unwrap_or_default();
+    let mut sockets = sockets.lines().map(|line| line.split_whitespace().skip(6));
+    let found = sockets.find_map(|mut socket| {
+        let inode = socket.next()?;
+        (socket.next()?.strip_prefix('@')? == name).then(|| format!("socket:[{inode}]"))
+    });
+    let Some(socket) = found else { return false };
+    let holds_socket = |pid: u32| {
+        let is_same_user = fs::metadata(format!("/proc/{pid}")).ok()?.uid() == geteuid().as_raw();
+        let mut files = fs::read_dir(format!("/proc/{pid}/fd")).ok()?.flatten();
+        let mut is_socket = |file: fs::DirEntry| {
+            fs::read_link(file.path()).is_ok_and(|target| target.as_os_str() == &*socket)
+        };
+        (is_same_user && files.any(&mut is_socket)).then_some(())
+    };
+    procfs::processes().any(|pid| holds_socket(pid).is_some())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn missing_lock_support_is_an_error_not_contention() {
+        assert!(was_acquired(Ok(())).expect("it is free"));
+        assert!(!was_acquired(Err(TryLockError::WouldBlock)).expect("another has it"));
+        // As NFS says it without its lock daemon.
+        let no_locks = io::Error::from_raw_os_error(rustix::io::Errno::NOLCK.raw_os_error());
+        let error = was_acquired(Err(TryLockError::Error(no_locks))).expect_err("no locks");
+        assert!(error.to_string().contains("can't be locked"), "{error}");
+    }
+
+    #[test]
+    #[cfg(target_os = "linux")]
+    fn deleting_the_lock_file_does_not_admit_a_second_driver() {
+        let dir = tempfile::tempdir().expect("a folder");
+        let (first, second) = (DirLock::new(dir.path()), DirLock::new(dir.path()));
+        assert!(first.try_acquire().expect("locks"));
+        fs::remove_file(dir.path().join("lock")).expect("there");
+        assert!(!first.is_intact());
+        assert!(!second.try_acquire().expect("locks"));
+        assert!(!dir.path().join("lock").exists(), "its lock is let be");
+        assert!(first.reacquire().expect("locks") && first.is_intact());
+        first.release();
+        assert!(second.try_acquire().expect("locks"));
+    }
+}

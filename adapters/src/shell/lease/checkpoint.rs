@@ -1,0 +1,217 @@
+//! LIVE-2: what one controller leaves to the next, as it is written into the fleet's Lease.
+
+use crate::port::Lease;
+use evenkeel_core::input::Memory;
+use jiff::Timestamp;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+/// The annotation that carries the [`Memory`].
+const MEMORY_ANNOTATION: &str = "evenkeel.dev/memory";
+
+/// How long it may be. The API server takes 256 KiB of annotations on an object, and others may have some there.
+const MAX_ANNOTATION_BYTES: usize = 64 << 10;
+
+/// What the fleet's last controller has left to the next one with that Lease (LIVE-2).
+#[must_use]
+pub fn memory_of(lease: &Lease) -> Memory {
+    restore_checkpoint(&lease.spec.annotations, Timestamp::now())
+}
+
+/// The memory as it is written down: with the moment, since ages go on.
+#[derive(Serialize, Deserialize)]
+struct StoredCheckpoint {
+    format: u32,
+    /// By the writer's wall clock.
+    at: Timestamp,
+    #[serde(flatten)]
+    memory: Memory,
+}
+
+/// Writes it down; nothing where there is nothing to remember.
+pub(in crate::shell) fn save_checkpoint(
+    annotations: &mut BTreeMap<String, String>,
+    memory: &Memory,
+    wall: Timestamp,
+) {
+    if *memory == Memory::default() {
+        annotations.remove(MEMORY_ANNOTATION);
+        return;
+    }
+    let mut stored = StoredCheckpoint {
+        format: 1,
+        at: wall,
+        memory: memory.clone(),
+    };
+    while let Ok(text) = serde_json::to_string(&stored) {
+        if text.len() <= MAX_ANNOTATION_BYTES {
+            annotations.insert(MEMORY_ANNOTATION.to_owned(), text);
+            return;
+        }
+        halve(&mut stored.memory);
+    }
+}
+
+/// Forgets the older half of the failures; where there are none, half of the backoffs, and of what else groups have come to.
+fn halve(memory: &mut Memory) {
+    let lists = [&mut memory.failures, &mut memory.startup_failures];
+    if lists.iter().all(|list| list.is_empty()) {
+        memory.asleep = None;
+        let half = memory.backoffs.len() / 2;
+        let kept = std::mem::take(&mut memory.backoffs).into_iter();
+        memory.backoffs = kept.take(half).collect();
+        let half = memory.groups.len() / 2;
+        let mut all = std::mem::take(&mut memory.groups).into_iter();
+        memory.groups = all.by_ref().take(half).collect();
+        // What they have used up stays in the sum.
+        all.for_each(|(_, group)| memory.past.add(group.usage));
+    }
+    for list in lists {
+        let mut ages: Vec<u64> = list.iter().map(|(_, age)| *age).collect();
+        ages.sort_unstable();
+        ages.truncate(ages.len() / 2);
+        let oldest = ages.last().copied();
+        let mut ties_to_keep = ages.iter().filter(|age| Some(**age) == oldest).count();
+        list.retain(|(_, age)| {
+            let is_kept_tie = Some(*age) == oldest && ties_to_keep > 0;
+            ties_to_keep -= usize::from(is_kept_tie);
+            is_kept_tie || Some(*age) < oldest
+        });
+    }
+}
+
+/// What was written down, as old as it is by now.
+pub(in crate::shell) fn restore_checkpoint(
+    annotations: &BTreeMap<String, String>,
+    wall: Timestamp,
+) -> Memory {
+    let stored = annotations.get(MEMORY_ANNOTATION);
+    let memory = stored.and_then(|text| parse(text, wall));
+    memory.unwrap_or_default()
+}
+
+/// None where it can't be read: it is an aid, not a truth.
+fn parse(text: &str, wall: Timestamp) -> Option<Memory> {
+    let stored: StoredCheckpoint = serde_json::from_str(text).ok()?;
+    if stored.format != 1 {
+        return None;
+    }
+    let elapsed_ms = u64::try_from(wall.as_millisecond() - stored.at.as_millisecond()).unwrap_or(0);
+    let mut memory = stored.memory;
+    let failures = memory.failures.iter_mut();
+    for (_, age) in failures.chain(&mut memory.startup_failures) {
+        *age = age.saturating_add(elapsed_ms);
+    }
+    for backoff in memory.backoffs.values_mut() {
+        backoff.since = backoff.since.saturating_add(elapsed_ms);
+    }
+    if let Some(age) = &mut memory.counted {
+        *age = age.saturating_add(elapsed_ms);
+    }
+    for group in memory.groups.values_mut() {
+        group.rests = group.rests.saturating_sub(elapsed_ms);
+    }
+    Some(memory)
+}
+
+#[cfg(test)]
+pub(in crate::shell) mod tests {
+    use super::*;
+    use evenkeel_core::{
+        ExecutorId, Group,
+        input::{BackoffMemory, Grant, GroupMemory, Usage},
+    };
+
+    fn wall(seconds: i64) -> Timestamp {
+        Timestamp::from_second(1_900_000_000 + seconds).expect("a moment")
+    }
+
+    pub fn backoff(since: u64) -> BackoffMemory {
+        BackoffMemory {
+            since,
+            probes: 2,
+            probe: Some(ExecutorId::new(1, 7)),
+        }
+    }
+
+    pub fn group_with_grant(template: u64) -> GroupMemory {
+        GroupMemory {
+            template,
+            grant: Grant {
+                memory: Some(3 << 30),
+                disk: Some(150),
+            },
+            ..GroupMemory::default()
+        }
+    }
+
+    /// What an earlier version wrote is read whole, and one that is put back reads what this one writes.
+    #[test]
+    fn checkpoint_without_groups_keeps_the_old_format() {
+        let memory = Memory {
+            halted: true,
+            ..Memory::default()
+        };
+        let mut annotations = BTreeMap::new();
+        save_checkpoint(&mut annotations, &memory, wall(0));
+        let text = r#"{"format":1,"at":"2030-03-17T17:46:40Z","failures":[],"halted":true,"startup_failures":[],"backoffs":{}}"#;
+        assert_eq!(annotations[MEMORY_ANNOTATION], text);
+        assert_eq!(parse(text, wall(0)), Some(memory));
+    }
+
+    #[test]
+    fn checkpoint_is_trimmed_to_fit_the_annotation() {
+        let name = |n: u64| Group::from(format!("{n:063}"));
+        let failure_list = |n: u64| (0..n).map(|age| (name(age % 3), 10_000 - age)).collect();
+        let failures = Memory {
+            failures: failure_list(2000),
+            startup_failures: failure_list(10_000),
+            halted: true,
+            ..Memory::default()
+        };
+        let backoffs = Memory {
+            backoffs: (0..3000).map(|n| (name(n), backoff(n))).collect(),
+            ..Memory::default()
+        };
+        let costly = |n| GroupMemory {
+            usage: Usage { used: n, cost: 1 },
+            ..group_with_grant(n)
+        };
+        let groups = Memory {
+            groups: (0..3000).map(|n| (name(n), costly(n))).collect(),
+            ..Memory::default()
+        };
+        let all = [
+            (&failures, "failures"),
+            (&backoffs, "backoffs"),
+            (&groups, "groups"),
+        ];
+        for (memory, case) in all {
+            let mut annotations = BTreeMap::new();
+            save_checkpoint(&mut annotations, memory, wall(0));
+            let text = &annotations[MEMORY_ANNOTATION];
+            assert!(
+                (MAX_ANNOTATION_BYTES / 4..=MAX_ANNOTATION_BYTES).contains(&text.len()),
+                "{case}"
+            );
+            let restored = parse(text, wall(0)).expect("whole");
+            assert_eq!(restored.halted, memory.halted);
+            let total_usage = |memory: &Memory| {
+                let mut all = memory.past;
+                let groups = memory.groups.values();
+                groups.for_each(|group| all.add(group.usage));
+                all
+            };
+            assert_eq!(total_usage(&restored), total_usage(memory), "the sum stays");
+            let newest = |memory: &Memory| memory.startup_failures.last().cloned();
+            assert_eq!(newest(&restored), newest(memory), "the oldest are left out");
+        }
+    }
+
+    #[test]
+    fn unknown_format_is_ignored() {
+        assert_eq!(parse("{}", wall(0)), None);
+        let newer = r#"{"format":2,"at":"2030-01-01T00:00:00Z","failures":[],"halted":true}"#;
+        assert_eq!(parse(newer, wall(0)), None);
+    }
+}

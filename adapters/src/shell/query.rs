@@ -1,0 +1,226 @@
+//! How a fleet stands: what an engine asks its [`Handle`].
+
+use super::{
+    Flight, Handle, costs,
+    handle::{Closed, NotReached},
+    message::{Message, query},
+    pending_reasons::Reasons,
+};
+use crate::{
+    lock::lock,
+    status::{FleetStatus, GroupView, SpentView},
+};
+use evenkeel_core::{ExecutorId, Group, Name, Snapshot, Spent, Status, Time, plan::InUse};
+use std::{collections::BTreeMap, sync::Arc};
+use tokio::sync::watch;
+
+impl Handle {
+    /// The newest status, and whenever it changes. From the start, it has each requested group.
+    #[must_use]
+    pub fn status(&self) -> watch::Receiver<Arc<Status>> {
+        self.status.clone()
+    }
+
+    /// Waits until `reached` returns true for the status. Cancellation-safe.
+    ///
+    /// # Errors
+    /// The fleet ended before.
+    pub async fn wait_until(
+        &self,
+        reached: impl FnMut(&Arc<Status>) -> bool,
+    ) -> Result<Arc<Status>, NotReached> {
+        let mut status = self.status.clone();
+        let reached = status.wait_for(reached).await;
+        Ok(reached.map_err(|_| NotReached)?.clone())
+    }
+
+    /// Waits until every group is at the target that was set last. Cancellation-safe.
+    ///
+    /// # Errors
+    /// The fleet ended before.
+    pub async fn wait_until_at_target(&self) -> Result<Arc<Status>, NotReached> {
+        // Behind what was said before: a roll, or a group's end, changes no target that could be compared.
+        self.snapshot().await.map_err(|_| NotReached)?;
+        self.wait_until(|status| status.at_target && self.has_latest_targets(status))
+            .await
+    }
+
+    /// Whether the status is of the targets that were said last: it follows them a little later.
+    fn has_latest_targets(&self, status: &Status) -> bool {
+        lock(&self.desired)
+            .groups
+            .iter()
+            .all(|(group, desired_group)| {
+                let group_status = status.groups.get(group);
+                group_status.map_or(0, |group_status| group_status.target) == desired_group.target
+            })
+    }
+
+    /// Why an executor doesn't run, in the cluster's words: ``image `shop:2` can't be pulled: not found``. None: it runs, or no
+    /// reason is known.
+    #[must_use]
+    pub fn waits_for(&self, executor: ExecutorId) -> Option<String> {
+        self.pending_reasons
+            .reason_for(executor)
+            .map(|reason| reason.says)
+    }
+
+    /// How many executors of each group wait in a queue, such as Kueue's.
+    #[must_use]
+    pub fn queued(&self) -> BTreeMap<Group, u64> {
+        self.pending_reasons.queued()
+    }
+
+    /// The status with all that is known beside it, as the control API sends it. After the fleet's end, the last status only.
+    pub async fn look(&self) -> FleetStatus {
+        let response = query(&self.inputs, Message::SnapshotAndStatus).await.ok();
+        let status = match &response {
+            Some((_, status)) => status.clone(),
+            None => self.status.borrow().clone(),
+        };
+        let queued = self.pending_reasons.queued();
+        let groups = status.groups.iter();
+        let groups = groups.map(|(name, group)| {
+            let view = GroupView::new(group, queued.get(name).copied());
+            (name.clone(), view)
+        });
+        let mut fleet_status = FleetStatus {
+            fleet: self.fleet.clone(),
+            place: self.place(),
+            now: self.now(),
+            at_target: status.at_target,
+            shutdown: self.usual_shutdown(),
+            groups: groups.collect(),
+            findings: status.findings.iter().cloned().collect(),
+            ..FleetStatus::default()
+        };
+        if let Some((snapshot, _)) = response {
+            self.add_snapshot_details(&mut fleet_status, &status, &snapshot);
+        }
+        fleet_status
+    }
+
+    /// What a snapshot says beside the status.
+    fn add_snapshot_details(
+        &self,
+        fleet_status: &mut FleetStatus,
+        status: &Status,
+        snapshot: &Snapshot,
+    ) {
+        for (group, reasons) in self.compute_reasons(status, snapshot) {
+            let Some(view) = fleet_status.groups.get_mut(&group) else {
+                continue;
+            };
+            for (unmet, messages) in reasons {
+                if let Some(unmet) = view.unmet.get_mut(&unmet) {
+                    unmet.says = messages;
+                }
+            }
+        }
+        let (spent, removed_groups, until) = self.compute_spending(snapshot);
+        for (group, spent) in &spent {
+            if let Some(view) = fleet_status.groups.get_mut(group) {
+                view.spent = Some((*spent).into());
+            }
+        }
+        if !spent.is_empty() || removed_groups != Spent::default() {
+            let total = spent.into_values().fold(removed_groups, Spent::plus);
+            fleet_status.spent = Some(SpentView {
+                until,
+                ..total.into()
+            });
+        }
+        let excluded = snapshot.nodes_left_out();
+        fleet_status.nodes_left_out = excluded.map(|(node, at)| (node.clone(), at)).collect();
+        let in_use = snapshot.fallbacks_in_use();
+        let in_use = in_use.map(|(group, in_use)| (group.clone(), in_use.into()));
+        fleet_status.fallbacks_in_use = in_use.collect();
+    }
+
+    fn compute_reasons(&self, status: &Status, snapshot: &Snapshot) -> Reasons {
+        if status.groups.values().all(|group| group.unmet.is_empty()) {
+            return Reasons::new();
+        }
+        let mut reasons = self.pending_reasons.reasons(status, snapshot);
+        let wanted = lock(&self.desired);
+        costs::explain(&mut reasons, status, snapshot, &wanted.requests.config);
+        reasons
+    }
+
+    fn compute_spending(
+        &self,
+        snapshot: &Snapshot,
+    ) -> (BTreeMap<Group, Spent>, Spent, Option<Time>) {
+        let wanted = lock(&self.desired);
+        let config = &wanted.requests.config;
+        let spent = snapshot.spent(config, self.clock.now());
+        (
+            spent,
+            snapshot.spent_before(),
+            snapshot.spent_out_at(config),
+        )
+    }
+
+    /// Why groups lack executors, in the cluster's words: each reason once, with the number of executors it concerns.
+    ///
+    /// # Errors
+    /// The fleet has ended.
+    pub async fn reasons(&self) -> Result<Reasons, Closed> {
+        let (snapshot, status) = query(&self.inputs, Message::SnapshotAndStatus).await?;
+        Ok(self.compute_reasons(&status, &snapshot))
+    }
+
+    /// What executors have cost: by group; of groups that were removed before this controller started; and when the limit will be
+    /// reached at this pace. [`look`](Self::look) has the same with names.
+    ///
+    /// # Errors
+    /// The fleet has ended.
+    pub async fn spent(&self) -> Result<(BTreeMap<Group, Spent>, Spent, Option<Time>), Closed> {
+        Ok(self.compute_spending(&self.snapshot().await?))
+    }
+
+    /// The nodes that new executors avoid because others failed there, and until when.
+    ///
+    /// # Errors
+    /// The fleet has ended.
+    pub async fn nodes_left_out(&self) -> Result<BTreeMap<Name, Time>, Closed> {
+        let snapshot = self.snapshot().await?;
+        let excluded = snapshot.nodes_left_out();
+        Ok(excluded.map(|(node, at)| (node.clone(), at)).collect())
+    }
+
+    /// The groups whose new executors are created from a fallback, and why.
+    ///
+    /// # Errors
+    /// The fleet has ended.
+    pub async fn fallbacks_in_use(&self) -> Result<BTreeMap<Group, InUse>, Closed> {
+        let snapshot = self.snapshot().await?;
+        let in_use = snapshot.fallbacks_in_use();
+        Ok(in_use
+            .map(|(group, in_use)| (group.clone(), in_use))
+            .collect())
+    }
+
+    /// The number of requests to the cluster so far, by Kubernetes' verbs.
+    #[must_use]
+    pub fn calls(&self) -> BTreeMap<&'static str, u64> {
+        self.cluster.calls()
+    }
+
+    /// All that the controller knows now. Cheap: the data is shared, not copied.
+    ///
+    /// # Errors
+    /// The fleet has ended.
+    pub async fn snapshot(&self) -> Result<Snapshot, Closed> {
+        query(&self.inputs, Message::Snapshot).await
+    }
+
+    /// The newest part of the flight record; None if none is kept in memory
+    /// ([`record_in_memory`](super::FleetBuilder::record_in_memory)).
+    ///
+    /// # Errors
+    /// The fleet has ended.
+    pub async fn flight(&self) -> Result<Option<Flight>, Closed> {
+        query(&self.inputs, Message::Flight).await
+    }
+}

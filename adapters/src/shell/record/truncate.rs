@@ -1,0 +1,61 @@
+//! What a server says of a refusal is kept, told and recorded again and again: of very long words, the beginning.
+
+use evenkeel_core::{
+    Name,
+    input::{Input, Outcome, Refusal},
+};
+
+/// Longer than what Kubernetes and policy engines write about a pod.
+const MAX_MESSAGE_BYTES: usize = 16 << 10;
+
+/// Shortens a server's words, where that is what came in.
+pub(in crate::shell) fn truncate_refusal(input: &mut Input) {
+    if let Input::Answered {
+        outcome:
+            Outcome::Refused(
+                Refusal::Quota(message)
+                | Refusal::NotPermitted(message)
+                | Refusal::Forbidden(message)
+                | Refusal::Invalid(message),
+            ),
+        ..
+    } = input
+        && message.len() > MAX_MESSAGE_BYTES
+    {
+        let mut end = MAX_MESSAGE_BYTES;
+        while !message.is_char_boundary(end) {
+            end -= 1;
+        }
+        let (prefix, total) = (&message[..end], message.len());
+        *message = Name::from(format!("{prefix}… ({total} bytes; the rest is left out)"));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use evenkeel_core::ActionId;
+
+    #[test]
+    fn long_server_message_is_truncated() {
+        let truncated = |message: String| {
+            let mut input = Input::Answered {
+                action: ActionId(1),
+                outcome: Outcome::Refused(Refusal::Forbidden(message.into())),
+            };
+            truncate_refusal(&mut input);
+            match input {
+                Input::Answered {
+                    outcome: Outcome::Refused(Refusal::Forbidden(message)),
+                    ..
+                } => message.to_string(),
+                other => panic!("{other:?}"),
+            }
+        };
+        let typical = "denied by policy: ü ".repeat(700);
+        assert_eq!(truncated(typical.clone()), typical);
+        let long = truncated("ü".repeat(1 << 20));
+        assert!(long.starts_with("üü") && long.len() < MAX_MESSAGE_BYTES + 100);
+        assert!(long.ends_with("ü… (2097152 bytes; the rest is left out)"));
+    }
+}

@@ -1,0 +1,144 @@
+//! COST in words: that a fleet sleeps, and when it will have used up what it may.
+
+use crate::shell::pending_reasons::{Reasons, Said};
+use evenkeel_core::{
+    Config, Snapshot, Span, Status,
+    config::{AtRest, Costs},
+    plan::Unmet,
+};
+
+/// So long before that no more executors are made, that is told.
+const WARNING_LEAD_TIME: Span = Span::seconds(3600);
+
+/// How near that is.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+enum BudgetState {
+    #[default]
+    Available,
+    Low,
+    Exhausted,
+}
+
+/// What was told last.
+#[derive(Debug, Default)]
+pub(in crate::shell) struct CostReporter {
+    asleep: bool,
+    budget: BudgetState,
+    /// Of these limits.
+    limits: (Option<Span>, Option<u64>),
+}
+
+impl CostReporter {
+    /// What is news since it was last asked.
+    pub fn new_messages(&mut self, snapshot: &Snapshot, config: &Config) -> Vec<String> {
+        let mut messages = Vec::new();
+        let bounds = (config.costs.max_time, config.costs.max_cost);
+        if bounds != self.limits {
+            (self.limits, self.budget) = (bounds, BudgetState::Available);
+        }
+        if config.costs == Costs::default() {
+            return messages;
+        }
+        let asleep = snapshot.is_asleep();
+        if asleep && !self.asleep {
+            messages.push(format!(
+                "the fleet is suspended: {}",
+                idle_message(&config.costs)
+            ));
+        }
+        self.asleep = asleep;
+        let end = snapshot.spent_out_at(config);
+        let remaining = end.map(|at| at.since(snapshot.now()));
+        let budget = match remaining {
+            Some(Span(0)) => BudgetState::Exhausted,
+            Some(remaining) if remaining <= WARNING_LEAD_TIME => BudgetState::Low,
+            _ => BudgetState::Available,
+        };
+        let keys = limit_keys(&config.costs);
+        match (budget, remaining) {
+            (BudgetState::Exhausted, _) if self.budget < budget => {
+                messages.push(format!("no more executors are made: {keys} is used up"));
+            }
+            (BudgetState::Low, Some(remaining)) if self.budget < budget => {
+                let minutes = remaining.0.div_ceil(60_000);
+                messages.push(format!(
+                    "at this pace {keys} is used up in {minutes} min; then no more executors are made"
+                ));
+            }
+            _ => {}
+        }
+        // Where the pace goes up and down, that is no news each time.
+        if budget > self.budget
+            || remaining.is_none_or(|remaining| remaining.0 > 2 * WARNING_LEAD_TIME.0)
+        {
+            self.budget = budget;
+        }
+        messages
+    }
+}
+
+/// The keys that say how much may be used up.
+fn limit_keys(costs: &Costs) -> &'static str {
+    match (costs.max_time, costs.max_cost) {
+        (Some(_), Some(_)) => "max_executor_hours or max_cost",
+        (Some(_), None) => "max_executor_hours",
+        (None, _) => "max_cost",
+    }
+}
+
+fn idle_message(costs: &Costs) -> String {
+    let seconds = costs.max_idle.unwrap_or_default().0 / 1000;
+    format!("nobody had work for {seconds}s (max_idle); it goes on when a target changes")
+}
+
+/// That the fleet is to end, since nobody had work.
+pub(in crate::shell) fn idle_shutdown_message(costs: &Costs) -> Option<String> {
+    let seconds = costs.max_idle?.0 / 1000;
+    matches!(costs.on_max_idle, AtRest::End(_))
+        .then(|| format!("the fleet ends: nobody had work for {seconds}s (max_idle)"))
+}
+
+/// Adds what is behind reasons that have others, too.
+pub(in crate::shell) fn explain(
+    reasons: &mut Reasons,
+    status: &Status,
+    snapshot: &Snapshot,
+    config: &Config,
+) {
+    let now = snapshot.now();
+    let exhausted = snapshot.spent_out_at(config).is_some_and(|at| at <= now);
+    let exhausted = exhausted.then(|| format!("{} is used up", limit_keys(&config.costs)));
+    let asleep = snapshot.is_asleep().then(|| idle_message(&config.costs));
+    for (unmet, message) in [(Unmet::Suspended, asleep), (Unmet::MaxExecutors, exhausted)] {
+        let Some(message) = message else { continue };
+        let groups = status.groups.iter();
+        for (group, _) in groups.filter(|(_, group_status)| group_status.unmet.contains_key(&unmet))
+        {
+            let reason = Said {
+                executors: 0,
+                failed: false,
+                says: message.clone(),
+            };
+            let group_reasons = reasons.entry(group.clone()).or_default();
+            group_reasons.entry(unmet).or_default().push(reason);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn changed_limit_is_reported_again() {
+        let mut config = crate::defaults::config();
+        let snapshot = Snapshot::new(&config, "demo".into());
+        let mut reporter = CostReporter::default();
+        let mut message_count = |max_cost| {
+            config.costs.max_cost = max_cost;
+            reporter.new_messages(&snapshot, &config).len()
+        };
+        let limits = [Some(0), Some(0), None, Some(0), Some(1), Some(0)];
+        assert_eq!(limits.map(&mut message_count), [1, 0, 0, 1, 0, 1]);
+    }
+}

@@ -1,0 +1,248 @@
+//! What goes wrong between the shell and the cluster: told when it begins and when it is over, not at each try.
+
+use crate::shell::Event;
+use evenkeel_core::input::{Failure, Input, LeaseNews, Outcome, WatchEnd, WatchEvent};
+use std::{collections::BTreeMap, fmt};
+
+/// Something between us and the cluster that fails, or works again. In words, by `Display`; what follows is decided elsewhere.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Trouble {
+    /// What is tried again until it works, as `listing the pods`; None: there is nothing to wait for.
+    pub of: Option<&'static str>,
+    /// It works again.
+    pub over: bool,
+    message: String,
+}
+
+impl fmt::Display for Trouble {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.message)
+    }
+}
+
+impl From<String> for Trouble {
+    /// One that is no more than told.
+    fn from(message: String) -> Self {
+        Self {
+            of: None,
+            over: false,
+            message,
+        }
+    }
+}
+
+/// Told once, when the first pod was refused for want of a security context.
+pub(in crate::shell) const RESTRICTED_PODS_MESSAGE: &str = "only restricted pods are taken here: groups without a security key have theirs made so from now on; \
+    restricted: true says so from the start";
+
+/// Why there can be no lease where the server answers 404 to it.
+const NO_NAMESPACE: &str = "its namespace does not exist";
+
+/// What is tried again and again: the last of them looks at what is under a name that was taken (GROW-3).
+const LISTING: &str = "listing the pods";
+const WATCHING: &str = "watching the pods";
+const LEASE: &str = "keeping the lease";
+const READING_CONFLICT: &str = "looking at what has a name of ours";
+
+#[derive(Debug, Default)]
+pub(in crate::shell) struct Diagnostics {
+    /// What fails, and why.
+    failing: BTreeMap<&'static str, Failure>,
+    /// Who keeps the fleet that we wait for, in words.
+    lease_holder: Option<String>,
+}
+
+impl Diagnostics {
+    /// What an input from the cluster says of that, if it is news.
+    pub fn on_input(&mut self, input: &Input) -> Option<Event> {
+        match input {
+            Input::Listed { outcome, .. } => self.update(LISTING, outcome.as_ref().err()),
+            Input::Watched { event, .. } => match event {
+                WatchEvent::Ended(WatchEnd::Failed(failure)) => {
+                    self.update(WATCHING, Some(failure))
+                }
+                WatchEvent::Ended(WatchEnd::Closed | WatchEnd::Expired) => None,
+                _ => self.update(WATCHING, None),
+            },
+            Input::Lease(LeaseNews::Failed(failure)) => self.update(LEASE, Some(failure)),
+            Input::Lease(result) => {
+                if *result != LeaseNews::HeldByOther {
+                    self.lease_holder = None;
+                }
+                self.update(LEASE, None)
+            }
+            // Of all that an effect needs, only this is not told as a finding of its verb.
+            Input::Answered { outcome, .. } => match outcome {
+                Outcome::Unclear(Failure::Forbidden) => {
+                    self.update(READING_CONFLICT, Some(&Failure::Forbidden))
+                }
+                Outcome::Exists(_) => self.update(READING_CONFLICT, None),
+                _ => None,
+            },
+            _ => None,
+        }
+    }
+
+    /// A watch is open, if it is news.
+    pub fn on_watch_opened(&mut self) -> Option<Event> {
+        self.update(WATCHING, None)
+    }
+
+    /// Another one holds the lease, if it is news.
+    pub fn on_lease_held_by(&mut self, holder: String) -> Option<Event> {
+        if self.lease_holder.as_ref() == Some(&holder) {
+            return None;
+        }
+        let message =
+            format!("{holder} keeps this fleet; this controller takes over when that one ends");
+        self.lease_holder = Some(holder);
+        Some(Event::Trouble(message.into()))
+    }
+
+    fn update(&mut self, operation: &'static str, failure: Option<&Failure>) -> Option<Event> {
+        if self.failing.get(operation) == failure {
+            return None;
+        }
+        let message = match failure {
+            Some(failure) => {
+                self.failing.insert(operation, failure.clone());
+                let reason = match (operation, failure) {
+                    (LEASE, Failure::Server(404)) => NO_NAMESPACE.to_owned(),
+                    _ => describe_failure(failure),
+                };
+                format!("{operation} failed: {reason}; it is tried again")
+            }
+            None => {
+                self.failing.remove(operation);
+                format!("{operation} works again")
+            }
+        };
+        Some(Event::Trouble(Trouble {
+            of: Some(operation),
+            over: failure.is_none(),
+            message,
+        }))
+    }
+}
+
+/// A failure in words.
+pub(in crate::shell) fn describe_failure(failure: &Failure) -> String {
+    match failure {
+        Failure::Unreachable => "the cluster can't be reached".to_owned(),
+        Failure::TimedOut => "no answer in time".to_owned(),
+        Failure::Server(code) => format!("the server answered {code}"),
+        Failure::Forbidden => "it is forbidden (RBAC)".to_owned(),
+        Failure::Unauthorized => "the credentials were not accepted".to_owned(),
+        Failure::Throttled => "the server asked for a pause".to_owned(),
+        Failure::Undecodable => "the answer made no sense, or was too long".to_owned(),
+        Failure::RevisionTooNew => "the server is behind".to_owned(),
+        Failure::Expired => "what was asked for is forgotten".to_owned(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use evenkeel_core::RequestId;
+
+    #[test]
+    fn runbook_lists_every_diagnostic() {
+        let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/operating.md");
+        let page = std::fs::read_to_string(page).expect("the page");
+        let (message, _) = RESTRICTED_PODS_MESSAGE
+            .split_once(": ")
+            .expect("what follows");
+        assert!(page.contains(&format!("`{message}`")), "{message}");
+        assert!(page.contains(&format!("`{NO_NAMESPACE}`")));
+        let all = [LISTING, WATCHING, LEASE, READING_CONFLICT];
+        let failures = [
+            Failure::Unreachable,
+            Failure::TimedOut,
+            Failure::Server(500),
+            Failure::Forbidden,
+            Failure::Unauthorized,
+            Failure::Throttled,
+            Failure::Undecodable,
+            Failure::RevisionTooNew,
+            Failure::Expired,
+        ];
+        for (operation, failure) in all.iter().cycle().zip(&failures) {
+            let message = Diagnostics::default().update(operation, Some(failure));
+            let Some(Event::Trouble(message)) = message else {
+                panic!("{operation:?} is not told");
+            };
+            let message = message.to_string();
+            let message = message
+                .strip_suffix("; it is tried again")
+                .expect("what follows");
+            for part in message.split(": ") {
+                assert!(page.contains(&format!("`{part}`")), "{part}");
+            }
+        }
+    }
+
+    #[test]
+    fn only_changes_are_reported() {
+        let mut diagnostics = Diagnostics::default();
+        let mut report = |input: Input| match diagnostics.on_input(&input) {
+            Some(Event::Trouble(message)) => Some((message.of, message.over, message.to_string())),
+            Some(other) => panic!("{other:?}"),
+            None => None,
+        };
+        let failed = || Input::Lease(LeaseNews::Failed(Failure::Forbidden));
+        let (operation, first) = (
+            Some("keeping the lease"),
+            report(failed()).expect("it is new"),
+        );
+        assert_eq!((first.0, first.1), (operation, false));
+        assert_eq!(report(failed()), None);
+        let over = report(Input::Lease(LeaseNews::HeldByOther));
+        assert_eq!(
+            over,
+            Some((operation, true, "keeping the lease works again".into()))
+        );
+    }
+
+    #[test]
+    fn reopened_watch_is_reported_as_recovered() {
+        let mut diagnostics = Diagnostics::default();
+        let ended = |end| Input::Watched {
+            request: RequestId(1),
+            event: WatchEvent::Ended(end),
+        };
+        assert_eq!(diagnostics.on_input(&ended(WatchEnd::Closed)), None);
+        let failed = ended(WatchEnd::Failed(Failure::Unreachable));
+        assert!(diagnostics.on_input(&failed).is_some());
+        assert!(
+            diagnostics.on_watch_opened().is_some(),
+            "nothing has changed yet"
+        );
+        assert!(diagnostics.on_watch_opened().is_none());
+    }
+
+    #[test]
+    fn lease_holder_is_reported_once() {
+        let mut diagnostics = Diagnostics::default();
+        assert!(
+            diagnostics
+                .on_lease_held_by("process 7".to_owned())
+                .is_some()
+        );
+        assert_eq!(
+            diagnostics.on_input(&Input::Lease(LeaseNews::HeldByOther)),
+            None
+        );
+        assert_eq!(diagnostics.on_lease_held_by("process 7".to_owned()), None);
+        assert!(
+            diagnostics
+                .on_lease_held_by("process 8".to_owned())
+                .is_some()
+        );
+        assert_eq!(diagnostics.on_input(&Input::Lease(LeaseNews::Lost)), None);
+        assert!(
+            diagnostics
+                .on_lease_held_by("process 8".to_owned())
+                .is_some()
+        );
+    }
+}

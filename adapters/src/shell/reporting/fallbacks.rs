@@ -1,0 +1,54 @@
+//! Tells which template a group's executors are made from, and why, where that is not its own (NEXT); and which groups have let
+//! all go, since they had too few to be of use (GANG).
+
+use crate::meaning;
+use evenkeel_core::{Controller, Group, Time, plan::InUse};
+use std::collections::BTreeMap;
+
+/// Said of a group that waits to be tried again.
+pub(in crate::shell) const GANG_RELEASED: &str =
+    "too few executors were ready for minimum_timeout, and so all were released (minimum)";
+
+/// What was told last.
+#[derive(Debug, Default)]
+pub(in crate::shell) struct FallbackReporter {
+    fallbacks: BTreeMap<Group, InUse>,
+    released_gangs: BTreeMap<Group, Time>,
+}
+
+impl FallbackReporter {
+    /// What is otherwise by now.
+    pub fn new_messages(&mut self, controller: &Controller) -> Vec<String> {
+        let mut groups = controller.config().every_group();
+        if groups.all(|group| group.fallbacks.is_empty() && group.minimum.is_none()) {
+            return Vec::new();
+        }
+        let (snapshot, mut messages) = (controller.snapshot(), Vec::new());
+        let to_owned = |(group, in_use): (&Group, InUse)| (group.clone(), in_use);
+        let fallbacks: BTreeMap<_, _> = snapshot.fallbacks_in_use().map(to_owned).collect();
+        for (group, in_use) in &fallbacks {
+            let before = self.fallbacks.get(group);
+            if before.is_none_or(|before| before.fallback != in_use.fallback) {
+                messages.push(format!("group {group}: {}", meaning::fallback(in_use)));
+            }
+        }
+        let recovered = self.fallbacks.keys();
+        let recovered = recovered.filter(|group| !fallbacks.contains_key(*group));
+        messages.extend(recovered.map(|group| {
+            format!("group {group}: new executors are made from its own template again (fallbacks)")
+        }));
+        self.fallbacks = fallbacks;
+        let to_owned = |(group, until): (&Group, Time)| (group.clone(), until);
+        let released_gangs: BTreeMap<_, _> = snapshot.given_back().map(to_owned).collect();
+        for (group, until) in &released_gangs {
+            if self.released_gangs.get(group) != Some(until) {
+                let seconds = until.since(snapshot.now()).0.div_ceil(1000);
+                messages.push(format!(
+                    "group {group}: {GANG_RELEASED}; it begins again in {seconds}s"
+                ));
+            }
+        }
+        self.released_gangs = released_gangs;
+        messages
+    }
+}

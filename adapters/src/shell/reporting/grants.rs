@@ -1,0 +1,77 @@
+//! MORE in words: what a group's new executors get beyond what their template says, where that is news.
+
+use crate::api::quantity::binary;
+use evenkeel_core::{ExecutorId, Group, input::Grant};
+use std::collections::BTreeMap;
+
+/// The newest executor of each group that was made, and what it was granted.
+#[derive(Debug, Default)]
+pub(in crate::shell) struct GrantReporter(BTreeMap<Group, (ExecutorId, Grant)>);
+
+impl GrantReporter {
+    /// What is otherwise from this one on. Who is older may be made later, or again, and has what was granted then: no news.
+    pub fn message_if_changed(
+        &mut self,
+        group: &Group,
+        executor: ExecutorId,
+        grant: Grant,
+    ) -> Option<String> {
+        let last = self.0.get(group).copied();
+        if last.is_some_and(|(newest, _)| executor <= newest) {
+            return None;
+        }
+        self.0.insert(group.clone(), (executor, grant));
+        let before = last.map_or(Grant::default(), |(_, grant)| grant);
+        (grant != before).then(|| format!("group {group}: new executors get {}", describe(grant)))
+    }
+
+    pub fn retain_groups(&mut self, is_kept: impl Fn(&Group) -> bool) {
+        self.0.retain(|group, _| is_kept(group));
+    }
+}
+
+fn describe(grant: Grant) -> String {
+    let memory = grant.memory.map(|bytes| {
+        let size = binary(bytes);
+        format!("{size} of memory, since others ran out of it (more_memory)")
+    });
+    let disk = grant.disk.map(|percent| {
+        let times = f64::from(percent) / 100.0;
+        format!("{times} times the disk of their template, since others filled it (more_disk)")
+    });
+    let increases: Vec<String> = memory.into_iter().chain(disk).collect();
+    match increases.is_empty() {
+        true => "what their template says again".to_owned(),
+        false => increases.join(", and "),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn retried_older_executor_is_not_reported() {
+        let more = Grant {
+            memory: Some(3 << 30),
+            disk: None,
+        };
+        let mut grants = GrantReporter::default();
+        let mut report = |sequence, grant| {
+            let executor = ExecutorId::new(1, sequence);
+            let message = grants.message_if_changed(&"a".into(), executor, grant);
+            message.map(|message| message.contains("3Gi"))
+        };
+        let none = Grant::default();
+        let all = [
+            (1, none),
+            (3, more),
+            (2, none),
+            (4, more),
+            (2, none),
+            (5, none),
+        ];
+        let all = all.map(|(sequence, grant)| report(sequence, grant));
+        assert_eq!(all, [None, Some(true), None, None, None, Some(false)]);
+    }
+}

@@ -1,0 +1,265 @@
+//! What a fleet comes to in numbers, through the `metrics` facade: a program that installs a recorder gets them, and
+//! for others they cost next to nothing.
+
+use crate::json::variant_name;
+use evenkeel_core::{Name, Status, output::Notice, plan::GroupStatus};
+use metrics::{counter, describe_counter, describe_gauge, gauge};
+use std::{collections::BTreeMap, sync::Arc};
+
+/// Counts for one fleet.
+pub(in crate::shell) struct Meter {
+    fleet: String,
+    /// The status that was measured last: what is not in a newer one is 0 by then.
+    last: Arc<Status>,
+    /// The requests that were counted, by verb.
+    sent: BTreeMap<&'static str, u64>,
+}
+
+impl Meter {
+    pub(in crate::shell) fn new(fleet: &Name) -> Self {
+        describe();
+        let fleet = fleet.to_string();
+        // So that the first of them shows as a change.
+        for name in ["evenkeel_drains_total", "evenkeel_halts_total"] {
+            counter!(name, "fleet" => fleet.clone()).absolute(0);
+        }
+        Self {
+            fleet,
+            last: Arc::default(),
+            sent: BTreeMap::new(),
+        }
+    }
+
+    pub(in crate::shell) fn notice(&self, notice: &Notice) {
+        let fleet = || self.fleet.clone();
+        match notice {
+            Notice::Started { group, .. } => {
+                counter!("evenkeel_executors_started_total", "fleet" => fleet(), "group" => group.to_string())
+                    .increment(1);
+            }
+            Notice::Lost { cause, .. } => {
+                counter!("evenkeel_executors_lost_total", "fleet" => fleet(), "cause" => cause.name())
+                    .increment(1);
+            }
+            Notice::Drain { .. } => {
+                counter!("evenkeel_drains_total", "fleet" => fleet()).increment(1);
+            }
+            Notice::Halted => counter!("evenkeel_halts_total", "fleet" => fleet()).increment(1),
+            _ => {}
+        }
+    }
+
+    /// Measures the newest status, where it is another than the last one.
+    pub(in crate::shell) fn record_status(&mut self, status: &Arc<Status>) {
+        if Arc::ptr_eq(status, &self.last) {
+            return;
+        }
+        let fleet = || self.fleet.clone();
+        gauge!("evenkeel_at_target", "fleet" => fleet()).set(if status.at_target { 1 } else { 0 });
+        gauge!("evenkeel_findings", "fleet" => fleet()).set(float(status.findings.len() as u64));
+        let empty = GroupStatus::default();
+        let removed = self.last.groups.keys();
+        let removed = removed.filter(|group| !status.groups.contains_key(*group));
+        for (group, current) in status
+            .groups
+            .iter()
+            .chain(removed.map(|group| (group, &empty)))
+        {
+            let previous = self.last.groups.get(group).unwrap_or(&empty);
+            if previous == current {
+                continue;
+            }
+            let group = || group.to_string();
+            for (name, value) in [
+                ("evenkeel_executors_desired", current.target),
+                ("evenkeel_executors_current", current.counting),
+                ("evenkeel_executors_ready", current.serving),
+                ("evenkeel_executors_wanted", current.target),
+                ("evenkeel_executors_counting", current.counting),
+                ("evenkeel_executors_serving", current.serving),
+                ("evenkeel_failures", current.failures),
+            ] {
+                gauge!(name, "fleet" => fleet(), "group" => group()).set(float(value));
+            }
+            for class in previous.by_class.keys().chain(current.by_class.keys()) {
+                let count = current.by_class.get(class).copied().unwrap_or(0);
+                gauge!("evenkeel_executors", "fleet" => fleet(), "group" => group(), "class" => variant_name(class))
+                    .set(float(count));
+            }
+            for reason in previous.unmet.keys().chain(current.unmet.keys()) {
+                // One that is about the whole group counts as one.
+                let count = current
+                    .unmet
+                    .get(reason)
+                    .map_or(0, |shortfall| shortfall.executors.max(1));
+                gauge!("evenkeel_unmet", "fleet" => fleet(), "group" => group(), "reason" => variant_name(reason))
+                    .set(float(count));
+            }
+        }
+        self.last = status.clone();
+    }
+
+    /// Counts the requests that the cluster was sent so far.
+    pub(in crate::shell) fn record_requests(&mut self, sent: BTreeMap<&'static str, u64>) {
+        if sent == self.sent {
+            return;
+        }
+        for (verb, count) in &sent {
+            counter!("evenkeel_api_requests_total", "fleet" => self.fleet.clone(), "verb" => *verb)
+                .absolute(*count);
+        }
+        self.sent = sent;
+    }
+
+    /// The fleet has ended: nobody would correct what was measured last, and alerts would go by it.
+    pub(in crate::shell) fn reset_gauges(&mut self) {
+        let empty = Status {
+            at_target: true,
+            ..Status::default()
+        };
+        self.record_status(&Arc::new(empty));
+    }
+}
+
+#[allow(clippy::cast_precision_loss, reason = "far below 2^52")]
+fn float(number: u64) -> f64 {
+    number as f64
+}
+
+/// Each name, and what it means.
+const COUNTERS: &str = "
+evenkeel_executors_started_total Executors that were first seen running
+evenkeel_executors_lost_total Executors that ended, by cause
+evenkeel_drains_total Executors that the engine was asked to drain
+evenkeel_halts_total How often the failure budget was spent
+evenkeel_api_requests_total Requests sent to the cluster, by verb
+";
+const GAUGES: &str = "
+evenkeel_at_target 1 while every group is at its target
+evenkeel_findings Things that are not as they should be
+evenkeel_executors_desired Each group's target
+evenkeel_executors_current Executors that count towards the target
+evenkeel_executors_ready Executors that count towards the target and are registered with the engine (engine: none: running); \
+    their pods' readiness doesn't matter
+evenkeel_executors_wanted Older name of evenkeel_executors_desired
+evenkeel_executors_counting Older name of evenkeel_executors_current
+evenkeel_executors_serving Older name of evenkeel_executors_ready
+evenkeel_failures Failures within failure_window
+evenkeel_executors Executors that are not gone, by class
+evenkeel_unmet Executors that a group is short of, or has too many, by reason
+";
+
+fn describe() {
+    let rows = |text: &'static str| text.lines().filter_map(|row| row.split_once(' '));
+    for (name, description) in rows(COUNTERS) {
+        describe_counter!(name, description);
+    }
+    for (name, description) in rows(GAUGES) {
+        describe_gauge!(name, description);
+    }
+}
+
+#[cfg(all(test, feature = "fake"))]
+mod tests {
+    use crate::{
+        Fleet, PodTemplate,
+        fake::{FakeCluster, World, WorldConfig},
+        lock::lock,
+    };
+    use evenkeel_core::input::Shutdown;
+    use metrics::{
+        Counter, Gauge, Histogram, Key, KeyName, Metadata, Recorder, SharedString, Unit,
+        set_default_local_recorder,
+    };
+    use serde_json::json;
+    use std::{
+        collections::BTreeMap,
+        sync::{
+            Arc, Mutex,
+            atomic::{AtomicU64, Ordering},
+        },
+        time::Duration,
+    };
+
+    /// What a program's own recorder has: gauges are the bits of a float.
+    #[derive(Default)]
+    struct TestRecorder(Mutex<BTreeMap<String, Arc<AtomicU64>>>);
+
+    impl TestRecorder {
+        fn value(&self, key: &Key) -> Arc<AtomicU64> {
+            let labels = key.labels().map(|label| format!(" {}", label.value()));
+            let name = key.name().to_owned() + &labels.collect::<String>();
+            lock(&self.0).entry(name).or_default().clone()
+        }
+
+        /// All that begins so, and is not 0.
+        fn nonzero_with_prefix(&self, name: &str) -> BTreeMap<String, u64> {
+            let all = lock(&self.0);
+            let matching = all.iter().filter(|(key, _)| key.starts_with(name));
+            let values = matching.map(|(key, value)| (key.clone(), value.load(Ordering::Relaxed)));
+            values.filter(|(_, value)| *value != 0).collect()
+        }
+    }
+
+    impl Recorder for TestRecorder {
+        fn describe_counter(&self, _: KeyName, _: Option<Unit>, _: SharedString) {}
+        fn describe_gauge(&self, _: KeyName, _: Option<Unit>, _: SharedString) {}
+        fn describe_histogram(&self, _: KeyName, _: Option<Unit>, _: SharedString) {}
+
+        fn register_counter(&self, key: &Key, _: &Metadata<'_>) -> Counter {
+            Counter::from_arc(self.value(key))
+        }
+
+        fn register_gauge(&self, key: &Key, _: &Metadata<'_>) -> Gauge {
+            Gauge::from_arc(self.value(key))
+        }
+
+        fn register_histogram(&self, _: &Key, _: &Metadata<'_>) -> Histogram {
+            Histogram::noop()
+        }
+    }
+
+    /// Recorders for another version get nothing, and nobody would say so.
+    #[test]
+    fn docs_name_the_metrics_crate_version() {
+        let manifest = include_str!("../../../Cargo.toml").lines();
+        let mut versions = manifest.filter_map(|line| line.strip_prefix("metrics = "));
+        let version = versions.next().expect("a dependency").trim_matches('"');
+        let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/operating.md");
+        let page = std::fs::read_to_string(page).expect("the page");
+        assert!(page.contains(&format!("version {version} of")), "{version}");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn gauges_are_reset_when_the_fleet_ends() {
+        let recorder = TestRecorder::default();
+        let _recorder = set_default_local_recorder(&recorder);
+        let spec = json!({"spec": {"containers": [{"name": "main", "image": "worker:1"}]}});
+        let template = PodTemplate::from_value(spec).expect("a good template");
+        let cluster = FakeCluster::new(World::new(WorldConfig::default()), "demo");
+        let builder = Fleet::builder("demo").group("a", 3, template);
+        let mut fleet = builder.start(Arc::new(cluster)).expect("starts");
+        // Nobody registers.
+        tokio::time::sleep(Duration::from_secs(60)).await;
+        let gauges = [
+            "evenkeel_executors_desired",
+            "evenkeel_executors ",
+            "evenkeel_unmet",
+        ];
+        for gauge in gauges {
+            assert!(!recorder.nonzero_with_prefix(gauge).is_empty(), "{gauge}");
+        }
+        fleet.handle.shutdown(Shutdown::Leave).expect("it runs");
+        fleet.finished().await.expect("an orderly end");
+        let created = recorder.nonzero_with_prefix("evenkeel_api_requests_total demo create");
+        // One is the Lease.
+        assert!(created.into_values().eq([4]));
+        for gauge in gauges {
+            assert_eq!(
+                recorder.nonzero_with_prefix(gauge),
+                BTreeMap::new(),
+                "{gauge}"
+            );
+        }
+    }
+}

@@ -1,0 +1,517 @@
+//! Why executors don't run, in the cluster's words: kept beside the core, which needs none of it.
+//!
+//! What a pod's status says the cluster has at hand. Here are what it said as it refused to make pods, what kept those from
+//! running that failed before they did, and what Events tell of pods that hang and whose status says nothing.
+
+use crate::shell::{
+    Event,
+    fallbacks::GANG_RELEASED,
+    message::{Message, query},
+};
+use crate::{
+    api::waits::{Waits, is_pull, of_refusal},
+    lock::lock,
+    port::Cluster,
+};
+use evenkeel_core::{
+    ActionId, ExecutorId, Group, Name, Snapshot, Span, Status, Time,
+    input::{EngineReport, Failure, Input, Outcome, Refusal},
+    output::{Action, Cause, Notice},
+    plan::{Class, GroupStatus, Unmet},
+};
+use serde::{Deserialize, Serialize};
+use std::{
+    collections::{BTreeMap, BTreeSet, VecDeque},
+    fmt,
+    sync::{Arc, Mutex},
+    time::Duration,
+};
+use tokio::{
+    sync::{mpsc, watch},
+    time::{Instant, sleep, timeout},
+};
+
+/// While executors don't run, they are looked at this often, and of one of them the Events are read at most.
+const POLL_INTERVAL: Duration = Duration::from_secs(2);
+/// What has kept executors from running for so long is told.
+const REPORT_DELAY: Duration = Duration::from_secs(10);
+/// The same of images that are on their way.
+const PULL_REPORT_DELAY: Duration = Duration::from_secs(120);
+/// So many reasons are known as told.
+const MAX_REPORTED_REASONS: usize = 1000;
+/// A pod whose status says nothing for so long hangs.
+const STUCK_AFTER: Duration = Duration::from_secs(15);
+/// Its Events are read again after this.
+const EVENTS_REREAD_INTERVAL: Duration = Duration::from_secs(60);
+/// Who may not read Events tries again after this.
+const FORBIDDEN_RETRY_INTERVAL: Duration = Duration::from_secs(300);
+/// How long an answer is waited for.
+const EVENTS_TIMEOUT: Duration = Duration::from_secs(10);
+/// So many different reasons of failures are kept for each group.
+const MAX_FAILURE_REASONS: usize = 8;
+
+/// What several executors wait for, or failed by, once.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = SaidView))]
+pub struct Said {
+    /// How many executors; 0: it is about the whole group.
+    pub executors: u64,
+    /// They did not get to run, and have ended.
+    #[serde(default)]
+    #[cfg_attr(feature = "openapi", schema(required))]
+    pub failed: bool,
+    /// The reason in the cluster's words, of at most 240 characters.
+    pub says: String,
+}
+
+impl fmt::Display for Said {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match (self.executors, self.failed) {
+            (0, _) => f.write_str(&self.says),
+            (count, true) => write!(f, "{count} failed to start: {}", self.says),
+            (count, false) => write!(f, "{count}: {}", self.says),
+        }
+    }
+}
+
+/// Of each group, by what it is short for.
+pub type Reasons = BTreeMap<Group, BTreeMap<Unmet, Vec<Said>>>;
+
+#[derive(Default)]
+struct State {
+    /// FAIL-2.
+    short_life: Option<Span>,
+    /// Creates under way.
+    creates: BTreeMap<ActionId, Group>,
+    /// What the cluster said last as it refused to make more.
+    refused: BTreeMap<(Group, Unmet), String>,
+    /// What kept those from running that have failed, and how many.
+    failed: BTreeMap<Group, BTreeMap<String, u64>>,
+    /// Those that have got to run, and when.
+    started: BTreeMap<ExecutorId, Time>,
+    /// How many have ended well, and soon after that.
+    short_lived: BTreeMap<Group, u64>,
+    /// Those that failed before, and nobody knows why: their Events may tell. And whether those could not be read once.
+    unexplained: VecDeque<(Group, ExecutorId, bool)>,
+    /// What Events said.
+    from_events: BTreeMap<ExecutorId, Waits>,
+    /// How many wait for their turn.
+    queued: BTreeMap<Group, u64>,
+}
+
+impl State {
+    fn record_failure(&mut self, group: Group, message: String) {
+        let group_reasons = self.failed.entry(group).or_default();
+        if group_reasons.len() < MAX_FAILURE_REASONS || group_reasons.contains_key(&message) {
+            *group_reasons.entry(message).or_default() += 1;
+        }
+    }
+}
+
+/// What is known of that; clones are the same.
+#[derive(Clone)]
+pub(in crate::shell) struct PendingReasons {
+    fleet: Name,
+    cluster: Arc<dyn Cluster>,
+    state: Arc<Mutex<State>>,
+}
+
+impl PendingReasons {
+    pub fn new(fleet: Name, cluster: Arc<dyn Cluster>, short_life: Option<Span>) -> Self {
+        let state = State {
+            short_life,
+            ..State::default()
+        };
+        Self {
+            fleet,
+            cluster,
+            state: Arc::new(Mutex::new(state)),
+        }
+    }
+
+    /// FAIL-2: executors that end well, and sooner than this, have ended soon.
+    pub fn set_short_life(&self, short_life: Option<Span>) {
+        lock(&self.state).short_life = short_life;
+    }
+
+    /// An effect is begun.
+    pub fn on_action_started(&self, id: ActionId, action: &Action) {
+        if let Action::Create { group, .. } = action {
+            lock(&self.state).creates.insert(id, group.clone());
+        }
+    }
+
+    /// An effect is answered.
+    pub fn on_action_completed(&self, id: ActionId, outcome: &Outcome) {
+        let mut state = lock(&self.state);
+        let Some(group) = state.creates.remove(&id) else {
+            return;
+        };
+        let (unmet, message) = match outcome {
+            Outcome::Refused(Refusal::Quota(message)) => (Unmet::Quota, message),
+            Outcome::Refused(Refusal::NotPermitted(message)) => (Unmet::NotPermitted, message),
+            Outcome::Refused(Refusal::Forbidden(message) | Refusal::Invalid(message)) => {
+                return state.record_failure(group, of_refusal(message));
+            }
+            _ => return,
+        };
+        state.refused.insert((group, unmet), of_refusal(message));
+    }
+
+    /// The engine is told of an executor.
+    pub fn on_notice(&self, notice: &Notice, snapshot: &Snapshot) {
+        match notice {
+            Notice::Started { executor, .. } => {
+                let now = snapshot.now();
+                lock(&self.state).started.insert(*executor, now);
+            }
+            Notice::Lost {
+                executor, cause, ..
+            } => {
+                let mut state = lock(&self.state);
+                let (started_at, short_life) = (state.started.remove(executor), state.short_life);
+                let Some(record) = snapshot.executor(*executor) else {
+                    return;
+                };
+                let group = record.group();
+                match started_at {
+                    Some(started_at) => {
+                        let lifetime = snapshot.now().since(started_at);
+                        let is_short_lived = short_life.is_some_and(|short| lifetime < short);
+                        if is_short_lived && *cause == Cause::Completed {
+                            *state.short_lived.entry(group.clone()).or_default() += 1;
+                        }
+                    }
+                    // What was refused has been said.
+                    None if matches!(cause, Cause::CreateRejected { .. }) => {}
+                    // It ran, and ended before this controller could tell that.
+                    None if matches!(cause, Cause::AppFailed { .. } | Cause::OomKilled) => {}
+                    None if cause.is_failure() => {
+                        drop(state);
+                        self.on_failed_to_start(group, *executor);
+                    }
+                    None => {}
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// It did not get to run.
+    fn on_failed_to_start(&self, group: &Group, executor: ExecutorId) {
+        let reason = self.reason_for(executor);
+        let mut state = lock(&self.state);
+        match reason {
+            Some(reason) => state.record_failure(group.clone(), reason.says),
+            None if state.unexplained.len() < MAX_FAILURE_REASONS => {
+                state
+                    .unexplained
+                    .push_back((group.clone(), executor, false));
+            }
+            None => {}
+        }
+    }
+
+    /// Groups that are at rest have left their past behind.
+    pub fn clear_converged_groups(&self, status: &Status) {
+        let mut state = lock(&self.state);
+        if state.refused.is_empty() && state.failed.is_empty() && state.short_lived.is_empty() {
+            return;
+        }
+        let is_off_target = |group: &Group| {
+            let group = status.groups.get(group);
+            group.is_some_and(|group| !group.unmet.is_empty())
+        };
+        state.refused.retain(|(group, _), _| is_off_target(group));
+        state.failed.retain(|group, _| is_off_target(group));
+        state.short_lived.retain(|group, _| is_off_target(group));
+    }
+
+    /// So many wait for their turn by now.
+    pub fn update_queued(&self, snapshot: &Snapshot) {
+        let queued = snapshot.queued();
+        let queued = queued.map(|(group, count)| (group.clone(), count));
+        lock(&self.state).queued = queued.collect();
+    }
+
+    /// How many wait for their turn.
+    pub fn queued(&self) -> BTreeMap<Group, u64> {
+        lock(&self.state).queued.clone()
+    }
+
+    /// What keeps that executor from running.
+    pub fn reason_for(&self, executor: ExecutorId) -> Option<Waits> {
+        let from_status = self.cluster.waits_for(&executor.pod_name(&self.fleet));
+        from_status.or_else(|| {
+            let state = lock(&self.state);
+            // Who runs was held up once, and is no longer.
+            let reason = state.from_events.get(&executor);
+            reason
+                .filter(|_| !state.started.contains_key(&executor))
+                .cloned()
+        })
+    }
+
+    /// Why groups are short, as far as the cluster says it.
+    pub fn reasons(&self, status: &Status, snapshot: &Snapshot) -> Reasons {
+        let mut counted: BTreeMap<(Group, Unmet, String), u64> = BTreeMap::new();
+        if status.groups.values().any(has_pending) {
+            for (executor, group) in pending(snapshot) {
+                let Some(reason) = self.reason_for(executor) else {
+                    continue;
+                };
+                let unmet = match reason.unscheduled {
+                    true => Unmet::WaitingForSchedule,
+                    false => Unmet::Starting,
+                };
+                *counted.entry((group, unmet, reason.says)).or_default() += 1;
+            }
+        }
+        let mut reasons = Reasons::new();
+        let mut add =
+            |group: &Group, unmet: Unmet, executors: u64, failed: bool, message: String| {
+                let group_reasons = reasons.entry(group.clone()).or_default();
+                group_reasons.entry(unmet).or_default().push(Said {
+                    executors,
+                    failed,
+                    says: message,
+                });
+            };
+        for ((group, unmet, message), executors) in counted {
+            add(&group, unmet, executors, false, message);
+        }
+        let state = lock(&self.state);
+        for ((group, unmet), message) in &state.refused {
+            add(group, *unmet, 0, false, message.clone());
+        }
+        for (group, _) in snapshot.given_back() {
+            add(group, Unmet::BackingOff, 0, false, GANG_RELEASED.to_owned());
+        }
+        for (group, executors) in &state.short_lived {
+            let lifetime = state.short_life.unwrap_or_default().0 / 1000;
+            let message = format!("ended with exit code 0 within {lifetime}s (short_life)");
+            add(group, Unmet::BackingOff, *executors, false, message);
+        }
+        for (group, failures) in &state.failed {
+            let Some(unmet) = status.groups.get(group).and_then(unmet_for_failures) else {
+                continue;
+            };
+            for (message, executors) in failures {
+                add(group, unmet, *executors, true, message.clone());
+            }
+        }
+        drop(state);
+        for (group, group_reasons) in &mut reasons {
+            let unmet = status.groups.get(group).map(|group| &group.unmet);
+            group_reasons.retain(|key, _| unmet.is_some_and(|unmet| unmet.contains_key(key)));
+            for entries in group_reasons.values_mut() {
+                entries.sort_by(|a, b| (b.executors, &a.says).cmp(&(a.executors, &b.says)));
+            }
+        }
+        reasons.retain(|_, group_reasons| !group_reasons.is_empty());
+        reasons
+    }
+}
+
+fn has_pending(group: &GroupStatus) -> bool {
+    let unmet = [Unmet::Starting, Unmet::WaitingForSchedule];
+    unmet.iter().any(|reason| group.unmet.contains_key(reason))
+}
+
+/// What a group is short for since executors failed before they ran.
+fn unmet_for_failures(group: &GroupStatus) -> Option<Unmet> {
+    let first = [Unmet::Halted, Unmet::BackingOff];
+    let held = first
+        .into_iter()
+        .find(|reason| group.unmet.contains_key(reason));
+    held.or_else(|| group.unmet.keys().next().copied())
+}
+
+/// The executors whose pods are there and don't run.
+fn pending(snapshot: &Snapshot) -> impl Iterator<Item = (ExecutorId, Group)> {
+    snapshot.executors().filter_map(|(id, executor)| {
+        let class = executor.class()?;
+        let is_pending = matches!(class, Class::Created | Class::Pending);
+        is_pending.then(|| (id, executor.group().clone()))
+    })
+}
+
+/// Looks at what does not run, tells each reason when it is new, and reads the Events of what hangs. Ends with the fleet.
+pub(in crate::shell) async fn monitor_pending(
+    pending_reasons: PendingReasons,
+    mut status: watch::Receiver<Arc<Status>>,
+    inputs: mpsc::UnboundedSender<Message>,
+    events: mpsc::UnboundedSender<Event>,
+) {
+    let is_off_target =
+        |status: &Arc<Status>| status.groups.values().any(|group| !group.unmet.is_empty());
+    let (mut monitor, mut elapsed) = (Monitor::default(), Duration::ZERO);
+    loop {
+        let is_converged = !is_off_target(&status.borrow());
+        if is_converged {
+            monitor = Monitor {
+                forbidden_at: monitor.forbidden_at,
+                ..Monitor::default()
+            };
+            lock(&pending_reasons.state).from_events.clear();
+            if status.wait_for(is_off_target).await.is_err() {
+                return;
+            }
+        }
+        // However large a fleet is, this is no part of what it costs.
+        sleep(POLL_INTERVAL.max(elapsed * 50)).await;
+        let Ok(snapshot) = query(&inputs, Message::Snapshot).await else {
+            return;
+        };
+        let started = std::time::Instant::now();
+        let status = status.borrow().clone();
+        let messages = monitor.new_messages(pending_reasons.reasons(&status, &snapshot));
+        elapsed = started.elapsed();
+        let emit = |message: String| {
+            tracing::warn!("{message}");
+            let _ = events.send(Event::Trouble(message.into()));
+        };
+        messages.into_iter().for_each(emit);
+        let warning = monitor
+            .read_events(&pending_reasons, &snapshot, &inputs)
+            .await;
+        warning.map(str::to_owned).into_iter().for_each(emit);
+    }
+}
+
+const EVENTS_FORBIDDEN_MESSAGE: &str = "why executors hang can't be read from their Events: that needs list on events in events.k8s.io";
+
+#[derive(Default)]
+struct Monitor {
+    /// Since when each reason has been there; None: it was told.
+    known: BTreeMap<(Group, Unmet, bool, String), Option<Instant>>,
+    /// Since when which executor waits and says nothing, and when its Events were read.
+    silent: BTreeMap<ExecutorId, (Instant, Option<Instant>)>,
+    /// Events may not be read, as it was at that moment.
+    forbidden_at: Option<Instant>,
+}
+
+impl Monitor {
+    /// What has been there for a while, and was not told since the fleet was at rest.
+    fn new_messages(&mut self, reasons: Reasons) -> Vec<String> {
+        let now = Instant::now();
+        let (mut messages, mut present) = (Vec::new(), BTreeSet::new());
+        for (group, group_reasons) in reasons {
+            for (unmet, entries) in group_reasons {
+                for reason in entries {
+                    let mut message = reason.says.clone();
+                    // These count what there is, which changes all the time.
+                    if matches!(unmet, Unmet::WaitingForSchedule | Unmet::Quota) {
+                        message.retain(|c| !c.is_ascii_digit());
+                    }
+                    let key = (group.clone(), unmet, reason.failed, message);
+                    let since = self.known.entry(key.clone()).or_insert(Some(now));
+                    let delay = match is_pull(&reason.says) {
+                        true => PULL_REPORT_DELAY,
+                        false => REPORT_DELAY,
+                    };
+                    if since.is_some_and(|since| now - since >= delay) {
+                        *since = None;
+                        messages.push(format!("group {group}: {reason}"));
+                    }
+                    present.insert(key);
+                }
+            }
+        }
+        let is_full = self.known.len() > MAX_REPORTED_REASONS;
+        self.known
+            .retain(|key, since| present.contains(key) || (since.is_none() && !is_full));
+        messages
+    }
+
+    /// Reads the Events of the executor that waits for that the longest, if one is due. Gives what is to be told.
+    async fn read_events(
+        &mut self,
+        pending_reasons: &PendingReasons,
+        snapshot: &Snapshot,
+        inputs: &mpsc::UnboundedSender<Message>,
+    ) -> Option<&'static str> {
+        let now = Instant::now();
+        let pod = |executor: &ExecutorId| executor.pod_name(&pending_reasons.fleet);
+        let has_no_status_reason =
+            |executor: &ExecutorId| pending_reasons.cluster.waits_for(&pod(executor)).is_none();
+        let silent = pending(snapshot).map(|(executor, _)| executor);
+        let silent: BTreeSet<_> = silent.filter(has_no_status_reason).collect();
+        self.silent.retain(|executor, _| silent.contains(executor));
+        lock(&pending_reasons.state)
+            .from_events
+            .retain(|executor, _| {
+                silent.contains(executor) || snapshot.executor(*executor).is_some()
+            });
+        for executor in silent {
+            self.silent.entry(executor).or_insert((now, None));
+        }
+        if self
+            .forbidden_at
+            .is_some_and(|at| now - at < FORBIDDEN_RETRY_INTERVAL)
+        {
+            return None;
+        }
+        let unexplained = lock(&pending_reasons.state).unexplained.pop_front();
+        let (failed, executor) = match unexplained {
+            Some((group, executor, is_retry)) => (Some((group, is_retry)), executor),
+            None => {
+                let due = self.silent.iter_mut().filter(|(_, (since, read_at))| {
+                    now - *since >= STUCK_AFTER
+                        && read_at.is_none_or(|at| now - at >= EVENTS_REREAD_INTERVAL)
+                });
+                let (executor, (_, read_at)) =
+                    due.min_by_key(|(_, (since, read_at))| (*read_at, *since))?;
+                *read_at = Some(now);
+                (None, *executor)
+            }
+        };
+        let reason = match timeout(
+            EVENTS_TIMEOUT,
+            pending_reasons.cluster.told_of(&pod(&executor)),
+        )
+        .await
+        {
+            Ok(Ok(reason)) => reason,
+            Ok(Err(Failure::Forbidden)) => return self.on_forbidden(now),
+            Ok(Err(_)) | Err(_) => {
+                // It is asked again, after the others; one that has failed, once.
+                let failed = failed.filter(|(_, is_retry)| !is_retry);
+                let failed = failed.map(|(group, _)| (group, executor, true));
+                lock(&pending_reasons.state).unexplained.extend(failed);
+                return None;
+            }
+        };
+        let mut state = lock(&pending_reasons.state);
+        if let Some((group, _)) = failed {
+            if let Some(found) = reason {
+                state.record_failure(group, found.says);
+            }
+            return None;
+        }
+        // GROW-6: kubelets before Kubernetes 1.36 say in an Event only that an image is pulled.
+        let is_pulling = reason.as_ref().is_some_and(Waits::is_pull);
+        let was_pulling = state.from_events.get(&executor).is_some_and(Waits::is_pull);
+        // The core heeds only what is new to it; a view of the pod may have made it forget.
+        if is_pulling || was_pulling {
+            let report = EngineReport::Metric {
+                executor,
+                name: EngineReport::PULLING.into(),
+                value: is_pulling.into(),
+            };
+            let _ = inputs.send(Input::Engine(report).into());
+        }
+        match reason {
+            Some(found) => drop(state.from_events.insert(executor, found)),
+            None if was_pulling => drop(state.from_events.remove(&executor)),
+            None => {}
+        }
+        None
+    }
+
+    /// Events may not be read; gives what is to be told, once.
+    fn on_forbidden(&mut self, now: Instant) -> Option<&'static str> {
+        let is_first = self.forbidden_at.replace(now).is_none();
+        is_first.then_some(EVENTS_FORBIDDEN_MESSAGE)
+    }
+}

@@ -1,0 +1,68 @@
+//! Pods that can't be started.
+
+use super::super::kit::*;
+use super::waiting_reason;
+use evenkeel::fake::{StartTrouble, World};
+
+fn world_with_start_fault(fault: StartTrouble) -> World {
+    let mut world = running("before");
+    world.set_start_trouble(Some(fault));
+    create(&mut world, "a");
+    world
+}
+
+#[test]
+fn failed_image_pull_is_retried_with_backoff() {
+    let mut world = world_with_start_fault(StartTrouble::ImagePull { tries: None });
+    advance_ms(&mut world, 2_000);
+    assert_eq!(waiting_reason(&world, "a").as_deref(), Some("ErrImagePull"));
+    advance_ms(&mut world, 5_000);
+    assert_eq!(
+        waiting_reason(&world, "a").as_deref(),
+        Some("ImagePullBackOff")
+    );
+    advance_ms(&mut world, 3_600_000);
+    assert_eq!(phase(&world, "a"), "Pending");
+    assert_eq!(phase(&world, "before"), "Running", "that has its image");
+    world.set_start_trouble(None);
+    create(&mut world, "later");
+    advance_ms(&mut world, 600_000);
+    assert_eq!(phase(&world, "later"), "Running");
+    assert_eq!(phase(&world, "a"), "Pending", "it is not healed by that");
+    world.heal_starts();
+    advance_ms(&mut world, 310_000);
+    assert_eq!(phase(&world, "a"), "Running", "at the latest in 5 minutes");
+}
+
+#[test]
+fn image_pull_can_succeed_after_retries() {
+    let mut world = world_with_start_fault(StartTrouble::ImagePull { tries: Some(2) });
+    // Tried at once, after 10 s, and after 20 s more.
+    advance_ms(&mut world, 25_000);
+    assert_eq!(phase(&world, "a"), "Pending");
+    advance_ms(&mut world, 15_000);
+    assert_eq!(phase(&world, "a"), "Running");
+}
+
+#[test]
+fn container_creation_is_retried_until_healed() {
+    for (fault, reason) in [
+        (StartTrouble::ImageName, "InvalidImageName"),
+        (StartTrouble::ContainerConfig, "CreateContainerConfigError"),
+    ] {
+        let mut world = world_with_start_fault(fault);
+        advance_ms(&mut world, 5_000);
+        assert_eq!(waiting_reason(&world, "a").as_deref(), Some(reason));
+        let n = world.revision();
+        advance_ms(&mut world, 600_000);
+        assert_eq!(waiting_reason(&world, "a").as_deref(), Some(reason));
+        assert_eq!(world.revision(), n, "nothing new is nothing to write");
+        world.delete_as_stranger("a").expect("deleted");
+        create(&mut world, "b");
+        advance_ms(&mut world, 60_000);
+        assert!(world.pod("a").is_none(), "it can be deleted all the while");
+        world.heal();
+        advance_ms(&mut world, 15_000);
+        assert_eq!(phase(&world, "b"), "Running");
+    }
+}
