@@ -5,23 +5,36 @@
 //!
 //! - [`Life`] is one life: a [`Setup`] and an [`Engine`](engine::Engine) are driven through time.
 //! - A [`Story`](story::Story) is a life written down, with all that happens in it; [`search`] draws stories from seeds,
-//!   plays them with a [`Judge`](judge::Judge) looking on, and makes small what breaks an invariant.
+//!   plays them with a [`Checker`](judge::Checker) looking on, and makes small what breaks an invariant.
 //! - [`pages`] makes pages of stories, to look at in a browser.
 //! - [`check`] plays scenario files: one story each, action by action.
 
 pub mod check;
-pub mod draw;
+pub mod coverage;
 pub mod engine;
 pub mod explore;
-pub mod judge;
-mod life;
+pub mod generate;
+pub mod invariants;
 pub mod pages;
 pub mod recorder;
 mod report;
 pub mod search;
-pub mod story;
-pub mod table;
+mod simulation;
+pub mod test_case;
 pub mod timeline;
 
-pub use life::{Life, Rested, Setup};
 pub use report::Report;
+pub use simulation::{FleetSummary, Setup, Simulation};
+
+// Earlier names, for programs that were written against them.
+#[doc(hidden)]
+pub use self::{
+    FleetSummary as Rested, Simulation as Life, coverage as table, generate as draw,
+    test_case as story,
+};
+
+/// The earlier name of [`invariants`].
+#[doc(hidden)]
+pub mod judge {
+    pub use crate::invariants::{Checker as Judge, Violation};
+}

@@ -2,8 +2,8 @@
 
 use crate::{
     recorder::Recorder,
-    search::{self, FLEET, Played},
-    story::{Story, Verdict, What},
+    search::{self, FLEET, RunResult},
+    test_case::{Event, ExpectedViolation, TestCase},
 };
 use evenkeel::{
     core::{Span, Time, flight::Head},
@@ -14,22 +14,22 @@ use evenkeel::{
 #[must_use]
 pub fn page(
     name: &str,
-    story: &Story,
-    said: Option<&Verdict>,
-    played: &Played,
+    case: &TestCase,
+    expected: Option<&ExpectedViolation>,
+    result: &RunResult,
     recorder: &Recorder,
 ) -> Page {
-    let mut builder = builder(name, story, recorder);
-    builder.verdict(verdict(said, played));
+    let mut builder = builder(name, case, recorder);
+    builder.verdict(verdict(expected, result));
     builder.finish()
 }
 
 /// The page as far as a recorder knows it: without the verdict.
 #[must_use]
-pub fn builder(name: &str, story: &Story, recorder: &Recorder) -> Builder {
+pub fn builder(name: &str, case: &TestCase, recorder: &Recorder) -> Builder {
     let mut builder = Builder::new(name, Source::Story, FLEET.into());
-    let config = search::config(story);
-    let mut lives = recorder.processes.iter().copied().peekable();
+    let config = search::config(case);
+    let mut starts = recorder.processes.iter().copied().peekable();
     let mut deaths: Vec<(Time, u32)> = recorder
         .processes
         .iter()
@@ -38,9 +38,11 @@ pub fn builder(name: &str, story: &Story, recorder: &Recorder) -> Builder {
     deaths.sort_unstable();
     let mut deaths = deaths.into_iter().peekable();
     for step in &recorder.steps {
-        while let Some((process, began, _)) = lives.next_if(|(_, began, _)| *began <= step.world) {
+        while let Some((process, started, _)) =
+            starts.next_if(|(_, started, _)| *started <= step.world)
+        {
             let head = Head::new(config.clone(), FLEET.into());
-            builder.begins(process, began, head);
+            builder.begins(process, started, head);
         }
         while let Some((died, process)) = deaths.next_if(|(died, _)| *died < step.world) {
             builder.dies(process, died);
@@ -50,54 +52,56 @@ pub fn builder(name: &str, story: &Story, recorder: &Recorder) -> Builder {
     for (died, process) in deaths {
         builder.dies(process, died);
     }
-    for (at, what) in &recorder.struck {
-        let lasts = what.lasts();
-        let lasts = if lasts == Span(u64::MAX) {
-            Span(story.lasts.0.saturating_sub(at.0))
+    for (at, event) in &recorder.struck {
+        let duration = event.lasts();
+        let duration = if duration == Span(u64::MAX) {
+            Span(case.lasts.0.saturating_sub(at.0))
         } else {
-            lasts
+            duration
         };
-        let written = serde_json::to_string(what).unwrap_or_default();
-        builder.struck(*at, says(what), written, lasts);
+        let json = serde_json::to_string(event).unwrap_or_default();
+        builder.struck(*at, describe_event(event), json, duration);
     }
-    if let Some(calm) = recorder.calm {
-        builder.calm(calm);
+    if let Some(healed_at) = recorder.calm {
+        builder.calm(healed_at);
     }
     builder
 }
 
 /// The kind of fault, and what that is.
-fn says(what: &What) -> String {
-    match what.kind() {
+fn describe_event(event: &Event) -> String {
+    match event.kind() {
         Some(kind) => format!("{}: {}", kind.name(), kind.says()),
         None => "engine: it wants or says something, as engines do".to_owned(),
     }
 }
 
-fn verdict(said: Option<&Verdict>, played: &Played) -> page::Verdict {
-    let found = played.violation.as_ref();
-    let same = said.is_none_or(|said| {
-        found.is_some_and(|found| found.invariant == said.invariant && found.at == said.at)
+fn verdict(expected: Option<&ExpectedViolation>, result: &RunResult) -> page::Verdict {
+    let found = result.violation.as_ref();
+    let same = expected.is_none_or(|expected| {
+        found.is_some_and(|found| found.invariant == expected.invariant && found.at == expected.at)
     });
-    let says = match found {
+    let message = match found {
         Some(found) => format!("{} is broken: {}", found.invariant, found.what),
         None => "no invariant is broken".to_owned(),
     };
-    let (standing, says) = match (said.filter(|_| !same), found) {
-        (Some(said), _) => (
+    let (outcome, message) = match (expected.filter(|_| !same), found) {
+        (Some(expected), _) => (
             Standing::Differs,
             format!(
-                "{says}. The story says that {} is broken at {} ms: this version plays it differently",
-                said.invariant, said.at.0
+                "{message}. The story says that {} is broken at {} ms: this version plays it differently",
+                expected.invariant, expected.at.0
             ),
         ),
-        (None, Some(_)) => (Standing::Broken, says),
-        (None, None) => (Standing::Well, says),
+        (None, Some(_)) => (Standing::Broken, message),
+        (None, None) => (Standing::Well, message),
     };
     page::Verdict {
-        standing,
+        standing: outcome,
         invariant: found.map(|found| found.invariant.to_owned()),
-        says,
-        at: found.map(|found| found.at).or(said.map(|said| said.at)),
+        says: message,
+        at: found
+            .map(|found| found.at)
+            .or(expected.map(|expected| expected.at)),
     }
 }

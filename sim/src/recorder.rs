@@ -1,6 +1,6 @@
 //! Keeps what went in and came out of each controller, and what struck: for reports and timelines.
 
-use crate::story::What;
+use crate::test_case::Event;
 use evenkeel::core::{Time, flight};
 
 /// What a life was, step by step.
@@ -11,7 +11,7 @@ pub struct Recorder {
     /// Each step, in order.
     pub steps: Vec<Step>,
     /// What struck, in order.
-    pub struck: Vec<(Time, What)>,
+    pub struck: Vec<(Time, Event)>,
     /// When faults were over.
     pub calm: Option<Time>,
 }
@@ -28,26 +28,26 @@ pub struct Step {
 }
 
 impl Recorder {
-    pub(crate) fn began(&mut self, process: u32, at: Time) {
+    pub(crate) fn record_start(&mut self, process: u32, at: Time) {
         self.processes.push((process, at, None));
     }
 
-    pub(crate) fn died(&mut self, process: u32, at: Time) {
-        let mut all = self.processes.iter_mut();
-        if let Some(found) = all.find(|(serial, _, _)| *serial == process) {
+    pub(crate) fn record_death(&mut self, process: u32, at: Time) {
+        let mut processes = self.processes.iter_mut();
+        if let Some(found) = processes.find(|(serial, _, _)| *serial == process) {
             found.2 = Some(at);
         }
     }
 
-    pub(crate) fn step(&mut self, step: Step) {
+    pub(crate) fn record_step(&mut self, step: Step) {
         self.steps.push(step);
     }
 
-    pub(crate) fn struck(&mut self, at: Time, what: &What) {
-        self.struck.push((at, what.clone()));
+    pub(crate) fn record_event(&mut self, at: Time, event: &Event) {
+        self.struck.push((at, event.clone()));
     }
 
-    pub(crate) fn calm(&mut self, at: Time) {
+    pub(crate) fn record_heal(&mut self, at: Time) {
         self.calm = Some(at);
     }
 }

@@ -9,50 +9,50 @@ use evenkeel::core::{
 
 /// The last `most` lines of what happened.
 #[must_use]
-pub fn lines(recorder: &Recorder, most: usize) -> Vec<String> {
-    let mut all: Vec<(Time, String)> = Vec::new();
-    for (process, began, died) in &recorder.processes {
-        all.push((*began, format!("process {process} begins")));
+pub fn lines(recorder: &Recorder, max_lines: usize) -> Vec<String> {
+    let mut entries: Vec<(Time, String)> = Vec::new();
+    for (process, started, died) in &recorder.processes {
+        entries.push((*started, format!("process {process} begins")));
         if let Some(died) = died {
-            all.push((*died, format!("process {process} dies")));
+            entries.push((*died, format!("process {process} dies")));
         }
     }
-    for (at, what) in &recorder.struck {
-        let what = serde_json::to_string(what).unwrap_or_default();
-        all.push((*at, format!("FAULT {what}")));
+    for (at, event) in &recorder.struck {
+        let event = serde_json::to_string(event).unwrap_or_default();
+        entries.push((*at, format!("FAULT {event}")));
     }
-    if let Some(calm) = recorder.calm {
-        all.push((calm, "all is made well".to_owned()));
+    if let Some(healed_at) = recorder.calm {
+        entries.push((healed_at, "all is made well".to_owned()));
     }
     for step in &recorder.steps {
         let process = step.process;
-        let mut telling = step
+        let mut notable = step
             .step
             .outputs
             .iter()
-            .filter(|output| tells(output))
+            .filter(|output| is_notable(output))
             .peekable();
         if let Some(input) = input(&step.step.input) {
-            all.push((step.world, format!("{process} < {input}")));
-        } else if telling.peek().is_some() {
-            all.push((
+            entries.push((step.world, format!("{process} < {input}")));
+        } else if notable.peek().is_some() {
+            entries.push((
                 step.world,
-                format!("{process} < {}", name(&step.step.input)),
+                format!("{process} < {}", input_name(&step.step.input)),
             ));
         }
-        for output in telling {
-            all.push((step.world, format!("{process} > {}", self::output(output))));
+        for output in notable {
+            entries.push((step.world, format!("{process} > {}", self::output(output))));
         }
     }
-    all.sort_by_key(|(at, _)| *at);
-    let skip = all.len().saturating_sub(most);
-    let lines = all.into_iter().skip(skip);
+    entries.sort_by_key(|(at, _)| *at);
+    let skip = entries.len().saturating_sub(max_lines);
+    let lines = entries.into_iter().skip(skip);
     lines
         .map(|(at, line)| format!("{:>9} {line}", at.0))
         .collect()
 }
 
-fn tells(output: &Output) -> bool {
+fn is_notable(output: &Output) -> bool {
     !matches!(
         output,
         Output::Status(_) | Output::Lease(_) | Output::Watch { .. } | Output::Close { .. }
@@ -73,18 +73,18 @@ fn input(input: &Input) -> Option<String> {
         },
         Input::Listed { outcome, .. } => match outcome {
             Ok(listing) => {
-                let mut all: Vec<String> = listing.pods.iter().map(pod).collect();
-                all.extend(listing.claims.iter().map(|claim| {
+                let mut entries: Vec<String> = listing.pods.iter().map(describe_pod).collect();
+                entries.extend(listing.claims.iter().map(|claim| {
                     let deleting = if claim.deleting { " deleting" } else { "" };
                     format!("{}{deleting}", claim.name)
                 }));
-                format!("listing at {}: {}", listing.revision, all.join("; "))
+                format!("listing at {}: {}", listing.revision, entries.join("; "))
             }
             Err(failure) => format!("listing failed: {failure:?}"),
         },
         Input::Watched { event, .. } => match event {
-            WatchEvent::Seen(view) => format!("seen {}", pod(view)),
-            WatchEvent::Left(view) => format!("left {}", pod(view)),
+            WatchEvent::Seen(view) => format!("seen {}", describe_pod(view)),
+            WatchEvent::Left(view) => format!("left {}", describe_pod(view)),
             WatchEvent::Bookmark(_) => return None,
             WatchEvent::Undecodable(name) => format!("{name} does not decode"),
             WatchEvent::Ended(end) => format!("watch ended: {end:?}"),
@@ -95,16 +95,16 @@ fn input(input: &Input) -> Option<String> {
                 action.0,
                 revision.map_or(String::new(), |revision| format!(" at {revision}"))
             ),
-            Outcome::Exists(Some(view)) => format!("#{} exists: {}", action.0, pod(view)),
+            Outcome::Exists(Some(view)) => format!("#{} exists: {}", action.0, describe_pod(view)),
             other => format!("#{} {other:?}", action.0),
         },
     })
 }
 
-fn name(input: &Input) -> String {
+fn input_name(input: &Input) -> String {
     match input {
-        Input::Lease(news) => {
-            let text = format!("{news:?}");
+        Input::Lease(update) => {
+            let text = format!("{update:?}");
             format!(
                 "lease {}",
                 text.split([' ', '{', '(']).next().unwrap_or_default()
@@ -115,14 +115,14 @@ fn name(input: &Input) -> String {
     }
 }
 
-fn pod(view: &PodView) -> String {
+fn describe_pod(view: &PodView) -> String {
     let mut text = format!("{} rev {} {:?}", view.name, view.revision, view.phase);
     if let Some(grace) = view.deleting {
         text += &format!(" deleting({grace})");
     }
-    for (what, value) in [("reason", &view.reason), ("disruption", &view.disruption)] {
+    for (label, value) in [("reason", &view.reason), ("disruption", &view.disruption)] {
         if let Some(value) = value {
-            text += &format!(" {what} {value}");
+            text += &format!(" {label} {value}");
         }
     }
     if let Some(evenkeel::core::input::ContainerView::Terminated { exit_code, .. }) = &view.main {
@@ -137,9 +137,12 @@ fn pod(view: &PodView) -> String {
 fn output(output: &Output) -> String {
     match output {
         Output::Execute {
-            id, action, why, ..
+            id,
+            action,
+            why: rule,
+            ..
         } => {
-            let what = match action {
+            let description = match action {
                 Action::Create {
                     executor,
                     group,
@@ -160,7 +163,7 @@ fn output(output: &Output) -> String {
                 ),
                 other => format!("{other:?}"),
             };
-            format!("#{} {what} ({})", id.0, why.rule())
+            format!("#{} {description} ({})", id.0, rule.rule())
         }
         Output::List { .. } => "list".to_owned(),
         Output::Notice(notice) => format!("notice {notice:?}"),

@@ -4,70 +4,70 @@ use evenkeel::core::{ActionId, Revision, Time};
 use evenkeel_sim::explore::canon::fingerprint;
 use serde::Serialize;
 
-fn print(value: &impl Serialize, now: u64) -> u128 {
+fn hash(value: &impl Serialize, now: u64) -> u128 {
     // Pods take turns.
     fingerprint(value, Time(now), 1000, &|revision| revision % 2)
 }
 
 #[test]
-fn moments_count_as_distances_to_now_up_to_the_longest() {
+fn times_are_hashed_as_capped_offsets_from_now() {
     let at = |moment| (7, Some(Time(moment)));
-    assert_eq!(print(&at(1500), 1000), print(&at(2500), 2000));
-    assert_ne!(print(&at(1500), 1000), print(&at(1501), 1000));
-    assert_eq!(print(&at(9000), 1000), print(&at(9500), 1000));
-    assert_ne!(print(&at(9000), 1000), print(&(7, Some(Time::NEVER)), 1000));
-    assert_ne!(print(&at(1500), 1000), print(&(8, Some(Time(1500))), 1000));
-    assert_eq!(print(&1500, 1000), print(&1500, 2000));
+    assert_eq!(hash(&at(1500), 1000), hash(&at(2500), 2000));
+    assert_ne!(hash(&at(1500), 1000), hash(&at(1501), 1000));
+    assert_eq!(hash(&at(9000), 1000), hash(&at(9500), 1000));
+    assert_ne!(hash(&at(9000), 1000), hash(&(7, Some(Time::NEVER)), 1000));
+    assert_ne!(hash(&at(1500), 1000), hash(&(8, Some(Time(1500))), 1000));
+    assert_eq!(hash(&1500, 1000), hash(&1500, 2000));
 }
 
 #[test]
-fn actions_count_by_rank() {
-    let of = |numbers: [u64; 2]| numbers.map(ActionId);
-    assert_eq!(print(&of([3, 9]), 0), print(&of([30, 31]), 0));
-    assert_ne!(print(&of([3, 9]), 0), print(&of([9, 3]), 0));
-    assert_ne!(print(&of([3, 9]), 0), print(&of([3, 3]), 0));
+fn action_ids_are_hashed_by_rank() {
+    let action_ids = |numbers: [u64; 2]| numbers.map(ActionId);
+    assert_eq!(hash(&action_ids([3, 9]), 0), hash(&action_ids([30, 31]), 0));
+    assert_ne!(hash(&action_ids([3, 9]), 0), hash(&action_ids([9, 3]), 0));
+    assert_ne!(hash(&action_ids([3, 9]), 0), hash(&action_ids([3, 3]), 0));
 }
 
 #[test]
-fn revisions_count_among_those_of_their_pod_and_between_bounds() {
+fn revisions_are_ranked_per_pod_and_relative_to_lists() {
     #[derive(Serialize)]
     struct Known {
         listed: Option<Revision>,
         seen: [Option<Revision>; 2],
     }
-    let of = |listed, seen: [u64; 2]| {
+    let hash_of = |listed, seen: [u64; 2]| {
         let seen = seen.map(Revision::new);
         let listed = Revision::new(listed);
-        print(&Known { listed, seen }, 0)
+        hash(&Known { listed, seen }, 0)
     };
     // Of two pods, the order says nothing.
-    assert_eq!(of(10, [3, 6]), of(10, [7, 6]));
+    assert_eq!(hash_of(10, [3, 6]), hash_of(10, [7, 6]));
     // Of one pod, it does.
-    assert_ne!(of(10, [3, 5]), of(10, [5, 3]));
+    assert_ne!(hash_of(10, [3, 5]), hash_of(10, [5, 3]));
     // Nor are those the same on two sides of what was listed.
-    assert_ne!(of(10, [3, 6]), of(4, [3, 6]));
-    assert_eq!(of(6, [3, 6]), of(7, [3, 6]));
+    assert_ne!(hash_of(10, [3, 6]), hash_of(4, [3, 6]));
+    assert_eq!(hash_of(6, [3, 6]), hash_of(7, [3, 6]));
 }
 
 #[test]
-fn whether_a_revision_is_that_of_a_listing_counts_where_it_is_to_come() {
+fn equality_with_pending_list_revision_affects_fingerprint() {
     #[derive(Serialize)]
     struct Ahead {
         revision: Option<Revision>,
     }
-    let of = |revision, seen| {
+    let hash_of = |revision, seen| {
         let (revision, seen) = (Revision::new(revision), Revision::new(seen));
-        print(&(Ahead { revision }, seen), 0)
+        hash(&(Ahead { revision }, seen), 0)
     };
-    assert_eq!(of(7, 7), of(9, 9));
-    assert_ne!(of(7, 7), of(8, 7));
+    assert_eq!(hash_of(7, 7), hash_of(9, 9));
+    assert_ne!(hash_of(7, 7), hash_of(8, 7));
 }
 
 #[test]
-fn what_is_absent_differs_from_what_is_empty() {
+fn none_differs_from_empty() {
     assert_ne!(
-        print(&None::<Vec<u32>>, 0),
-        print(&Some(Vec::<u32>::new()), 0)
+        hash(&None::<Vec<u32>>, 0),
+        hash(&Some(Vec::<u32>::new()), 0)
     );
-    assert_ne!(print(&("ab", "c"), 0), print(&("a", "bc"), 0));
+    assert_ne!(hash(&("ab", "c"), 0), hash(&("a", "bc"), 0));
 }

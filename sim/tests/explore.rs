@@ -1,7 +1,9 @@
 //! Small worlds gone through as a whole: nothing that can happen there breaks an invariant.
 
 use evenkeel::core::config::EngineMode;
-use evenkeel_sim::explore::{Choice, Found, Order, Path, Progress, Scope, State, explore, walk};
+use evenkeel_sim::explore::{
+    Choice, Counterexample, Order, Path, Progress, Scope, State, explore, replay,
+};
 use std::{
     collections::HashMap,
     sync::{Arc, atomic::Ordering},
@@ -18,15 +20,15 @@ fn scope(targets: &[u64], faults: u32, crashes: u32) -> Scope {
 }
 
 /// What was broken, and how many states there are.
-fn explored(scope: &Scope, jobs: usize) -> (Option<Found>, u64) {
+fn run_explorer(scope: &Scope, jobs: usize) -> (Option<Counterexample>, u64) {
     let progress = Progress::default();
     let found = explore(scope, jobs, &progress);
     (found, progress.states.load(Ordering::Relaxed))
 }
 
 #[track_caller]
-fn clean(scope: &Scope) -> u64 {
-    let (found, states) = explored(scope, 2);
+fn assert_no_violation(scope: &Scope) -> u64 {
+    let (found, states) = run_explorer(scope, 2);
     if let Some(found) = found {
         let text = found.path.write(&found.violation, &[]);
         panic!("{scope:?}: {text}");
@@ -35,90 +37,90 @@ fn clean(scope: &Scope) -> u64 {
 }
 
 #[test]
-fn nothing_that_can_happen_to_one_executor_breaks_an_invariant() {
-    assert!(clean(&scope(&[1], 1, 0)) > 100);
-    assert!(clean(&scope(&[1], 0, 1)) > 100);
+fn invariants_hold_for_one_executor() {
+    assert!(assert_no_violation(&scope(&[1], 1, 0)) > 100);
+    assert!(assert_no_violation(&scope(&[1], 0, 1)) > 100);
 }
 
 #[test]
 #[ignore = "slow, so .ci/run has it"]
-fn nor_does_it_where_the_target_changes() {
-    assert!(clean(&scope(&[1, 0], 1, 0)) > 100);
+fn invariants_hold_when_target_changes() {
+    assert!(assert_no_violation(&scope(&[1, 0], 1, 0)) > 100);
 }
 
 #[test]
 #[ignore = "slow, so .ci/run has it"]
-fn nor_does_it_where_executors_register() {
+fn invariants_hold_when_executors_register() {
     let registering = Scope {
         engine: EngineMode::Registering,
         ..scope(&[1, 0], 1, 0)
     };
-    assert!(clean(&registering) > 100);
+    assert!(assert_no_violation(&registering) > 100);
 }
 
 #[test]
 #[ignore = "slow, so .ci/run has it"]
-fn nor_in_any_order_of_what_is_under_way() {
+fn invariants_hold_in_any_delivery_order() {
     let free = Scope {
         order: Order::Free,
         ..scope(&[1], 0, 1)
     };
-    assert!(clean(&free) > 100);
+    assert!(assert_no_violation(&free) > 100);
 }
 
 #[test]
-fn as_many_states_are_seen_by_one_thread_as_by_two() {
+fn state_count_is_independent_of_thread_count() {
     let scope = scope(&[1], 1, 0);
-    assert_eq!(explored(&scope, 1).1, explored(&scope, 2).1);
+    assert_eq!(run_explorer(&scope, 1).1, run_explorer(&scope, 2).1);
 }
 
 /// How a state goes on: the fingerprints that come after it. That is looked at for one state in `of`, each time it is met.
-fn after(state: &State, of: u128) -> Vec<u128> {
-    if !state.fingerprint().is_multiple_of(of) {
+fn successors(state: &State, sample_every: u128) -> Vec<u128> {
+    if !state.fingerprint().is_multiple_of(sample_every) {
         return Vec::new();
     }
     let choices = state.choices().into_iter();
-    let mut after: Vec<u128> = choices
+    let mut successors: Vec<u128> = choices
         .map(|choice| {
             let mut next = state.clone();
-            next.take(choice);
+            next.apply(choice);
             next.fingerprint()
         })
         .collect();
-    after.sort_unstable();
-    after
+    successors.sort_unstable();
+    successors
 }
 
 /// What makes it right to follow only one of those that count as the same.
-fn those_that_count_as_the_same_go_on_in_the_same_ways(scope: Scope, of: u128) {
+fn assert_equivalent_states_have_same_successors(scope: Scope, sample_every: u128) {
     let scope = Arc::new(scope);
-    let first = State::first(Arc::clone(&scope), None);
-    let mut known = HashMap::from([(first.fingerprint(), after(&first, of))]);
-    let mut met_again = 0;
-    let mut to_do = vec![first];
-    while let Some(state) = to_do.pop() {
+    let first = State::initial(Arc::clone(&scope), None);
+    let mut known = HashMap::from([(first.fingerprint(), successors(&first, sample_every))]);
+    let mut revisited = 0;
+    let mut stack = vec![first];
+    while let Some(state) = stack.pop() {
         for choice in state.choices() {
             let mut next = state.clone();
-            next.take(choice);
+            next.apply(choice);
             assert_eq!(next.violation(), None, "{scope:?}: {choice:?}");
-            let (fingerprint, after) = (next.fingerprint(), after(&next, of));
+            let (fingerprint, successors) = (next.fingerprint(), successors(&next, sample_every));
             if let Some(before) = known.get(&fingerprint) {
-                assert_eq!(*before, after, "{scope:?}: {choice:?}");
-                met_again += usize::from(!after.is_empty());
+                assert_eq!(*before, successors, "{scope:?}: {choice:?}");
+                revisited += usize::from(!successors.is_empty());
                 continue;
             }
-            known.insert(fingerprint, after);
-            if !next.is_beyond() {
-                to_do.push(next);
+            known.insert(fingerprint, successors);
+            if !next.exceeds_create_limit() {
+                stack.push(next);
             }
         }
     }
-    assert!(met_again > 25, "{scope:?}: {met_again}");
+    assert!(revisited > 25, "{scope:?}: {revisited}");
 }
 
 #[test]
 #[ignore = "slow, so .ci/run has it"]
-fn states_that_count_as_the_same_go_on_in_the_same_ways() {
+fn equivalent_states_have_same_successors() {
     let registering = Scope {
         engine: EngineMode::Registering,
         ..scope(&[1], 1, 0)
@@ -128,14 +130,14 @@ fn states_that_count_as_the_same_go_on_in_the_same_ways() {
         ..scope(&[2], 0, 0)
     };
     // The second has so few states that a sample could miss nearly all that are met again.
-    for (scope, of) in [(registering, 4), (free, 1), (scope(&[1, 0], 0, 1), 4)] {
-        those_that_count_as_the_same_go_on_in_the_same_ways(scope, of);
+    for (scope, sample_every) in [(registering, 4), (free, 1), (scope(&[1, 0], 0, 1), 4)] {
+        assert_equivalent_states_have_same_successors(scope, sample_every);
     }
 }
 
 #[test]
 #[ignore = "the same in larger worlds, for .ci/before-release"]
-fn nor_do_they_differ_in_larger_worlds() {
+fn equivalent_states_have_same_successors_in_larger_worlds() {
     let registering = Scope {
         engine: EngineMode::Registering,
         ..scope(&[1, 0], 1, 0)
@@ -145,39 +147,39 @@ fn nor_do_they_differ_in_larger_worlds() {
         ..scope(&[1], 0, 1)
     };
     for scope in [registering, free, scope(&[2], 1, 0), scope(&[1, 0], 1, 0)] {
-        those_that_count_as_the_same_go_on_in_the_same_ways(scope, 4);
+        assert_equivalent_states_have_same_successors(scope, 4);
     }
 }
 
 #[test]
-fn a_path_is_read_as_it_is_written_and_passes_over_what_cannot_happen() {
+fn path_round_trips_and_replay_skips_disabled_choices() {
     let id = "1-1".parse().expect("an id");
     let path = Path {
         scope: scope(&[1], 1, 0),
         choices: vec![
             Choice::Read,
             Choice::Fail(id),
-            Choice::Land(1, 1),
+            Choice::ApplyRequest(1, 1),
             Choice::Start(id),
             Choice::Fail(id),
         ],
     };
-    let (violation, recorder) = walk(&path);
+    let (violation, recorder) = replay(&path);
     assert_eq!(violation, None);
     assert!(recorder.steps.len() > 5);
-    let broken = evenkeel_sim::judge::Violation {
+    let sample_violation = evenkeel_sim::invariants::Violation {
         invariant: "S1",
         at: evenkeel::core::Time(0),
         what: "nothing".to_owned(),
     };
-    let text = path.write(&broken, &["a line".to_owned()]);
+    let text = path.write(&sample_violation, &["a line".to_owned()]);
     assert_eq!(Path::parse(&text).expect("a path"), path, "{text}");
 }
 
 #[test]
-fn what_is_no_path_is_refused() {
+fn invalid_path_is_rejected() {
     let head = "format: 1\nscope: {engine: none, order: prompt, faults: 0, crashes: 0, targets: ";
-    for (text, why) in [
+    for (text, expected) in [
         (String::new(), "end of input"),
         ("format: 99\nscope: {engine: none, order: prompt, faults: 0, crashes: 0, targets: [1]}\npath: []".to_owned(), "format: 99"),
         (format!("{head}[]}}\npath: []"), "targets: at least one"),
@@ -185,6 +187,6 @@ fn what_is_no_path_is_refused() {
         (format!("{head}[1]}}\npath: [jump]"), "jump"),
     ] {
         let error = Path::parse(&text).expect_err("no path").to_string();
-        assert!(error.contains(why), "{text:?}: {error}");
+        assert!(error.contains(expected), "{text:?}: {error}");
     }
 }

@@ -1,6 +1,6 @@
 //! tests/faults.md is whole: a hundred faults by number, kinds of faults that exist, and for each a scenario or a reason.
 
-use evenkeel_sim::{check, story::Kind};
+use evenkeel_sim::{check, test_case::Kind};
 use std::{
     collections::BTreeSet,
     fs,
@@ -12,7 +12,7 @@ fn root() -> &'static Path {
 }
 
 /// The faults that a scenario's `about` names, as in `faults 11, 45 and 67`.
-fn named(text: &str) -> Vec<usize> {
+fn referenced_faults(text: &str) -> Vec<usize> {
     let about = text.lines().find_map(|line| line.strip_prefix("about:"));
     let about = about.unwrap_or_default().to_lowercase();
     let numbers = |rest: &str| -> Vec<usize> {
@@ -26,7 +26,7 @@ fn named(text: &str) -> Vec<usize> {
 }
 
 #[test]
-fn the_list_names_what_there_is() {
+fn fault_list_is_complete_and_covered() {
     let text = fs::read_to_string(root().join("tests/faults.md")).expect("the list");
     let items = text.lines().filter_map(|line| line.split_once(". "));
     let faults: Vec<(usize, &str)> = items
@@ -39,14 +39,14 @@ fn the_list_names_what_there_is() {
         "a hundred, in order"
     );
     let scenarios: [PathBuf; 1] = [root().join("tests/scenarios")];
-    let scenarios = check::files(&scenarios).expect("the folder has scenarios");
+    let scenarios = check::find_files(&scenarios).expect("the folder has scenarios");
     let scenarios = scenarios.iter().map(fs::read_to_string);
-    let shown: BTreeSet<usize> = scenarios
-        .flat_map(|text| named(&text.expect("it can be read")))
+    let covered: BTreeSet<usize> = scenarios
+        .flat_map(|text| referenced_faults(&text.expect("it can be read")))
         .collect();
     assert!(
-        shown.iter().all(|number| numbers.contains(number)),
-        "{shown:?}"
+        covered.iter().all(|number| numbers.contains(number)),
+        "{covered:?}"
     );
     for (number, fault) in faults {
         for kind in fault.split('`').skip(1).step_by(2) {
@@ -54,7 +54,7 @@ fn the_list_names_what_there_is() {
             assert!(known, "fault {number}: there is no kind {kind:?}");
         }
         assert!(
-            shown.contains(&number) || text.contains(&format!("**{number}**")),
+            covered.contains(&number) || text.contains(&format!("**{number}**")),
             "fault {number}: no scenario names it, and no reason is given"
         );
     }

@@ -2,29 +2,29 @@
 
 use evenkeel::page::{Kind, Page, Standing, State};
 use evenkeel_sim::{
-    draw::{self, Mix, Size},
+    generate::{self, Mix, Size},
     pages,
     search::play_recorded,
-    story::{Story, Verdict},
+    test_case::{ExpectedViolation, TestCase},
 };
 use std::{collections::BTreeSet, path::Path, process::Command};
 
-fn corpus(name: &str) -> Story {
+fn read_corpus_case(name: &str) -> TestCase {
     let path = Path::new(env!("CARGO_MANIFEST_DIR"))
         .join("../tests/corpus")
         .join(name);
-    Story::read(&path).expect("a story").0
+    TestCase::read(&path).expect("a story").0
 }
 
-fn page(story: &Story, said: Option<&Verdict>) -> Page {
-    let (played, recorder) = play_recorded(story);
-    pages::page("a story", story, said, &played, &recorder)
+fn page(case: &TestCase, expected: Option<&ExpectedViolation>) -> Page {
+    let (result, recorder) = play_recorded(case);
+    pages::page("a story", case, expected, &result, &recorder)
 }
 
 #[test]
-fn the_page_of_a_known_story_has_its_executors_faults_and_calm() {
-    let story = corpus("resize-seen-before-its-unclear-answer.yaml");
-    let page = page(&story, None);
+fn report_shows_executors_faults_and_heal_time() {
+    let case = read_corpus_case("resize-seen-before-its-unclear-answer.yaml");
+    let page = page(&case, None);
     assert_eq!(page.verdict.standing, Standing::Well);
     let groups: Vec<&str> = page.groups.iter().map(|group| &*group.name).collect();
     assert_eq!(groups, ["a", "b"]);
@@ -44,24 +44,24 @@ fn the_page_of_a_known_story_has_its_executors_faults_and_calm() {
     let requested = |lane: &evenkeel::page::Lane| lane.changes[0].state.0 & 15 == 0;
     assert!(page.lanes.iter().all(requested), "{:?}", page.lanes);
     let faults = page.marks.iter().filter(|mark| mark.kind == Kind::Fault);
-    assert_eq!(faults.count(), story.happenings.len());
+    assert_eq!(faults.count(), case.happenings.len());
     assert!(page.marks.iter().any(|mark| mark.kind == Kind::Resize));
     let unclear = page
         .marks
         .iter()
         .any(|mark| mark.kind == Kind::Answer && mark.says.contains("no clear answer"));
     assert!(unclear, "the answer that it is about");
-    assert_eq!(page.calm.map(|calm| calm.0), Some(story.lasts.0));
+    assert_eq!(page.calm.map(|calm| calm.0), Some(case.lasts.0));
     assert_eq!(page.processes.len(), 1);
     assert_eq!(page.processes[0].led.len(), 1);
 }
 
 #[test]
-fn what_is_recorded_plays_the_same_again_from_the_first_step() {
+fn recording_replays_identically_from_first_step() {
     for seed in 0..8 {
-        let story = draw::story(seed, Some(Size::Small), &Mix::Swarm);
-        let (_, recorder) = play_recorded(&story);
-        let builder = pages::builder("a story", &story, &recorder);
+        let case = generate::test_case(seed, Some(Size::Small), &Mix::Swarm);
+        let (_, recorder) = play_recorded(&case);
+        let builder = pages::builder("a story", &case, &recorder);
         assert_eq!(builder.differs(), None, "seed {seed}");
         let page = builder.finish();
         let began: BTreeSet<u32> = recorder
@@ -78,15 +78,17 @@ fn what_is_recorded_plays_the_same_again_from_the_first_step() {
         let ordered = page.lanes.iter().all(|lane| {
             lane.changes
                 .windows(2)
-                .all(|two| two[0].at <= two[1].at && two[0].state != two[1].state)
+                .all(|pair| pair[0].at <= pair[1].at && pair[0].state != pair[1].state)
         });
         assert!(ordered, "seed {seed}");
         let steps = page.first_step..page.first_step + page.steps.len() as u64;
         let marks = page.marks.iter().filter_map(|mark| mark.step);
         let changes = page.lanes.iter().flat_map(|lane| &lane.changes);
-        let refers = marks.chain(changes.map(|change| change.step));
+        let referenced_steps = marks.chain(changes.map(|change| change.step));
         assert!(
-            refers.into_iter().all(|step| steps.contains(&step)),
+            referenced_steps
+                .into_iter()
+                .all(|step| steps.contains(&step)),
             "seed {seed}"
         );
         assert!(page.left_out.is_empty(), "seed {seed}");
@@ -99,15 +101,15 @@ fn what_is_recorded_plays_the_same_again_from_the_first_step() {
 }
 
 #[test]
-fn a_process_leads_only_while_it_lives_and_others_do_not() {
+fn leader_periods_are_disjoint_and_within_process_lifetimes() {
     for seed in 0..10 {
-        let story = draw::story(seed, Some(Size::Small), &Mix::Swarm);
-        if !story.lease {
+        let case = generate::test_case(seed, Some(Size::Small), &Mix::Swarm);
+        if !case.lease {
             continue;
         }
-        let (_, recorder) = play_recorded(&story);
-        let page = pages::builder("a story", &story, &recorder).finish();
-        let mut led: Vec<_> = Vec::new();
+        let (_, recorder) = play_recorded(&case);
+        let page = pages::builder("a story", &case, &recorder).finish();
+        let mut leader_periods: Vec<_> = Vec::new();
         for process in &page.processes {
             let ends = process.died.unwrap_or(page.ends);
             for (from, to) in &process.led {
@@ -115,30 +117,30 @@ fn a_process_leads_only_while_it_lives_and_others_do_not() {
                     process.began <= *from && from <= to && *to <= ends,
                     "seed {seed}: {process:?}"
                 );
-                led.push((*from, *to));
+                leader_periods.push((*from, *to));
             }
         }
-        led.sort_unstable();
-        let apart = led.windows(2).all(|two| two[0].1 <= two[1].0);
-        assert!(apart, "seed {seed}: {led:?}");
+        leader_periods.sort_unstable();
+        let disjoint = leader_periods.windows(2).all(|pair| pair[0].1 <= pair[1].0);
+        assert!(disjoint, "seed {seed}: {leader_periods:?}");
     }
 }
 
 #[test]
-fn a_story_that_says_something_else_differs() {
-    let story = corpus("registration-without-an-engine.yaml");
-    let said = Verdict {
+fn report_flags_mismatch_with_recorded_violation() {
+    let case = read_corpus_case("registration-without-an-engine.yaml");
+    let expected = ExpectedViolation {
         invariant: "S4".to_owned(),
         at: evenkeel::core::Time(1000),
         what: "made up".to_owned(),
     };
-    let page = page(&story, Some(&said));
+    let page = page(&case, Some(&expected));
     assert_eq!(page.verdict.standing, Standing::Differs);
     assert!(page.verdict.says.contains("S4"), "{:?}", page.verdict);
 }
 
 #[test]
-fn the_command_names_the_file_and_the_way_out() {
+fn report_command_errors_name_the_file_and_the_fix() {
     let report = |args: &[&str]| {
         let output = Command::new(env!("CARGO_BIN_EXE_evenkeel-sim"))
             .arg("report")
@@ -152,8 +154,8 @@ fn the_command_names_the_file_and_the_way_out() {
             text(output.stderr),
         )
     };
-    let folder = tempfile::tempdir().expect("a folder");
-    let file = |name: &str| folder.path().join(name).display().to_string();
+    let dir = tempfile::tempdir().expect("a folder");
+    let file = |name: &str| dir.path().join(name).display().to_string();
     let (status, _, err) = report(&["no/story.yaml"]);
     assert_eq!(status, Some(2));
     assert!(
@@ -167,18 +169,18 @@ fn the_command_names_the_file_and_the_way_out() {
         err.contains("nonsense") && err.contains("a story file or of a flight record"),
         "{err}"
     );
-    let story = Path::new(env!("CARGO_MANIFEST_DIR"))
+    let case = Path::new(env!("CARGO_MANIFEST_DIR"))
         .join("../tests/corpus/registration-without-an-engine.yaml")
         .display()
         .to_string();
-    let (status, _, err) = report(&[&story, "-o", &file("nonsense")]);
+    let (status, _, err) = report(&[&case, "-o", &file("nonsense")]);
     assert_eq!(status, Some(2));
     assert!(
         err.contains("is no such page; name another file") && err.contains("-o"),
         "{err}"
     );
     for _ in 0..2 {
-        let (status, out, err) = report(&[&story, "-o", &file("page.html")]);
+        let (status, out, err) = report(&[&case, "-o", &file("page.html")]);
         assert_eq!((status, err.as_str()), (Some(0), ""));
         assert!(
             out.ends_with("page.html: no invariant is broken\n"),

@@ -11,51 +11,52 @@ use std::{
 };
 
 /// More than so many need not be told: what breaks them all is one thing.
-const MOST_TOLD: usize = 20;
+const MAX_REPORTED_FAILURES: usize = 20;
 
 /// The project's scenarios.
-fn folder() -> PathBuf {
+fn scenarios_dir() -> PathBuf {
     PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/scenarios"))
 }
 
 #[test]
-fn every_scenario_of_the_project_holds() {
-    let files = check::files(&[folder()]).expect("the folder has scenarios");
-    let (next, wrong) = (AtomicUsize::new(0), Mutex::new(Vec::new()));
-    let told = || wrong.lock().expect("no panic");
-    let play = || {
-        while told().len() < MOST_TOLD
+fn all_scenarios_pass() {
+    let files = check::find_files(&[scenarios_dir()]).expect("the folder has scenarios");
+    let (next, failures) = (AtomicUsize::new(0), Mutex::new(Vec::new()));
+    let lock_failures = || failures.lock().expect("no panic");
+    let run_worker = || {
+        while lock_failures().len() < MAX_REPORTED_FAILURES
             && let Some(file) = files.get(next.fetch_add(1, Ordering::Relaxed))
         {
-            match check::play(file) {
-                Ok(played) => {
-                    if let Some(failed) = played.failed {
-                        let name = played.name;
-                        told().push(format!("FAILED {name}\n  {}: {failed}", file.display()));
+            match check::run_file(file) {
+                Ok(result) => {
+                    if let Some(failed) = result.failed {
+                        let name = result.name;
+                        lock_failures()
+                            .push(format!("FAILED {name}\n  {}: {failed}", file.display()));
                     }
                 }
-                Err(error) => told().push(error.to_string()),
+                Err(error) => lock_failures().push(error.to_string()),
             }
         }
     };
     let threads = thread::available_parallelism().map_or(1, usize::from);
-    thread::scope(|scope| (0..threads).for_each(|_| drop(scope.spawn(play))));
-    let wrong = told();
+    thread::scope(|scope| (0..threads).for_each(|_| drop(scope.spawn(run_worker))));
+    let failures = lock_failures();
     assert!(
-        wrong.is_empty(),
+        failures.is_empty(),
         "{}\n{} of {} failed",
-        wrong.join("\n"),
-        wrong.len(),
+        failures.join("\n"),
+        failures.len(),
         files.len()
     );
 }
 
 #[test]
-fn the_example_in_the_book_holds() {
+fn documented_example_passes() {
     let page = include_str!("../../docs/testing.md");
     let example = page.split("```yaml\n").nth(1);
     let example = example.and_then(|rest| rest.split("```").next());
     let example = example.expect("the page has an example");
-    let played = check::play_text(example, "docs/testing.md").expect("it is a scenario");
-    assert!(played.failed.is_none());
+    let result = check::run_text(example, "docs/testing.md").expect("it is a scenario");
+    assert!(result.failed.is_none());
 }

@@ -48,13 +48,13 @@ impl Cluster {
     }
 
     /// That the executor's pod is at that stage.
-    pub fn shows(&mut self, executor: ExecutorId, stage: Stage) -> Input {
+    pub fn seen_event(&mut self, executor: ExecutorId, stage: Stage) -> Input {
         let event = WatchEvent::Seen(self.pod(executor, stage));
         self.event(event)
     }
 
     /// That the executor's pod, last at that stage, is gone.
-    pub fn removes(&mut self, executor: ExecutorId, stage: Stage) -> Input {
+    pub fn deleted_event(&mut self, executor: ExecutorId, stage: Stage) -> Input {
         let event = WatchEvent::Left(PodView {
             deleting: Some(30),
             ..self.pod(executor, stage)
@@ -64,7 +64,7 @@ impl Cluster {
 
     /// The executor's pod at that stage.
     pub fn pod(&mut self, executor: ExecutorId, stage: Stage) -> PodView {
-        pod(executor, self.change(), stage)
+        pod(executor, self.next_revision(), stage)
     }
 
     fn event(&self, event: WatchEvent) -> Input {
@@ -72,7 +72,7 @@ impl Cluster {
         Input::Watched { request, event }
     }
 
-    fn change(&mut self) -> Revision {
+    fn next_revision(&mut self) -> Revision {
         self.revision += 1;
         Revision::new(self.revision).expect("above 0")
     }
@@ -84,8 +84,8 @@ pub struct Fleet {
     pub controller: Controller,
     pub cluster: Cluster,
     /// Effects under way.
-    open: Vec<(ActionId, Action)>,
-    listing: RequestId,
+    open_actions: Vec<(ActionId, Action)>,
+    list_request: RequestId,
 }
 
 impl Fleet {
@@ -98,14 +98,14 @@ impl Fleet {
                 watch: RequestId(0),
                 waited: 0,
             },
-            open: Vec::new(),
-            listing: RequestId(0),
+            open_actions: Vec::new(),
+            list_request: RequestId(0),
         };
-        fleet.tell(Input::Desired(DesiredChange {
-            whole: Some(wish(target)),
+        fleet.handle(Input::Desired(DesiredChange {
+            whole: Some(group_specs(target)),
             ..DesiredChange::default()
         }));
-        fleet.tell(Input::Lease(LeaseNews::Held {
+        fleet.handle(Input::Lease(LeaseNews::Held {
             incarnation,
             until: Time::NEVER,
             memory: Memory::default(),
@@ -117,14 +117,14 @@ impl Fleet {
     pub fn new(config: Config, target: u32) -> Self {
         let mut fleet = Self::leading(config, 1, target);
         let nothing = fleet.listed(Vec::new(), Vec::new());
-        fleet.tell(nothing);
+        fleet.handle(nothing);
         fleet
     }
 
     /// One whose executors are all made, and none of them seen yet.
     pub fn created(config: Config, target: u32) -> Self {
         let mut fleet = Self::new(config, target);
-        fleet.answer();
+        fleet.complete_actions();
         fleet
     }
 
@@ -138,10 +138,10 @@ impl Fleet {
     /// The answer to the listing that was asked for last.
     pub fn listed(&mut self, pods: Vec<PodView>, claims: Vec<ClaimView>) -> Input {
         Input::Listed {
-            request: self.listing,
+            request: self.list_request,
             started: self.cluster.now(),
             outcome: Ok(Listing {
-                revision: self.cluster.change(),
+                revision: self.cluster.next_revision(),
                 pods,
                 claims,
                 undecodable: Vec::new(),
@@ -156,14 +156,14 @@ impl Fleet {
     }
 
     /// Tells the controller, and takes all that comes of it: how many outputs.
-    pub fn tell(&mut self, input: Input) -> usize {
+    pub fn handle(&mut self, input: Input) -> usize {
         self.controller.handle(self.cluster.now(), input);
         let mut outputs = 0;
         while let Some(output) = self.controller.poll() {
             outputs += 1;
             match output {
-                Output::Execute { id, action, .. } => self.open.push((id, action)),
-                Output::List { request, .. } => self.listing = request,
+                Output::Execute { id, action, .. } => self.open_actions.push((id, action)),
+                Output::List { request, .. } => self.list_request = request,
                 Output::Watch { request, .. } => self.cluster.watch = request,
                 _ => {}
             }
@@ -172,46 +172,49 @@ impl Fleet {
     }
 
     /// Answers every effect, those too that come of the answers. The executors whose pods were made.
-    pub fn answer(&mut self) -> Vec<ExecutorId> {
-        let mut made = Vec::new();
-        while let Some((action, effect)) = self.open.pop() {
-            let executor = effect.executor().expect("no claims are used");
-            if matches!(effect, Action::Create { .. }) {
-                made.push(executor);
+    pub fn complete_actions(&mut self) -> Vec<ExecutorId> {
+        let mut created = Vec::new();
+        while let Some((id, action)) = self.open_actions.pop() {
+            let executor = action.executor().expect("no claims are used");
+            if matches!(action, Action::Create { .. }) {
+                created.push(executor);
             }
             let outcome = Outcome::Done {
-                revision: Some(self.cluster.change()),
+                revision: Some(self.cluster.next_revision()),
                 uid: Some(uid(executor)),
             };
-            self.tell(Input::Answered { action, outcome });
+            self.handle(Input::Answered {
+                action: id,
+                outcome,
+            });
         }
-        made
+        created
     }
 
     /// Answers every effect, and lets new pods come up and register. The new executors.
     pub fn settle(&mut self) -> Vec<ExecutorId> {
-        let made = self.answer();
-        for executor in &made {
+        let created = self.complete_actions();
+        for executor in &created {
             for stage in [Stage::Pending, Stage::Running] {
-                let input = self.cluster.shows(*executor, stage);
-                self.tell(input);
+                let input = self.cluster.seen_event(*executor, stage);
+                self.handle(input);
             }
             self.register(*executor);
         }
-        made
+        created
     }
 
     /// The executor registers with the engine.
     pub fn register(&mut self, executor: ExecutorId) {
-        self.tell(Input::Engine(EngineReport::Registered(executor)));
+        self.handle(Input::Engine(EngineReport::Registered(executor)));
     }
 
     /// The executor has just been seen to fail: another comes up, and its pod goes. The new one.
     pub fn recover(&mut self, failed: ExecutorId) -> ExecutorId {
-        let made = self.settle();
-        let gone = self.cluster.removes(failed, Stage::Failed);
-        self.tell(gone);
-        made[0]
+        let created = self.settle();
+        let gone = self.cluster.deleted_event(failed, Stage::Failed);
+        self.handle(gone);
+        created[0]
     }
 }
 
@@ -223,20 +226,20 @@ pub fn config() -> Config {
 }
 
 /// That the engine wants so many executors by now.
-pub fn wants(target: u32) -> Input {
+pub fn set_target(target: u32) -> Input {
     Input::Desired(DesiredChange {
-        groups: wish(target),
+        groups: group_specs(target),
         ..DesiredChange::default()
     })
 }
 
-fn wish(target: u32) -> BTreeMap<Group, GroupWish> {
-    let wish = GroupWish {
+fn group_specs(target: u32) -> BTreeMap<Group, GroupWish> {
+    let spec = GroupWish {
         target: u64::from(target),
         maximum: None,
         template: TEMPLATE,
     };
-    BTreeMap::from([(GROUP.into(), wish)])
+    BTreeMap::from([(GROUP.into(), spec)])
 }
 
 /// A claim that no executor uses.

@@ -25,7 +25,7 @@ impl Record {
 }
 
 impl Floor {
-    pub fn see(&mut self, executor: ExecutorId, record: Record) {
+    pub fn update(&mut self, executor: ExecutorId, record: Record) {
         self.by_class[record.stage as usize] += 1;
         if let Some(before) = self.executors.insert(executor, record) {
             self.by_class[before.stage as usize] -= 1;

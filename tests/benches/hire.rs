@@ -2,8 +2,8 @@
 //! standing in for each. `cargo bench -p evenkeel-tests --bench hire -- 1000`
 
 use evenkeel_tests::{
-    control_plane::{ControlPlane, assets, missing},
-    end_to_end::{Stage, binary},
+    control_plane::{ControlPlane, assets, missing_message},
+    end_to_end::{TestEnv, binary},
 };
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use serde_json::{Value, json};
@@ -25,19 +25,19 @@ const TOKEN: &str = "bench";
 
 #[tokio::main]
 async fn main() -> io::Result<ExitCode> {
-    if !std::env::args().any(|word| word == "--bench") {
+    if !std::env::args().any(|arg| arg == "--bench") {
         // `cargo test --benches` only looks whether it starts.
         println!("measures only where cargo bench starts it");
         return Ok(ExitCode::SUCCESS);
     }
     if assets().is_none() {
-        eprintln!("{}", missing());
+        eprintln!("{}", missing_message());
         return Ok(ExitCode::FAILURE);
     }
     let files = getrlimit(Resource::Nofile);
     let current = files.maximum;
     setrlimit(Resource::Nofile, Rlimit { current, ..files })?;
-    let size = std::env::args().find_map(|word| word.parse().ok());
+    let size = std::env::args().find_map(|arg| arg.parse().ok());
     measure(size.unwrap_or(1000)).await?;
     Ok(ExitCode::SUCCESS)
 }
@@ -46,25 +46,25 @@ async fn measure(size: usize) -> io::Result<()> {
     let plane = ControlPlane::builder()
         .scheduler(true)
         .controller_manager(true);
-    let stage = Stage::on(plane.kwok_nodes(size / 1000 + 1).start().await).await;
-    stage.admin.create_namespace("warm").await;
+    let env = TestEnv::with_control_plane(plane.kwok_nodes(size / 1000 + 1).start().await).await;
+    env.admin.create_namespace("warm").await;
     let file = json!({"fleet": "warm", "cluster": "kube", "namespace": "warm", "shutdown": "leave",
         "config": {"owner": "none", "protect_busy": true},
         "groups": {"workers": {"target": size, "pool": true, "image": "registry.example/worker:1"}}});
-    std::fs::write(stage.folder().join("pool.json"), file.to_string())?;
-    std::fs::write(stage.folder().join("token"), TOKEN)?;
+    std::fs::write(env.dir().join("pool.json"), file.to_string())?;
+    std::fs::write(env.dir().join("token"), TOKEN)?;
     let mut run = Command::new(binary());
-    let words = "run pool.json --format json --listen 127.0.0.1:0 --token-file token --kubeconfig";
-    run.args(words.split(' ')).arg(stage.kubeconfig());
-    let run = run.current_dir(stage.folder()).env("NO_PROXY", "127.0.0.1");
+    let args = "run pool.json --format json --listen 127.0.0.1:0 --token-file token --kubeconfig";
+    run.args(args.split(' ')).arg(env.kubeconfig());
+    let run = run.current_dir(env.dir()).env("NO_PROXY", "127.0.0.1");
     let mut run = run.stdout(Stdio::piped()).kill_on_drop(true).spawn()?;
     let mut lines = BufReader::new(run.stdout.take().expect("piped")).lines();
     let first: Value = lines.next_line().await?.unwrap_or_default().parse()?;
-    let at = first["url"].as_str().unwrap_or_default();
-    let at = at.trim_start_matches("http://").to_owned();
+    let address = first["url"].as_str().unwrap_or_default();
+    let address = address.trim_start_matches("http://").to_owned();
 
     let (is_full, mut full) = mpsc::unbounded_channel();
-    let pool = at.clone();
+    let pool = address.clone();
     tokio::spawn(async move {
         let mut started = 0;
         while let Ok(Some(line)) = lines.next_line().await {
@@ -85,14 +85,14 @@ async fn measure(size: usize) -> io::Result<()> {
         let program = TcpSocket::new_v4()?;
         program.bind(([127, 0, 0, 1], 0).into())?;
         let program = program.listen(u32::try_from(size).unwrap_or(u32::MAX))?;
-        let ask = json!({"count": size, "args": [program.local_addr()?]});
-        let began = Instant::now();
-        let mut told = post(&at, "hires", &ask).await?;
+        let request = json!({"count": size, "args": [program.local_addr()?]});
+        let start = Instant::now();
+        let mut response = post(&address, "hires", &request).await?;
         for _ in 0..size {
             program.accept().await?;
-            next(&mut told).await?;
+            next(&mut response).await?;
         }
-        let took = began.elapsed();
+        let took = start.elapsed();
         println!("round {round}: {size} hired and registered in {took:.2?}");
     }
     Ok(())
@@ -100,19 +100,19 @@ async fn measure(size: usize) -> io::Result<()> {
 
 /// Waits to be hired, and calls the program whose address it is given.
 async fn stand_in(pool: String, id: String) -> io::Result<()> {
-    let waits = async || {
+    let standby = async || {
         next(&mut post(&pool, &format!("executors/{id}/standby"), &Value::Null).await?).await
     };
     loop {
-        if let Some(program) = waits().await.unwrap_or_default()["args"][0].as_str() {
+        if let Some(program) = standby().await.unwrap_or_default()["args"][0].as_str() {
             return TcpStream::connect(program).await.map(drop);
         }
         sleep(Duration::from_secs(1)).await;
     }
 }
 
-async fn post(at: &str, path: &str, body: &Value) -> io::Result<Lines<BufReader<TcpStream>>> {
-    let (mut stream, body) = (TcpStream::connect(at).await?, body.to_string());
+async fn post(address: &str, path: &str, body: &Value) -> io::Result<Lines<BufReader<TcpStream>>> {
+    let (mut stream, body) = (TcpStream::connect(address).await?, body.to_string());
     let head = format!("Authorization: Bearer {TOKEN}\r\nContent-Type: application/json");
     let length = body.len();
     let text =

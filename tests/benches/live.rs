@@ -21,8 +21,8 @@ struct Counting;
 #[global_allocator]
 static ALLOCATOR: Counting = Counting;
 
-fn count(more: usize, less: usize) {
-    LIVE.set(LIVE.get() + more.cast_signed() - less.cast_signed());
+fn count(allocated: usize, freed: usize) {
+    LIVE.set(LIVE.get() + allocated.cast_signed() - freed.cast_signed());
 }
 
 // SAFETY: every call is passed on as it came.
@@ -32,22 +32,22 @@ unsafe impl GlobalAlloc for Counting {
         unsafe { MiMalloc.alloc(layout) }
     }
 
-    unsafe fn dealloc(&self, at: *mut u8, layout: Layout) {
+    unsafe fn dealloc(&self, ptr: *mut u8, layout: Layout) {
         count(0, layout.size());
-        unsafe { MiMalloc.dealloc(at, layout) }
+        unsafe { MiMalloc.dealloc(ptr, layout) }
     }
 
-    unsafe fn realloc(&self, at: *mut u8, layout: Layout, size: usize) -> *mut u8 {
+    unsafe fn realloc(&self, ptr: *mut u8, layout: Layout, size: usize) -> *mut u8 {
         count(size, layout.size());
-        unsafe { MiMalloc.realloc(at, layout, size) }
+        unsafe { MiMalloc.realloc(ptr, layout, size) }
     }
 }
 
 /// What is left allocated of all that `make` allocates, while its value lives.
 pub fn bytes<T>(make: impl FnOnce() -> T) -> f64 {
     let before = LIVE.get();
-    let made = black_box(make());
+    let value = black_box(make());
     let live = LIVE.get() - before;
-    drop(made);
+    drop(value);
     live as f64
 }

@@ -49,7 +49,7 @@ fn main() {
         .collect();
     for _ in 0..rounds {
         for steady in &mut steady {
-            fold(steady.n, &mut figures);
+            measure_apply(steady.n, &mut figures);
             storm(steady.n, &mut figures);
             steady.fail(&mut figures);
         }
@@ -65,21 +65,24 @@ impl Figures {
     fn add(
         &mut self,
         n: u32,
-        who: &'static str,
+        subject: &'static str,
         figure: &'static str,
         value: f64,
         unit: &'static str,
     ) {
-        let (values, _) = self.0.entry((n, figure, who)).or_insert((Vec::new(), unit));
+        let (values, _) = self
+            .0
+            .entry((n, figure, subject))
+            .or_insert((Vec::new(), unit));
         values.push(value);
     }
 
     fn print(self) {
-        for ((n, figure, who), (values, unit)) in self.0 {
+        for ((n, figure, subject), (values, unit)) in self.0 {
             let value = median(values);
             // Four digits that count.
             let decimals = (3.0 - value.log10().floor()).clamp(0.0, 9.0) as usize;
-            println!("{who}\t{figure}\t{n}\t{value:.decimals$}\t{unit}");
+            println!("{subject}\t{figure}\t{n}\t{value:.decimals$}\t{unit}");
         }
     }
 }
@@ -94,13 +97,13 @@ fn nanos(time: Duration) -> f64 {
 }
 
 /// Each executor's pod is seen pending, then each running.
-fn coming_up(n: u32) -> impl Iterator<Item = (ExecutorId, Stage)> {
+fn startup_updates(n: u32) -> impl Iterator<Item = (ExecutorId, Stage)> {
     let all = move |stage| (1..=n).map(move |nth| (ExecutorId::new(1, nth), stage));
     all(Stage::Pending).chain(all(Stage::Running))
 }
 
 /// Every tenth fails.
-fn failing(n: u32) -> impl Iterator<Item = (ExecutorId, Stage)> {
+fn failure_updates(n: u32) -> impl Iterator<Item = (ExecutorId, Stage)> {
     (10..=n)
         .step_by(10)
         .map(|nth| (ExecutorId::new(1, nth), Stage::Failed))
@@ -112,21 +115,21 @@ fn measure<S, T>(
     state: &mut S,
     updates: impl Iterator<Item = (ExecutorId, Stage)>,
     make: impl Fn(&mut S, ExecutorId, Stage) -> T,
-    take: impl Fn(&mut S, &mut Vec<T>),
+    process: impl Fn(&mut S, &mut Vec<T>),
 ) -> Duration {
     let (mut updates, mut spent) = (updates.peekable(), Duration::ZERO);
     while updates.peek().is_some() {
         let next = updates.by_ref().take(1000);
-        let mut some = next.map(|(id, stage)| make(state, id, stage)).collect();
-        let began = ThreadTime::now();
-        take(state, &mut some);
-        spent += began.elapsed();
+        let mut batch = next.map(|(id, stage)| make(state, id, stage)).collect();
+        let start = ThreadTime::now();
+        process(state, &mut batch);
+        spent += start.elapsed();
     }
     spent
 }
 
 /// What one update costs, with the snapshot before it kept alive, and without.
-fn fold(n: u32, figures: &mut Figures) {
+fn measure_apply(n: u32, figures: &mut Figures) {
     for (figure, keeps) in [("fold_kept", true), ("fold", false)] {
         let Fleet {
             controller,
@@ -139,8 +142,8 @@ fn fold(n: u32, figures: &mut Figures) {
         drop(controller);
         let spent = measure(
             &mut state,
-            coming_up(n),
-            |(cluster, ..), id, stage| cluster.shows(id, stage),
+            startup_updates(n),
+            |(cluster, ..), id, stage| cluster.seen_event(id, stage),
             |(cluster, snapshot, kept), inputs| {
                 for input in inputs {
                     if keeps {
@@ -153,50 +156,56 @@ fn fold(n: u32, figures: &mut Figures) {
         let each = nanos(spent) / f64::from(2 * n);
         figures.add(n, "evenkeel", figure, each, "ns");
     }
-    let spent = least(&mut Floor::default(), coming_up(n));
+    let spent = time_floor(&mut Floor::default(), startup_updates(n));
     figures.add(n, "floor", "fold", nanos(spent) / f64::from(2 * n), "ns");
 }
 
 /// All pods come up and every tenth fails, with all decisions taken and answered after every single update.
 fn storm(n: u32, figures: &mut Figures) {
     let mut fleet = Fleet::created(fleet::config(), n);
-    let mut spent = decided(&mut fleet, coming_up(n));
+    let mut spent = time_controller(&mut fleet, startup_updates(n));
     // What the engine says is no part of the trace; without it, these would be failures to start.
     for nth in 1..=n {
         fleet.register(ExecutorId::new(1, nth));
     }
-    spent += decided(&mut fleet, failing(n));
+    spent += time_controller(&mut fleet, failure_updates(n));
     assert!(fleet.is_full(), "those that failed are replaced");
     figures.add(n, "evenkeel", "storm", spent.as_secs_f64(), "s");
 
-    let spent = least(&mut Floor::default(), coming_up(n).chain(failing(n)));
+    let spent = time_floor(
+        &mut Floor::default(),
+        startup_updates(n).chain(failure_updates(n)),
+    );
     figures.add(n, "floor", "storm", spent.as_secs_f64(), "s");
 }
 
 /// What the fleet's controller takes for these updates, from each to the end of all decisions on it.
-fn decided(fleet: &mut Fleet, updates: impl Iterator<Item = (ExecutorId, Stage)>) -> Duration {
+fn time_controller(
+    fleet: &mut Fleet,
+    updates: impl Iterator<Item = (ExecutorId, Stage)>,
+) -> Duration {
     measure(
         fleet,
         updates,
-        |fleet, id, stage| fleet.cluster.shows(id, stage),
+        |fleet, id, stage| fleet.cluster.seen_event(id, stage),
         |fleet, inputs| {
             for input in inputs.drain(..) {
-                fleet.tell(input);
-                fleet.answer();
+                fleet.handle(input);
+                fleet.complete_actions();
             }
         },
     )
 }
 
 /// What the floor takes for them.
-fn least(floor: &mut Floor, updates: impl Iterator<Item = (ExecutorId, Stage)>) -> Duration {
+fn time_floor(floor: &mut Floor, updates: impl Iterator<Item = (ExecutorId, Stage)>) -> Duration {
     measure(
         floor,
         updates,
         |_, id, stage| (id, Record::new(stage)),
         |floor, records| {
             for (id, record) in records.drain(..) {
-                floor.see(id, record);
+                floor.update(id, record);
             }
         },
     )
@@ -220,22 +229,22 @@ impl Steady {
                 .clone()
         });
         figures.add(n, "evenkeel", "memory", snapshot / f64::from(n), "bytes");
-        let up = || {
+        let build_floor = || {
             let mut floor = Floor::default();
-            least(&mut floor, coming_up(n));
+            time_floor(&mut floor, startup_updates(n));
             floor
         };
         figures.add(
             n,
             "floor",
             "memory",
-            live::bytes(up) / f64::from(n),
+            live::bytes(build_floor) / f64::from(n),
             "bytes",
         );
         Self {
             n,
             fleet: Fleet::running(fleet::config(), n),
-            floor: up(),
+            floor: build_floor(),
             running: (1..=n).map(|nth| ExecutorId::new(1, nth)).collect(),
             failed: 0,
         }
@@ -243,26 +252,26 @@ impl Steady {
 
     /// Executors fail here and there; from the update to the end of all decisions on it.
     fn fail(&mut self, figures: &mut Figures) {
-        let (mut ours, mut least) = (Vec::new(), Vec::new());
+        let (mut controller_times, mut floor_times) = (Vec::new(), Vec::new());
         for _ in 0..FAILURES {
             self.failed += 1;
-            let place = self.failed * 7919 % self.running.len();
-            let id = self.running[place];
+            let index = self.failed * 7919 % self.running.len();
+            let id = self.running[index];
             let fleet = &mut self.fleet;
             fleet.cluster.wait(BETWEEN_FAILURES_MS);
-            fleet.tell(Input::Wake);
-            let input = fleet.cluster.shows(id, Stage::Failed);
-            let began = Instant::now();
-            fleet.tell(input);
-            ours.push(nanos(began.elapsed()) / 1e3);
-            self.running[place] = fleet.recover(id);
+            fleet.handle(Input::Wake);
+            let input = fleet.cluster.seen_event(id, Stage::Failed);
+            let start = Instant::now();
+            fleet.handle(input);
+            controller_times.push(nanos(start.elapsed()) / 1e3);
+            self.running[index] = fleet.recover(id);
 
             let record = Record::new(Stage::Failed);
-            let began = Instant::now();
-            self.floor.see(id, record);
-            least.push(nanos(began.elapsed()) / 1e3);
+            let start = Instant::now();
+            self.floor.update(id, record);
+            floor_times.push(nanos(start.elapsed()) / 1e3);
         }
-        figures.add(self.n, "evenkeel", "steady", median(ours), "µs");
-        figures.add(self.n, "floor", "steady", median(least), "µs");
+        figures.add(self.n, "evenkeel", "steady", median(controller_times), "µs");
+        figures.add(self.n, "floor", "steady", median(floor_times), "µs");
     }
 }

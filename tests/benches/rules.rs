@@ -9,7 +9,7 @@ use evenkeel::core::{
     config::{Claims, Shrink},
     input::EngineReport,
 };
-use fleet::{Fleet, Stage, claim, config, wants};
+use fleet::{Fleet, Stage, claim, config, set_target};
 use std::time::Duration;
 
 const SIZES: [u32; 2] = [1_000, 10_000];
@@ -44,12 +44,12 @@ fn bench(
     input: &Input,
     outputs: usize,
 ) {
-    assert_eq!(fleet.clone().tell(input.clone()), outputs, "{name}");
+    assert_eq!(fleet.clone().handle(input.clone()), outputs, "{name}");
     criterion.bench_function(&format!("{name}/{n}"), |bencher| {
         bencher.iter_batched(
             || (fleet.clone(), input.clone()),
             |(mut fleet, input)| {
-                fleet.tell(input);
+                fleet.handle(input);
                 fleet
             },
             BatchSize::LargeInput,
@@ -58,16 +58,16 @@ fn bench(
 }
 
 /// One in the middle.
-fn some(n: u32) -> ExecutorId {
+fn middle_executor(n: u32) -> ExecutorId {
     ExecutorId::new(1, n / 2)
 }
 
 fn seeing(criterion: &mut Criterion, n: u32) {
     let mut fleet = Fleet::running(config(), n);
-    let event = fleet.cluster.shows(some(n), Stage::Running);
+    let event = fleet.cluster.seen_event(middle_executor(n), Stage::Running);
     bench(criterion, "seeing/event", n, &fleet, &event, 0);
 
-    fleet.tell(Input::Relist);
+    fleet.handle(Input::Relist);
     let pods = (1..=n).map(|nth| fleet.cluster.pod(ExecutorId::new(1, nth), Stage::Running));
     let pods = pods.collect();
     let listing = fleet.listed(pods, Vec::new());
@@ -81,7 +81,7 @@ fn growing(criterion: &mut Criterion, n: u32) {
         "growing/ramp",
         n,
         &fleet,
-        &wants(2 * n),
+        &set_target(2 * n),
         WINDOW + 1,
     );
 }
@@ -89,7 +89,14 @@ fn growing(criterion: &mut Criterion, n: u32) {
 fn shrinking(criterion: &mut Criterion, n: u32) {
     let mut fleet = Fleet::created(config(), n);
     fleet.cluster.wait(config().shrinking.pending_protection.0);
-    bench(criterion, "shrinking/pending", n, &fleet, &wants(n - 1), 2);
+    bench(
+        criterion,
+        "shrinking/pending",
+        n,
+        &fleet,
+        &set_target(n - 1),
+        2,
+    );
 
     let mut config = config();
     let timeout = Span::seconds(60);
@@ -97,17 +104,26 @@ fn shrinking(criterion: &mut Criterion, n: u32) {
     let mut fleet = Fleet::running(config, n);
     for nth in 1..=n {
         let executor = ExecutorId::new(1, nth);
-        fleet.tell(Input::Engine(EngineReport::Idle { executor, keep: 0 }));
+        fleet.handle(Input::Engine(EngineReport::Idle { executor, keep: 0 }));
     }
     fleet.cluster.wait(timeout.0);
-    bench(criterion, "shrinking/idle", n, &fleet, &wants(n - 1), 2);
+    bench(
+        criterion,
+        "shrinking/idle",
+        n,
+        &fleet,
+        &set_target(n - 1),
+        2,
+    );
 }
 
 fn ending(criterion: &mut Criterion, n: u32) {
     let mut fleet = Fleet::running(config(), n);
-    let failed = fleet.cluster.shows(some(n), Stage::Failed);
+    let failed = fleet.cluster.seen_event(middle_executor(n), Stage::Failed);
     bench(criterion, "ending/failed", n, &fleet, &failed, 4);
-    let gone = fleet.cluster.removes(some(n), Stage::Running);
+    let gone = fleet
+        .cluster
+        .deleted_event(middle_executor(n), Stage::Running);
     bench(criterion, "ending/gone", n, &fleet, &gone, 3);
 }
 
@@ -115,15 +131,15 @@ fn failing(criterion: &mut Criterion, n: u32) {
     let mut fleet = Fleet::running(config(), n);
     for nth in 1..=n / 10 {
         let executor = ExecutorId::new(1, nth);
-        let failed = fleet.cluster.shows(executor, Stage::Failed);
-        fleet.tell(failed);
+        let failed = fleet.cluster.seen_event(executor, Stage::Failed);
+        fleet.handle(failed);
         fleet.recover(executor);
     }
-    let failed = fleet.cluster.shows(some(n), Stage::Failed);
+    let failed = fleet.cluster.seen_event(middle_executor(n), Stage::Failed);
     bench(criterion, "failing/after_many", n, &fleet, &failed, 4);
 
     let mut fleet = Fleet::created(config(), n);
-    let failed = fleet.cluster.shows(some(n), Stage::Failed);
+    let failed = fleet.cluster.seen_event(middle_executor(n), Stage::Failed);
     bench(criterion, "failing/start", n, &fleet, &failed, 4);
 }
 

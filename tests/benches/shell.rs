@@ -33,7 +33,7 @@ struct Args {
 }
 
 /// A fleet that runs, and what became of its executors.
-struct Kept {
+struct BenchFleet {
     running: Running,
     cluster: FakeCluster,
     target: u64,
@@ -41,14 +41,14 @@ struct Kept {
     lost: u64,
 }
 
-impl Kept {
+impl BenchFleet {
     fn start(file: &FleetFile, cluster: FakeCluster, target: u64) -> Result<Self, Box<dyn Error>> {
-        let mut wishes = file.wishes();
-        for wish in wishes.values_mut() {
-            wish.target = target;
+        let mut specs = file.wishes();
+        for spec in specs.values_mut() {
+            spec.target = target;
         }
         let running = Fleet::builder(cluster.fleet())
-            .wish(wishes)
+            .wish(specs)
             .templates(file.templates())
             .config(file.config.clone())
             .start(Arc::new(cluster.clone()))?;
@@ -65,17 +65,17 @@ impl Kept {
     async fn grow(&mut self) {
         while self.started < self.target {
             let event = self.running.events.recv().await;
-            self.note(&event.expect("the fleet goes on"));
+            self.record(&event.expect("the fleet goes on"));
         }
     }
 
-    async fn live_until(&mut self, end: Instant) {
+    async fn run_until(&mut self, end: Instant) {
         while let Ok(Some(event)) = timeout_at(end, self.running.events.recv()).await {
-            self.note(&event);
+            self.record(&event);
         }
     }
 
-    fn note(&mut self, event: &Event) {
+    fn record(&mut self, event: &Event) {
         match event {
             Event::Notice(Notice::Started { .. }) => self.started += 1,
             Event::Notice(Notice::Lost { .. }) => self.lost += 1,
@@ -83,14 +83,14 @@ impl Kept {
         }
     }
 
-    fn counting(&self) -> u64 {
+    fn current(&self) -> u64 {
         let status = self.running.handle.status().borrow().clone();
         status.groups.values().map(|group| group.counting).sum()
     }
 }
 
 /// How many requests all fleets have sent, by verb.
-fn calls(fleets: &[Kept]) -> BTreeMap<&'static str, u64> {
+fn calls(fleets: &[BenchFleet]) -> BTreeMap<&'static str, u64> {
     let mut sum = BTreeMap::new();
     for (verb, count) in fleets.iter().flat_map(|fleet| fleet.cluster.calls()) {
         *sum.entry(verb).or_default() += count;
@@ -98,7 +98,7 @@ fn calls(fleets: &[Kept]) -> BTreeMap<&'static str, u64> {
     sum
 }
 
-fn written(calls: impl Iterator<Item = (&'static str, f64)>) -> String {
+fn format_calls(calls: impl Iterator<Item = (&'static str, f64)>) -> String {
     let calls: Vec<String> = calls.map(|(verb, n)| format!("{n:.1} {verb}")).collect();
     calls.join(", ")
 }
@@ -115,50 +115,50 @@ async fn main() -> Result<(), Box<dyn Error>> {
         "/../examples/churn.yaml"
     ));
     let mut file = file::read(path)?;
-    let mut weather = file.weather.take().unwrap_or_default();
-    weather.crash_rate = Rate::per_minute(args.executors / 100);
+    let mut fault_profile = file.weather.take().unwrap_or_default();
+    fault_profile.crash_rate = Rate::per_minute(args.executors / 100);
     let world = World::new(WorldConfig {
-        weather,
+        weather: fault_profile,
         ..WorldConfig::default()
     });
     let cluster = FakeCluster::new(world, &file.fleet);
-    let (real, virtually) = (std::time::Instant::now(), Instant::now());
+    let (real_start, virtual_start) = (std::time::Instant::now(), Instant::now());
     let target = u64::from(args.executors / args.fleets);
     let fleets = (1..=args.fleets).map(|nth| {
-        let of = cluster.for_fleet(&format!("{}-{nth}", file.fleet));
-        Kept::start(&file, of, target)
+        let fleet_cluster = cluster.for_fleet(&format!("{}-{nth}", file.fleet));
+        BenchFleet::start(&file, fleet_cluster, target)
     });
-    let mut fleets: Vec<Kept> = fleets.collect::<Result<_, _>>()?;
+    let mut fleets: Vec<BenchFleet> = fleets.collect::<Result<_, _>>()?;
 
-    join_all(fleets.iter_mut().map(Kept::grow)).await;
+    join_all(fleets.iter_mut().map(BenchFleet::grow)).await;
     let ramp = calls(&fleets);
     println!(
         "{} × {target} executors, all started after {:.0} s: {}",
         args.fleets,
-        virtually.elapsed().as_secs_f64(),
-        written(ramp.iter().map(|(verb, count)| (*verb, *count as f64))),
+        virtual_start.elapsed().as_secs_f64(),
+        format_calls(ramp.iter().map(|(verb, count)| (*verb, *count as f64))),
     );
 
     let minutes = f64::from(args.minutes);
     let end = Instant::now() + Duration::from_secs(60 * u64::from(args.minutes));
-    join_all(fleets.iter_mut().map(|fleet| fleet.live_until(end))).await;
+    join_all(fleets.iter_mut().map(|fleet| fleet.run_until(end))).await;
     let since = calls(&fleets).into_iter().map(|(verb, count)| {
         let before = ramp.get(verb).copied().unwrap_or(0);
         (verb, (count - before) as f64 / minutes)
     });
     println!(
         "{minutes} min with one in a hundred lost each, a minute: {}",
-        written(since)
+        format_calls(since)
     );
     for fleet in &fleets {
-        assert_eq!(fleet.counting(), target, "all are made good");
+        assert_eq!(fleet.current(), target, "all are made good");
     }
     let usage = Usage::of(std::process::id()).unwrap_or_default();
     println!(
         "{} started, {} lost; {:.1} s, {:.1} s of CPU, {} MiB at the peak",
         fleets.iter().map(|fleet| fleet.started).sum::<u64>(),
         fleets.iter().map(|fleet| fleet.lost).sum::<u64>(),
-        real.elapsed().as_secs_f64(),
+        real_start.elapsed().as_secs_f64(),
         usage.cpu,
         usage.peak >> 20,
     );

@@ -13,9 +13,9 @@ mod kubelet;
 mod kueue;
 
 pub use admin::Admin;
-pub(crate) use admin::refusal;
+pub(crate) use admin::to_refused;
 pub(crate) use assets::skip;
-pub use assets::{assets, missing, skips, skips_kubectl};
+pub use assets::{assets, missing_message, should_skip, should_skip_without_kubectl};
 pub use audit::AuditEvent;
 pub use etcd::Etcd;
 pub use evenkeel_conformance::workspace;
@@ -29,7 +29,7 @@ use std::{
 };
 
 /// How long a program may take to start.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// What the control plane is to have, besides etcd and the API server.
 #[derive(Clone, Debug, Default)]
@@ -83,7 +83,7 @@ impl Builder {
             let flag = "--disable-admission-plugins=ServiceAccount";
             self.flags.push(flag.to_owned());
         }
-        let assets = assets().unwrap_or_else(|| panic!("{}", missing()));
+        let assets = assets().unwrap_or_else(|| panic!("{}", missing_message()));
         let mut plane = ControlPlane::prepare(assets, self.flags);
         plane.start_etcd();
         plane.start_api_server().await;
@@ -147,7 +147,7 @@ pub struct ControlPlane {
     api_server: Option<Guarded>,
     etcd: Option<Guarded>,
     nodes: usize,
-    folder: tempfile::TempDir,
+    dir: tempfile::TempDir,
 }
 
 impl ControlPlane {
@@ -158,12 +158,12 @@ impl ControlPlane {
     }
 
     fn prepare(assets: PathBuf, flags: Vec<String>) -> Self {
-        let folder = tempfile::Builder::new()
+        let dir = tempfile::Builder::new()
             .prefix("evenkeel-control-plane-")
             .tempdir();
-        let folder = folder.expect("a folder for the control plane");
+        let dir = dir.expect("a folder for the control plane");
         let (etcd_port, port) = (free_port(), free_port());
-        files::write(folder.path(), port);
+        files::write(dir.path(), port);
         Self {
             assets,
             flags,
@@ -173,7 +173,7 @@ impl ControlPlane {
             api_server: None,
             etcd: None,
             nodes: 0,
-            folder,
+            dir,
         }
     }
 
@@ -209,14 +209,14 @@ impl ControlPlane {
 
     /// A kubeconfig for a user of that name, who has only the rights that are granted to it.
     #[must_use]
-    pub fn kubeconfig_of(&self, user: &str) -> PathBuf {
-        self.kubeconfig_by(user, self.port)
+    pub fn kubeconfig_for(&self, user: &str) -> PathBuf {
+        self.kubeconfig_via(user, self.port)
     }
 
     /// The same, by another port that leads to an API server.
     #[must_use]
-    pub fn kubeconfig_by(&self, user: &str, port: u16) -> PathBuf {
-        files::kubeconfig_of(self.folder.path(), port, user)
+    pub fn kubeconfig_via(&self, user: &str, port: u16) -> PathBuf {
+        files::kubeconfig_for(self.dir.path(), port, user)
     }
 
     /// An administrator.
@@ -228,25 +228,28 @@ impl ControlPlane {
     /// The administrator's client, which repeats nothing.
     #[must_use]
     pub fn client(&self) -> kube::Client {
-        self.client_by(self.port)
+        self.client_via(self.port)
     }
 
-    fn client_by(&self, port: u16) -> kube::Client {
+    fn client_via(&self, port: u16) -> kube::Client {
         let _ = rustls::crypto::ring::default_provider().install_default();
-        let config = files::config(self.folder.path(), port);
+        let config = files::config(self.dir.path(), port);
         kube::Client::try_from(config).expect("a client of the control plane")
     }
 
     /// What the API server was asked for pods and leases so far, in order of its answers.
     #[must_use]
     pub fn audit(&self) -> Vec<AuditEvent> {
-        audit::read(self.folder.path())
+        audit::read(self.dir.path())
     }
 
     /// What kube-scheduler, kube-controller-manager or KWOK has used so far; None where it is not there.
     #[must_use]
     pub fn usage(&self, program: &str) -> Option<Usage> {
-        let client = self.clients.iter().find(|it| it.program == program)?;
+        let client = self
+            .clients
+            .iter()
+            .find(|client| client.program == program)?;
         Usage::of(client.running.pid()?)
     }
 
@@ -261,7 +264,7 @@ impl ControlPlane {
             return;
         }
         self.api_server = Some(self.spawn_api_server(self.port, self.etcd_port, "audit.log"));
-        self.serves().await;
+        self.wait_until_ready().await;
     }
 
     /// Starts one more API server, which reaches the store by that port, and waits until it serves.
@@ -269,7 +272,7 @@ impl ControlPlane {
         let port = free_port();
         let audit = format!("audit-{port}.log");
         let running = self.spawn_api_server(port, etcd_port, &audit);
-        self.ready(&self.client_by(port)).await;
+        self.poll_readiness(&self.client_via(port)).await;
         Replica {
             port,
             _running: running,
@@ -302,13 +305,13 @@ impl ControlPlane {
     }
 
     /// Waits until the API server serves.
-    pub async fn serves(&self) {
-        self.ready(&self.client()).await;
+    pub async fn wait_until_ready(&self) {
+        self.poll_readiness(&self.client()).await;
     }
 
-    async fn ready(&self, client: &kube::Client) {
+    async fn poll_readiness(&self, client: &kube::Client) {
         let admin = Admin::new(client.clone());
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + TIMEOUT;
         while admin.text("/readyz").await.is_err()
             || admin.get("/api/v1/namespaces/default").await.is_err()
         {
@@ -323,23 +326,23 @@ impl ControlPlane {
     }
 
     /// Starts what of it was stopped, and waits until it serves.
-    pub async fn mend(&mut self) {
+    pub async fn restart_stopped(&mut self) {
         self.start_etcd();
         self.start_api_server().await;
-        self.serves().await;
+        self.wait_until_ready().await;
     }
 
     /// After an outage: starts the scheduler, the controller manager and KWOK anew, and waits until a new pod runs. Left
     /// alone, they may wait for a minute before they try the API server again, and KWOK may have lost a pod.
-    pub async fn recovers(&mut self) {
+    pub async fn recover_from_outage(&mut self) {
         let clients: Vec<_> = std::mem::take(&mut self.clients)
             .into_iter()
             .map(|client| (client.program, client.flags))
             .collect();
         // KWOK holds its nodes by leases, and takes nobody else's before they run out.
         let leases = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases";
-        let freed = self.admin().delete(leases, &json!({})).await;
-        freed.expect("deleted");
+        let leases_deleted = self.admin().delete(leases, &json!({})).await;
+        leases_deleted.expect("deleted");
         for (program, flags) in clients {
             self.add_client(program, flags);
         }
@@ -347,7 +350,7 @@ impl ControlPlane {
         let admin = self.admin();
         let probe = json!({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "probe"},
             "spec": {"containers": [{"name": "main", "image": "registry.example/probe:1"}]}});
-        let deadline = Instant::now() + PATIENCE * 2;
+        let deadline = Instant::now() + TIMEOUT * 2;
         let mut touched = Instant::now();
         loop {
             let pod = admin.get(PROBE).await;
@@ -363,8 +366,8 @@ impl ControlPlane {
             self.pause(deadline, "a new pod runs").await;
         }
         self.touch_pending().await;
-        let gone = admin.delete(PROBE, &json!({"gracePeriodSeconds": 0})).await;
-        gone.expect("deleted");
+        let deleted = admin.delete(PROBE, &json!({"gracePeriodSeconds": 0})).await;
+        deleted.expect("deleted");
     }
 
     /// Changes an annotation of each pod that has a node and does not run yet: KWOK misses those that come while it takes their
@@ -389,7 +392,7 @@ impl ControlPlane {
 
     /// Changes the API server's certificate and that user's token, and starts the server anew: it reads them only then.
     pub async fn rotate_credentials(&mut self, user: &str) {
-        files::rotate(self.folder.path(), user);
+        files::rotate(self.dir.path(), user);
         self.restart_api_server().await;
     }
 
@@ -401,9 +404,9 @@ impl ControlPlane {
     /// Keeps a copy of the store as it is now. Needs a moment without etcd.
     pub async fn save_store(&mut self) {
         self.stop_etcd();
-        copy_folder(&self.path("etcd"), &self.path("etcd-saved"));
+        copy_dir(&self.path("etcd"), &self.path("etcd-saved"));
         self.start_etcd();
-        self.serves().await;
+        self.wait_until_ready().await;
     }
 
     /// Puts the store back to how it was when it was saved, as from a backup.
@@ -413,7 +416,7 @@ impl ControlPlane {
     pub async fn restore_store(&mut self) {
         self.stop_api_server();
         self.stop_etcd();
-        copy_folder(&self.path("etcd-saved"), &self.path("etcd"));
+        copy_dir(&self.path("etcd-saved"), &self.path("etcd"));
         self.start_etcd();
         self.start_api_server().await;
     }
@@ -436,7 +439,7 @@ impl ControlPlane {
                 .create_node(name, json!({"kwok.x-k8s.io/node": "fake"}))
                 .await;
         }
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + TIMEOUT;
         for name in &names {
             while !admin.node_is_ready(name).await {
                 self.pause(deadline, "the nodes are ready").await;
@@ -479,7 +482,7 @@ impl ControlPlane {
 
     fn spawn(&self, program: &str, flags: &[String]) -> Guarded {
         let log = self.path(&format!("{program}.log"));
-        Guarded::spawn(&self.assets.join(program), flags, self.folder.path(), &log)
+        Guarded::spawn(&self.assets.join(program), flags, self.dir.path(), &log)
     }
 
     /// A command line as a user types it in the workspace's folder, where `kubectl` is the administrator's; what it says.
@@ -496,26 +499,26 @@ impl ControlPlane {
             .env("PATH", std::env::join_paths(path).expect("plain paths"))
             .env("KUBECONFIG", self.kubeconfig())
             // kubectl keeps what it learns of a server.
-            .env("HOME", self.folder.path())
+            .env("HOME", self.dir.path())
             .env("NO_PROXY", "127.0.0.1")
             .output()
             .expect("there is a shell");
-        let [said, errors] =
-            [output.stdout, output.stderr].map(|it| String::from_utf8_lossy(&it).into_owned());
-        let well = output.status.success() && !errors.contains("Warning");
-        assert!(well, "{line}: {said}{errors}");
-        said
+        let [stdout, errors] = [output.stdout, output.stderr]
+            .map(|bytes| String::from_utf8_lossy(&bytes).into_owned());
+        let succeeded = output.status.success() && !errors.contains("Warning");
+        assert!(succeeded, "{line}: {stdout}{errors}");
+        stdout
     }
 
     fn path(&self, name: &str) -> PathBuf {
-        self.folder.path().join(name)
+        self.dir.path().join(name)
     }
 
     /// Waits a little; panics with the ends of the logs where it has been too long.
-    async fn pause(&self, deadline: Instant, until: &str) {
+    async fn pause(&self, deadline: Instant, condition: &str) {
         assert!(
             Instant::now() < deadline,
-            "waited too long until {until}\n{}",
+            "waited too long until {condition}\n{}",
             self.logs()
         );
         tokio::time::sleep(Duration::from_millis(50)).await;
@@ -525,8 +528,8 @@ impl ControlPlane {
         let log = |program: &&str| {
             let text = std::fs::read_to_string(self.path(&format!("{program}.log"))).ok()?;
             let lines: Vec<_> = text.lines().collect();
-            let end = lines[lines.len().saturating_sub(15)..].join("\n");
-            Some(format!("---- {program}\n{end}\n"))
+            let tail = lines[lines.len().saturating_sub(15)..].join("\n");
+            Some(format!("---- {program}\n{tail}\n"))
         };
         [
             "etcd",
@@ -551,7 +554,7 @@ impl Drop for ControlPlane {
 }
 
 /// In the place of what is there.
-fn copy_folder(from: &Path, to: &Path) {
+fn copy_dir(from: &Path, to: &Path) {
     if to.exists() {
         std::fs::remove_dir_all(to).expect("our own folder");
     }

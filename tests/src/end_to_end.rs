@@ -4,20 +4,23 @@
 mod cases;
 mod command;
 mod counts;
-mod kept;
+mod env;
 mod link;
-mod outside;
+mod managed;
+mod observer;
 mod proxy;
-mod stage;
 
 pub use cases::{Case, run};
-pub use command::{Child, Command, Ended, Line, binary, cargo_build};
-pub use counts::{Creates, created, creates, doubled, names, per_second, rate, reads_until_leased};
-pub use kept::{Kept, MENDED, lost};
-pub use link::{Link, Trouble};
-pub use outside::Outside;
+pub use command::{Child, Command, Line, Output, binary, cargo_build};
+pub use counts::{
+    CreateRequest, created, creates, duplicates, elapsed_seconds, names, per_second,
+    reads_until_leased,
+};
+pub use env::{Fleet, TestEnv, USER, permissions};
+pub use link::{Fault, Link};
+pub use managed::{ManagedFleet, RECOVERY_TIMEOUT, lost};
+pub use observer::PodObserver;
 pub use proxy::{Moment, Proxy, Trap, Write};
-pub use stage::{Fleet, Stage, USER, rights};
 
 use std::time::{Duration, Instant};
 
@@ -25,10 +28,10 @@ use std::time::{Duration, Instant};
 ///
 /// # Panics
 /// It is not so in time.
-pub async fn until(what: &str, patience: Duration, mut check: impl AsyncFnMut() -> bool) {
-    let end = Instant::now() + patience;
+pub async fn wait_until(what: &str, timeout: Duration, mut check: impl AsyncFnMut() -> bool) {
+    let deadline = Instant::now() + timeout;
     while !check().await {
-        assert!(Instant::now() < end, "waited {patience:?} until {what}");
+        assert!(Instant::now() < deadline, "waited {timeout:?} until {what}");
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
 }

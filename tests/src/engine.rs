@@ -19,16 +19,16 @@ use std::{
 use tokio::task::JoinHandle;
 
 #[derive(Default)]
-struct Heard {
+struct Received {
     notices: Vec<Notice>,
-    troubles: Vec<String>,
+    warnings: Vec<String>,
 }
 
 /// A fleet and its engine.
 pub struct Engine {
     /// Says and asks.
     pub handle: Handle,
-    heard: Arc<Mutex<Heard>>,
+    received: Arc<Mutex<Received>>,
     task: JoinHandle<()>,
 }
 
@@ -40,7 +40,7 @@ impl Engine {
     #[must_use]
     pub fn start(builder: FleetBuilder, cluster: impl Cluster) -> Self {
         let running = builder.start(Arc::new(cluster)).expect("it starts");
-        Self::keep(running, None)
+        Self::spawn(running, None)
     }
 
     /// Starts the fleet, and Events about its Lease at that pace.
@@ -52,42 +52,42 @@ impl Engine {
         let cluster = Arc::new(cluster);
         let running = builder.start(cluster.clone()).expect("it starts");
         let reporter = Reporter::start(cluster, None, &running.handle, pace);
-        Self::keep(running, Some(reporter))
+        Self::spawn(running, Some(reporter))
     }
 
-    fn keep(running: Running, reporter: Option<Reporter>) -> Self {
-        let heard = Arc::<Mutex<Heard>>::default();
+    fn spawn(running: Running, reporter: Option<Reporter>) -> Self {
+        let received = Arc::<Mutex<Received>>::default();
         let handle = running.handle.clone();
-        let task = tokio::spawn(run(running, reporter, heard.clone()));
+        let task = tokio::spawn(run(running, reporter, received.clone()));
         Self {
             handle,
-            heard,
+            received,
             task,
         }
     }
 
     /// All notices so far.
     #[must_use]
-    pub fn heard(&self) -> Vec<Notice> {
-        lock(&self.heard).notices.clone()
+    pub fn notices(&self) -> Vec<Notice> {
+        lock(&self.received).notices.clone()
     }
 
     /// What was said of troubles with the cluster so far.
     #[must_use]
-    pub fn troubles(&self) -> Vec<String> {
-        lock(&self.heard).troubles.clone()
+    pub fn warnings(&self) -> Vec<String> {
+        lock(&self.received).warnings.clone()
     }
 
     /// Who was lost so far, by what, in that order.
     #[must_use]
     pub fn lost(&self) -> Vec<(ExecutorId, Cause)> {
-        let one = |notice: Notice| match notice {
+        let as_loss = |notice: Notice| match notice {
             Notice::Lost {
                 executor, cause, ..
             } => Some((executor, cause)),
             _ => None,
         };
-        self.heard().into_iter().filter_map(one).collect()
+        self.notices().into_iter().filter_map(as_loss).collect()
     }
 
     /// How the fleet stands.
@@ -98,22 +98,22 @@ impl Engine {
 
     /// How many executors of that group are short for that reason.
     #[must_use]
-    pub fn unmet(&self, group: &str, why: Unmet) -> u64 {
+    pub fn unmet(&self, group: &str, reason: Unmet) -> u64 {
         let status = self.status();
         let group = status.groups.get(group);
-        group.map_or(0, |group| group.short_for(why))
+        group.map_or(0, |group| group.short_for(reason))
     }
 
     /// Waits until it is so.
     ///
     /// # Panics
     /// It is not so in time.
-    pub async fn until(&self, what: &str, patience: Duration, check: impl Fn(&Self) -> bool) {
-        let end = Instant::now() + patience;
+    pub async fn wait_until(&self, what: &str, timeout: Duration, check: impl Fn(&Self) -> bool) {
+        let deadline = Instant::now() + timeout;
         while !check(self) {
             assert!(
-                Instant::now() < end,
-                "waited {patience:?} until {what}\n{:#?}\n{:#?}",
+                Instant::now() < deadline,
+                "waited {timeout:?} until {what}\n{:#?}\n{:#?}",
                 self.status(),
                 self.lost()
             );
@@ -125,40 +125,41 @@ impl Engine {
     ///
     /// # Panics
     /// It does not get there in time.
-    pub async fn at_target(&self, patience: Duration) {
+    pub async fn wait_for_target(&self, timeout: Duration) {
         let at_target = |engine: &Self| engine.status().at_target;
-        self.until("it is at its target", patience, at_target).await;
+        self.wait_until("it is at its target", timeout, at_target)
+            .await;
     }
 
     /// Ends the fleet.
     ///
     /// # Panics
     /// It does not end in time.
-    pub async fn end(self, how: Shutdown, patience: Duration) {
-        self.handle.shutdown(how).expect("it runs");
-        let ended = tokio::time::timeout(patience, self.task).await;
+    pub async fn shutdown(self, mode: Shutdown, timeout: Duration) {
+        self.handle.shutdown(mode).expect("it runs");
+        let ended = tokio::time::timeout(timeout, self.task).await;
         ended
-            .unwrap_or_else(|_| panic!("waited {patience:?} for its end"))
+            .unwrap_or_else(|_| panic!("waited {timeout:?} for its end"))
             .expect("an orderly end");
     }
 }
 
-async fn run(mut running: Running, mut reporter: Option<Reporter>, heard: Arc<Mutex<Heard>>) {
+async fn run(mut running: Running, mut reporter: Option<Reporter>, received: Arc<Mutex<Received>>) {
     loop {
         let event = tokio::select! {
             event = running.events.recv() => match event {
                 Some(event) => event,
                 None => break,
             },
-            Some(why) = async { reporter.as_mut()?.trouble().await } => Event::Trouble(why.into()),
+            Some(reason) = async { reporter.as_mut()?.trouble().await } => Event::Trouble(reason.into()),
         };
         if let Some(reporter) = &reporter {
             reporter.tell(&event);
         }
         let notice = match event {
             Event::Notice(notice) => notice,
-            Event::Trouble(told) => {
-                lock(&heard).troubles.push(told.to_string());
+            Event::Trouble(warning) => {
+                lock(&received).warnings.push(warning.to_string());
                 continue;
             }
             _ => continue,
@@ -169,11 +170,11 @@ async fn run(mut running: Running, mut reporter: Option<Reporter>, heard: Arc<Mu
             Notice::Drain { executor, .. } => running.handle.drained(*executor),
             _ => Ok(()),
         };
-        lock(&heard).notices.push(notice);
+        lock(&received).notices.push(notice);
     }
     running.finished().await.expect("an orderly end");
 }
 
-fn lock(heard: &Mutex<Heard>) -> std::sync::MutexGuard<'_, Heard> {
-    heard.lock().unwrap_or_else(PoisonError::into_inner)
+fn lock(received: &Mutex<Received>) -> std::sync::MutexGuard<'_, Received> {
+    received.lock().unwrap_or_else(PoisonError::into_inner)
 }

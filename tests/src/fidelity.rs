@@ -3,7 +3,7 @@
 //! [`Op`]s are what a client may ask, with objects by number; [`run`] plays them on a [`Server`] and gives what it said in a
 //! form that two servers can be compared by: UIDs and revisions by the order in which they came, no clocks.
 //!
-//! [`Deed`]s are what somebody does at a [`Site`], where scheduler, kubelets and controllers act as well: there is compared how
+//! [`Step`]s are what somebody does at a [`Site`], where scheduler, kubelets and controllers act as well: there is compared how
 //! things stand once they have settled.
 //!
 //! [`history`] has written cases of a server that forgets.
@@ -19,8 +19,6 @@
 //!   5 minutes.
 //! - Nodes that go: the conformance suite has them.
 
-mod book;
-mod deeds;
 mod fake;
 mod fake_site;
 pub mod history;
@@ -30,18 +28,20 @@ mod op;
 mod planted;
 mod planted_site;
 mod random;
+mod session;
+mod steps;
 
 pub use self::{
-    book::{Book, run},
-    deeds::{Deed, Site, deeds},
     fake::FakeServer,
     fake_site::FakeSite,
     kube::KubeServer,
     kube_site::KubeSite,
-    op::{Like, Op, Precondition, Stage},
-    planted::{Planted, Wrong},
-    planted_site::{PlantedInSite, WrongSite},
+    op::{Op, PodStage, PodVariant, Precondition},
+    planted::{BuggyServer, ServerBug},
+    planted_site::{BuggySite, SiteBug},
     random::ops,
+    session::{Session, run},
+    steps::{Site, Step, steps},
 };
 
 use async_trait::async_trait;
@@ -91,9 +91,9 @@ pub struct Version {
 
 /// What a request was answered with.
 #[derive(Clone, Debug)]
-pub enum Given {
+pub enum Reply {
     /// That it was done.
-    Nothing,
+    Empty,
     /// The object; only the fields that a fleet looks at.
     Object(Value),
     /// A page of a list.
@@ -113,5 +113,5 @@ pub enum Given {
 #[async_trait]
 pub trait Server: Send {
     /// Asks it.
-    async fn ask(&mut self, call: Call) -> Result<Given, Refused>;
+    async fn send(&mut self, call: Call) -> Result<Reply, Refused>;
 }

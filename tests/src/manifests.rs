@@ -9,11 +9,11 @@ use std::path::Path;
 /// There is none of that name.
 #[must_use]
 pub fn text(name: &str) -> String {
-    let folder = Path::new(concat!(
+    let dir = Path::new(concat!(
         env!("CARGO_MANIFEST_DIR"),
         "/../examples/kubernetes"
     ));
-    std::fs::read_to_string(folder.join(name)).unwrap_or_else(|error| panic!("{name}: {error}"))
+    std::fs::read_to_string(dir.join(name)).unwrap_or_else(|error| panic!("{name}: {error}"))
 }
 
 /// The objects in one.

@@ -6,7 +6,7 @@ mod cases;
 mod recorder;
 
 pub use cases::{Case, run};
-pub use recorder::{Place, record};
+pub use recorder::{Location, record};
 
 use crate::control_plane::Admin;
 use kube::{
@@ -24,7 +24,7 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    async fn here() -> Self {
+    async fn from_env() -> Self {
         let _ = rustls::crypto::ring::default_provider().install_default();
         let kubeconfig = Kubeconfig::read_from(Self::kubeconfig()).expect("a kubeconfig");
         let config =
@@ -62,20 +62,20 @@ impl Cluster {
             .output()
             .await
             .expect("there is a shell");
-        let [said, errors] =
-            [output.stdout, output.stderr].map(|it| String::from_utf8_lossy(&it).into_owned());
-        assert!(output.status.success(), "{line}: {said}{errors}");
-        said
+        let [stdout, errors] = [output.stdout, output.stderr]
+            .map(|bytes| String::from_utf8_lossy(&bytes).into_owned());
+        assert!(output.status.success(), "{line}: {stdout}{errors}");
+        stdout
     }
 
     /// Makes a namespace, and waits until pods can be made there.
     ///
     /// # Panics
     /// It is there already.
-    pub async fn namespace(&self, name: &str) {
+    pub async fn create_namespace(&self, name: &str) {
         self.admin.create_namespace(name).await;
         let account = format!("/api/v1/namespaces/{name}/serviceaccounts/default");
-        crate::end_to_end::until("it has a service account", PATIENCE, async || {
+        crate::end_to_end::wait_until("it has a service account", TIMEOUT, async || {
             self.admin.get(&account).await.is_ok()
         })
         .await;
@@ -93,4 +93,4 @@ impl Cluster {
 }
 
 /// Whatever takes longer than this on a machine of two busy cores hangs.
-pub const PATIENCE: std::time::Duration = std::time::Duration::from_secs(150);
+pub const TIMEOUT: std::time::Duration = std::time::Duration::from_secs(150);

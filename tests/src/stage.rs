@@ -50,8 +50,8 @@ impl KubeStage {
 }
 
 #[track_caller]
-fn revision(answer: Result<Value, Refused>) -> Revision {
-    let object = answer.unwrap_or_else(|refusal| panic!("{refusal:?}"));
+fn revision(response: Result<Value, Refused>) -> Revision {
+    let object = response.unwrap_or_else(|refusal| panic!("{refusal:?}"));
     let text = object["metadata"]["resourceVersion"].as_str();
     text.and_then(|text| text.parse().ok())
         .unwrap_or_else(|| panic!("no revision in {object}"))
@@ -98,16 +98,16 @@ impl Stage for KubeStage {
     }
 
     async fn condition(&self, pod: &str, condition: [&str; 4]) -> Revision {
-        let set = self.admin.condition(&self.namespace, pod, condition);
+        let set = self.admin.set_condition(&self.namespace, pod, condition);
         revision(set.await)
     }
 
     async fn wait(&self, pod: &str, reason: &str) -> Revision {
-        revision(self.admin.wait(&self.namespace, pod, reason).await)
+        revision(self.admin.set_waiting(&self.namespace, pod, reason).await)
     }
 
     async fn run(&self, pod: &str) -> Revision {
-        revision(self.admin.run(&self.namespace, pod).await)
+        revision(self.admin.set_running(&self.namespace, pod).await)
     }
 
     async fn finish(&self, pod: &str, exit_code: i32, reason: &str) -> Revision {
@@ -119,7 +119,10 @@ impl Stage for KubeStage {
     }
 
     async fn let_go(&self, pod: &str) {
-        self.admin.let_go(&self.namespace, pod).await.expect("gone");
+        self.admin
+            .force_delete(&self.namespace, pod)
+            .await
+            .expect("gone");
     }
 
     async fn evict(&self, pod: &str) {
@@ -147,8 +150,8 @@ impl Stage for KubeStage {
     }
 
     async fn has_memory(&self, pod: &str, bytes: u64, pending: Option<&str>) -> Revision {
-        let said = self.admin.has_memory(&self.namespace, pod, bytes, pending);
-        revision(said.await)
+        let update = self.admin.set_memory(&self.namespace, pod, bytes, pending);
+        revision(update.await)
     }
 
     async fn restart(&self) {

@@ -21,14 +21,14 @@ use tokio::{
 use tokio_rustls::TlsAcceptor;
 
 /// A server's certificate that is its own authority, which is written to the file.
-fn certified(authority: &Path) -> TlsAcceptor {
-    let made = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]);
-    let made = made.expect("a certificate");
-    std::fs::write(authority, made.cert.pem()).expect("written");
-    let key = PrivatePkcs8KeyDer::from(made.signing_key.serialize_der());
+fn new_tls_acceptor(authority: &Path) -> TlsAcceptor {
+    let generated = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]);
+    let generated = generated.expect("a certificate");
+    std::fs::write(authority, generated.cert.pem()).expect("written");
+    let key = PrivatePkcs8KeyDer::from(generated.signing_key.serialize_der());
     let tls = ServerConfig::builder()
         .with_no_client_auth()
-        .with_single_cert(vec![made.cert.der().clone()], PrivateKeyDer::from(key));
+        .with_single_cert(vec![generated.cert.der().clone()], PrivateKeyDer::from(key));
     TlsAcceptor::from(Arc::new(tls.expect("a certificate and its key")))
 }
 
@@ -43,24 +43,24 @@ async fn serve(listener: TcpListener, tls: Arc<Mutex<TlsAcceptor>>) {
         let _ = stream.read(&mut request).await;
         let status = r#"{"kind":"Status","reason":"NotFound"}"#;
         let length = status.len();
-        let gone = format!(
+        let not_found = format!(
             "HTTP/1.1 404 Not Found\r\nContent-Length: {length}\r\nConnection: close\r\n\r\n{status}"
         );
-        let _ = stream.write_all(gone.as_bytes()).await;
+        let _ = stream.write_all(not_found.as_bytes()).await;
         let _ = stream.shutdown().await;
     }
 }
 
 #[tokio::test]
-async fn another_authority_is_read_where_no_connection_can_be_made() {
+async fn ca_file_is_reloaded_after_a_connection_failure() {
     let _ = rustls::crypto::ring::default_provider().install_default();
-    let folder = tempfile::tempdir().expect("a folder");
-    let authority = folder.path().join("ca.crt");
-    let tls = Arc::new(Mutex::new(certified(&authority)));
+    let dir = tempfile::tempdir().expect("a folder");
+    let authority = dir.path().join("ca.crt");
+    let tls = Arc::new(Mutex::new(new_tls_acceptor(&authority)));
     let listener = TcpListener::bind(("127.0.0.1", 0)).await.expect("a port");
     let port = listener.local_addr().expect("its address").port();
     let server = tokio::spawn(serve(listener, tls.clone()));
-    let kubeconfig = folder.path().join("kubeconfig");
+    let kubeconfig = dir.path().join("kubeconfig");
     // Beside it, as kubectl takes a path that is not absolute.
     let text = json!({
         "apiVersion": "v1", "kind": "Config", "current-context": "c",
@@ -82,7 +82,7 @@ async fn another_authority_is_read_where_no_connection_can_be_made() {
         Err(LeaseError::Absent)
     );
 
-    let changed = certified(&authority);
+    let changed = new_tls_acceptor(&authority);
     *tls.lock().expect("no panic") = changed;
     let unreachable = Err(LeaseError::Failed(Failure::Unreachable));
     assert_eq!(cluster.lease(LeaseRequest::Get).await, unreachable);

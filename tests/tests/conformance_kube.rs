@@ -2,7 +2,7 @@
 
 use evenkeel_conformance::conformance::CASES;
 use evenkeel_tests::{
-    control_plane::{ControlPlane, skips},
+    control_plane::{ControlPlane, should_skip},
     stage::KubeStage,
 };
 use libtest_mimic::{Arguments, Trial};
@@ -16,7 +16,7 @@ fn main() {
     let mut arguments = Arguments::from_args();
     // One case waits for a minute, others for seconds: they need not wait for each other.
     arguments.test_threads.get_or_insert(12);
-    let missing = !arguments.list && skips("conformance_kube");
+    let missing = !arguments.list && should_skip("conformance_kube");
     let runtime = Arc::new(Runtime::new().expect("a runtime"));
     let running = (!missing && !arguments.list).then(|| {
         let plane = runtime.block_on(ControlPlane::builder().start());
@@ -50,14 +50,14 @@ fn main() {
             failed.unwrap_or_else(|panic| std::panic::resume_unwind(panic));
             Ok(())
         });
-        let lacks = minor.is_some_and(|minor| minor < case.since);
-        if lacks {
+        let too_old = minor.is_some_and(|minor| minor < case.since);
+        if too_old {
             eprintln!(
                 "SKIPPED kube::{}: Kubernetes has it since 1.{}",
                 case.name, case.since
             );
         }
-        trial.with_ignored_flag(missing || lacks)
+        trial.with_ignored_flag(missing || too_old)
     });
     let conclusion = libtest_mimic::run(&arguments, trials.collect());
     // Before the process ends: exit runs no destructors.

@@ -4,10 +4,10 @@ use evenkeel_tests::{control_plane::ControlPlane, needs_control_plane};
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};
 
-async fn until(what: &str, mut check: impl AsyncFnMut() -> bool) {
-    let end = Instant::now() + Duration::from_secs(60);
+async fn wait_until(what: &str, mut check: impl AsyncFnMut() -> bool) {
+    let deadline = Instant::now() + Duration::from_secs(60);
     while !check().await {
-        assert!(Instant::now() < end, "waited a minute until {what}");
+        assert!(Instant::now() < deadline, "waited a minute until {what}");
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
 }
@@ -32,7 +32,7 @@ async fn pods_are_scheduled_run_and_collected_with_their_owner() {
         .await;
     let admin = plane.admin();
     let path = "/api/v1/namespaces/default/pods";
-    until("the service account is there", async || {
+    wait_until("the service account is there", async || {
         admin
             .get("/api/v1/namespaces/default/serviceaccounts/default")
             .await
@@ -52,7 +52,7 @@ async fn pods_are_scheduled_run_and_collected_with_their_owner() {
         });
         admin.post(path, &pod).await.expect("made");
     }
-    until("all run", async || {
+    wait_until("all run", async || {
         let pods = admin.get(path).await.expect("a list");
         phases(&pods) == ["Running"; 20]
     })
@@ -61,7 +61,7 @@ async fn pods_are_scheduled_run_and_collected_with_their_owner() {
         .delete(&format!("{owners}/owner"), &json!({}))
         .await
         .expect("deleted");
-    until("all are collected", async || {
+    wait_until("all are collected", async || {
         phases(&admin.get(path).await.expect("a list")).is_empty()
     })
     .await;

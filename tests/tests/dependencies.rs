@@ -35,8 +35,8 @@ fn metadata() -> Metadata {
 }
 
 /// Why a licence expression does not do.
-fn refusal(licence: Option<&str>) -> Option<String> {
-    let text = licence.unwrap_or_default();
+fn license_error(license: Option<&str>) -> Option<String> {
+    let text = license.unwrap_or_default();
     let Ok(expression) = Expression::parse_mode(text, ParseMode::LAX) else {
         return Some(format!("{text:?} is no licence expression"));
     };
@@ -48,7 +48,7 @@ fn refusal(licence: Option<&str>) -> Option<String> {
 }
 
 #[test]
-fn every_licence_is_allowed() {
+fn every_license_is_allowed() {
     let refused: Vec<String> = metadata()
         .packages
         .iter()
@@ -56,7 +56,7 @@ fn every_licence_is_allowed() {
             Some(format!(
                 "{}: {}",
                 package.name,
-                refusal(package.license.as_deref())?
+                license_error(package.license.as_deref())?
             ))
         })
         .collect();
@@ -64,16 +64,16 @@ fn every_licence_is_allowed() {
 }
 
 #[test]
-fn a_licence_that_is_not_allowed_is_found() {
-    assert_eq!(refusal(Some("MIT OR GPL-3.0-only")), None);
-    assert_eq!(refusal(Some("Apache-2.0 WITH LLVM-exception")), None);
+fn disallowed_license_is_detected() {
+    assert_eq!(license_error(Some("MIT OR GPL-3.0-only")), None);
+    assert_eq!(license_error(Some("Apache-2.0 WITH LLVM-exception")), None);
     for bad in [
         Some("GPL-3.0-only"),
         Some("MIT AND AGPL-3.0-only"),
         Some("whatever"),
         None,
     ] {
-        assert!(refusal(bad).is_some(), "{bad:?}");
+        assert!(license_error(bad).is_some(), "{bad:?}");
     }
 }
 
@@ -94,14 +94,17 @@ fn everything_comes_from_the_registry() {
 }
 
 #[test]
-fn nothing_needs_a_newer_rust_than_we_do() {
+fn no_dependency_exceeds_the_minimum_rust_version() {
     let metadata = metadata();
-    let ours = metadata.workspace_packages();
-    let least = ours[0].rust_version.clone().expect("the workspace has one");
-    for package in &ours {
+    let members = metadata.workspace_packages();
+    let msrv = members[0]
+        .rust_version
+        .clone()
+        .expect("the workspace has one");
+    for package in &members {
         assert_eq!(
             package.rust_version.as_ref(),
-            Some(&least),
+            Some(&msrv),
             "{}",
             package.name
         );
@@ -111,21 +114,21 @@ fn nothing_needs_a_newer_rust_than_we_do() {
         .iter()
         .filter_map(|package| {
             let needs = package.rust_version.as_ref()?;
-            (*needs > least).then(|| format!("{} needs {needs}", package.name))
+            (*needs > msrv).then(|| format!("{} needs {needs}", package.name))
         })
         .collect();
     assert!(newer.is_empty(), "{newer:#?}");
     // What users read is the same number.
-    let told = format!("Rust {}.{}", least.major, least.minor);
+    let expected = format!("Rust {}.{}", msrv.major, msrv.minor);
     for page in ["README.md", "docs/quick-start.md", "docs/compatibility.md"] {
         let path = format!("{}/../{page}", env!("CARGO_MANIFEST_DIR"));
         let text = std::fs::read_to_string(path).expect("the page");
-        assert!(text.contains(&told), "{page} does not say {told}");
+        assert!(text.contains(&expected), "{page} does not say {expected}");
     }
 }
 
 /// Our packages that `package` depends on, but for its tests.
-fn ours(package: &Package) -> Vec<&str> {
+fn workspace_dependencies(package: &Package) -> Vec<&str> {
     let linked = package
         .dependencies
         .iter()
@@ -139,22 +142,25 @@ fn ours(package: &Package) -> Vec<&str> {
 #[test]
 fn dependencies_point_inwards() {
     let metadata = metadata();
-    let of = |name: &str| {
+    let dependencies_of = |name: &str| {
         let package = metadata
             .packages
             .iter()
             .find(|package| package.name.as_str() == name);
-        ours(package.expect("is in the workspace"))
+        workspace_dependencies(package.expect("is in the workspace"))
     };
-    assert_eq!(of("evenkeel-core"), Vec::<&str>::new());
-    assert_eq!(of("evenkeel-api"), ["evenkeel-core"]);
-    assert_eq!(of("evenkeel"), ["evenkeel-api", "evenkeel-core"]);
-    assert_eq!(of("evenkeel-cli"), ["evenkeel"]);
-    assert_eq!(of("evenkeel-sim"), ["evenkeel"]);
+    assert_eq!(dependencies_of("evenkeel-core"), Vec::<&str>::new());
+    assert_eq!(dependencies_of("evenkeel-api"), ["evenkeel-core"]);
+    assert_eq!(
+        dependencies_of("evenkeel"),
+        ["evenkeel-api", "evenkeel-core"]
+    );
+    assert_eq!(dependencies_of("evenkeel-cli"), ["evenkeel"]);
+    assert_eq!(dependencies_of("evenkeel-sim"), ["evenkeel"]);
 }
 
 /// Each crate that those packages are built from, with the features that it gets.
-fn built(packages: &[&str]) -> BTreeMap<String, String> {
+fn resolved_features(packages: &[&str]) -> BTreeMap<String, String> {
     let mut tree = Command::new(env!("CARGO"));
     tree.args([
         "tree",
@@ -175,9 +181,9 @@ fn built(packages: &[&str]) -> BTreeMap<String, String> {
 }
 
 #[test]
-fn who_builds_the_simulator_too_builds_nothing_twice() {
-    let alone = built(&["evenkeel-cli"]);
-    let both = built(&["evenkeel-cli", "evenkeel-sim"]);
+fn building_the_simulator_too_rebuilds_no_dependency() {
+    let alone = resolved_features(&["evenkeel-cli"]);
+    let both = resolved_features(&["evenkeel-cli", "evenkeel-sim"]);
     assert!(alone.len() > 100 && both.len() > alone.len());
     for (package, features) in &alone {
         assert_eq!(both.get(package), Some(features), "{package}");

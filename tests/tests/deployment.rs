@@ -3,8 +3,8 @@
 
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use evenkeel_tests::{
-    control_plane::{Admin, ControlPlane, skips_kubectl, workspace},
-    end_to_end::{Child, Command, until},
+    control_plane::{Admin, ControlPlane, should_skip_without_kubectl, workspace},
+    end_to_end::{Child, Command, wait_until},
 };
 use rustix::process::Signal;
 use serde_json::{Value, json};
@@ -15,7 +15,7 @@ use tokio::{
     net::{TcpListener, TcpStream},
 };
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 const CORE: &str = "/api/v1/namespaces/engines";
 
 /// The driver's pod, as the Deployment describes it.
@@ -33,14 +33,14 @@ impl Pod {
         let root = tempfile::tempdir().expect("a folder");
         for mount in list(&spec["containers"][0]["volumeMounts"]) {
             let volumes = list(&spec["volumes"]);
-            let volume = volumes.iter().find(|it| it["name"] == mount["name"]);
+            let volume = volumes.iter().find(|item| item["name"] == mount["name"]);
             let volume = volume.expect("what is mounted is there");
-            let folder = root
+            let dir = root
                 .path()
                 .join(text(&mount["mountPath"]).trim_start_matches('/'));
-            std::fs::create_dir_all(&folder).expect("a folder");
+            std::fs::create_dir_all(&dir).expect("a folder");
             for (name, content) in content(admin, volume).await {
-                std::fs::write(folder.join(name), content).expect("a file");
+                std::fs::write(dir.join(name), content).expect("a file");
             }
         }
         let token = plane.shell(&format!(
@@ -54,7 +54,7 @@ impl Pod {
         std::fs::write(root.path().join("kubeconfig"), kubeconfig.to_string()).expect("a file");
         let port = TcpListener::bind(("127.0.0.1", 0))
             .await
-            .and_then(|it| it.local_addr());
+            .and_then(|item| item.local_addr());
         Self {
             spec,
             root,
@@ -69,7 +69,7 @@ impl Pod {
     /// The container's own arguments; only its files and its address are elsewhere.
     fn start(&self) -> Child {
         let container = &self.spec["containers"][0];
-        let here = |argument: &Value| {
+        let localize = |argument: &Value| {
             let mut argument = text(argument).to_owned();
             let mounts = list(&container["volumeMounts"]).iter();
             let mut mounts = mounts.map(|mount| format!("{}/", text(&mount["mountPath"])));
@@ -79,23 +79,23 @@ impl Pod {
             argument.replace("0.0.0.0:7370", &format!("127.0.0.1:{}", self.port))
         };
         Command::new()
-            .args(list(&container["args"]).iter().map(here))
+            .args(list(&container["args"]).iter().map(localize))
             .env("KUBECONFIG", self.file("/kubeconfig"))
             .env("TMPDIR", self.file("/tmp"))
             .start()
     }
 
     /// Whether that probe finds it well.
-    async fn is_well(&self, probe: &str) -> bool {
+    async fn probe_succeeds(&self, probe: &str) -> bool {
         let get = &self.spec["containers"][0][probe]["httpGet"];
         let Ok(mut stream) = TcpStream::connect(("127.0.0.1", self.port)).await else {
             return false;
         };
         let request = format!("GET {} HTTP/1.0\r\n\r\n", text(&get["path"]));
-        let mut answer = String::new();
+        let mut response = String::new();
         stream.write_all(request.as_bytes()).await.is_ok()
-            && stream.read_to_string(&mut answer).await.is_ok()
-            && answer.split(' ').nth(1) == Some("200")
+            && stream.read_to_string(&mut response).await.is_ok()
+            && response.split(' ').nth(1) == Some("200")
     }
 }
 
@@ -163,8 +163,8 @@ fn uids(executors: &BTreeMap<String, Value>) -> Vec<&str> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_driver_from_its_first_start_to_its_deletion() {
-    if skips_kubectl("a_driver_from_its_first_start_to_its_deletion") {
+async fn driver_deployment_from_install_to_deletion() {
+    if should_skip_without_kubectl("driver_deployment_from_install_to_deletion") {
         return;
     }
     let plane = ControlPlane::builder()
@@ -192,11 +192,11 @@ async fn a_driver_from_its_first_start_to_its_deletion() {
 
     let pod = Pod::prepare(&plane, &admin).await;
     let driver = pod.start();
-    until("the fleet is at its target", PATIENCE, async || {
-        executors(&admin).await.len() == 3 && pod.is_well("readinessProbe").await
+    wait_until("the fleet is at its target", TIMEOUT, async || {
+        executors(&admin).await.len() == 3 && pod.probe_succeeds("readinessProbe").await
     })
     .await;
-    assert!(pod.is_well("livenessProbe").await);
+    assert!(pod.probe_succeeds("livenessProbe").await);
     let first = executors(&admin).await;
     for pod in first.values() {
         let environment = list(&pod["spec"]["containers"][0]["env"]);
@@ -206,42 +206,48 @@ async fn a_driver_from_its_first_start_to_its_deletion() {
     let url = format!("http://127.0.0.1:{}", pod.port);
     let token = pod.file("/etc/evenkeel-token/token");
     let explain = Command::new().args(["explain", &url, "--token-file", &token]);
-    until(
+    wait_until(
         "who has the token is told that all is well",
-        PATIENCE,
+        TIMEOUT,
         async || {
-            let told = explain.clone().run(PATIENCE).await.text();
-            told == "workers is at its target of 3.\n"
+            let output = explain.clone().run(TIMEOUT).await.text();
+            output == "workers is at its target of 3.\n"
         },
     )
     .await;
 
     driver.signal(Signal::TERM);
-    let ended = driver.ended(PATIENCE).await;
-    assert_eq!(ended.code(), Some(0), "{}{}", ended.text(), ended.errors());
+    let exited = driver.wait_with_output(TIMEOUT).await;
+    assert_eq!(
+        exited.code(),
+        Some(0),
+        "{}{}",
+        exited.text(),
+        exited.errors()
+    );
     let mut driver = pod.start();
     driver
-        .line("they are adopted", PATIENCE, |line| {
+        .wait_for_line("they are adopted", TIMEOUT, |line| {
             line.text.contains("adopted 1-3 (workers)")
         })
         .await;
-    until("it leads the fleet", PATIENCE, async || {
-        pod.is_well("readinessProbe").await
+    wait_until("it leads the fleet", TIMEOUT, async || {
+        pod.probe_succeeds("readinessProbe").await
     })
     .await;
     assert_eq!(uids(&executors(&admin).await), uids(&first));
     let events = plane.shell("kubectl -n engines get events -o json");
     let events: Value = serde_json::from_str(&events).expect("JSON");
-    let ours = list(&events["items"])
+    let fleet_events = list(&events["items"])
         .iter()
-        .filter(|it| it["reportingComponent"] == "evenkeel");
-    assert_eq!(ours.count(), 0, "nothing was wrong");
+        .filter(|item| item["reportingComponent"] == "evenkeel");
+    assert_eq!(fleet_events.count(), 0, "nothing was wrong");
 
     eprint!("{}", plane.shell("kubectl delete -k examples/kubernetes"));
     // As the kubelet does, for the pod is deleted with its Deployment. What it still makes is collected, too.
     driver.signal(Signal::TERM);
-    driver.ended(PATIENCE).await;
-    until("nothing runs any more", PATIENCE, async || {
+    driver.wait_with_output(TIMEOUT).await;
+    wait_until("nothing runs any more", TIMEOUT, async || {
         names(&admin, &format!("{CORE}/pods")).await.is_empty()
     })
     .await;

@@ -12,8 +12,8 @@ use evenkeel::{
     template::{Place, PodTemplate, ShortTemplate},
 };
 use evenkeel_tests::{
-    control_plane::{Admin, ControlPlane, assets, skips, skips_kubectl},
-    end_to_end::until,
+    control_plane::{Admin, ControlPlane, assets, should_skip, should_skip_without_kubectl},
+    end_to_end::wait_until,
 };
 use futures::future::LocalBoxFuture;
 use libtest_mimic::{Arguments, Trial};
@@ -32,11 +32,11 @@ const CHECKS: &[(&str, Check)] = &[
     ("webhooks", |plane| Box::pin(webhooks(plane))),
     ("dry_run", |plane| Box::pin(dry_run(plane))),
     ("namespaces", |plane| Box::pin(namespaces(plane))),
-    ("rights", |plane| Box::pin(rights(plane))),
+    ("rights", |plane| Box::pin(permissions(plane))),
     ("version", |plane| Box::pin(version(plane))),
     ("too_large", |plane| Box::pin(too_large(plane))),
     ("credentials_anew", |plane| {
-        Box::pin(credentials_anew(plane))
+        Box::pin(credential_reload(plane))
     }),
     ("probe", |plane| Box::pin(probe(plane))),
     ("kubeconfigs", |plane| Box::pin(kubeconfigs(plane))),
@@ -49,7 +49,7 @@ fn main() {
     let mut arguments = Arguments::from_args();
     // They share one server; what some change, others would see.
     arguments.test_threads = Some(1);
-    let missing = !arguments.list && skips("kube_server");
+    let missing = !arguments.list && should_skip("kube_server");
     let runtime = Arc::new(Runtime::new().expect("a runtime"));
     let running = (!missing && !arguments.list)
         .then(|| Arc::new(runtime.block_on(ControlPlane::builder().start())));
@@ -96,7 +96,11 @@ async fn create(cluster: &KubeCluster, pod: &Value) -> Outcome {
 }
 
 #[track_caller]
-fn says(outcome: &Outcome, refusal: fn(evenkeel::core::Name) -> Refusal, words: &str) {
+fn assert_refused(
+    outcome: &Outcome,
+    refusal: fn(evenkeel::core::Name) -> Refusal,
+    expected_text: &str,
+) {
     let message = match outcome {
         Outcome::Refused(
             Refusal::Quota(message)
@@ -107,12 +111,12 @@ fn says(outcome: &Outcome, refusal: fn(evenkeel::core::Name) -> Refusal, words: 
         other => panic!("{other:?}"),
     };
     assert_eq!(*outcome, Outcome::Refused(refusal(message.clone())));
-    assert!(message.contains(words), "{message}");
+    assert!(message.contains(expected_text), "{message}");
 }
 
-async fn make(admin: &Admin, path: &str, object: Value) -> Value {
-    let made = admin.post(path, &object).await;
-    made.unwrap_or_else(|refusal| panic!("{path}: {refusal:?}"))
+async fn create_object(admin: &Admin, path: &str, object: Value) -> Value {
+    let created = admin.post(path, &object).await;
+    created.unwrap_or_else(|refusal| panic!("{path}: {refusal:?}"))
 }
 
 async fn quota(plane: &ControlPlane) {
@@ -121,7 +125,7 @@ async fn quota(plane: &ControlPlane) {
     let path = "/api/v1/namespaces/quota/resourcequotas";
     let hard = json!({"pods": "1"});
     let quota = json!({"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "few"}, "spec": {"hard": hard}});
-    make(&admin, path, quota).await;
+    create_object(&admin, path, quota).await;
     let cluster = cluster(plane, "quota");
     let status = format!("{path}/few/status");
     let known = json!({"status": {"hard": hard}});
@@ -135,7 +139,7 @@ async fn quota(plane: &ControlPlane) {
             outcome => break outcome,
         }
     };
-    says(&refused, Refusal::Quota, "status unknown for quota");
+    assert_refused(&refused, Refusal::Quota, "status unknown for quota");
     let counted = json!({"status": {"used": {"pods": "0"}}});
     admin.merge(&status, &counted).await.expect("counted");
     let first = loop {
@@ -147,7 +151,7 @@ async fn quota(plane: &ControlPlane) {
         }
     };
     assert!(matches!(first, Outcome::Done { .. }), "{first:?}");
-    says(
+    assert_refused(
         &create(&cluster, &pod("b")).await,
         Refusal::Quota,
         "exceeded quota: few",
@@ -163,23 +167,23 @@ async fn admission(plane: &ControlPlane) {
     let quota = json!({
         "apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "cpu"}, "spec": {"hard": hard},
     });
-    make(&admin, "/api/v1/namespaces/specify/resourcequotas", quota).await;
+    create_object(&admin, "/api/v1/namespaces/specify/resourcequotas", quota).await;
     let used = json!({"status": {"hard": hard, "used": {"limits.cpu": "0"}}});
     let path = "/api/v1/namespaces/specify/resourcequotas/cpu/status";
     admin.merge(path, &used).await.expect("counted");
     let unspecified = create(&cluster(plane, "specify"), &pod("a")).await;
-    says(&unspecified, Refusal::Forbidden, "must specify limits.cpu");
+    assert_refused(&unspecified, Refusal::Forbidden, "must specify limits.cpu");
 
     let range = json!({
         "apiVersion": "v1", "kind": "LimitRange", "metadata": {"name": "small"},
         "spec": {"limits": [{"type": "Container", "max": {"cpu": "1"}}]},
     });
-    make(&admin, "/api/v1/namespaces/limits/limitranges", range).await;
+    create_object(&admin, "/api/v1/namespaces/limits/limitranges", range).await;
     let mut large = pod("a");
     large["spec"]["containers"][0]["resources"] =
         json!({"requests": {"cpu": "2"}, "limits": {"cpu": "2"}});
     let refused = create(&cluster(plane, "limits"), &large).await;
-    says(
+    assert_refused(
         &refused,
         Refusal::Forbidden,
         "maximum cpu usage per Container",
@@ -190,12 +194,12 @@ async fn admission(plane: &ControlPlane) {
     let labelled = admin.merge("/api/v1/namespaces/secure", &labels).await;
     labelled.expect("labelled");
     let insecure = create(&cluster(plane, "secure"), &pod("a")).await;
-    says(&insecure, Refusal::Forbidden, "violates PodSecurity");
+    assert_refused(&insecure, Refusal::Forbidden, "violates PodSecurity");
 
     let mut important = pod("a");
     important["spec"]["priorityClassName"] = json!("no-such");
     let refused = create(&cluster(plane, "priority"), &important).await;
-    says(&refused, Refusal::Forbidden, "no PriorityClass with name");
+    assert_refused(&refused, Refusal::Forbidden, "no PriorityClass with name");
 }
 
 /// What is said of pods that are not made: of the three forms of the short keys, where `restricted` is enforced, warned of, and
@@ -205,9 +209,9 @@ async fn webhooks(plane: &ControlPlane) {
     let admin = plane.admin();
     admin.create_namespace("webhooks").await;
     let cluster = cluster(plane, "webhooks");
-    let made = create(&cluster, &pod("before")).await;
-    assert!(matches!(made, Outcome::Done { .. }), "{made:?}");
-    let closed = std::net::TcpListener::bind("127.0.0.1:0").and_then(|it| it.local_addr());
+    let created = create(&cluster, &pod("before")).await;
+    assert!(matches!(created, Outcome::Done { .. }), "{created:?}");
+    let closed = std::net::TcpListener::bind("127.0.0.1:0").and_then(|item| item.local_addr());
     let url = format!("https://{}/", closed.expect("an address"));
     let path = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations";
     let rule = json!({"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE", "DELETE"], "resources": ["pods"]});
@@ -220,7 +224,7 @@ async fn webhooks(plane: &ControlPlane) {
             "sideEffects": "None", "admissionReviewVersions": ["v1"],
         }],
     });
-    make(&admin, path, webhook).await;
+    create_object(&admin, path, webhook).await;
     // The server's own view of its webhooks lags a little.
     let mut number = 0;
     let refused = loop {
@@ -230,8 +234,8 @@ async fn webhooks(plane: &ControlPlane) {
             outcome => break outcome,
         }
     };
-    let words = "failed calling webhook \"nobody.example.org\"";
-    says(&refused, Refusal::NotPermitted, words);
+    let expected_text = "failed calling webhook \"nobody.example.org\"";
+    assert_refused(&refused, Refusal::NotPermitted, expected_text);
     let delete = Request::Delete {
         name: "before".into(),
         uid: None,
@@ -239,8 +243,8 @@ async fn webhooks(plane: &ControlPlane) {
     };
     let refused = cluster.execute(delete).await;
     assert_eq!(refused, Outcome::Refused(Refusal::QuotaRace));
-    let gone = admin.delete(&format!("{path}/nobody"), &json!({})).await;
-    gone.expect("deleted");
+    let deleted = admin.delete(&format!("{path}/nobody"), &json!({})).await;
+    deleted.expect("deleted");
 }
 
 async fn dry_run(plane: &ControlPlane) {
@@ -249,7 +253,7 @@ async fn dry_run(plane: &ControlPlane) {
         image: "registry.example/worker:1".to_owned(),
         ..ShortTemplate::default()
     };
-    let place = Place {
+    let context = Place {
         fleet: "demo".into(),
         group: "a".into(),
         owner: None,
@@ -258,7 +262,7 @@ async fn dry_run(plane: &ControlPlane) {
     };
     let executor = ExecutorId::new(1, 1);
     let ordinary = short.ordinary().expect("good");
-    let in_its_place = ordinary.where_restricted().expect("it has one");
+    let restricted_variant = ordinary.where_restricted().expect("it has one");
     let restricted = short.restricted().expect("good");
     for (name, mode) in [
         ("dry-enforced", "enforce"),
@@ -273,21 +277,26 @@ async fn dry_run(plane: &ControlPlane) {
             admin.merge(&path, &labels).await.expect("labelled");
         }
         let cluster = cluster(plane, name);
-        let said = async |template: &PodTemplate| {
-            let verdict = cluster.dry_run(template.manifest(&place, executor)).await;
-            let verdict = verdict.expect("an answer");
-            let refused = verdict.refused.map(|refused| refused.message);
-            (refused, verdict.warnings)
+        let dry_run_result = async |template: &PodTemplate| {
+            let result = cluster.dry_run(template.manifest(&context, executor)).await;
+            let result = result.expect("an answer");
+            let refused = result.refused.map(|refused| refused.message);
+            (refused, result.warnings)
         };
-        for fits in [&in_its_place, &restricted] {
-            assert_eq!(said(fits).await, (None, vec![]), "{name}");
+        for template in [&restricted_variant, &restricted] {
+            assert_eq!(dry_run_result(template).await, (None, vec![]), "{name}");
         }
-        let (refused, warnings) = said(&ordinary).await;
-        let asks = |words: &[String]| words.iter().filter(|it| asks_for_restricted(it)).count();
+        let (refused, warnings) = dry_run_result(&ordinary).await;
+        let count_restricted = |messages: &[String]| {
+            messages
+                .iter()
+                .filter(|item| asks_for_restricted(item))
+                .count()
+        };
         let refusals: Vec<String> = refused.into_iter().collect();
         let expected = (usize::from(mode == "enforce"), usize::from(mode == "warn"));
         assert_eq!(
-            (asks(&refusals), asks(&warnings)),
+            (count_restricted(&refusals), count_restricted(&warnings)),
             expected,
             "{refusals:?} {warnings:?}"
         );
@@ -295,9 +304,9 @@ async fn dry_run(plane: &ControlPlane) {
         let listing = cluster.list(ListWish::default()).await.expect("a listing");
         assert_eq!(listing.pods, [], "nothing was made");
     }
-    let user = connect(plane.kubeconfig_of("nobody-much")).await;
-    let verdict = user.dry_run(ordinary.manifest(&place, executor)).await;
-    let refused = verdict.expect("an answer").refused.expect("no right");
+    let user = connect(plane.kubeconfig_for("nobody-much")).await;
+    let result = user.dry_run(ordinary.manifest(&context, executor)).await;
+    let refused = result.expect("an answer").refused.expect("no right");
     assert!(refused.message.contains("cannot create resource"));
 }
 
@@ -334,10 +343,10 @@ async fn connect(kubeconfig: PathBuf) -> KubeCluster {
     cluster.expect("a configuration")
 }
 
-async fn rights(plane: &ControlPlane) {
-    let cluster = connect(plane.kubeconfig_of("nobody-much")).await;
+async fn permissions(plane: &ControlPlane) {
+    let cluster = connect(plane.kubeconfig_for("nobody-much")).await;
     cluster.probe().await.expect("anybody may ask");
-    says(
+    assert_refused(
         &create(&cluster, &pod("a")).await,
         Refusal::NotPermitted,
         "cannot create resource",
@@ -350,7 +359,7 @@ async fn rights(plane: &ControlPlane) {
         name: "c".into(),
         manifest: json!({"metadata": {"name": "c"}}).to_string(),
     };
-    says(
+    assert_refused(
         &cluster.execute(claim).await,
         Refusal::NotPermitted,
         r#"cannot create resource "persistentvolumeclaims""#,
@@ -362,7 +371,7 @@ async fn rights(plane: &ControlPlane) {
         request: 1,
         limit: 1,
     };
-    says(
+    assert_refused(
         &cluster.execute(resize).await,
         Refusal::Forbidden,
         r#"cannot patch resource "pods/resize""#,
@@ -371,8 +380,8 @@ async fn rights(plane: &ControlPlane) {
     let path = "/api/v1/namespaces/default/pods/a/no-such";
     let unknown = plane.admin().merge(path, &json!({})).await;
     let unknown = unknown.expect_err("there is none");
-    let words = "the server could not find the requested resource";
-    assert_eq!((unknown.code, &*unknown.message), (404, words));
+    let expected_text = "the server could not find the requested resource";
+    assert_eq!((unknown.code, &*unknown.message), (404, expected_text));
     let from = evenkeel::core::Revision::new(1).expect("not 0");
     let watch = cluster.watch(from).await.err();
     assert_eq!(watch, Some(WatchEnd::Failed(Failure::Forbidden)));
@@ -396,40 +405,40 @@ async fn version(plane: &ControlPlane) {
     let version = cluster.probe().await.expect("a version");
     let (mut config, group) = (evenkeel::defaults::config(), Group::from("a"));
     config.engine = EngineMode::None;
-    let place = Place {
+    let context = Place {
         fleet: "demo".into(),
         group: group.clone(),
         owner: None,
         url: None,
         claim: None,
     };
-    let asks = |field: &str, value: Value| {
+    let with_field = |field: &str, value: Value| {
         let mut pod = pod("a");
         pod["spec"][field] = value;
         let template = json!({"spec": pod["spec"]});
         let template = PodTemplate::from_value(template).expect("a good template");
-        let lacks = lacks(&version, &config, [(&group, &template)]);
-        (template, lacks)
+        let unsupported = lacks(&version, &config, [(&group, &template)]);
+        (template, unsupported)
     };
     for (field, value) in [
         ("workloadRef", json!({"name": "a", "podGroup": "b"})),
         ("schedulingGroup", json!({"podGroupName": "a"})),
         ("evictionResponders", json!([{"name": "example.org/a"}])),
     ] {
-        let (template, lacks) = asks(field, value);
-        let manifest = template.manifest(&place, ExecutorId::new(1, 1));
-        let verdict = cluster.dry_run(manifest).await.expect("an answer");
-        let words = format!("unknown field \"spec.{field}\"");
-        let refused = verdict.refused.as_ref();
-        let refused = refused.is_some_and(|it| it.message.contains(&words));
-        let told = lacks
+        let (template, unsupported) = with_field(field, value);
+        let manifest = template.manifest(&context, ExecutorId::new(1, 1));
+        let result = cluster.dry_run(manifest).await.expect("an answer");
+        let expected_text = format!("unknown field \"spec.{field}\"");
+        let refused = result.refused.as_ref();
+        let refused = refused.is_some_and(|item| item.message.contains(&expected_text));
+        let warned = unsupported
             .iter()
-            .any(|it| it.contains(&format!("`spec.{field}`")));
-        assert_eq!(refused, told, "{version}: {verdict:?} {lacks:?}");
+            .any(|item| item.contains(&format!("`spec.{field}`")));
+        assert_eq!(refused, warned, "{version}: {result:?} {unsupported:?}");
     }
 
     let spread = json!([{"maxSkew": 1, "topologyKey": "topology.kubernetes.io/zone", "whenUnsatisfiable": "ScheduleAnyway"}]);
-    let (_, lacks) = asks("topologySpreadConstraints", spread);
+    let (_, unsupported) = with_field("topologySpreadConstraints", spread);
     admin.create_node("of-a-zone", json!({})).await;
     let zone = json!({"metadata": {"labels": {"topology.kubernetes.io/zone": "west"}}});
     let labelled = admin.merge("/api/v1/nodes/of-a-zone", &zone).await;
@@ -438,8 +447,8 @@ async fn version(plane: &ControlPlane) {
     for number in 0..20 {
         let (mut pod, name) = (pod("a"), format!("a{number}"));
         pod["metadata"] = json!({"name": name, "labels": {"evenkeel.dev/fleet": "demo"}});
-        let made = create(&cluster, &pod).await;
-        assert!(matches!(made, Outcome::Done { .. }), "{made:?}");
+        let created = create(&cluster, &pod).await;
+        assert!(matches!(created, Outcome::Done { .. }), "{created:?}");
         let bound = admin.bind("version", &name, "of-a-zone").await;
         bound.expect("bound");
         cluster.list(ListWish::default()).await.expect("a listing");
@@ -448,19 +457,19 @@ async fn version(plane: &ControlPlane) {
         }
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
-    let told = lacks.iter().any(|it| it.contains("zone"));
+    let warned = unsupported.iter().any(|item| item.contains("zone"));
     let zone = cluster.zone_of("of-a-zone");
-    assert_eq!(zone.as_deref(), (!told).then_some("west"), "{version}");
+    assert_eq!(zone.as_deref(), (!warned).then_some("west"), "{version}");
 }
 
 async fn too_large(plane: &ControlPlane) {
     let mut large = pod("a");
     large["metadata"]["annotations"] = json!({"much": "x".repeat(4 << 20)});
     let refused = create(&cluster(plane, "default"), &large).await;
-    says(&refused, Refusal::Invalid, "too large");
+    assert_refused(&refused, Refusal::Invalid, "too large");
 }
 
-async fn credentials_anew(plane: &ControlPlane) {
+async fn credential_reload(plane: &ControlPlane) {
     let good = std::fs::read_to_string(plane.kubeconfig()).expect("a kubeconfig");
     let path = plane.kubeconfig().with_file_name("kubeconfig-expired");
     let bad = good.replace(r#""token":"admin""#, r#""token":"expired""#);
@@ -491,7 +500,7 @@ async fn probe(plane: &ControlPlane) {
     let good = std::fs::read_to_string(plane.kubeconfig()).expect("a kubeconfig");
     let mut config: Value = serde_json::from_str(&good).expect("JSON");
     let path = plane.kubeconfig().with_file_name("kubeconfig-elsewhere");
-    let elsewhere = async |config: &Value| {
+    let probe_error = async |config: &Value| {
         std::fs::write(&path, config.to_string()).expect("written");
         connect(path.clone()).await.probe().await.expect_err("no")
     };
@@ -502,38 +511,38 @@ async fn probe(plane: &ControlPlane) {
     let pem = plane.kubeconfig().with_file_name("other.crt");
     std::fs::write(&pem, other.cert.pem()).expect("written");
     cluster["certificate-authority"] = json!(pem);
-    let error = elsewhere(&config).await.to_string();
+    let error = probe_error(&config).await.to_string();
     assert!(error.contains("certificate"), "{error}");
     // Nobody listens.
     let cluster = &mut config["clusters"][0]["cluster"];
     cluster["certificate-authority"] = own;
     cluster["server"] = json!("https://127.0.0.1:1");
-    let error = elsewhere(&config).await;
+    let error = probe_error(&config).await;
     assert!(matches!(error, ConnectError::Unreachable { .. }), "{error}");
     assert!(error.to_string().contains("https://127.0.0.1:1"), "{error}");
 }
 
 /// The table of kubeconfigs, by the real kubectl and by us: what the server was asked for, and by whom, is what counts.
 async fn kubeconfigs(plane: &ControlPlane) {
-    if skips_kubectl("kubeconfigs") {
+    if should_skip_without_kubectl("kubeconfigs") {
         return;
     }
     let kubectl = assets().expect("it is there").join("kubectl");
     let home = tempfile::tempdir().expect("a folder");
     let authority = std::fs::read_to_string(plane.kubeconfig().with_file_name("ca.crt"));
     let server = format!("https://127.0.0.1:{}", plane.port());
-    let words = cases::Words {
+    let substitutions = cases::Words {
         server: &server,
         token: "admin",
         other: "secret-of-nobody-much",
         authority: &authority.expect("the authority"),
     };
     let table = cases::table().cases;
-    let mut folders = Vec::new();
+    let mut dirs = Vec::new();
     for (number, case) in table.iter().enumerate() {
-        let folder = tempfile::tempdir().expect("a folder");
-        let list = case.write(folder.path(), &words);
-        let asked = Command::new(&kubectl)
+        let dir = tempfile::tempdir().expect("a folder");
+        let list = case.write(dir.path(), &substitutions);
+        let kubectl_run = Command::new(&kubectl)
             .args(["get", "pods", "--request-timeout=20s", "-l"])
             .arg(format!("case=n{number}n"))
             .env("KUBECONFIG", &list)
@@ -543,7 +552,7 @@ async fn kubeconfigs(plane: &ControlPlane) {
             .stdin(Stdio::null())
             .kill_on_drop(true)
             .output();
-        let ended = tokio::time::timeout(Duration::from_secs(60), asked).await;
+        let ended = tokio::time::timeout(Duration::from_secs(60), kubectl_run).await;
         ended.expect("in time").expect("it runs");
         // Several files are named by the environment alone.
         if case.list.is_none() {
@@ -555,40 +564,40 @@ async fn kubeconfigs(plane: &ControlPlane) {
                 let _ = cluster.list(ListWish::default()).await;
             }
         }
-        folders.push(folder);
+        dirs.push(dir);
     }
     // The log is written after the answer: all are in it when a later request is.
     let last = plane.admin().get("/api/v1/namespaces/last/pods").await;
     last.expect("a list");
-    until("the log has all", Duration::from_secs(60), async || {
-        plane.audit().iter().any(|it| it.namespace() == "last")
+    wait_until("the log has all", Duration::from_secs(60), async || {
+        plane.audit().iter().any(|item| item.namespace() == "last")
     })
     .await;
     let audit = plane.audit();
-    let mut wrong = Vec::new();
+    let mut mismatches = Vec::new();
     for (number, case) in table.iter().enumerate() {
-        let asked = |by_kubectl: bool| {
+        let observed = |by_kubectl: bool| {
             let of_case = |uri: &str| uri.contains(&format!("n{number}n"));
-            let mut events = audit.iter().filter(|it| of_case(&it.request_uri));
-            let event = events.find(|it| it.user_agent.starts_with("kubectl") == by_kubectl);
+            let mut events = audit.iter().filter(|item| of_case(&item.request_uri));
+            let event = events.find(|item| item.user_agent.starts_with("kubectl") == by_kubectl);
             match event.map(|event| (event.namespace(), event.user())) {
                 Some((namespace, "admin")) => namespace.to_owned(),
                 Some((namespace, "nobody-much")) => format!("{namespace} as other"),
                 _ => "no".to_owned(),
             }
         };
-        let mut compare = |who: &str, asked: String, expected: &str| {
+        let mut compare = |client: &str, actual: String, expected: &str| {
             // The server takes no plain text.
-            if asked != expected.replace("http", "no") {
-                wrong.push(format!("{}: {who}: {asked}, not {expected}", case.case));
+            if actual != expected.replace("http", "no") {
+                mismatches.push(format!("{}: {client}: {actual}, not {expected}", case.case));
             }
         };
-        compare("kubectl", asked(true), &case.kubectl);
+        compare("kubectl", observed(true), &case.kubectl);
         if case.list.is_none() {
-            compare("evenkeel", asked(false), case.evenkeel());
+            compare("evenkeel", observed(false), case.evenkeel());
         }
     }
-    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+    assert!(mismatches.is_empty(), "{}", mismatches.join("\n"));
 }
 
 /// The table of proxies, by what kubectl itself asks. Nothing is sent.
@@ -603,12 +612,12 @@ async fn proxies() {
         let variables = case
             .iter()
             .filter(|(name, _)| !["to", "of"].contains(&&***name));
-        let said = command.envs(variables).output().await.expect("it runs");
-        if !said.status.success() {
+        let output = command.envs(variables).output().await.expect("it runs");
+        if !output.status.success() {
             return eprintln!("SKIPPED proxies: the control plane was built without them");
         }
-        let said = String::from_utf8_lossy(&said.stdout).trim().to_owned();
-        assert_eq!(said, case["of"], "{case:?}");
+        let proxy = String::from_utf8_lossy(&output.stdout).trim().to_owned();
+        assert_eq!(proxy, case["of"], "{case:?}");
     }
 }
 
@@ -616,7 +625,7 @@ async fn owners(plane: &ControlPlane) {
     let admin = plane.admin();
     let object =
         json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "the-owner"}});
-    let made = make(&admin, "/api/v1/namespaces/default/configmaps", object).await;
+    let created = create_object(&admin, "/api/v1/namespaces/default/configmaps", object).await;
     let cluster = cluster(plane, "default");
     let owner = |api_version: Option<&str>, kind: &str, name: &str| Owner::Object {
         api_version: api_version.map(str::to_owned),
@@ -627,7 +636,10 @@ async fn owners(plane: &ControlPlane) {
 
     let found = resolve(owner(None, "ConfigMap", "the-owner")).await;
     let found = found.expect("found").expect("an owner");
-    assert_eq!(Some(found.uid.as_str()), made["metadata"]["uid"].as_str());
+    assert_eq!(
+        Some(found.uid.as_str()),
+        created["metadata"]["uid"].as_str()
+    );
     assert_eq!((&*found.api_version, &*found.kind), ("v1", "ConfigMap"));
     assert_eq!(resolve(Owner::None).await, Ok(None));
     let missing = resolve(owner(None, "Job", "no-such")).await;
@@ -660,7 +672,7 @@ async fn owners(plane: &ControlPlane) {
             "metadata": {"labels": {"a": "b"}}, "spec": {"containers": [{"name": "c", "image": "i"}]},
         }},
     });
-    make(&admin, "/apis/apps/v1/namespaces/default/daemonsets", set).await;
+    create_object(&admin, "/apis/apps/v1/namespaces/default/daemonsets", set).await;
     let found = resolve(owner(Some("apps/v1"), "DaemonSet", "each")).await;
     assert_eq!(
         found.expect("found").expect("an owner").api_version,
@@ -694,7 +706,7 @@ async fn counts(plane: &ControlPlane) {
         .iter()
         .map(|event| (event.verb.as_str(), event.code()))
         .collect();
-    let asked = [
+    let expected = [
         ("create", 201),
         ("create", 409),
         ("get", 200),
@@ -702,12 +714,12 @@ async fn counts(plane: &ControlPlane) {
         ("list", 200),
         ("delete", 200),
     ];
-    assert_eq!(codes, asked);
+    assert_eq!(codes, expected);
     for (verb, sent) in cluster.calls() {
         let seen = codes.iter().filter(|(seen, _)| *seen == verb).count();
         assert_eq!(sent, seen as u64, "{verb}");
     }
-    assert!(audit.iter().all(|event| event.requested <= event.answered));
+    assert!(audit.iter().all(|event| event.requested <= event.responded));
 }
 
 async fn service_accounts() {

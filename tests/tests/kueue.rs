@@ -10,7 +10,7 @@ use evenkeel_tests::{control_plane::ControlPlane, engine::Engine, needs_control_
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 fn worker() -> Value {
     let resources = json!({"requests": {"cpu": "1"}});
@@ -20,7 +20,7 @@ fn worker() -> Value {
 }
 
 /// So many are ready, and so many queued.
-async fn stands(engine: &Engine, ready: u64, queued: u64) {
+async fn wait_for_counts(engine: &Engine, ready: u64, queued: u64) {
     let what = format!("{ready} are ready and {queued} queued");
     let check = |engine: &Engine| {
         let status = engine.status();
@@ -28,14 +28,14 @@ async fn stands(engine: &Engine, ready: u64, queued: u64) {
         let now = engine.handle.queued().get("a").copied();
         serving == Some(ready) && now.unwrap_or(0) == queued
     };
-    engine.until(&what, PATIENCE, check).await;
+    engine.wait_until(&what, TIMEOUT, check).await;
     assert_eq!(engine.status().groups["a"].failures, 0);
 }
 
 /// What was told of all who were lost: causes, each with its finer meaning.
-fn ends(engine: &Engine) -> Vec<(Cause, Option<&'static str>)> {
+fn losses(engine: &Engine) -> Vec<(Cause, Option<&'static str>)> {
     let lost = engine
-        .heard()
+        .notices()
         .into_iter()
         .filter_map(|notice| match notice {
             Notice::Lost {
@@ -50,14 +50,20 @@ fn ends(engine: &Engine) -> Vec<(Cause, Option<&'static str>)> {
 }
 
 /// So many more are lost, by that.
-async fn loses(engine: &Engine, known: &mut usize, more: usize, cause: Cause, end: Option<&str>) {
+async fn assert_lost(
+    engine: &Engine,
+    known: &mut usize,
+    more: usize,
+    cause: Cause,
+    end: Option<&str>,
+) {
     *known += more;
-    let all = |engine: &Engine| ends(engine).len() >= *known;
-    engine.until("they are lost", PATIENCE, all).await;
-    let all = ends(engine);
+    let all = |engine: &Engine| losses(engine).len() >= *known;
+    engine.wait_until("they are lost", TIMEOUT, all).await;
+    let all = losses(engine);
     assert_eq!(all.len(), *known, "{all:?}");
     let mut newest = all[*known - more..].iter();
-    assert!(newest.all(|it| *it == (cause.clone(), end)), "{all:?}");
+    assert!(newest.all(|item| *item == (cause.clone(), end)), "{all:?}");
 }
 
 /// A cluster with Kueue, where that is built.
@@ -72,10 +78,10 @@ async fn with_kueue() -> Option<ControlPlane> {
     Some(plane)
 }
 
-async fn until(what: &str, mut check: impl AsyncFnMut() -> bool) {
-    let end = Instant::now() + PATIENCE;
+async fn wait_until(what: &str, mut check: impl AsyncFnMut() -> bool) {
+    let deadline = Instant::now() + TIMEOUT;
     while !check().await {
-        assert!(Instant::now() < end, "waited a minute until {what}");
+        assert!(Instant::now() < deadline, "waited a minute until {what}");
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
 }
@@ -93,17 +99,20 @@ async fn a_fleet_larger_than_its_quota() {
     let cluster = KubeCluster::from_client(plane.client(), "default", "demo");
     let engine = Engine::start(fleet, cluster);
     let mut lost = 0;
-    stands(&engine, 3, 2).await;
+    wait_for_counts(&engine, 3, 2).await;
     let reasons = engine.handle.reasons().await.expect("it runs");
-    let said = format!("{:?}", reasons["a"]);
-    assert!(said.contains("queued in `team` (Kueue)"), "{said}");
+    let reasons_text = format!("{:?}", reasons["a"]);
+    assert!(
+        reasons_text.contains("queued in `team` (Kueue)"),
+        "{reasons_text}"
+    );
 
     // Who is queued goes first, and at once.
     engine.handle.scale("a", 3).expect("it runs");
-    let began = Instant::now();
-    engine.at_target(PATIENCE).await;
-    assert!(began.elapsed() < Duration::from_secs(10));
-    loses(&engine, &mut lost, 2, Cause::Shrunk, None).await;
+    let start = Instant::now();
+    engine.wait_for_target(TIMEOUT).await;
+    assert!(start.elapsed() < Duration::from_secs(10));
+    assert_lost(&engine, &mut lost, 2, Cause::Shrunk, None).await;
 
     // With less quota, nobody more is let in.
     let path = "/spec/resourceGroups/0/flavors/0/resources/0/nominalQuota";
@@ -113,7 +122,7 @@ async fn a_fleet_larger_than_its_quota() {
         r#"[{{"op": "replace", "path": "{path}", "value": 2}}]"#
     )));
     engine.handle.scale("a", 4).expect("it runs");
-    stands(&engine, 3, 1).await;
+    wait_for_counts(&engine, 3, 1).await;
 
     // A stopped queue takes all back.
     let stop = |policy: &str| json!({"spec": {"stopPolicy": policy}});
@@ -121,14 +130,14 @@ async fn a_fleet_larger_than_its_quota() {
         .merge(&queue, &stop("HoldAndDrain"))
         .await
         .expect("stopped");
-    stands(&engine, 0, 4).await;
+    wait_for_counts(&engine, 0, 4).await;
     let end = Some("evicted_by_queue");
-    loses(&engine, &mut lost, 3, Cause::Evicted, end).await;
+    assert_lost(&engine, &mut lost, 3, Cause::Evicted, end).await;
     admin
         .merge(&queue, &stop("None"))
         .await
         .expect("it goes on");
-    stands(&engine, 2, 2).await;
+    wait_for_counts(&engine, 2, 2).await;
 
     // So does who is of more worth.
     let class = json!({"apiVersion": "kueue.x-k8s.io/v1beta2", "kind": "WorkloadPriorityClass",
@@ -141,14 +150,16 @@ async fn a_fleet_larger_than_its_quota() {
     other["metadata"]["labels"]["kueue.x-k8s.io/priority-class"] = json!("high");
     let pods = "/api/v1/namespaces/default/pods";
     admin.post(pods, &other).await.expect("made");
-    stands(&engine, 1, 3).await;
+    wait_for_counts(&engine, 1, 3).await;
     let end = Some("preempted_by_queue");
-    loses(&engine, &mut lost, 1, Cause::Preempted, end).await;
+    assert_lost(&engine, &mut lost, 1, Cause::Preempted, end).await;
 
-    engine.end(Shutdown::Delete, Duration::from_secs(10)).await;
-    let left = format!("{pods}?labelSelector=evenkeel.dev/fleet");
-    until("no pods are left", async || {
-        admin.get(&left).await.expect("a list")["items"] == json!([])
+    engine
+        .shutdown(Shutdown::Delete, Duration::from_secs(10))
+        .await;
+    let fleet_pods = format!("{pods}?labelSelector=evenkeel.dev/fleet");
+    wait_until("no pods are left", async || {
+        admin.get(&fleet_pods).await.expect("a list")["items"] == json!([])
     })
     .await;
 }
@@ -169,16 +180,16 @@ async fn executors_of_a_queued_driver() {
     (driver["apiVersion"], driver["kind"]) = (json!("v1"), json!("Pod"));
     driver["metadata"]["name"] = json!("driver");
     let pods = "/api/v1/namespaces/default/pods";
-    let made = admin.post(pods, &driver).await.expect("made");
-    let gates = &made["spec"]["schedulingGates"];
-    assert_eq!(gates[0]["name"], "kueue.x-k8s.io/admission", "{made}");
+    let created = admin.post(pods, &driver).await.expect("made");
+    let gates = &created["spec"]["schedulingGates"];
+    assert_eq!(gates[0]["name"], "kueue.x-k8s.io/admission", "{created}");
     let path = format!("{pods}/driver");
     let phase = async || admin.get(&path).await.expect("it is there")["status"]["phase"].clone();
     tokio::time::sleep(Duration::from_secs(2)).await;
     assert_eq!(phase().await, "Pending");
-    let goes_on = admin.merge(&queue, &stop("None")).await;
-    goes_on.expect("it goes on");
-    until("the driver runs", async || phase().await == "Running").await;
+    let resumed = admin.merge(&queue, &stop("None")).await;
+    resumed.expect("it goes on");
+    wait_until("the driver runs", async || phase().await == "Running").await;
 
     // From here on the test is what runs in that pod.
     let cluster = KubeCluster::from_client(plane.client(), "default", "demo");
@@ -191,21 +202,21 @@ async fn executors_of_a_queued_driver() {
     let template = PodTemplate::from_value(worker()).expect("a good template");
     let fleet = Fleet::builder("demo").group("a", 4, template).owner(owner);
     let engine = Engine::start(fleet, cluster);
-    stands(&engine, 2, 2).await;
+    wait_for_counts(&engine, 2, 2).await;
     tokio::time::sleep(Duration::from_secs(2)).await;
-    stands(&engine, 2, 2).await;
-    assert_eq!(ends(&engine), []);
+    wait_for_counts(&engine, 2, 2).await;
+    assert_eq!(losses(&engine), []);
 
     // More quota lets in those that wait.
     let more = r#"[{"op": "replace", "path": "/spec/resourceGroups/0/flavors/0/resources/0/nominalQuota", "value": 5}]"#;
     let _ = plane.shell(&format!(
         "kubectl patch clusterqueue team --type json -p '{more}'"
     ));
-    stands(&engine, 4, 0).await;
-    engine.end(Shutdown::Leave, PATIENCE).await;
-    let gone = admin.delete(&path, &json!({})).await;
-    gone.expect("deleted");
-    until("they are collected with it", async || {
+    wait_for_counts(&engine, 4, 0).await;
+    engine.shutdown(Shutdown::Leave, TIMEOUT).await;
+    let deleted = admin.delete(&path, &json!({})).await;
+    deleted.expect("deleted");
+    wait_until("they are collected with it", async || {
         admin.get(pods).await.expect("a list")["items"] == json!([])
     })
     .await;

@@ -8,42 +8,48 @@ use serde_json::Value;
 use std::time::{Duration, Instant};
 
 /// What a driver is answered.
-async fn answer(client: &kube::Client, path: &str) -> http::Response<Body> {
+async fn get_as_driver(client: &kube::Client, path: &str) -> http::Response<Body> {
     let request = Request::get(path)
         .header("Impersonate-User", "system:serviceaccount:engines:driver")
         .header("Impersonate-Group", "system:serviceaccounts")
         .body(Body::empty());
-    let answer = client.send(request.expect("a path")).await;
-    answer.expect("an answer, if only that it may not")
+    let response = client.send(request.expect("a path")).await;
+    response.expect("an answer, if only that it may not")
 }
 
 /// By which flow schema the API server judges a driver's request.
 async fn schema_of(client: &kube::Client, path: &str) -> String {
-    let answer = answer(client, path).await;
-    let schema = answer.headers()["x-kubernetes-pf-flowschema-uid"].to_str();
+    let response = get_as_driver(client, path).await;
+    let schema = response.headers()["x-kubernetes-pf-flowschema-uid"].to_str();
     schema.expect("a UID").to_owned()
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_drivers_lease_is_answered_apart_from_its_pods() {
-    needs_control_plane!("a_drivers_lease_is_answered_apart_from_its_pods");
+async fn lease_requests_use_their_own_flow_schema() {
+    needs_control_plane!("lease_requests_use_their_own_flow_schema");
     let plane = ControlPlane::builder().start().await;
     let client = plane.client();
-    let made = Request::post("/apis/flowcontrol.apiserver.k8s.io/v1/flowschemas")
+    let created = Request::post("/apis/flowcontrol.apiserver.k8s.io/v1/flowschemas")
         .header(http::header::CONTENT_TYPE, "application/yaml")
         .header(http::header::ACCEPT, "application/json")
         .body(manifests::text("leases-first.yaml").into_bytes().into());
-    let made = client.send(made.expect("a path")).await.expect("an answer");
-    let status = made.status();
-    let body = made.into_body().collect().await.expect("all of it");
+    let created = client
+        .send(created.expect("a path"))
+        .await
+        .expect("an answer");
+    let status = created.status();
+    let body = created.into_body().collect().await.expect("all of it");
     let schema: Value = serde_json::from_slice(&body.to_bytes()).expect("JSON");
     assert!(status.is_success(), "{schema}");
     let uid = schema["metadata"]["uid"].as_str().expect("a UID");
 
     let lease = "/apis/coordination.k8s.io/v1/namespaces/engines/leases/demo";
-    let end = Instant::now() + Duration::from_secs(60);
+    let deadline = Instant::now() + Duration::from_secs(60);
     while schema_of(&client, lease).await != uid {
-        assert!(Instant::now() < end, "the API server does not go by it");
+        assert!(
+            Instant::now() < deadline,
+            "the API server does not go by it"
+        );
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
     assert_ne!(
@@ -54,8 +60,8 @@ async fn a_drivers_lease_is_answered_apart_from_its_pods() {
 
 /// The rights themselves are tried by `rules_on_kube`.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_driver_has_the_rights_of_its_role() {
-    needs_control_plane!("a_driver_has_the_rights_of_its_role");
+async fn driver_has_the_permissions_of_its_role() {
+    needs_control_plane!("driver_has_the_permissions_of_its_role");
     let plane = ControlPlane::builder().start().await;
     let (admin, client) = (plane.admin(), plane.client());
     admin.create_namespace("engines").await;
@@ -65,26 +71,26 @@ async fn a_driver_has_the_rights_of_its_role() {
             Some("Role") => ("/apis/rbac.authorization.k8s.io/v1", "roles"),
             _ => ("/apis/rbac.authorization.k8s.io/v1", "rolebindings"),
         };
-        let made = admin
+        let created = admin
             .post(&format!("{group}/namespaces/engines/{kinds}"), &object)
             .await;
-        made.unwrap_or_else(|refused| panic!("{kinds}: {refused:?}"));
+        created.unwrap_or_else(|refused| panic!("{kinds}: {refused:?}"));
     }
-    let end = Instant::now() + Duration::from_secs(60);
-    while answer(&client, "/api/v1/namespaces/engines/pods")
+    let deadline = Instant::now() + Duration::from_secs(60);
+    while get_as_driver(&client, "/api/v1/namespaces/engines/pods")
         .await
         .status()
         != 200
     {
-        assert!(Instant::now() < end, "it may not list pods");
+        assert!(Instant::now() < deadline, "it may not list pods");
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
-    for not_its_own in [
+    for forbidden_path in [
         "namespaces/engines/secrets",
         "namespaces/default/pods",
         "pods",
     ] {
-        let answer = answer(&client, &format!("/api/v1/{not_its_own}")).await;
-        assert_eq!(answer.status(), 403, "{not_its_own}");
+        let response = get_as_driver(&client, &format!("/api/v1/{forbidden_path}")).await;
+        assert_eq!(response.status(), 403, "{forbidden_path}");
     }
 }

@@ -1,8 +1,8 @@
 //! The driver: it has a fleet of workers kept, hands out the work, and hands out again what a worker has taken with it.
 
 use crate::{
-    Cli, Place,
-    wire::{receive_on, send_on},
+    Cli, ClusterKind,
+    wire::{receive_async, send_async},
     work::{Part, Work},
 };
 use evenkeel::{
@@ -29,18 +29,18 @@ use tokio::{
 const FLEET: &str = "wordcount";
 const WORKERS: &str = "workers";
 /// A worker that has not counted a part by then never will.
-const PATIENCE: Duration = Duration::from_secs(60);
+const PART_TIMEOUT: Duration = Duration::from_secs(60);
 
 struct Driver {
     work: Mutex<Work>,
     /// Who is to go when it has finished what it does.
-    leaving: Mutex<BTreeSet<ExecutorId>>,
+    draining: Mutex<BTreeSet<ExecutorId>>,
     /// There is work again, or none any more, or somebody is to go.
-    news: Notify,
+    changed: Notify,
     handle: Handle,
     autoscaler: Mutex<Autoscaler>,
     /// Why it can't go on.
-    trouble: Mutex<Option<String>>,
+    fatal_error: Mutex<Option<String>>,
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -48,16 +48,16 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 pub(crate) async fn run(cli: &Cli) -> Result<(), Box<dyn Error>> {
-    let work = Work::of(&cli.files)?;
+    let work = Work::from_files(&cli.files)?;
     let in_cluster = std::env::var("POD_IP").ok();
-    let here = in_cluster.as_deref().unwrap_or("127.0.0.1");
-    let listener = TcpListener::bind((here, 0)).await?;
+    let listen_ip = in_cluster.as_deref().unwrap_or("127.0.0.1");
+    let listener = TcpListener::bind((listen_ip, 0)).await?;
     // What the next driver needs to adopt the workers; this one ends them, and removes it.
     let state = std::env::temp_dir().join(format!("{FLEET}-{}", std::process::id()));
     let mut owner = None;
     let cluster: Arc<dyn Cluster> = match cli.cluster {
-        Place::Process => Arc::new(ProcessCluster::open(&state, FLEET)?),
-        Place::Kube => {
+        ClusterKind::Process => Arc::new(ProcessCluster::open(&state, FLEET)?),
+        ClusterKind::Kube => {
             let cluster = KubeCluster::connect(&KubeOptions::default(), FLEET).await?;
             // The cluster deletes the workers with the driver's pod (LIVE-3).
             owner = cluster.own_pod().await?;
@@ -81,34 +81,34 @@ pub(crate) async fn run(cli: &Cli) -> Result<(), Box<dyn Error>> {
         .start(cluster)?;
     let driver = Arc::new(Driver {
         work: Mutex::new(work),
-        leaving: Mutex::default(),
-        news: Notify::new(),
+        draining: Mutex::default(),
+        changed: Notify::new(),
         handle: fleet.handle.clone(),
         autoscaler: Mutex::new(Autoscaler::new(1).at_most(cli.workers)),
-        trouble: Mutex::default(),
+        fatal_error: Mutex::default(),
     });
     driver.scale()?;
-    while lock(&driver.work).left > 0 && lock(&driver.trouble).is_none() {
+    while lock(&driver.work).remaining > 0 && lock(&driver.fatal_error).is_none() {
         tokio::select! {
             accepted = listener.accept() => {
                 let (worker, _) = accepted?;
                 tokio::spawn(driver.clone().serve(worker));
             }
             event = fleet.events.recv() => match event {
-                Some(Event::Notice(notice)) => driver.hears(&notice),
+                Some(Event::Notice(notice)) => driver.on_notice(&notice),
                 Some(_) => {}
                 None => break,
             },
-            () = driver.news.notified() => {}
+            () = driver.changed.notified() => {}
         }
     }
     fleet.handle.shutdown(Shutdown::Delete)?;
     fleet.finished().await?;
-    if cli.cluster == Place::Process {
+    if cli.cluster == ClusterKind::Process {
         std::fs::remove_dir_all(state)?;
     }
-    if let Some(trouble) = lock(&driver.trouble).take() {
-        return Err(trouble.into());
+    if let Some(fatal_error) = lock(&driver.fatal_error).take() {
+        return Err(fatal_error.into());
     }
     let work = lock(&driver.work);
     Ok(work.write(io::BufWriter::new(io::stdout().lock()))?)
@@ -116,8 +116,8 @@ pub(crate) async fn run(cli: &Cli) -> Result<(), Box<dyn Error>> {
 
 fn template(cli: &Cli) -> Result<PodTemplate, Box<dyn Error>> {
     let (image, program): (Value, Value) = match cli.cluster {
-        Place::Process => (json!("none"), json!(std::env::current_exe()?)),
-        Place::Kube => (json!(cli.image), json!("/wordcount")),
+        ClusterKind::Process => (json!("none"), json!(std::env::current_exe()?)),
+        ClusterKind::Kube => (json!(cli.image), json!("/wordcount")),
     };
     let container = json!({"name": "worker", "image": image, "command": [program, "worker"]});
     let pod = json!({"spec": {"containers": [container]}});
@@ -132,11 +132,11 @@ impl Driver {
         Ok(self.handle.scale(WORKERS, target)?)
     }
 
-    fn hears(&self, notice: &Notice) {
+    fn on_notice(&self, notice: &Notice) {
         match notice {
             Notice::Drain { executor, .. } | Notice::Refuse { executor } => {
-                lock(&self.leaving).insert(*executor);
-                self.news.notify_waiters();
+                lock(&self.draining).insert(*executor);
+                self.changed.notify_waiters();
             }
             Notice::Lost {
                 executor, cause, ..
@@ -147,7 +147,7 @@ impl Driver {
 
     /// Gives a worker one part after the other. What it did not finish is to be done again.
     async fn serve(self: Arc<Self>, mut worker: TcpStream) {
-        let Ok(name) = receive_on(&mut worker).await else {
+        let Ok(name) = receive_async(&mut worker).await else {
             return;
         };
         let Ok(id) = String::from_utf8_lossy(&name).parse::<ExecutorId>() else {
@@ -155,41 +155,41 @@ impl Driver {
         };
         // A fleet that has ended has no use for either word.
         let _ = self.handle.registered(id);
-        while let Some(part) = self.next(id).await {
+        while let Some(part) = self.next_part(id).await {
             let text = match part.read() {
                 Ok(text) => text,
                 Err(error) => {
-                    *lock(&self.trouble) = Some(error.to_string());
+                    *lock(&self.fatal_error) = Some(error.to_string());
                     break;
                 }
             };
-            let counted = tokio::time::timeout(PATIENCE, count(&text, &mut worker)).await;
+            let counted = tokio::time::timeout(PART_TIMEOUT, count(&text, &mut worker)).await;
             let Ok(Ok(counts)) = counted else {
                 eprintln!("{id} did not finish");
                 lock(&self.work).todo.push_front(part);
-                self.news.notify_waiters();
+                self.changed.notify_waiters();
                 let _ = self.handle.failed(id, "it did not finish");
                 return;
             };
-            lock(&self.work).done(&counts);
+            lock(&self.work).complete_part(&counts);
             let _ = self.scale();
         }
-        self.news.notify_one();
+        self.changed.notify_one();
         let _ = self.handle.drained(id);
     }
 
     /// The next part for that worker; None when there is none, or it is to go.
-    async fn next(&self, id: ExecutorId) -> Option<Part> {
+    async fn next_part(&self, id: ExecutorId) -> Option<Part> {
         loop {
-            let news = self.news.notified();
-            tokio::pin!(news);
-            news.as_mut().enable();
-            if lock(&self.leaving).contains(&id) {
+            let changed = self.changed.notified();
+            tokio::pin!(changed);
+            changed.as_mut().enable();
+            if lock(&self.draining).contains(&id) {
                 return None;
             }
             {
                 let mut work = lock(&self.work);
-                if work.left == 0 {
+                if work.remaining == 0 {
                     return None;
                 }
                 if let Some(part) = work.todo.pop_front() {
@@ -198,12 +198,12 @@ impl Driver {
                 }
             }
             let _ = self.handle.idle(id, 0);
-            news.await;
+            changed.await;
         }
     }
 }
 
 async fn count(text: &[u8], worker: &mut TcpStream) -> io::Result<Vec<u8>> {
-    send_on(worker, text).await?;
-    receive_on(worker).await
+    send_async(worker, text).await?;
+    receive_async(worker).await
 }

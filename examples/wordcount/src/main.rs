@@ -22,8 +22,8 @@ struct Cli {
     #[arg(long, default_value_t = 4, value_parser = clap::value_parser!(u64).range(1..))]
     workers: u64,
     /// Where they run
-    #[arg(long, value_enum, default_value_t = Place::Process)]
-    cluster: Place,
+    #[arg(long, value_enum, default_value_t = ClusterKind::Process)]
+    cluster: ClusterKind,
     /// With --cluster kube: an image that has this program as /wordcount
     #[arg(long, required_if_eq("cluster", "kube"))]
     image: Option<String>,
@@ -32,7 +32,7 @@ struct Cli {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-enum Place {
+enum ClusterKind {
     /// On this machine, as processes
     Process,
     /// In a Kubernetes cluster, as pods

@@ -21,12 +21,12 @@ pub(crate) fn receive(from: &mut impl Read) -> io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
-pub(crate) async fn send_on(to: &mut (impl AsyncWrite + Unpin), bytes: &[u8]) -> io::Result<()> {
+pub(crate) async fn send_async(to: &mut (impl AsyncWrite + Unpin), bytes: &[u8]) -> io::Result<()> {
     to.write_all(&length(bytes)?).await?;
     to.write_all(bytes).await
 }
 
-pub(crate) async fn receive_on(from: &mut (impl AsyncRead + Unpin)) -> io::Result<Vec<u8>> {
+pub(crate) async fn receive_async(from: &mut (impl AsyncRead + Unpin)) -> io::Result<Vec<u8>> {
     let length = from.read_u32().await?;
     let mut bytes = vec![0; length as usize];
     from.read_exact(&mut bytes).await?;

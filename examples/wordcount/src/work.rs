@@ -10,7 +10,7 @@ use std::{
 };
 
 /// How much a worker gets at a time.
-const PART: u64 = 1 << 20;
+const PART_SIZE: u64 = 1 << 20;
 
 /// What `tr` takes for `[:space:]`.
 pub(crate) fn is_space(byte: &u8) -> bool {
@@ -21,7 +21,7 @@ pub(crate) fn is_space(byte: &u8) -> bool {
 #[derive(Clone, Debug)]
 pub(crate) struct Part {
     file: Arc<PathBuf>,
-    from: u64,
+    offset: u64,
 }
 
 #[derive(Debug, Default)]
@@ -29,42 +29,45 @@ pub(crate) struct Work {
     /// Not given to anybody.
     pub todo: VecDeque<Part>,
     /// Not counted yet.
-    pub left: usize,
+    pub remaining: usize,
     counts: BTreeMap<Vec<u8>, u64>,
 }
 
 impl Work {
-    pub fn of(files: &[PathBuf]) -> io::Result<Self> {
+    pub fn from_files(files: &[PathBuf]) -> io::Result<Self> {
         let mut work = Self::default();
         for path in files {
-            let wrong = |why: String| io::Error::other(format!("{}: {why}", path.display()));
-            let length = path.metadata().map_err(|error| wrong(error.to_string()))?;
-            if !length.is_file() {
-                return Err(wrong("this is no file".to_owned()));
+            let path_error =
+                |reason: String| io::Error::other(format!("{}: {reason}", path.display()));
+            let metadata = path
+                .metadata()
+                .map_err(|error| path_error(error.to_string()))?;
+            if !metadata.is_file() {
+                return Err(path_error("this is no file".to_owned()));
             }
             let file = Arc::new(path.clone());
-            let parts = (0..length.len().div_ceil(PART)).map(|nth| Part {
+            let parts = (0..metadata.len().div_ceil(PART_SIZE)).map(|nth| Part {
                 file: file.clone(),
-                from: nth * PART,
+                offset: nth * PART_SIZE,
             });
             work.todo.extend(parts);
         }
-        work.left = work.todo.len();
+        work.remaining = work.todo.len();
         Ok(work)
     }
 
     /// What there is to do now.
     pub fn load(&self) -> Load {
         Load {
-            running: (self.left - self.todo.len()) as u64,
+            running: (self.remaining - self.todo.len()) as u64,
             waiting: self.todo.len() as u64,
             ..Load::default()
         }
     }
 
     /// Takes in what a worker has counted.
-    pub fn done(&mut self, counts: &[u8]) {
-        self.left -= 1;
+    pub fn complete_part(&mut self, counts: &[u8]) {
+        self.remaining -= 1;
         for line in counts.split(|byte| *byte == b'\n') {
             let mut halves = line.splitn(2, |byte| *byte == b' ');
             let count = halves
@@ -92,30 +95,30 @@ impl Part {
     pub fn read(&self) -> io::Result<Vec<u8>> {
         let mut file = File::open(&*self.file)?;
         let mut text = Vec::new();
-        let mut begins = 0;
-        if self.from > 0 {
-            file.seek(SeekFrom::Start(self.from - 1))?;
+        let mut start = 0;
+        if self.offset > 0 {
+            file.seek(SeekFrom::Start(self.offset - 1))?;
         }
         let mut file = BufReader::new(file);
-        let length = PART + u64::from(self.from > 0);
+        let length = PART_SIZE + u64::from(self.offset > 0);
         file.by_ref().take(length).read_to_end(&mut text)?;
-        if self.from > 0 {
+        if self.offset > 0 {
             let space = text.iter().position(is_space);
-            begins = space.unwrap_or(text.len());
+            start = space.unwrap_or(text.len());
         }
-        if begins < text.len() && text.last().is_some_and(|last| !is_space(last)) {
+        if start < text.len() && text.last().is_some_and(|last| !is_space(last)) {
             loop {
                 let more = file.fill_buf()?;
                 let space = more.iter().position(is_space);
                 let taken = space.unwrap_or(more.len());
                 text.extend_from_slice(&more[..taken]);
-                let over = space.is_some() || more.is_empty();
+                let word_ended = space.is_some() || more.is_empty();
                 file.consume(taken);
-                if over {
+                if word_ended {
                     break;
                 }
             }
         }
-        Ok(text.split_off(begins))
+        Ok(text.split_off(start))
     }
 }

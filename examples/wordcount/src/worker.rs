@@ -7,12 +7,15 @@ use crate::{
 use std::{collections::HashMap, env, io, net::TcpStream};
 
 pub(crate) fn run() -> io::Result<()> {
-    let told = |name: &str| {
+    let required_env = |name: &str| {
         let missing = || io::Error::other(format!("{name} is not set: the driver starts workers"));
         env::var(name).map_err(|_| missing())
     };
-    let mut driver = TcpStream::connect(told("EVENKEEL_URL")?)?;
-    send(&mut driver, told("EVENKEEL_EXECUTOR_ID")?.as_bytes())?;
+    let mut driver = TcpStream::connect(required_env("EVENKEEL_URL")?)?;
+    send(
+        &mut driver,
+        required_env("EVENKEEL_EXECUTOR_ID")?.as_bytes(),
+    )?;
     loop {
         let text = match receive(&mut driver) {
             Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => return Ok(()),
@@ -22,12 +25,12 @@ pub(crate) fn run() -> io::Result<()> {
         for word in text.split(is_space).filter(|word| !word.is_empty()) {
             *counts.entry(word).or_default() += 1;
         }
-        let mut answer = Vec::new();
+        let mut response = Vec::new();
         for (word, count) in counts {
-            answer.extend_from_slice(format!("{count} ").as_bytes());
-            answer.extend_from_slice(word);
-            answer.push(b'\n');
+            response.extend_from_slice(format!("{count} ").as_bytes());
+            response.extend_from_slice(word);
+            response.push(b'\n');
         }
-        send(&mut driver, &answer)?;
+        send(&mut driver, &response)?;
     }
 }

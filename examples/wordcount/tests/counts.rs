@@ -52,9 +52,9 @@ fn kill_one(driver: u32) -> bool {
 }
 
 #[test]
-fn they_are_right_though_workers_are_killed() {
-    let folder = tempfile::tempdir().expect("a folder");
-    let path = folder.path().join("text");
+fn counts_are_correct_when_workers_are_killed() {
+    let dir = tempfile::tempdir().expect("a folder");
+    let path = dir.path().join("text");
     let text = text();
     fs::write(&path, &text).expect("written");
     let mut expected: BTreeMap<&[u8], u64> = BTreeMap::new();
@@ -73,10 +73,10 @@ fn they_are_right_though_workers_are_killed() {
     let driver = driver.expect("it starts");
     let id = driver.id();
     thread::spawn(move || {
-        let mut left = 3;
-        while left > 0 {
+        let mut remaining = 3;
+        while remaining > 0 {
             thread::sleep(Duration::from_millis(10));
-            left -= u8::from(kill_one(id));
+            remaining -= u8::from(kill_one(id));
         }
     });
     let output = driver.wait_with_output().expect("it ends");

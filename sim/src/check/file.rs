@@ -1,6 +1,6 @@
 //! The scenario file: one story, as a user writes it. Strict: what is not known here is an error.
 
-use super::words::{CauseText, Ids, Numbers, Ordered, Timed, WhoseIds};
+use super::values::{CausePattern, GroupedIds, Ids, MetricValues, Observations, Ordered};
 use evenkeel::{
     core::{Group, input::Shutdown},
     file::{Bytes, ConfigKeys, Duration, GroupKeys, OrNever},
@@ -8,7 +8,7 @@ use evenkeel::{
 use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
 
-pub use super::words::{Ago, Id, Pod, PodKeys, Reply, ReplyKeys};
+pub use super::values::{Ago, Id, Pod, PodKeys, Reply, ReplyKeys};
 
 /// A scenario file.
 #[derive(Debug, Deserialize)]
@@ -29,14 +29,14 @@ pub struct ScenarioFile {
     pub groups: BTreeMap<Group, GroupKeys>,
     /// The first listing shows these pods of incarnation 1; the story runs in incarnation 2.
     #[serde(default)]
-    pub adopt: Option<Timed>,
+    pub adopt: Option<Observations>,
     /// What happens, in order.
     pub steps: Vec<Step>,
 }
 
 /// What of the keys of `config` is written down, whatever it says.
 #[derive(Debug, Deserialize)]
-pub struct Written {
+pub struct ExplicitKeys {
     /// The keys.
     #[serde(default)]
     pub config: BTreeMap<String, serde::de::IgnoredAny>,
@@ -53,9 +53,9 @@ pub enum Step {
     /// The groups' keys are these from now on; their targets and templates stay.
     Groups(BTreeMap<Group, GroupKeys>),
     /// Watch events, one each, in the order written.
-    Pods(Timed),
+    Pods(Observations),
     /// A whole listing.
-    List(Timed),
+    List(Observations),
     /// What becomes of the watch.
     Watch(WatchStep),
     /// What the engine reports and asks.
@@ -145,7 +145,7 @@ pub struct EngineKeys {
     pub kill: Vec<Id>,
     pub failed: ById<String>,
     pub resume: bool,
-    pub metrics: ById<Numbers>,
+    pub metrics: ById<MetricValues>,
 }
 
 /// Answers to what was held back.
@@ -188,7 +188,7 @@ pub struct ClaimStep {
 )]
 pub struct CrashKeys {
     /// What the next incarnation's first listing shows.
-    pub list: Timed,
+    pub list: Observations,
 }
 
 /// What was done.
@@ -199,10 +199,10 @@ pub struct CrashKeys {
     expecting = "a map of what was done, as {create: [1, 2]}"
 )]
 pub struct Expect {
-    pub create: Option<WhoseIds>,
+    pub create: Option<GroupedIds>,
     pub delete: Option<Ids>,
     pub drain: Option<Ids>,
-    pub lose: Option<ById<CauseText>>,
+    pub lose: Option<ById<CausePattern>>,
     pub refuse: Option<Ids>,
     pub label: Option<Ids>,
     pub resize: Option<ById<Bytes>>,

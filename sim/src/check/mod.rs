@@ -3,16 +3,16 @@
 //! The rooms: `file` and `words` are what a file says, `settings` what its keys come to, `play` goes through its steps,
 //! `stage` is what stands in for shell and cluster, `pods` what that cluster has shown, `done` what was done and how that compares.
 
-mod done;
 mod file;
-mod play;
+mod harness;
+mod observed;
 mod pods;
+mod runner;
 mod settings;
-mod stage;
-mod words;
+mod values;
 
-pub use play::{Failed, Played};
-pub use stage::Told;
+pub use harness::TraceEntry;
+pub use runner::{ScenarioResult, StepFailure};
 
 use evenkeel::file::{Document, FileError};
 use std::{
@@ -24,16 +24,16 @@ use std::{
 ///
 /// # Errors
 /// It can't be read, or is no scenario: the error names file, line, column and field.
-pub fn play(path: &Path) -> Result<Played, FileError> {
-    play::play(&Document::read(path)?)
+pub fn run_file(path: &Path) -> Result<ScenarioResult, FileError> {
+    runner::run_scenario(&Document::read(path)?)
 }
 
 /// Plays the scenario in `text`, the file of that name.
 ///
 /// # Errors
 /// As [`play`].
-pub fn play_text(text: &str, name: &str) -> Result<Played, FileError> {
-    play::play(&Document::parse(text, name)?)
+pub fn run_text(text: &str, name: &str) -> Result<ScenarioResult, FileError> {
+    runner::run_scenario(&Document::parse(text, name)?)
 }
 
 /// The scenario files that are meant: files as they are, and of folders all `.yaml` and `.yml` in and below them, in
@@ -41,10 +41,10 @@ pub fn play_text(text: &str, name: &str) -> Result<Played, FileError> {
 ///
 /// # Errors
 /// A path that is not there, or can't be read, or a folder without scenarios.
-pub fn files(paths: &[PathBuf]) -> Result<Vec<PathBuf>, String> {
+pub fn find_files(paths: &[PathBuf]) -> Result<Vec<PathBuf>, String> {
     let mut files = Vec::new();
     for path in paths {
-        let told = |error: io::Error| match error.kind() {
+        let describe_error = |error: io::Error| match error.kind() {
             io::ErrorKind::NotFound if path.is_symlink() => format!(
                 "{}: this link leads nowhere; mend it, or remove it",
                 path.display()
@@ -57,7 +57,7 @@ pub fn files(paths: &[PathBuf]) -> Result<Vec<PathBuf>, String> {
         };
         if path.is_dir() {
             let before = files.len();
-            collect(path, &mut files, &mut Vec::new()).map_err(told)?;
+            collect(path, &mut files, &mut Vec::new()).map_err(describe_error)?;
             if files.len() == before {
                 return Err(format!(
                     "{}: there is no .yaml file in this folder",
@@ -65,7 +65,7 @@ pub fn files(paths: &[PathBuf]) -> Result<Vec<PathBuf>, String> {
                 ));
             }
         } else {
-            if !path.metadata().map_err(told)?.is_file() {
+            if !path.metadata().map_err(describe_error)?.is_file() {
                 return Err(format!("{}: this is no regular file", path.display()));
             }
             files.push(path.clone());
@@ -75,36 +75,36 @@ pub fn files(paths: &[PathBuf]) -> Result<Vec<PathBuf>, String> {
 }
 
 /// `within`: the folders that lead here, so that a link to one of them is not followed for ever.
-fn collect(folder: &Path, files: &mut Vec<PathBuf>, within: &mut Vec<PathBuf>) -> io::Result<()> {
-    let real = folder.canonicalize()?;
-    if within.contains(&real) {
+fn collect(dir: &Path, files: &mut Vec<PathBuf>, ancestors: &mut Vec<PathBuf>) -> io::Result<()> {
+    let canonical = dir.canonicalize()?;
+    if ancestors.contains(&canonical) {
         return Ok(());
     }
-    within.push(real);
-    let mut entries = folder
+    ancestors.push(canonical);
+    let mut entries = dir
         .read_dir()?
         .map(|entry| entry.map(|entry| entry.path()))
         .collect::<io::Result<Vec<_>>>()?;
     entries.sort();
     for entry in entries {
         if entry.is_dir() {
-            collect(&entry, files, within)?;
+            collect(&entry, files, ancestors)?;
         } else if entry
             .extension()
-            .is_some_and(|end| end == "yaml" || end == "yml")
+            .is_some_and(|extension| extension == "yaml" || extension == "yml")
         {
             files.push(entry);
         }
     }
-    within.pop();
+    ancestors.pop();
     Ok(())
 }
 
-impl fmt::Display for Failed {
+impl fmt::Display for StepFailure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "step {} ({})", self.step, self.key)?;
-        for what in &self.what {
-            write!(f, "\n    {what}")?;
+        for mismatch in &self.mismatches {
+            write!(f, "\n    {mismatch}")?;
         }
         Ok(())
     }

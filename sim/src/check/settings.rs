@@ -1,6 +1,6 @@
 //! The controller's settings, from the keys of a scenario.
 
-use super::file::{ScenarioFile, Written};
+use super::file::{ExplicitKeys, ScenarioFile};
 use evenkeel::{
     core::{Config, Group, Span},
     file::{ConfigKeys, GroupKeys},
@@ -14,39 +14,39 @@ pub const TEMPLATE: u64 = 0x5ca1_ab1e_0ddb_a115;
 pub struct Settings<'a> {
     pub config: &'a ConfigKeys,
     pub groups: &'a BTreeMap<Group, GroupKeys>,
-    relists: bool,
-    times_watches: bool,
+    has_relist_timer: bool,
+    has_watch_timer: bool,
 }
 
 impl<'a> Settings<'a> {
-    pub fn new(file: &'a ScenarioFile, written: &Written) -> Self {
-        let names = |key: &str| written.config.contains_key(key);
+    pub fn new(file: &'a ScenarioFile, explicit_keys: &ExplicitKeys) -> Self {
+        let is_set = |key: &str| explicit_keys.config.contains_key(key);
         Self {
             config: &file.config,
             groups: &file.groups,
-            relists: names("relist_every"),
-            times_watches: names("watch_silence") || names("watch_idle_timeout"),
+            has_relist_timer: is_set("relist_every"),
+            has_watch_timer: is_set("watch_silence") || is_set("watch_idle_timeout"),
         }
     }
 
     /// Whether time alone leads to listings or watches.
     pub fn has_timers(&self) -> bool {
-        self.relists || self.times_watches
+        self.has_relist_timer || self.has_watch_timer
     }
 
     /// Without jitter, and without the timers that the top of the file does not name.
     pub fn resolve(&self) -> Config {
         let mut config = self.config.config(self.groups, 0);
         config.jitter = false;
-        if !self.relists {
+        if !self.has_relist_timer {
             config.seeing.relist_every = None;
         }
-        if !self.times_watches {
+        if !self.has_watch_timer {
             config.seeing.watch_silence = Span(u64::MAX / 4);
         }
         for (group, keys) in self.groups {
-            if let Some(knobs) = config.groups.get_mut(group) {
-                knobs.fallbacks = keys.fallbacks_of(TEMPLATE + 1..);
+            if let Some(group_config) = config.groups.get_mut(group) {
+                group_config.fallbacks = keys.fallbacks_of(TEMPLATE + 1..);
             }
         }
         config

@@ -1,7 +1,7 @@
 //! `evenkeel-sim check`: results as text, or as JSON lines.
 
 use super::Format;
-use evenkeel_sim::check::{self, Played};
+use evenkeel_sim::check::{self, ScenarioResult};
 use serde_json::json;
 use std::{
     io::{self, Write},
@@ -43,29 +43,29 @@ impl Args {
 
 /// Plays all files, and prints how they went.
 fn run(paths: &[PathBuf], explain: bool, format: Format) -> io::Result<ExitCode> {
-    let files = match check::files(paths) {
+    let files = match check::find_files(paths) {
         Ok(files) => files,
-        Err(what) => {
-            eprintln!("{what}");
+        Err(error) => {
+            eprintln!("{error}");
             return Ok(ExitCode::from(2));
         }
     };
     let mut out = io::BufWriter::new(io::stdout().lock());
-    let (mut passed, mut failed, mut unread) = (0u64, 0u64, 0u64);
+    let (mut passed, mut failed, mut unreadable) = (0u64, 0u64, 0u64);
     for file in &files {
-        match check::play(file) {
-            Ok(played) => {
-                match played.failed {
+        match check::run_file(file) {
+            Ok(result) => {
+                match result.failed {
                     None => passed += 1,
                     Some(_) => failed += 1,
                 }
                 match format {
-                    Format::Text => text(&mut out, file, &played, explain)?,
-                    Format::Json => json(&mut out, file, &played, explain)?,
+                    Format::Text => write_text(&mut out, file, &result, explain)?,
+                    Format::Json => write_json(&mut out, file, &result, explain)?,
                 }
             }
             Err(error) => {
-                unread += 1;
+                unreadable += 1;
                 out.flush()?;
                 eprintln!("{error}");
                 if format == Format::Json {
@@ -77,42 +77,47 @@ fn run(paths: &[PathBuf], explain: bool, format: Format) -> io::Result<ExitCode>
         }
     }
     match format {
-        Format::Text if unread > 0 => {
+        Format::Text if unreadable > 0 => {
             writeln!(
                 out,
-                "{passed} passed, {failed} failed, {unread} could not be read"
+                "{passed} passed, {failed} failed, {unreadable} could not be read"
             )?;
         }
         Format::Text => writeln!(out, "{passed} passed, {failed} failed")?,
         Format::Json => writeln!(
             out,
             "{}",
-            json!({"passed": passed, "failed": failed, "unreadable": unread})
+            json!({"passed": passed, "failed": failed, "unreadable": unreadable})
         )?,
     }
     out.flush()?;
-    Ok(ExitCode::from(match (failed, unread) {
+    Ok(ExitCode::from(match (failed, unreadable) {
         (_, 1..) => 2,
         (1.., _) => 1,
         _ => 0,
     }))
 }
 
-fn text(out: &mut impl Write, file: &Path, played: &Played, explain: bool) -> io::Result<()> {
-    match &played.failed {
-        None => writeln!(out, "ok {}", played.name)?,
+fn write_text(
+    out: &mut impl Write,
+    file: &Path,
+    result: &ScenarioResult,
+    explain: bool,
+) -> io::Result<()> {
+    match &result.failed {
+        None => writeln!(out, "ok {}", result.name)?,
         Some(failed) => writeln!(
             out,
             "FAILED {}\n  {}: {failed}",
-            played.name,
+            result.name,
             file.display()
         )?,
     }
     if explain {
-        for told in &played.story {
-            let at = format!("{}.{:03}", told.at_ms / 1000, told.at_ms % 1000);
-            let arrow = if told.direction == "in" { "->" } else { "<-" };
-            let rule = told
+        for entry in &result.trace {
+            let at = format!("{}.{:03}", entry.at_ms / 1000, entry.at_ms % 1000);
+            let arrow = if entry.direction == "in" { "->" } else { "<-" };
+            let rule = entry
                 .rule
                 .as_ref()
                 .map(|rule| format!("  [{rule}]"))
@@ -120,26 +125,31 @@ fn text(out: &mut impl Write, file: &Path, played: &Played, explain: bool) -> io
             writeln!(
                 out,
                 "  {at:>10} s  step {:>2} {arrow} {}{rule}",
-                told.step, told.what
+                entry.step, entry.what
             )?;
         }
     }
     Ok(())
 }
 
-fn json(out: &mut impl Write, file: &Path, played: &Played, explain: bool) -> io::Result<()> {
+fn write_json(
+    out: &mut impl Write,
+    file: &Path,
+    result: &ScenarioResult,
+    explain: bool,
+) -> io::Result<()> {
     let mut line = json!({
         "file": file,
-        "scenario": played.name,
-        "result": if played.failed.is_none() { "ok" } else { "failed" },
+        "scenario": result.name,
+        "result": if result.failed.is_none() { "ok" } else { "failed" },
     });
-    if let Some(failed) = &played.failed {
+    if let Some(failed) = &result.failed {
         line["step"] = failed.step.into();
         line["kind"] = failed.key.into();
-        line["differs"] = json!(failed.what);
+        line["differs"] = json!(failed.mismatches);
     }
     if explain {
-        line["story"] = json!(played.story);
+        line["story"] = json!(result.trace);
     }
     writeln!(out, "{line}")
 }

@@ -3,7 +3,7 @@
 use super::progress;
 use evenkeel::core::config::EngineMode;
 use evenkeel_sim::{
-    explore::{self, Found, Path, Progress, Scope, explore, walk},
+    explore::{self, Counterexample, Path, Progress, Scope, explore, replay},
     timeline,
 };
 use serde_json::json;
@@ -72,11 +72,11 @@ enum Engine {
 impl Args {
     /// Explores, or walks a path again.
     pub fn run(self) -> ExitCode {
-        let done = match &self.replay {
-            Some(file) => replay(file),
+        let result = match &self.replay {
+            Some(file) => replay_path_file(file),
             None => self.explore(),
         };
-        match done {
+        match result {
             Ok(code) => code,
             Err(error) if error.kind() == io::ErrorKind::BrokenPipe => ExitCode::SUCCESS,
             Err(error) => {
@@ -105,25 +105,25 @@ impl Args {
     fn explore(&self) -> io::Result<ExitCode> {
         let scope = self.scope();
         scope
-            .check()
-            .map_err(|why| io::Error::new(io::ErrorKind::InvalidInput, format!("--{why}")))?;
+            .validate()
+            .map_err(|reason| io::Error::new(io::ErrorKind::InvalidInput, format!("--{reason}")))?;
         let progress = Arc::new(Progress::default());
         let stop = Arc::clone(&progress);
         super::on_ctrl_c(move || stop.stop.swap(true, Ordering::Relaxed));
-        let began = Instant::now();
-        let of = Arc::clone(&progress);
-        let shown = progress::show(move || Counts::of(&of, began.elapsed()).line());
+        let start = Instant::now();
+        let counters = Arc::clone(&progress);
+        let progress_line = progress::show(move || Counts::read(&counters, start.elapsed()).line());
         let found = explore(&scope, super::threads(self.jobs), &progress);
-        let counts = Counts::of(&progress, began.elapsed());
-        drop(shown);
+        let counts = Counts::read(&progress, start.elapsed());
+        drop(progress_line);
         let stopped = found.is_none() && progress.stop.load(Ordering::Relaxed);
         if let Some(found) = &found {
-            self.write(found)?;
+            self.write_path(found)?;
         }
         let mut out = io::stdout().lock();
         match self.format {
-            super::Format::Text => self.text(&mut out, &counts, found.as_ref())?,
-            super::Format::Json => self.json(&mut out, &counts, found.as_ref())?,
+            super::Format::Text => self.write_text(&mut out, &counts, found.as_ref())?,
+            super::Format::Json => self.write_json(&mut out, &counts, found.as_ref())?,
         }
         if stopped {
             writeln!(out, "stopped before the end: there is more to see")?;
@@ -135,14 +135,19 @@ impl Args {
         })
     }
 
-    fn write(&self, found: &Found) -> io::Result<()> {
-        let (_, recorder) = walk(&found.path);
+    fn write_path(&self, found: &Counterexample) -> io::Result<()> {
+        let (_, recorder) = replay(&found.path);
         let timeline = timeline::lines(&recorder, usize::MAX);
         let text = found.path.write(&found.violation, &timeline);
         super::write_file(&self.path, "the path", text)
     }
 
-    fn text(&self, out: &mut impl Write, counts: &Counts, found: Option<&Found>) -> io::Result<()> {
+    fn write_text(
+        &self,
+        out: &mut impl Write,
+        counts: &Counts,
+        found: Option<&Counterexample>,
+    ) -> io::Result<()> {
         writeln!(out, "{}", counts.line())?;
         if let Some(found) = found {
             writeln!(
@@ -158,26 +163,31 @@ impl Args {
         Ok(())
     }
 
-    fn json(&self, out: &mut impl Write, counts: &Counts, found: Option<&Found>) -> io::Result<()> {
+    fn write_json(
+        &self,
+        out: &mut impl Write,
+        counts: &Counts,
+        found: Option<&Counterexample>,
+    ) -> io::Result<()> {
         let found = found.map(|found| {
             json!({
                 "invariant": found.violation.invariant, "at_ms": found.violation.at, "what": found.violation.what,
                 "steps": found.path.choices.len(), "path": self.path,
             })
         });
-        let all = json!({
-            "states": counts.states, "steps": counts.steps, "beyond": counts.beyond, "deepest": counts.deepest,
-            "spent": counts.spent, "resting": counts.resting, "seconds": counts.took.as_secs_f64(), "found": found,
+        let object = json!({
+            "states": counts.states, "steps": counts.steps, "beyond": counts.over_pod_limit, "deepest": counts.max_depth,
+            "spent": counts.out_of_faults, "resting": counts.convergence_states, "seconds": counts.elapsed.as_secs_f64(), "found": found,
         });
-        writeln!(out, "{all}")
+        writeln!(out, "{object}")
     }
 }
 
 /// Walks a path again, and prints all that happens.
-fn replay(file: &std::path::Path) -> io::Result<ExitCode> {
+fn replay_path_file(file: &std::path::Path) -> io::Result<ExitCode> {
     let path = Path::read(file)
         .map_err(|error| io::Error::new(io::ErrorKind::InvalidInput, error.to_string()))?;
-    let (violation, recorder) = walk(&path);
+    let (violation, recorder) = replay(&path);
     let mut out = io::BufWriter::new(io::stdout().lock());
     for line in timeline::lines(&recorder, usize::MAX) {
         writeln!(out, "{line}")?;
@@ -194,38 +204,38 @@ fn replay(file: &std::path::Path) -> io::Result<ExitCode> {
 struct Counts {
     states: u64,
     steps: u64,
-    beyond: u64,
-    deepest: u64,
-    spent: u64,
-    resting: u64,
-    took: Duration,
+    over_pod_limit: u64,
+    max_depth: u64,
+    out_of_faults: u64,
+    convergence_states: u64,
+    elapsed: Duration,
 }
 
 impl Counts {
-    fn of(progress: &Progress, took: Duration) -> Self {
-        let count = |of: &AtomicU64| of.load(Ordering::Relaxed);
+    fn read(progress: &Progress, elapsed: Duration) -> Self {
+        let count = |counter: &AtomicU64| counter.load(Ordering::Relaxed);
         Self {
             states: count(&progress.states),
             steps: count(&progress.steps),
-            beyond: count(&progress.beyond),
-            deepest: count(&progress.deepest),
-            spent: count(&progress.spent),
-            resting: count(&progress.resting),
-            took,
+            over_pod_limit: count(&progress.pruned),
+            max_depth: count(&progress.max_depth),
+            out_of_faults: count(&progress.exhausted),
+            convergence_states: count(&progress.convergence_states),
+            elapsed,
         }
     }
 
     fn line(&self) -> String {
-        let seconds = self.took.as_secs_f64().max(0.001);
+        let seconds = self.elapsed.as_secs_f64().max(0.001);
         format!(
             "{} states and {} steps in {seconds:.1} s ({:.0} steps a second), at most {} deep; {} steps ask for too many pods; {} states have no fault left, and {} were passed on the way to rest",
             self.states,
             self.steps,
             self.steps as f64 / seconds,
-            self.deepest,
-            self.beyond,
-            self.spent,
-            self.resting,
+            self.max_depth,
+            self.over_pod_limit,
+            self.out_of_faults,
+            self.convergence_states,
         )
     }
 }

@@ -73,17 +73,17 @@ fn on_ctrl_c(stop: impl Fn() -> bool + Send + 'static) {
 }
 
 /// Writes that file; `what` it is, for the error.
-fn write_file(path: &Path, what: &str, text: String) -> io::Result<()> {
+fn write_file(path: &Path, description: &str, text: String) -> io::Result<()> {
     std::fs::write(path, text).map_err(|error| {
         let path = path.display();
         io::Error::new(
             error.kind(),
-            format!("{path}: {what} can't be written: {error}"),
+            format!("{path}: {description} can't be written: {error}"),
         )
     })
 }
 
 /// A span as fleet files write it.
-fn span(text: &str) -> Result<Span, String> {
+fn parse_duration(text: &str) -> Result<Span, String> {
     file::Duration::parse(text).map(|duration| duration.0)
 }

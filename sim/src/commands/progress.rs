@@ -8,14 +8,14 @@ use std::{
 };
 
 /// A line on the terminal that is kept up to date; gone when dropped.
-pub struct Shown {
-    over: Option<Sender<()>>,
+pub struct ProgressLine {
+    stop: Option<Sender<()>>,
     thread: Option<JoinHandle<()>>,
 }
 
-impl Drop for Shown {
+impl Drop for ProgressLine {
     fn drop(&mut self) {
-        drop(self.over.take());
+        drop(self.stop.take());
         if let Some(thread) = self.thread.take() {
             drop(thread.join());
         }
@@ -23,21 +23,21 @@ impl Drop for Shown {
 }
 
 /// Shows what `line` says, a few times a second; None where nobody looks.
-pub fn show(line: impl Fn() -> String + Send + 'static) -> Option<Shown> {
+pub fn show(line: impl Fn() -> String + Send + 'static) -> Option<ProgressLine> {
     if !io::stderr().is_terminal() {
         return None;
     }
-    let (over, ends) = mpsc::channel();
+    let (stop, stopped) = mpsc::channel();
     let thread = thread::spawn(move || {
-        let pause = Duration::from_millis(200);
-        while ends.recv_timeout(pause) == Err(RecvTimeoutError::Timeout) {
+        let interval = Duration::from_millis(200);
+        while stopped.recv_timeout(interval) == Err(RecvTimeoutError::Timeout) {
             // What is longer than the terminal is wide is cut, not wrapped.
             eprint!("\r\x1b[?7l{}\x1b[K\x1b[?7h", line());
         }
         eprint!("\r\x1b[K");
     });
-    Some(Shown {
-        over: Some(over),
+    Some(ProgressLine {
+        stop: Some(stop),
         thread: Some(thread),
     })
 }

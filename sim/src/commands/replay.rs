@@ -1,6 +1,6 @@
 //! `evenkeel-sim replay`: plays a story again, and says whether it comes to what it says.
 
-use evenkeel_sim::{search::play_recorded, story::Story, timeline};
+use evenkeel_sim::{search::play_recorded, test_case::TestCase, timeline};
 use std::{
     io::{self, Write},
     path::PathBuf,
@@ -23,27 +23,27 @@ pub struct Args {
 impl Args {
     /// Plays it.
     pub fn run(self) -> ExitCode {
-        let (story, said) = match Story::read(&self.file) {
+        let (case, expected) = match TestCase::read(&self.file) {
             Ok(read) => read,
             Err(error) => {
                 eprintln!("evenkeel-sim: {error}");
                 return ExitCode::from(2);
             }
         };
-        let (played, recorder) = play_recorded(&story);
-        let most = if self.whole { usize::MAX } else { 60 };
+        let (result, recorder) = play_recorded(&case);
+        let max_lines = if self.whole { usize::MAX } else { 60 };
         let mut out = io::BufWriter::new(io::stdout().lock());
         let mut print = || -> io::Result<()> {
-            for line in timeline::lines(&recorder, most) {
+            for line in timeline::lines(&recorder, max_lines) {
                 writeln!(out, "{line}")?;
             }
-            match &played.violation {
+            match &result.violation {
                 Some(violation) => writeln!(out, "{violation}")?,
                 None => writeln!(out, "no invariant is broken")?,
             }
-            let status = serde_json::to_string(&played.report.status).unwrap_or_default();
+            let status = serde_json::to_string(&result.report.status).unwrap_or_default();
             writeln!(out, "status {status}")?;
-            writeln!(out, "digest {}", played.report.digest)?;
+            writeln!(out, "digest {}", result.report.digest)?;
             out.flush()
         };
         match print() {
@@ -53,18 +53,18 @@ impl Args {
             }
             _ => {}
         }
-        match (&said, &played.violation) {
-            (Some(said), Some(found))
-                if said.invariant == found.invariant && said.at == found.at =>
+        match (&expected, &result.violation) {
+            (Some(expected), Some(found))
+                if expected.invariant == found.invariant && expected.at == found.at =>
             {
                 ExitCode::from(1)
             }
-            (Some(said), _) => {
+            (Some(expected), _) => {
                 eprintln!(
                     "evenkeel-sim: {}: it says that {} is broken at {} ms; it is played differently by this version",
                     self.file.display(),
-                    said.invariant,
-                    said.at.0
+                    expected.invariant,
+                    expected.at.0
                 );
                 ExitCode::from(2)
             }

@@ -1,7 +1,7 @@
 //! `evenkeel-sim report`: makes a page of a story or a flight record, to look at in a browser.
 
 use evenkeel::{page, shell};
-use evenkeel_sim::{pages, search::play_recorded, story::Story};
+use evenkeel_sim::{pages, search::play_recorded, test_case::TestCase};
 use std::{
     fs::File,
     io::BufReader,
@@ -23,7 +23,7 @@ pub struct Args {
 }
 
 /// A page, and how the command ends.
-struct Made {
+struct Rendered {
     page: page::Page,
     code: ExitCode,
 }
@@ -35,16 +35,16 @@ impl Args {
             .output
             .clone()
             .unwrap_or_else(|| self.file.with_extension("html"));
-        match self.made().and_then(|made| write(&made, &output)) {
+        match self.render().and_then(|rendered| write(&rendered, &output)) {
             Ok(code) => code,
-            Err(why) => {
-                eprintln!("evenkeel-sim: {why}");
+            Err(error) => {
+                eprintln!("evenkeel-sim: {error}");
                 ExitCode::from(2)
             }
         }
     }
 
-    fn made(&self) -> Result<Made, String> {
+    fn render(&self) -> Result<Rendered, String> {
         let file = self.file.display();
         let opened = File::open(&self.file).map_err(|error| {
             format!("{file}: can't be read: {error}; name a story file or a flight record")
@@ -52,13 +52,13 @@ impl Args {
         let name = self.file.file_name().unwrap_or(self.file.as_os_str());
         let name = name.to_string_lossy();
         if shell::is_record(&self.file) {
-            return flight(&self.file, &name, opened);
+            return render_flight_record(&self.file, &name, opened);
         }
-        let (story, said) = Story::read(&self.file).map_err(|error| {
+        let (case, expected) = TestCase::read(&self.file).map_err(|error| {
             format!("{error}; a page is made of a story file or of a flight record")
         })?;
-        let (played, recorder) = play_recorded(&story);
-        let page = pages::page(&name, &story, said.as_ref(), &played, &recorder);
+        let (result, recorder) = play_recorded(&case);
+        let page = pages::page(&name, &case, expected.as_ref(), &result, &recorder);
         let code = match page.verdict.standing {
             page::Standing::Well => ExitCode::SUCCESS,
             page::Standing::Broken => ExitCode::from(1),
@@ -67,11 +67,11 @@ impl Args {
                 ExitCode::from(2)
             }
         };
-        Ok(Made { page, code })
+        Ok(Rendered { page, code })
     }
 }
 
-fn flight(path: &Path, name: &str, opened: File) -> Result<Made, String> {
+fn render_flight_record(path: &Path, name: &str, opened: File) -> Result<Rendered, String> {
     let file = path.display();
     let (page, truncated) = page::of_flight(name, BufReader::new(opened))
         .map_err(|error| format!("{file}: {error}"))?;
@@ -86,13 +86,13 @@ fn flight(path: &Path, name: &str, opened: File) -> Result<Made, String> {
     } else {
         ExitCode::SUCCESS
     };
-    Ok(Made { page, code })
+    Ok(Rendered { page, code })
 }
 
-fn write(made: &Made, output: &Path) -> Result<ExitCode, String> {
+fn write(rendered: &Rendered, output: &Path) -> Result<ExitCode, String> {
     let file = output.display();
-    let written = made.page.write(output);
+    let written = rendered.page.write(output);
     written.map_err(|error| format!("{file}: {error}; -o says where the page is written"))?;
-    println!("{file}: {}", made.page.verdict.says);
-    Ok(made.code)
+    println!("{file}: {}", rendered.page.verdict.says);
+    Ok(rendered.code)
 }

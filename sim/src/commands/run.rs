@@ -6,8 +6,8 @@ use evenkeel::{
     file::{self, FleetFile},
 };
 use evenkeel_sim::{
-    Life, Report, Setup,
-    engine::{self, Habits},
+    Report, Setup, Simulation,
+    engine::{self, EngineBehavior},
 };
 use std::{
     collections::BTreeMap,
@@ -26,7 +26,7 @@ pub struct Args {
     #[arg(long)]
     seed: Option<u64>,
     /// How long it lives, in virtual time.
-    #[arg(long = "for", default_value = "10m", value_parser = super::span)]
+    #[arg(long = "for", default_value = "10m", value_parser = super::parse_duration)]
     live_for: Span,
     /// Shut it down at the end by the file's policy, and wait until that is done.
     #[arg(long)]
@@ -40,7 +40,7 @@ impl Args {
     }
 }
 
-fn run(file: &Path, seed: Option<u64>, live_for: Span, shutdown: bool) -> ExitCode {
+fn run(file: &Path, seed: Option<u64>, duration: Span, shutdown: bool) -> ExitCode {
     let fleet = match file::read(file) {
         Ok(fleet) => fleet,
         Err(error) => {
@@ -48,12 +48,12 @@ fn run(file: &Path, seed: Option<u64>, live_for: Span, shutdown: bool) -> ExitCo
             return ExitCode::from(2);
         }
     };
-    let report = play(&fleet, seed, live_for, shutdown);
+    let report = simulate(&fleet, seed, duration, shutdown);
     match serde_json::to_string(&report) {
         Ok(line) => {
-            let wrote = writeln!(std::io::stdout(), "{line}");
+            let written = writeln!(std::io::stdout(), "{line}");
             // Whoever read it may have gone.
-            let failed = wrote
+            let failed = written
                 .err()
                 .filter(|e| e.kind() != std::io::ErrorKind::BrokenPipe);
             if let Some(error) = failed {
@@ -74,16 +74,16 @@ fn run(file: &Path, seed: Option<u64>, live_for: Span, shutdown: bool) -> ExitCo
 }
 
 /// How long a shutdown may take, in virtual time.
-const LONGEST_SHUTDOWN: Span = Span::seconds(3600);
+const SHUTDOWN_TIMEOUT: Span = Span::seconds(3600);
 
-fn play(fleet: &FleetFile, seed: Option<u64>, live_for: Span, shutdown: bool) -> Report {
-    let mut weather = fleet.weather.clone().unwrap_or_default();
+fn simulate(fleet: &FleetFile, seed: Option<u64>, duration: Span, shutdown: bool) -> Report {
+    let mut profile = fleet.weather.clone().unwrap_or_default();
     let mut config = fleet.config.clone();
     if let Some(seed) = seed {
-        weather.seed = seed;
+        profile.seed = seed;
         config.seed = seed;
     }
-    let engine = engine::usual(Habits::PROMPT, &config);
+    let engine = engine::default_engine(EngineBehavior::PROMPT, &config);
     let setup = Setup {
         fleet: fleet.fleet.clone(),
         config,
@@ -93,18 +93,18 @@ fn play(fleet: &FleetFile, seed: Option<u64>, live_for: Span, shutdown: bool) ->
         lease: fleet.lease,
         owner: false,
         world: WorldConfig {
-            weather,
+            weather: profile,
             ..WorldConfig::default()
         },
     };
-    let mut life = Life::watched(setup, engine, None, None, None);
-    life.run(live_for);
+    let mut simulation = Simulation::watched(setup, engine, None, None, None);
+    simulation.run(duration);
     if shutdown {
-        life.update(DesiredChange {
+        simulation.update(DesiredChange {
             shutdown: Some(fleet.shutdown),
             ..DesiredChange::default()
         });
-        life.run(LONGEST_SHUTDOWN);
+        simulation.run(SHUTDOWN_TIMEOUT);
     }
-    life.report()
+    simulation.report()
 }

@@ -1,11 +1,11 @@
 //! `evenkeel-sim search`: plays stories drawn from seeds, until one breaks an invariant.
 
-use super::progress::{self, Shown};
+use super::progress::{self, ProgressLine};
 use evenkeel_sim::{
-    draw::{Mix, Size},
-    search::{Found, Progress, Search, Sum, play_recorded},
-    story::{Kind, Verdict},
-    table::{Rule, Tally},
+    coverage::{Coverage, Rule},
+    generate::{Mix, Size},
+    search::{Failure, Progress, Search, SearchResult, play_recorded},
+    test_case::{ExpectedViolation, Kind},
     timeline,
 };
 use serde_json::json;
@@ -25,7 +25,7 @@ use std::{
 )]
 pub struct Args {
     /// The seeds, from the first up to but without the last: `A..B`, or `N` for `0..N`.
-    #[arg(long, default_value = "0..1000", value_parser = seeds)]
+    #[arg(long, default_value = "0..1000", value_parser = parse_seeds)]
     seeds: Range<u64>,
     /// How many threads; as many as there are processors where it is not given.
     #[arg(long)]
@@ -55,7 +55,7 @@ pub struct Args {
 }
 
 /// The seeds that `A..B` says.
-pub(super) fn seeds(text: &str) -> Result<Range<u64>, String> {
+pub(super) fn parse_seeds(text: &str) -> Result<Range<u64>, String> {
     let number = |text: &str| {
         text.parse::<u64>()
             .map_err(|_| format!("{text:?} is no seed: seeds are whole numbers, as in 0..1000"))
@@ -81,10 +81,10 @@ impl Args {
             }
             return ExitCode::SUCCESS;
         }
-        let mix = match mix(&self.faults) {
+        let mix = match parse_mix(&self.faults) {
             Ok(mix) => mix,
-            Err(why) => {
-                eprintln!("evenkeel-sim: --faults: {why}");
+            Err(error) => {
+                eprintln!("evenkeel-sim: --faults: {error}");
                 return ExitCode::from(2);
             }
         };
@@ -110,81 +110,89 @@ impl Args {
         let progress = Arc::new(Progress::default());
         let stop = Arc::clone(&progress);
         super::on_ctrl_c(move || stop.stop.swap(true, Ordering::Relaxed));
-        let shown = show(&progress, self.seeds.end - self.seeds.start);
-        let began = Instant::now();
-        let sum = search.run(&progress);
-        let took = began.elapsed();
-        drop(shown);
+        let progress_line = show_progress(&progress, self.seeds.end - self.seeds.start);
+        let start = Instant::now();
+        let result = search.run(&progress);
+        let elapsed = start.elapsed();
+        drop(progress_line);
         let stopped = progress.stop.load(Ordering::Relaxed);
         let mut out = io::BufWriter::new(io::stdout().lock());
-        if let Some(found) = &sum.found {
-            self.write_story(found)?;
+        if let Some(failure) = &result.failure {
+            self.write_test_case(failure)?;
         }
         match self.format {
-            super::Format::Text => self.text(&mut out, search, &sum, &progress, took)?,
-            super::Format::Json => self.json(&mut out, search, &sum, &progress, took)?,
+            super::Format::Text => {
+                self.write_text(&mut out, search, &result, &progress, elapsed)?
+            }
+            super::Format::Json => {
+                self.write_json(&mut out, search, &result, &progress, elapsed)?
+            }
         }
         if stopped {
             writeln!(out, "stopped before the end")?;
         }
         out.flush()?;
-        Ok(match (&sum.found, stopped) {
+        Ok(match (&result.failure, stopped) {
             (Some(_), _) => ExitCode::from(1),
             (None, true) => ExitCode::from(130),
             (None, false) => ExitCode::SUCCESS,
         })
     }
 
-    fn write_story(&self, found: &Found) -> io::Result<()> {
-        let (_, recorder) = play_recorded(&found.story);
-        let verdict = Verdict {
-            invariant: found.violation.invariant.to_owned(),
-            at: found.violation.at,
-            what: found.violation.what.clone(),
+    fn write_test_case(&self, failure: &Failure) -> io::Result<()> {
+        let (_, recorder) = play_recorded(&failure.case);
+        let expected = ExpectedViolation {
+            invariant: failure.violation.invariant.to_owned(),
+            at: failure.violation.at,
+            what: failure.violation.what.clone(),
         };
         let timeline = timeline::lines(&recorder, 60);
-        let text = found.story.write(Some(&verdict), &timeline);
+        let text = failure.case.write(Some(&expected), &timeline);
         super::write_file(&self.story, "the story", text)
     }
 
-    fn text(
+    fn write_text(
         &self,
         out: &mut impl Write,
         search: &Search,
-        sum: &Sum,
+        result: &SearchResult,
         progress: &Progress,
-        took: Duration,
+        elapsed: Duration,
     ) -> io::Result<()> {
         if self.table {
-            table(out, &sum.tally)?;
+            write_coverage_table(out, &result.coverage)?;
         }
-        let rates = Rates::of(progress, took, search.jobs);
+        let rates = Rates::new(progress, elapsed, search.jobs);
         writeln!(
             out,
             "{} stories in {:.1} s: {:.0} stories, {:.0} inputs ({:.0} a core) and {:.0} virtual hours a second; digest {:032x}",
-            rates.stories,
-            took.as_secs_f64(),
-            rates.stories_a_second,
-            rates.inputs_a_second,
-            rates.inputs_a_core,
-            rates.hours_a_second,
-            sum.digest
+            rates.cases,
+            elapsed.as_secs_f64(),
+            rates.cases_per_second,
+            rates.inputs_per_second,
+            rates.inputs_per_core,
+            rates.hours_per_second,
+            result.digest
         )?;
-        let empty = empty_cells(&sum.tally);
+        let uncovered = uncovered_pairs(&result.coverage);
         if self.table {
-            writeln!(out, "{} pairs of fault and rule were not met", empty.len())?;
+            writeln!(
+                out,
+                "{} pairs of fault and rule were not met",
+                uncovered.len()
+            )?;
         }
-        if let Some(found) = &sum.found {
-            let violation = &found.violation;
+        if let Some(failure) = &result.failure {
+            let violation = &failure.violation;
             writeln!(
                 out,
                 "seed {} breaks {} at {}.{:03} s: {}\n{} happenings are left of it, in {}; play it again: evenkeel-sim replay {}",
-                found.seed,
+                failure.seed,
                 violation.invariant,
                 violation.at.0 / 1000,
                 violation.at.0 % 1000,
                 violation.what,
-                found.story.happenings.len(),
+                failure.case.happenings.len(),
                 self.story.display(),
                 self.story.display(),
             )?;
@@ -192,60 +200,65 @@ impl Args {
         Ok(())
     }
 
-    fn json(
+    fn write_json(
         &self,
         out: &mut impl Write,
         search: &Search,
-        sum: &Sum,
+        result: &SearchResult,
         progress: &Progress,
-        took: Duration,
+        elapsed: Duration,
     ) -> io::Result<()> {
-        let rates = Rates::of(progress, took, search.jobs);
-        let found = sum.found.as_ref().map(|found| {
+        let rates = Rates::new(progress, elapsed, search.jobs);
+        let failure = result.failure.as_ref().map(|failure| {
             json!({
-                "seed": found.seed, "invariant": found.violation.invariant, "at_ms": found.violation.at,
-                "what": found.violation.what, "story": self.story,
+                "seed": failure.seed, "invariant": failure.violation.invariant, "at_ms": failure.violation.at,
+                "what": failure.violation.what, "story": self.story,
             })
         });
-        let empty: Vec<String> = empty_cells(&sum.tally)
+        let uncovered: Vec<String> = uncovered_pairs(&result.coverage)
             .iter()
             .map(|(kind, rule)| format!("{kind} {}", rule.name()))
             .collect();
-        let all = json!({
-            "stories": rates.stories, "seconds": took.as_secs_f64(), "inputs": progress.inputs.load(Ordering::Relaxed),
-            "virtual_ms": progress.virtual_ms.load(Ordering::Relaxed), "digest": format!("{:032x}", sum.digest),
-            "found": found, "not_met": empty,
+        let object = json!({
+            "stories": rates.cases, "seconds": elapsed.as_secs_f64(), "inputs": progress.inputs.load(Ordering::Relaxed),
+            "virtual_ms": progress.virtual_ms.load(Ordering::Relaxed), "digest": format!("{:032x}", result.digest),
+            "found": failure, "not_met": uncovered,
         });
-        writeln!(out, "{all}")
+        writeln!(out, "{object}")
     }
 }
 
 /// The pairs that were not met.
-fn empty_cells(tally: &Tally) -> Vec<(Kind, Rule)> {
+fn uncovered_pairs(coverage: &Coverage) -> Vec<(Kind, Rule)> {
     let kinds = Kind::ALL.iter().copied();
     kinds
         .flat_map(|kind| Rule::ALL.iter().map(move |rule| (kind, *rule)))
-        .filter(|(kind, rule)| tally.met(*kind, *rule) == 0)
+        .filter(|(kind, rule)| coverage.count(*kind, *rule) == 0)
         .collect()
 }
 
-fn table(out: &mut impl Write, tally: &Tally) -> io::Result<()> {
+fn write_coverage_table(out: &mut impl Write, coverage: &Coverage) -> io::Result<()> {
     write!(out, "{:<20} {:>9}", "fault", "struck")?;
     for rule in Rule::ALL {
         write!(out, " {:>8}", rule.name())?;
     }
     writeln!(out)?;
     for kind in Kind::ALL {
-        write!(out, "{:<20} {:>9}", kind.name(), tally.times(*kind))?;
+        write!(
+            out,
+            "{:<20} {:>9}",
+            kind.name(),
+            coverage.injection_count(*kind)
+        )?;
         for rule in Rule::ALL {
-            write!(out, " {:>8}", tally.met(*kind, *rule))?;
+            write!(out, " {:>8}", coverage.count(*kind, *rule))?;
         }
         writeln!(out)?;
     }
     Ok(())
 }
 
-fn mix(faults: &str) -> Result<Mix, String> {
+fn parse_mix(faults: &str) -> Result<Mix, String> {
     match faults {
         "swarm" => return Ok(Mix::Swarm),
         "pool" => return Ok(Mix::Pool),
@@ -257,40 +270,42 @@ fn mix(faults: &str) -> Result<Mix, String> {
 }
 
 struct Rates {
-    stories: u64,
-    stories_a_second: f64,
-    inputs_a_second: f64,
-    inputs_a_core: f64,
-    hours_a_second: f64,
+    cases: u64,
+    cases_per_second: f64,
+    inputs_per_second: f64,
+    inputs_per_core: f64,
+    hours_per_second: f64,
 }
 
 impl Rates {
-    fn of(progress: &Progress, took: Duration, jobs: usize) -> Self {
-        let seconds = took.as_secs_f64().max(0.001);
-        let a_second = |count: u64| count as f64 / seconds;
-        let stories = progress.seeds.load(Ordering::Relaxed);
-        let inputs = a_second(progress.inputs.load(Ordering::Relaxed));
+    fn new(progress: &Progress, elapsed: Duration, jobs: usize) -> Self {
+        let seconds = elapsed.as_secs_f64().max(0.001);
+        let per_second = |count: u64| count as f64 / seconds;
+        let cases = progress.seeds.load(Ordering::Relaxed);
+        let inputs = per_second(progress.inputs.load(Ordering::Relaxed));
         Self {
-            stories,
-            stories_a_second: a_second(stories),
-            inputs_a_second: inputs,
-            inputs_a_core: inputs / jobs.max(1) as f64,
-            hours_a_second: a_second(progress.virtual_ms.load(Ordering::Relaxed)) / 3_600_000.0,
+            cases,
+            cases_per_second: per_second(cases),
+            inputs_per_second: inputs,
+            inputs_per_core: inputs / jobs.max(1) as f64,
+            hours_per_second: per_second(progress.virtual_ms.load(Ordering::Relaxed)) / 3_600_000.0,
         }
     }
 }
 
-fn show(progress: &Arc<Progress>, seeds: u64) -> Option<Shown> {
-    let (of, began) = (Arc::clone(progress), Instant::now());
+fn show_progress(progress: &Arc<Progress>, seeds: u64) -> Option<ProgressLine> {
+    let (counters, start) = (Arc::clone(progress), Instant::now());
     progress::show(move || {
-        let (done, took) = (of.seeds.load(Ordering::Relaxed), began.elapsed());
-        let rate = done as f64 / took.as_secs_f64();
-        let left = (seeds - done) as f64 / rate.max(0.001);
-        let stopping = if of.stop.load(Ordering::Relaxed) {
+        let (done, elapsed) = (counters.seeds.load(Ordering::Relaxed), start.elapsed());
+        let rate = done as f64 / elapsed.as_secs_f64();
+        let seconds_remaining = (seeds - done) as f64 / rate.max(0.001);
+        let stopping = if counters.stop.load(Ordering::Relaxed) {
             " (stopping; once more to end at once)"
         } else {
             ""
         };
-        format!("{done} of {seeds} stories, {rate:.0} a second, {left:.0} s left{stopping}")
+        format!(
+            "{done} of {seeds} stories, {rate:.0} a second, {seconds_remaining:.0} s left{stopping}"
+        )
     })
 }

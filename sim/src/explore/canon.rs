@@ -29,36 +29,36 @@ pub fn fingerprint(
 ) -> u128 {
     thread_local! {
         // Millions are taken in a row, of about the same length.
-        static TEXT: RefCell<Text> = RefCell::default();
+        static BUFFER: RefCell<Buffer> = RefCell::default();
     }
-    TEXT.with_borrow_mut(|text| {
-        text.clear();
-        let mut pass = Pass {
+    BUFFER.with_borrow_mut(|buffer| {
+        buffer.clear();
+        let mut serializer = Canonicalizer {
             now,
             cap,
             kind: Kind::Plain,
-            place: Place::Pod,
+            role: RevisionRole::Pod,
             owner,
-            text,
+            buffer,
         };
-        if let Err(Never(why)) = value.serialize(&mut pass) {
-            unreachable!("everything has a fingerprint: {why}")
+        if let Err(SerializeError(reason)) = value.serialize(&mut serializer) {
+            unreachable!("everything has a fingerprint: {reason}")
         }
-        text.rank();
-        xxh3_128(&text.bytes)
+        buffer.fill_placeholders();
+        xxh3_128(&buffer.bytes)
     })
 }
 
 /// A value, written down: first with gaps for the numbers of which only their order matters, which is known at its end.
 #[derive(Default)]
-struct Text {
+struct Buffer {
     bytes: Vec<u8>,
-    gaps: Vec<Gap>,
+    placeholders: Vec<Placeholder>,
     numbers: Numbers,
 }
 
 /// Eight bytes that are still to be written.
-struct Gap {
+struct Placeholder {
     at: usize,
     number: Number,
 }
@@ -77,10 +77,10 @@ enum Number {
     Bound(u64),
 }
 
-impl Text {
+impl Buffer {
     fn clear(&mut self) {
         self.bytes.clear();
-        self.gaps.clear();
+        self.placeholders.clear();
         self.numbers.clear();
     }
 
@@ -92,16 +92,16 @@ impl Text {
         self.bytes.extend_from_slice(&bytes[..length]);
     }
 
-    fn gap(&mut self, number: Number) {
+    fn write_placeholder(&mut self, number: Number) {
         let at = self.bytes.len();
-        self.gaps.push(Gap { at, number });
+        self.placeholders.push(Placeholder { at, number });
         self.bytes.extend_from_slice(&[0; 8]);
     }
 
     /// Fills the gaps.
-    fn rank(&mut self) {
+    fn fill_placeholders(&mut self) {
         self.numbers.sort();
-        for Gap { at, number } in &self.gaps {
+        for Placeholder { at, number } in &self.placeholders {
             let rank = match *number {
                 Number::Action(number) => rank(&self.numbers.actions, number),
                 Number::Request(number) => rank(&self.numbers.requests, number),
@@ -121,7 +121,7 @@ struct Numbers {
     /// Revisions of listings.
     listed: Vec<u64>,
     /// Of those, the ones to come.
-    coming: Vec<u64>,
+    pending: Vec<u64>,
     /// Those, and others that are of no pod: up to where things were shown.
     bounds: Vec<u64>,
     /// Other revisions: each with the pod that changed.
@@ -129,25 +129,25 @@ struct Numbers {
 }
 
 impl Numbers {
-    fn plain(&mut self) -> [&mut Vec<u64>; 5] {
+    fn number_lists(&mut self) -> [&mut Vec<u64>; 5] {
         [
             &mut self.actions,
             &mut self.requests,
             &mut self.listed,
-            &mut self.coming,
+            &mut self.pending,
             &mut self.bounds,
         ]
     }
 
     fn clear(&mut self) {
-        for numbers in self.plain() {
+        for numbers in self.number_lists() {
             numbers.clear();
         }
         self.revisions.clear();
     }
 
     fn sort(&mut self) {
-        for numbers in self.plain() {
+        for numbers in self.number_lists() {
             numbers.sort_unstable();
             numbers.dedup();
         }
@@ -157,13 +157,13 @@ impl Numbers {
 
     /// What counts of a revision of that pod's.
     fn revision(&self, owner: u64, number: u64) -> u64 {
-        let first = self.revisions.partition_point(|(of, _)| *of < owner);
+        let first = self.revisions.partition_point(|(pod, _)| *pod < owner);
         let own = self
             .revisions
             .partition_point(|other| *other < (owner, number));
         // A listing shows all up to its revision. That it is that very one counts only until it is applied.
-        let comes = self.coming.binary_search(&number).is_ok();
-        (own - first) as u64 | rank(&self.listed, number) << 24 | u64::from(comes) << 48
+        let is_pending = self.pending.binary_search(&number).is_ok();
+        (own - first) as u64 | rank(&self.listed, number) << 24 | u64::from(is_pending) << 48
     }
 }
 
@@ -175,27 +175,27 @@ fn rank(numbers: &[u64], number: u64) -> u64 {
 #[derive(Clone, Copy)]
 enum Kind {
     Plain,
-    Moment,
+    Time,
     Revision,
     Action,
     Request,
 }
 
 /// Goes through a value and writes it down.
-struct Pass<'a> {
+struct Canonicalizer<'a> {
     now: Time,
     cap: u64,
     kind: Kind,
     /// What revisions are here.
-    place: Place,
+    role: RevisionRole,
     owner: &'a dyn Fn(u64) -> u64,
-    text: &'a mut Text,
+    buffer: &'a mut Buffer,
 }
 
 /// Kinds by the names of the core's types.
 fn kind(name: &str) -> Kind {
     match name {
-        "Time" | "Moment" => Kind::Moment,
+        "Time" | "Moment" => Kind::Time,
         "Revision" => Kind::Revision,
         "ActionId" => Kind::Action,
         "RequestId" => Kind::Request,
@@ -205,22 +205,22 @@ fn kind(name: &str) -> Kind {
 
 /// What a revision is of.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Place {
+enum RevisionRole {
     /// Of a pod, as it was then.
     Pod,
     /// Of a listing that was applied.
     Listing,
     /// Of a listing on its way, or the next.
-    Coming,
+    PendingList,
     /// Of neither: how far something has come.
-    Reach,
+    Progress,
 }
 
 /// Structs with fields that [`place`] knows.
-const OF_REVISIONS: [&str; 8] = [
+const STRUCTS_WITH_REVISIONS: [&str; 8] = [
     "View",
     "Rollback",
-    "Known",
+    "ControllerModel",
     "Listing",
     "Ahead",
     "ListWatch",
@@ -229,74 +229,79 @@ const OF_REVISIONS: [&str; 8] = [
 ];
 
 /// What revisions in that field are of, where they are not of a pod.
-fn place(of: &str, field: &str) -> Option<Place> {
-    match (of, field) {
-        ("View", "complete_to") | ("Rollback", "revision") | ("Known", "listed") => {
-            Some(Place::Listing)
+fn revision_role(struct_name: &str, field: &str) -> Option<RevisionRole> {
+    match (struct_name, field) {
+        ("View", "complete_to") | ("Rollback", "revision") | ("ControllerModel", "listed") => {
+            Some(RevisionRole::Listing)
         }
-        ("Listing" | "Ahead", "revision") => Some(Place::Coming),
-        ("View" | "Known", "newest" | "floor")
+        ("Listing" | "Ahead", "revision") => Some(RevisionRole::PendingList),
+        ("View" | "ControllerModel", "newest" | "floor")
         | ("ListWatch", "from")
         | ("Wire", "shown")
-        | ("Cluster", "newest") => Some(Place::Reach),
-        ("Listing", "pods") => Some(Place::Pod),
+        | ("Cluster", "newest") => Some(RevisionRole::Progress),
+        ("Listing", "pods") => Some(RevisionRole::Pod),
         _ => None,
     }
 }
 
-impl Pass<'_> {
-    fn number(&mut self, number: u64) {
-        let numbers = &mut self.text.numbers;
+impl Canonicalizer<'_> {
+    fn write_number(&mut self, write_number: u64) {
+        let numbers = &mut self.buffer.numbers;
         let ranked = match self.kind {
-            Kind::Plain => return self.text.write_u64(number),
-            Kind::Moment if number == u64::MAX => return self.raw(i64::MAX),
-            Kind::Moment => return self.raw(distance(i128::from(number), self.now, self.cap)),
+            Kind::Plain => return self.buffer.write_u64(write_number),
+            Kind::Time if write_number == u64::MAX => return self.write_raw(i64::MAX),
+            Kind::Time => {
+                return self.write_raw(distance(i128::from(write_number), self.now, self.cap));
+            }
             Kind::Action => {
-                numbers.actions.push(number);
-                Number::Action(number)
+                numbers.actions.push(write_number);
+                Number::Action(write_number)
             }
             Kind::Request => {
-                numbers.requests.push(number);
-                Number::Request(number)
+                numbers.requests.push(write_number);
+                Number::Request(write_number)
             }
-            Kind::Revision if self.place == Place::Pod => {
-                let owner = (self.owner)(number);
-                numbers.revisions.push((owner, number));
-                Number::Revision { owner, number }
+            Kind::Revision if self.role == RevisionRole::Pod => {
+                let owner = (self.owner)(write_number);
+                numbers.revisions.push((owner, write_number));
+                Number::Revision {
+                    owner,
+                    number: write_number,
+                }
             }
             Kind::Revision => {
-                numbers.bounds.push(number);
-                if self.place != Place::Reach {
-                    numbers.listed.push(number);
+                numbers.bounds.push(write_number);
+                if self.role != RevisionRole::Progress {
+                    numbers.listed.push(write_number);
                 }
-                if self.place == Place::Coming {
-                    numbers.coming.push(number);
+                if self.role == RevisionRole::PendingList {
+                    numbers.pending.push(write_number);
                 }
-                Number::Bound(number)
+                Number::Bound(write_number)
             }
         };
-        self.text.gap(ranked);
+        self.buffer.write_placeholder(ranked);
     }
 
-    fn signed(&mut self, number: i64) {
-        self.raw(match (self.kind, number) {
-            (Kind::Moment, i64::MIN | i64::MAX) => number,
-            (Kind::Moment, _) => distance(i128::from(number), self.now, self.cap),
+    fn write_signed(&mut self, number: i64) {
+        self.write_raw(match (self.kind, number) {
+            (Kind::Time, i64::MIN | i64::MAX) => number,
+            (Kind::Time, _) => distance(i128::from(number), self.now, self.cap),
             _ => number,
         });
     }
 
-    fn raw(&mut self, number: i64) {
-        self.text.write_u64(number.cast_unsigned());
+    fn write_raw(&mut self, number: i64) {
+        self.buffer.write_u64(number.cast_unsigned());
     }
 
-    fn bytes(&mut self, bytes: &[u8]) {
-        self.text.write_u64(bytes.len() as u64);
-        self.text.bytes.extend_from_slice(bytes);
+    fn write_bytes(&mut self, write_bytes: &[u8]) {
+        self.buffer.write_u64(write_bytes.len() as u64);
+        self.buffer.bytes.extend_from_slice(write_bytes);
     }
 
-    fn mark(&mut self, mark: u32) {
-        self.text.write_u64(mark.into());
+    fn tag(&mut self, tag: u32) {
+        self.buffer.write_u64(tag.into());
     }
 }
 
@@ -307,9 +312,9 @@ fn distance(number: i128, now: Time, cap: u64) -> i64 {
 }
 
 /// What is written goes there as it is.
-struct Letters<'a>(&'a mut Vec<u8>);
+struct ByteWriter<'a>(&'a mut Vec<u8>);
 
-impl Write for Letters<'_> {
+impl Write for ByteWriter<'_> {
     fn write_str(&mut self, text: &str) -> fmt::Result {
         self.0.extend_from_slice(text.as_bytes());
         Ok(())
@@ -318,27 +323,27 @@ impl Write for Letters<'_> {
 
 /// No value fails.
 #[derive(Debug)]
-struct Never(String);
+struct SerializeError(String);
 
-impl fmt::Display for Never {
+impl fmt::Display for SerializeError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.0)
     }
 }
 
-impl std::error::Error for Never {}
+impl std::error::Error for SerializeError {}
 
-impl ser::Error for Never {
-    fn custom<T: fmt::Display>(why: T) -> Self {
-        Self(why.to_string())
+impl ser::Error for SerializeError {
+    fn custom<T: fmt::Display>(reason: T) -> Self {
+        Self(reason.to_string())
     }
 }
 
-type Done = Result<(), Never>;
+type SerializeResult = Result<(), SerializeError>;
 
-impl<'a, 'b> Serializer for &'a mut Pass<'b> {
+impl<'a, 'b> Serializer for &'a mut Canonicalizer<'b> {
     type Ok = ();
-    type Error = Never;
+    type Error = SerializeError;
     type SerializeSeq = Self;
     type SerializeTuple = Self;
     type SerializeTupleStruct = Self;
@@ -347,98 +352,103 @@ impl<'a, 'b> Serializer for &'a mut Pass<'b> {
     type SerializeStruct = Fields<'a, 'b>;
     type SerializeStructVariant = Self;
 
-    fn serialize_bool(self, value: bool) -> Done {
-        self.mark(u32::from(value));
+    fn serialize_bool(self, value: bool) -> SerializeResult {
+        self.tag(u32::from(value));
         Ok(())
     }
 
-    fn serialize_i8(self, value: i8) -> Done {
+    fn serialize_i8(self, value: i8) -> SerializeResult {
         self.serialize_i64(value.into())
     }
 
-    fn serialize_i16(self, value: i16) -> Done {
+    fn serialize_i16(self, value: i16) -> SerializeResult {
         self.serialize_i64(value.into())
     }
 
-    fn serialize_i32(self, value: i32) -> Done {
+    fn serialize_i32(self, value: i32) -> SerializeResult {
         self.serialize_i64(value.into())
     }
 
-    fn serialize_i64(self, value: i64) -> Done {
-        self.signed(value);
+    fn serialize_i64(self, value: i64) -> SerializeResult {
+        self.write_signed(value);
         Ok(())
     }
 
-    fn serialize_u8(self, value: u8) -> Done {
+    fn serialize_u8(self, value: u8) -> SerializeResult {
         self.serialize_u64(value.into())
     }
 
-    fn serialize_u16(self, value: u16) -> Done {
+    fn serialize_u16(self, value: u16) -> SerializeResult {
         self.serialize_u64(value.into())
     }
 
-    fn serialize_u32(self, value: u32) -> Done {
+    fn serialize_u32(self, value: u32) -> SerializeResult {
         self.serialize_u64(value.into())
     }
 
-    fn serialize_u64(self, value: u64) -> Done {
-        self.number(value);
+    fn serialize_u64(self, value: u64) -> SerializeResult {
+        self.write_number(value);
         Ok(())
     }
 
-    fn serialize_f32(self, value: f32) -> Done {
+    fn serialize_f32(self, value: f32) -> SerializeResult {
         self.serialize_f64(value.into())
     }
 
-    fn serialize_f64(self, value: f64) -> Done {
-        self.bytes(&value.to_bits().to_le_bytes());
+    fn serialize_f64(self, value: f64) -> SerializeResult {
+        self.write_bytes(&value.to_bits().to_le_bytes());
         Ok(())
     }
 
-    fn serialize_char(self, value: char) -> Done {
-        self.mark(value.into());
+    fn serialize_char(self, value: char) -> SerializeResult {
+        self.tag(value.into());
         Ok(())
     }
 
-    fn serialize_str(self, value: &str) -> Done {
-        self.bytes(value.as_bytes());
+    fn serialize_str(self, value: &str) -> SerializeResult {
+        self.write_bytes(value.as_bytes());
         Ok(())
     }
 
-    fn collect_str<T: fmt::Display + ?Sized>(self, value: &T) -> Done {
+    fn collect_str<T: fmt::Display + ?Sized>(self, value: &T) -> SerializeResult {
         // Its length comes after it: what it is of tells it from others.
-        let before = self.text.bytes.len();
-        write!(Letters(&mut self.text.bytes), "{value}").map_err(ser::Error::custom)?;
-        let length = self.text.bytes.len() - before;
-        self.text.write_u64(length as u64);
+        let before = self.buffer.bytes.len();
+        write!(ByteWriter(&mut self.buffer.bytes), "{value}").map_err(ser::Error::custom)?;
+        let length = self.buffer.bytes.len() - before;
+        self.buffer.write_u64(length as u64);
         Ok(())
     }
 
-    fn serialize_bytes(self, value: &[u8]) -> Done {
-        self.bytes(value);
+    fn serialize_bytes(self, value: &[u8]) -> SerializeResult {
+        self.write_bytes(value);
         Ok(())
     }
 
-    fn serialize_none(self) -> Done {
-        self.mark(0);
+    fn serialize_none(self) -> SerializeResult {
+        self.tag(0);
         Ok(())
     }
 
-    fn serialize_some<T: Serialize + ?Sized>(self, value: &T) -> Done {
-        self.mark(1);
+    fn serialize_some<T: Serialize + ?Sized>(self, value: &T) -> SerializeResult {
+        self.tag(1);
         value.serialize(self)
     }
 
-    fn serialize_unit(self) -> Done {
+    fn serialize_unit(self) -> SerializeResult {
         Ok(())
     }
 
-    fn serialize_unit_struct(self, _name: &'static str) -> Done {
+    fn serialize_unit_struct(self, _name: &'static str) -> SerializeResult {
         Ok(())
     }
 
-    fn serialize_unit_variant(self, _name: &'static str, index: u32, _is: &'static str) -> Done {
-        self.mark(index);
+    fn serialize_unit_variant(
+        self,
+        _name: &'static str,
+        index: u32,
+        _variant: &'static str,
+    ) -> SerializeResult {
+        self.tag(index);
         Ok(())
     }
 
@@ -446,7 +456,7 @@ impl<'a, 'b> Serializer for &'a mut Pass<'b> {
         self,
         name: &'static str,
         value: &T,
-    ) -> Done {
+    ) -> SerializeResult {
         let before = std::mem::replace(&mut self.kind, kind(name));
         value.serialize(&mut *self)?;
         self.kind = before;
@@ -457,23 +467,27 @@ impl<'a, 'b> Serializer for &'a mut Pass<'b> {
         self,
         _name: &'static str,
         index: u32,
-        _is: &'static str,
+        _variant: &'static str,
         value: &T,
-    ) -> Done {
-        self.mark(index);
+    ) -> SerializeResult {
+        self.tag(index);
         value.serialize(self)
     }
 
-    fn serialize_seq(self, length: Option<usize>) -> Result<Self, Never> {
-        self.mark(u32::try_from(length.unwrap_or(0)).unwrap_or(u32::MAX));
+    fn serialize_seq(self, length: Option<usize>) -> Result<Self, SerializeError> {
+        self.tag(u32::try_from(length.unwrap_or(0)).unwrap_or(u32::MAX));
         Ok(self)
     }
 
-    fn serialize_tuple(self, _length: usize) -> Result<Self, Never> {
+    fn serialize_tuple(self, _length: usize) -> Result<Self, SerializeError> {
         Ok(self)
     }
 
-    fn serialize_tuple_struct(self, _name: &'static str, _length: usize) -> Result<Self, Never> {
+    fn serialize_tuple_struct(
+        self,
+        _name: &'static str,
+        _length: usize,
+    ) -> Result<Self, SerializeError> {
         Ok(self)
     }
 
@@ -481,21 +495,25 @@ impl<'a, 'b> Serializer for &'a mut Pass<'b> {
         self,
         _name: &'static str,
         index: u32,
-        _is: &'static str,
+        _variant: &'static str,
         _length: usize,
-    ) -> Result<Self, Never> {
-        self.mark(index);
+    ) -> Result<Self, SerializeError> {
+        self.tag(index);
         Ok(self)
     }
 
-    fn serialize_map(self, length: Option<usize>) -> Result<Self, Never> {
+    fn serialize_map(self, length: Option<usize>) -> Result<Self, SerializeError> {
         self.serialize_seq(length)
     }
 
-    fn serialize_struct(self, name: &'static str, _length: usize) -> Result<Fields<'a, 'b>, Never> {
+    fn serialize_struct(
+        self,
+        name: &'static str,
+        _length: usize,
+    ) -> Result<Fields<'a, 'b>, SerializeError> {
         Ok(Fields {
-            of: OF_REVISIONS.contains(&name).then_some(name),
-            pass: self,
+            struct_name: STRUCTS_WITH_REVISIONS.contains(&name).then_some(name),
+            serializer: self,
         })
     }
 
@@ -503,10 +521,10 @@ impl<'a, 'b> Serializer for &'a mut Pass<'b> {
         self,
         _name: &'static str,
         index: u32,
-        _is: &'static str,
+        _variant: &'static str,
         _length: usize,
-    ) -> Result<Self, Never> {
-        self.mark(index);
+    ) -> Result<Self, SerializeError> {
+        self.tag(index);
         Ok(self)
     }
 
@@ -518,15 +536,15 @@ impl<'a, 'b> Serializer for &'a mut Pass<'b> {
 /// All that is made of several values is written value by value.
 macro_rules! parts {
     ($($of:ident $add:ident),*) => {$(
-        impl $of for &mut Pass<'_> {
+        impl $of for &mut Canonicalizer<'_> {
             type Ok = ();
-            type Error = Never;
+            type Error = SerializeError;
 
-            fn $add<T: Serialize + ?Sized>(&mut self, value: &T) -> Done {
+            fn $add<T: Serialize + ?Sized>(&mut self, value: &T) -> SerializeResult {
                 value.serialize(&mut **self)
             }
 
-            fn end(self) -> Done {
+            fn end(self) -> SerializeResult {
                 Ok(())
             }
         }
@@ -540,62 +558,70 @@ parts!(
     SerializeTupleVariant serialize_field
 );
 
-impl SerializeMap for &mut Pass<'_> {
+impl SerializeMap for &mut Canonicalizer<'_> {
     type Ok = ();
-    type Error = Never;
+    type Error = SerializeError;
 
-    fn serialize_key<T: Serialize + ?Sized>(&mut self, key: &T) -> Done {
+    fn serialize_key<T: Serialize + ?Sized>(&mut self, key: &T) -> SerializeResult {
         key.serialize(&mut **self)
     }
 
-    fn serialize_value<T: Serialize + ?Sized>(&mut self, value: &T) -> Done {
+    fn serialize_value<T: Serialize + ?Sized>(&mut self, value: &T) -> SerializeResult {
         value.serialize(&mut **self)
     }
 
-    fn end(self) -> Done {
+    fn end(self) -> SerializeResult {
         Ok(())
     }
 }
 
 /// The fields of a struct; of which, where it has revisions that are not of a pod.
 struct Fields<'a, 'b> {
-    of: Option<&'static str>,
-    pass: &'a mut Pass<'b>,
+    struct_name: Option<&'static str>,
+    serializer: &'a mut Canonicalizer<'b>,
 }
 
 impl SerializeStruct for Fields<'_, '_> {
     type Ok = ();
-    type Error = Never;
+    type Error = SerializeError;
 
-    fn serialize_field<T: Serialize + ?Sized>(&mut self, key: &'static str, value: &T) -> Done {
+    fn serialize_field<T: Serialize + ?Sized>(
+        &mut self,
+        key: &'static str,
+        value: &T,
+    ) -> SerializeResult {
         // The knobs are the same in all states.
         if key == "config" {
             return Ok(());
         }
-        let Some(of) = self.of else {
-            return value.serialize(&mut *self.pass);
+        let Some(struct_name) = self.struct_name else {
+            return value.serialize(&mut *self.serializer);
         };
-        let before = self.pass.place;
-        self.pass.place = place(of, key).unwrap_or(before);
-        value.serialize(&mut *self.pass)?;
-        self.pass.place = before;
+        let before = self.serializer.role;
+        self.serializer.role = revision_role(struct_name, key).unwrap_or(before);
+        value.serialize(&mut *self.serializer)?;
+        self.serializer.role = before;
         Ok(())
     }
 
-    fn end(self) -> Done {
+    fn end(self) -> SerializeResult {
         Ok(())
     }
 }
 
-impl SerializeStructVariant for &mut Pass<'_> {
+impl SerializeStructVariant for &mut Canonicalizer<'_> {
     type Ok = ();
-    type Error = Never;
+    type Error = SerializeError;
 
-    fn serialize_field<T: Serialize + ?Sized>(&mut self, _key: &'static str, value: &T) -> Done {
+    fn serialize_field<T: Serialize + ?Sized>(
+        &mut self,
+        _key: &'static str,
+        value: &T,
+    ) -> SerializeResult {
         value.serialize(&mut **self)
     }
 
-    fn end(self) -> Done {
+    fn end(self) -> SerializeResult {
         Ok(())
     }
 }

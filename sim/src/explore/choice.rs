@@ -8,9 +8,11 @@ use serde::{Deserialize, Serialize};
 #[serde(rename_all = "kebab-case")]
 pub enum Choice {
     /// An effect, by its process and number, reaches the API server.
-    Land(u32, u64),
+    #[serde(rename = "land")]
+    ApplyRequest(u32, u64),
     /// The answer to an effect reaches the controller.
-    Answer(u64),
+    #[serde(rename = "answer")]
+    DeliverResponse(u64),
     /// The listing under way is read.
     Read,
     /// The listing that was read reaches the controller.
@@ -22,13 +24,15 @@ pub enum Choice {
     /// A pod starts.
     Start(ExecutorId),
     /// A pod that is deleted ends, and is gone.
-    End(ExecutorId),
+    #[serde(rename = "end")]
+    FinishDeletion(ExecutorId),
     /// An executor registers with the engine, which says so.
     Register(ExecutorId),
     /// An executor has drained, and the engine says so.
     Drain(ExecutorId),
     /// The engine wants what it wants next.
-    Wish,
+    #[serde(rename = "wish")]
+    NextTarget,
     /// Nothing is under way: time passes to when the controller wants to be woken.
     Wait,
     /// The process dies, and another one starts in its place.
@@ -36,7 +40,8 @@ pub enum Choice {
     /// Fault: time passes to when the controller wants to be woken, though something is under way.
     Delay,
     /// Fault: an effect lands, and its answer is late.
-    LandSlowly(u32, u64),
+    #[serde(rename = "land-slowly")]
+    ApplyRequestSlowly(u32, u64),
     /// Fault: the listing under way is read, and is late.
     ReadSlowly,
     /// Fault: an effect's answer is lost before it lands: it may still, whenever it likes.
@@ -50,15 +55,19 @@ pub enum Choice {
     /// Fault: the watch ends, since its history is forgotten (410).
     Expire,
     /// Fault: the next event of the watch is lost for good; where events are shown at once, the one that comes next is.
-    Lose,
+    #[serde(rename = "lose")]
+    DropEvent,
     /// Fault: that event is late: those of other pods overtake it.
-    Hold,
+    #[serde(rename = "hold")]
+    DelayEvent,
     /// Fault: a pod's main container fails.
     Fail(ExecutorId),
     /// Fault: somebody else deletes a pod.
-    Stranger(ExecutorId),
+    #[serde(rename = "stranger")]
+    ExternalDelete(ExecutorId),
     /// Fault: a pod has its node, and will never start there.
-    Stick(ExecutorId),
+    #[serde(rename = "stick")]
+    StuckPending(ExecutorId),
 }
 
 impl Choice {
@@ -68,38 +77,41 @@ impl Choice {
         matches!(
             self,
             Self::Delay
-                | Self::LandSlowly(..)
+                | Self::ApplyRequestSlowly(..)
                 | Self::ReadSlowly
                 | Self::Unclear(..)
                 | Self::Refuse(..)
                 | Self::FailListing
                 | Self::Close
                 | Self::Expire
-                | Self::Lose
-                | Self::Hold
+                | Self::DropEvent
+                | Self::DelayEvent
                 | Self::Fail(_)
-                | Self::Stranger(_)
-                | Self::Stick(_)
+                | Self::ExternalDelete(_)
+                | Self::StuckPending(_)
         )
     }
 
     /// Whether it may change a pod, and so lead to an event.
-    pub(super) fn may_show(self) -> bool {
-        matches!(self, Self::Land(..) | Self::Start(_) | Self::End(_))
+    pub(super) fn may_cause_event(self) -> bool {
+        matches!(
+            self,
+            Self::ApplyRequest(..) | Self::Start(_) | Self::FinishDeletion(_)
+        )
     }
 
     /// Whether it is on its way by itself, within moments: time does not pass before it, but for a fault.
-    pub(super) fn is_prompt(self) -> bool {
+    pub(super) fn is_immediate(self) -> bool {
         matches!(
             self,
-            Self::Land(..)
-                | Self::Answer(_)
+            Self::ApplyRequest(..)
+                | Self::DeliverResponse(_)
                 | Self::Read
                 | Self::List
                 | Self::Event
                 | Self::LateEvent
                 | Self::Start(_)
-                | Self::End(_)
+                | Self::FinishDeletion(_)
                 | Self::Register(_)
                 | Self::Drain(_)
         )

@@ -14,22 +14,23 @@ pub(super) const FLEET: &str = "sim";
 pub(super) const GRACE: u32 = 1;
 
 /// The longest deadline of this world: what is further away, or longer ago, is all the same.
-pub(super) const LONGEST: Span = Span::seconds(10);
+pub(super) const MAX_TIMEOUT: Span = Span::seconds(10);
 
 /// What is in the cluster.
 #[derive(Clone, Debug, Default, Serialize)]
 pub(super) struct Cluster {
     pub pods: BTreeMap<ExecutorId, Pod>,
     /// How many pods there were of each id: what tells their UIDs apart.
-    made: BTreeMap<ExecutorId, u32>,
+    #[serde(rename = "made")]
+    creation_counts: BTreeMap<ExecutorId, u32>,
     /// The newest revision; None: there was no change yet.
     newest: Option<Revision>,
     /// Which pod changed at each revision, from the second on.
     #[serde(skip)]
-    owners: Vec<ExecutorId>,
+    changed_pods: Vec<ExecutorId>,
     /// What changed since it was taken last.
     #[serde(skip)]
-    changes: Vec<Changed>,
+    changes: Vec<PodChange>,
 }
 
 /// A pod.
@@ -37,14 +38,15 @@ pub(super) struct Cluster {
 pub(super) struct Pod {
     /// As its newest revision shows it, but for its age.
     view: PodView,
-    made: Time,
+    #[serde(rename = "made")]
+    created_at: Time,
     /// It never starts.
     pub stuck: bool,
 }
 
 /// A change of a pod.
 #[derive(Clone, Debug)]
-pub(super) struct Changed {
+pub(super) struct PodChange {
     pub executor: ExecutorId,
     pub view: PodView,
     pub gone: bool,
@@ -60,47 +62,47 @@ impl Pod {
     }
 
     /// Its main container runs.
-    pub fn runs(&self) -> bool {
+    pub fn is_running(&self) -> bool {
         matches!(self.view.main, Some(ContainerView::Running))
     }
 
     /// As who looks now sees it. Ages beyond the longest deadline are all the same.
-    fn seen(&self, now: Time) -> PodView {
+    fn view_at(&self, now: Time) -> PodView {
         PodView {
-            age_ms: now.since(self.made).min(LONGEST).0,
+            age_ms: now.since(self.created_at).min(MAX_TIMEOUT).0,
             ..self.view.clone()
         }
     }
 }
 
 /// A cluster at a moment.
-pub(super) struct Now<'a> {
+pub(super) struct ClusterAt<'a> {
     cluster: &'a mut Cluster,
     now: Time,
 }
 
 impl Cluster {
     /// The cluster at that moment.
-    pub fn at(&mut self, now: Time) -> Now<'_> {
-        Now { cluster: self, now }
+    pub fn at(&mut self, now: Time) -> ClusterAt<'_> {
+        ClusterAt { cluster: self, now }
     }
 
     /// What changed since this was asked last.
-    pub fn take_changes(&mut self) -> Vec<Changed> {
+    pub fn take_changes(&mut self) -> Vec<PodChange> {
         std::mem::take(&mut self.changes)
     }
 
     /// The newest revision: what a listing is at.
     pub fn revision(&self) -> Revision {
-        self.newest.unwrap_or(FIRST)
+        self.newest.unwrap_or(FIRST_REVISION)
     }
 
     /// Which pod changed at that revision.
-    pub fn owner(&self, revision: u64) -> u64 {
+    pub fn pod_changed_at(&self, revision: u64) -> u64 {
         let index = revision
             .checked_sub(2)
             .and_then(|index| usize::try_from(index).ok());
-        let owner = index.and_then(|index| self.owners.get(index));
+        let owner = index.and_then(|index| self.changed_pods.get(index));
         owner.map_or(0, |executor| (*executor).into())
     }
 
@@ -108,19 +110,19 @@ impl Cluster {
     pub fn list(&self, now: Time, all: bool) -> Vec<PodView> {
         let pods = self.pods.values();
         let pods = pods.filter(|pod| all || !pod.view.labels.finished);
-        pods.map(|pod| pod.seen(now)).collect()
+        pods.map(|pod| pod.view_at(now)).collect()
     }
 }
 
 /// The revision before any change.
-const FIRST: Revision = match std::num::NonZeroU64::new(1) {
+const FIRST_REVISION: Revision = match std::num::NonZeroU64::new(1) {
     Some(first) => Revision(first),
     None => unreachable!(),
 };
 
-impl Now<'_> {
+impl ClusterAt<'_> {
     /// A request lands: what truly becomes of it.
-    pub fn land(&mut self, action: &Action) -> Outcome {
+    pub fn apply(&mut self, action: &Action) -> Outcome {
         match action {
             Action::Create {
                 executor,
@@ -133,7 +135,7 @@ impl Now<'_> {
                 uid,
                 revision,
             } => self.delete(*executor, uid.as_ref(), *revision),
-            Action::MarkFinished { executor, uid } => self.mark(*executor, uid),
+            Action::MarkFinished { executor, uid } => self.mark_finished(*executor, uid),
             // No group here has claims or is resized.
             Action::Resize { .. } | Action::CreateClaim { .. } | Action::DeleteClaim { .. } => {
                 Outcome::Refused(Refusal::Invalid("there is no such thing here".into()))
@@ -143,11 +145,11 @@ impl Now<'_> {
 
     fn create(&mut self, executor: ExecutorId, group: &Group, template: u64) -> Outcome {
         if let Some(pod) = self.cluster.pods.get(&executor) {
-            return Outcome::Exists(Some(Box::new(pod.seen(self.now))));
+            return Outcome::Exists(Some(Box::new(pod.view_at(self.now))));
         }
-        let times = self.cluster.made.entry(executor).or_default();
-        *times += 1;
-        let uid = Uid::from(&*format!("{executor}/{times}"));
+        let count = self.cluster.creation_counts.entry(executor).or_default();
+        *count += 1;
+        let uid = Uid::from(&*format!("{executor}/{count}"));
         let labels = Labels {
             executor: Some(executor.to_string().into()),
             group: Some(group.clone()),
@@ -158,7 +160,7 @@ impl Now<'_> {
         let view = PodView::accepted(name, labels, uid.clone(), self.cluster.revision());
         let pod = Pod {
             view,
-            made: self.now,
+            created_at: self.now,
             stuck: false,
         };
         self.cluster.pods.insert(executor, pod);
@@ -178,9 +180,9 @@ impl Now<'_> {
         let Some(pod) = self.cluster.pods.get(&executor) else {
             return Outcome::Absent;
         };
-        let other = uid.is_some_and(|uid| *uid != pod.view.uid);
-        let moved = revision.is_some_and(|revision| revision != pod.view.revision);
-        if other || moved {
+        let uid_differs = uid.is_some_and(|uid| *uid != pod.view.uid);
+        let revision_differs = revision.is_some_and(|revision| revision != pod.view.revision);
+        if uid_differs || revision_differs {
             return Outcome::Changed;
         }
         let uid = pod.view.uid.clone();
@@ -190,15 +192,15 @@ impl Now<'_> {
             self.change(executor, |view| view.deleting = Some(GRACE));
         }
         // Of one that was being deleted already, that is its own as it was.
-        let left = self.cluster.pods.get(&executor);
-        let revision = left.map_or(self.cluster.revision(), |pod| pod.view.revision);
+        let remaining = self.cluster.pods.get(&executor);
+        let revision = remaining.map_or(self.cluster.revision(), |pod| pod.view.revision);
         Outcome::Done {
             revision: Some(revision),
             uid: Some(uid),
         }
     }
 
-    fn mark(&mut self, executor: ExecutorId, uid: &Uid) -> Outcome {
+    fn mark_finished(&mut self, executor: ExecutorId, uid: &Uid) -> Outcome {
         let Some(pod) = self.cluster.pods.get(&executor) else {
             return Outcome::Absent;
         };
@@ -213,7 +215,7 @@ impl Now<'_> {
     }
 
     /// A pod has its node, and does not start there.
-    pub fn hang(&mut self, executor: ExecutorId) {
+    pub fn schedule_only(&mut self, executor: ExecutorId) {
         self.change(executor, |view| view.node = Some("node".into()));
     }
 
@@ -250,7 +252,7 @@ impl Now<'_> {
     }
 
     /// Somebody else deletes a pod.
-    pub fn delete_by_stranger(&mut self, executor: ExecutorId) {
+    pub fn delete_externally(&mut self, executor: ExecutorId) {
         self.delete(executor, None, None);
     }
 
@@ -260,11 +262,11 @@ impl Now<'_> {
             return;
         };
         change(&mut pod.view);
-        pod.view.revision = next.unwrap_or(FIRST);
+        pod.view.revision = next.unwrap_or(FIRST_REVISION);
         self.cluster.newest = next;
-        self.cluster.owners.push(executor);
-        let view = pod.seen(self.now);
-        self.cluster.changes.push(Changed {
+        self.cluster.changed_pods.push(executor);
+        let view = pod.view_at(self.now);
+        self.cluster.changes.push(PodChange {
             executor,
             view,
             gone: false,

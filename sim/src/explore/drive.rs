@@ -1,10 +1,10 @@
 //! The controller is driven: it is given inputs, and what it says is done.
 
 use super::{
-    state::{MOST_AT_ONCE, State},
-    wire::{Effect, Listed, Watch},
+    network::{PendingList, Request, Watch},
+    state::{MAX_INPUTS_PER_EVENT, State},
 };
-use crate::{judge::Fact, recorder::Step};
+use crate::{invariants::Fact, recorder::Step};
 use evenkeel::core::{
     Input, Output, Revision, Time,
     config::EngineMode,
@@ -22,26 +22,27 @@ impl State {
             let wake = state.controller.wake_at();
             wake.filter(|(at, _)| *at <= state.now).map(|_| Input::Wake)
         };
-        let mut times = 0;
+        let mut iterations = 0;
         while let Some(input) = inputs.pop_front().or_else(|| due(self)) {
-            times += 1;
-            if times > MOST_AT_ONCE {
-                let what = format!("{MOST_AT_ONCE} inputs at one moment: it turns in circles");
-                return self.judge.broken(self.now, "S6", what);
+            iterations += 1;
+            if iterations > MAX_INPUTS_PER_EVENT {
+                let message =
+                    format!("{MAX_INPUTS_PER_EVENT} inputs at one moment: it turns in circles");
+                return self.checker.report_violation(self.now, "S6", message);
             }
             let (process, at) = (self.process, self.now);
             let wake = self.controller.wake_at();
-            self.look(&Fact::Given {
+            self.observe(&Fact::Input {
                 process,
                 at,
                 input: &input,
-                due: wake.is_some_and(|(wake, _)| wake <= at),
+                wake_due: wake.is_some_and(|(wake, _)| wake <= at),
             });
-            let kept = self.recorder.is_some().then(|| input.clone());
+            let recorded_input = self.recorder.is_some().then(|| input.clone());
             self.controller.handle(at, input);
             let outputs: Vec<Output> = std::iter::from_fn(|| self.controller.poll()).collect();
-            if let (Some(recorder), Some(input)) = (&mut self.recorder, kept) {
-                recorder.step(Step {
+            if let (Some(recorder), Some(input)) = (&mut self.recorder, recorded_input) {
+                recorder.record_step(Step {
                     process,
                     world: at,
                     step: flight::Step {
@@ -52,16 +53,16 @@ impl State {
                 });
             }
             for output in outputs {
-                self.look(&Fact::Said {
+                self.observe(&Fact::Output {
                     process,
                     at,
                     output: &output,
                 });
-                inputs.extend(self.say(output));
+                inputs.extend(self.handle_output(output));
             }
-            self.judge.look(
+            self.checker.observe(
                 self.now,
-                &Fact::Silent {
+                &Fact::InputHandled {
                     process,
                     controller: &self.controller,
                 },
@@ -70,19 +71,19 @@ impl State {
     }
 
     /// Does what the controller says; the lease answers at once.
-    fn say(&mut self, output: Output) -> Option<Input> {
+    fn handle_output(&mut self, output: Output) -> Option<Input> {
         let process = self.process;
         match output {
             Output::Execute {
                 id, action, why, ..
             } => {
-                self.look(&Fact::Sent {
+                self.observe(&Fact::RequestSent {
                     process,
                     at: self.now,
                     action: id,
                 });
-                self.spent.creates += u32::from(matches!(action, Action::Create { .. }));
-                self.wire.send(Effect {
+                self.used.creates += u32::from(matches!(action, Action::Create { .. }));
+                self.network.send(Request {
                     process,
                     id,
                     action,
@@ -91,7 +92,7 @@ impl State {
                 });
             }
             Output::List { request, all, .. } => {
-                self.wire.listing = Some(Listed {
+                self.network.listing = Some(PendingList {
                     request,
                     all,
                     started: self.now,
@@ -100,26 +101,30 @@ impl State {
                 });
             }
             Output::Watch { request, from } => {
-                if from < self.forgotten() {
+                if from < self.compacted_revision() {
                     let event = WatchEvent::Ended(WatchEnd::Expired);
                     return Some(Input::Watched { request, event });
                 }
                 // Whenever it is opened, it shows the same: what came after `from`.
-                let events = self.wire.history.iter();
+                let events = self.network.history.iter();
                 let queue = events.filter(|event| event.revision() > Some(from));
-                self.wire.watch = Some(Watch {
+                self.network.watch = Some(Watch {
                     request,
                     queue: queue.cloned().collect(),
                     late: None,
-                    next: None,
+                    next_fault: None,
                 });
             }
             Output::Close { request } => {
-                let wire = &mut self.wire;
-                wire.listing.take_if(|listing| listing.request == request);
-                wire.watch.take_if(|watch| watch.request == request);
+                let network = &mut self.network;
+                network
+                    .listing
+                    .take_if(|listing| listing.request == request);
+                network.watch.take_if(|watch| watch.request == request);
             }
-            Output::Lease(wish) => return Some(Input::Lease(self.lease(wish))),
+            Output::Lease(request) => {
+                return Some(Input::Lease(self.handle_lease_request(request)));
+            }
             Output::Notice(Notice::Drain { executor, .. })
                 if self.scope.engine == EngineMode::Registering
                     && self.engine.registered.contains(&executor) =>
@@ -132,20 +137,20 @@ impl State {
     }
 
     /// Up to here, the server has forgotten what changed: it is what no watch should ask for.
-    fn forgotten(&self) -> Revision {
-        let kept = self.wire.history.len() as u64;
+    fn compacted_revision(&self) -> Revision {
+        let retained = self.network.history.len() as u64;
         let newest = self.cluster.revision();
         newest
             .get()
-            .checked_sub(kept)
+            .checked_sub(retained)
             .and_then(Revision::new)
             .unwrap_or(newest)
     }
 
     /// Nobody else wants the lease, and its requests do not fail.
-    fn lease(&mut self, wish: LeaseWish) -> LeaseNews {
+    fn handle_lease_request(&mut self, request: LeaseWish) -> LeaseNews {
         let until = Time::NEVER;
-        match wish {
+        match request {
             LeaseWish::Take => LeaseNews::Held {
                 incarnation: self.process,
                 until,
@@ -164,13 +169,13 @@ impl State {
     /// What is written down has ages, which go on.
     fn aged_memory(&self) -> Memory {
         let (at, mut memory) = self.memory.clone();
-        let by = self.now.since(at).0;
+        let elapsed = self.now.since(at).0;
         let failures = memory.failures.iter_mut();
         for (_, age) in failures.chain(&mut memory.startup_failures) {
-            *age += by;
+            *age += elapsed;
         }
         for backoff in memory.backoffs.values_mut() {
-            backoff.since += by;
+            backoff.since += elapsed;
         }
         memory
     }

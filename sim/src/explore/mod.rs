@@ -17,18 +17,18 @@ mod choice;
 mod choices;
 mod cluster;
 mod drive;
+mod liveness;
+mod network;
 mod path;
-mod rest;
 mod state;
 mod steps;
-mod wire;
 
 pub use choice::Choice;
-pub use path::{NoPath, Path};
+pub use path::{Path, PathError};
 pub use state::State;
 
-use crate::{judge::Violation, recorder::Recorder};
-use cluster::LONGEST;
+use crate::{invariants::Violation, recorder::Recorder};
+use cluster::MAX_TIMEOUT;
 use evenkeel::{
     core::{
         Config, Span,
@@ -36,7 +36,7 @@ use evenkeel::{
     },
     defaults,
 };
-use rest::Rests;
+use liveness::ConvergingStates;
 use serde::{Deserialize, Serialize};
 use std::{
     collections::HashSet,
@@ -75,29 +75,33 @@ pub enum Order {
 
 impl Scope {
     /// The most executors that a small world may have: states are fewer than there is memory for.
-    pub const MOST: u64 = 8;
+    pub const MAX_TARGET: u64 = 8;
 
     /// Whether such a world can be explored; else why not, in words.
     ///
     /// # Errors
     /// It has no executors, or too many.
-    pub fn check(&self) -> Result<(), String> {
+    pub fn validate(&self) -> Result<(), String> {
         if self.targets.is_empty() {
             return Err("targets: at least one is needed, as in 2,1".to_owned());
         }
-        if let Some(target) = self.targets.iter().find(|target| **target > Self::MOST) {
+        if let Some(target) = self
+            .targets
+            .iter()
+            .find(|target| **target > Self::MAX_TARGET)
+        {
             return Err(format!(
                 "targets: {target} is more than {}: a world of so many can't be explored",
-                Self::MOST
+                Self::MAX_TARGET
             ));
         }
         Ok(())
     }
 
     /// The most pods that are asked for on a path: a path that asks for more is not followed.
-    fn creates(&self) -> u32 {
-        let most = self.targets.iter().max().copied().unwrap_or(0);
-        u32::try_from(2 * most).unwrap_or(u32::MAX)
+    fn max_creates(&self) -> u32 {
+        let max_target = self.targets.iter().max().copied().unwrap_or(0);
+        u32::try_from(2 * max_target).unwrap_or(u32::MAX)
     }
 
     /// The knobs: short deadlines, so that all of them can pass, and no jitter.
@@ -105,23 +109,23 @@ impl Scope {
         let mut config = defaults::config();
         config.engine = self.engine;
         config.jitter = false;
-        config.seeing.relist_every = Some(LONGEST);
+        config.seeing.relist_every = Some(MAX_TIMEOUT);
         // What a silent watch leads to, a lost event leads to as well: the listing that is due.
         config.seeing.watch_silence = Span(u64::MAX);
-        config.growing.start_timeout = Some(LONGEST);
-        config.growing.register_timeout = Some(LONGEST);
-        config.growing.image_pull_patience = Some(LONGEST);
+        config.growing.start_timeout = Some(MAX_TIMEOUT);
+        config.growing.register_timeout = Some(MAX_TIMEOUT);
+        config.growing.image_pull_patience = Some(MAX_TIMEOUT);
         config.shrinking.pending_protection = Span(0);
-        config.shrinking.drain_timeout = LONGEST;
-        config.ending.stuck_after = LONGEST;
-        config.ending.overdue_after = Span(LONGEST.0 - 1000 * u64::from(cluster::GRACE));
-        config.ending.missing_tolerance = LONGEST;
+        config.shrinking.drain_timeout = MAX_TIMEOUT;
+        config.ending.stuck_after = MAX_TIMEOUT;
+        config.ending.overdue_after = Span(MAX_TIMEOUT.0 - 1000 * u64::from(cluster::GRACE));
+        config.ending.missing_tolerance = MAX_TIMEOUT;
         config.failing.max_failures = Some(100);
         config.failing.failure_window = None;
         config.failing.healthy_after = Span(0);
-        config.failing.backoff_window = LONGEST;
-        config.failing.backoff_first = LONGEST;
-        config.failing.backoff_max = LONGEST;
+        config.failing.backoff_window = MAX_TIMEOUT;
+        config.failing.backoff_first = MAX_TIMEOUT;
+        config.failing.backoff_max = MAX_TIMEOUT;
         config.failing.short_life = None;
         config.growing.avoid_nodes = None;
         config.other_groups.shrink = Shrink::Idle { timeout: Span(0) };
@@ -137,20 +141,20 @@ pub struct Progress {
     /// Steps from one state to another, or to the same.
     pub steps: AtomicU64,
     /// Steps that were not followed, since they ask for too many pods.
-    pub beyond: AtomicU64,
+    pub pruned: AtomicU64,
     /// States from which nothing can go wrong any more, and that were followed to their rest.
-    pub spent: AtomicU64,
+    pub exhausted: AtomicU64,
     /// States that were passed beyond those on the way to rest.
-    pub resting: AtomicU64,
+    pub convergence_states: AtomicU64,
     /// The longest path.
-    pub deepest: AtomicU64,
+    pub max_depth: AtomicU64,
     /// Set to stop it.
     pub stop: AtomicBool,
 }
 
 /// A broken invariant, and how it comes to that.
 #[derive(Clone, Debug)]
-pub struct Found {
+pub struct Counterexample {
     /// Which, and how.
     pub violation: Violation,
     /// A way there, as short as it could be made.
@@ -159,24 +163,24 @@ pub struct Found {
 
 /// Explores a world, on that many threads; the first broken invariant.
 #[must_use]
-pub fn explore(scope: &Scope, jobs: usize, progress: &Progress) -> Option<Found> {
+pub fn explore(scope: &Scope, jobs: usize, progress: &Progress) -> Option<Counterexample> {
     let scope = Arc::new(scope.clone());
     let explorer = Explorer {
-        seen: Shards::default(),
-        rests: Rests::default(),
+        seen: FingerprintSet::default(),
+        converging: ConvergingStates::default(),
         progress,
         found: Mutex::new(None),
-        left: Mutex::default(),
+        queue: Mutex::default(),
         changed: Condvar::new(),
     };
-    let first = State::first(Arc::clone(&scope), None);
+    let first = State::initial(Arc::clone(&scope), None);
     explorer.seen.insert(first.fingerprint());
     progress.states.fetch_add(1, Ordering::Relaxed);
-    explorer.branch(&first, None, first.choices());
+    explorer.enqueue_choices(&first, None, first.choices());
     thread::scope(|threads| (0..jobs.max(1)).for_each(|_| drop(threads.spawn(|| explorer.work()))));
     let found = explorer.found.into_inner().ok().flatten()?;
-    let (choices, violation) = path::shortened(&scope, found);
-    Some(Found {
+    let (choices, violation) = path::shrink(&scope, found);
+    Some(Counterexample {
         violation,
         path: Path {
             scope: (*scope).clone(),
@@ -188,64 +192,64 @@ pub fn explore(scope: &Scope, jobs: usize, progress: &Progress) -> Option<Found>
 /// Walks a path, and from where it ends on to rest, where nothing can go wrong there any more. What comes of it, and all
 /// that went in and came out on the way.
 #[must_use]
-pub fn walk(path: &Path) -> (Option<Violation>, Recorder) {
+pub fn replay(path: &Path) -> (Option<Violation>, Recorder) {
     let scope = Arc::new(path.scope.clone());
-    let (state, _) = path::walked(&scope, &path.choices, Some(Recorder::default()));
+    let (state, _) = path::replay_choices(&scope, &path.choices, Some(Recorder::default()));
     let violation = state.violation().cloned();
     (violation, state.into_recorder())
 }
 
 struct Explorer<'a> {
-    seen: Shards,
-    rests: Rests,
+    seen: FingerprintSet,
+    converging: ConvergingStates,
     progress: &'a Progress,
     found: Mutex<Option<Vec<Choice>>>,
-    left: Mutex<Left>,
+    queue: Mutex<WorkQueue>,
     changed: Condvar,
 }
 
 /// What is left to do.
 #[derive(Default)]
-struct Left {
-    tasks: Vec<(State, Arc<Way>)>,
+struct WorkQueue {
+    tasks: Vec<(State, Arc<PathNode>)>,
     /// Those who may bring more.
-    at_work: usize,
+    active_workers: usize,
 }
 
 /// Is at work until it is dropped, by a panic too.
-struct AtWork<'a>(&'a Explorer<'a>);
+struct ActiveGuard<'a>(&'a Explorer<'a>);
 
-impl Drop for AtWork<'_> {
+impl Drop for ActiveGuard<'_> {
     fn drop(&mut self) {
-        if let Ok(mut left) = self.0.left.lock() {
-            left.at_work -= 1;
+        if let Ok(mut queue) = self.0.queue.lock() {
+            queue.active_workers -= 1;
         }
         self.0.changed.notify_all();
     }
 }
 
 /// How it comes to a state: the last choice, and those before.
-struct Way {
+struct PathNode {
     choice: Choice,
-    before: Option<Arc<Way>>,
+    parent: Option<Arc<PathNode>>,
     depth: u64,
 }
 
-impl Way {
-    fn then(before: Option<&Arc<Self>>, choice: Choice) -> Arc<Self> {
+impl PathNode {
+    fn append(parent: Option<&Arc<Self>>, choice: Choice) -> Arc<Self> {
         Arc::new(Self {
             choice,
-            before: before.cloned(),
-            depth: before.map_or(0, |way| way.depth) + 1,
+            parent: parent.cloned(),
+            depth: parent.map_or(0, |node| node.depth) + 1,
         })
     }
 
     fn choices(&self) -> Vec<Choice> {
         let mut choices = vec![self.choice];
-        let mut before = &self.before;
-        while let Some(way) = before {
-            choices.push(way.choice);
-            before = &way.before;
+        let mut parent = &self.parent;
+        while let Some(node) = parent {
+            choices.push(node.choice);
+            parent = &node.parent;
         }
         choices.reverse();
         choices
@@ -255,105 +259,108 @@ impl Way {
 impl Explorer<'_> {
     /// Does what is left, until nobody brings more.
     fn work(&self) {
-        while let Some(((state, way), _at_work)) = self.next() {
-            self.follow(state, way);
+        while let Some(((state, node), _guard)) = self.next_task() {
+            self.run_task(state, node);
         }
     }
 
     /// The newest that is left to do, so depth first.
-    fn next(&self) -> Option<((State, Arc<Way>), AtWork<'_>)> {
-        let awaited = |left: &mut Left| left.tasks.is_empty() && left.at_work > 0;
-        let left = self.left.lock().ok()?;
-        let mut left = self.changed.wait_while(left, awaited).ok()?;
-        let task = left.tasks.pop()?;
-        left.at_work += 1;
-        Some((task, AtWork(self)))
+    fn next_task(&self) -> Option<((State, Arc<PathNode>), ActiveGuard<'_>)> {
+        let should_wait =
+            |queue: &mut WorkQueue| queue.tasks.is_empty() && queue.active_workers > 0;
+        let queue = self.queue.lock().ok()?;
+        let mut queue = self.changed.wait_while(queue, should_wait).ok()?;
+        let task = queue.tasks.pop()?;
+        queue.active_workers += 1;
+        Some((task, ActiveGuard(self)))
     }
 
     /// Leaves it to be done to go on from a state with each of these choices.
-    fn branch(&self, state: &State, way: Option<&Arc<Way>>, choices: Vec<Choice>) {
+    fn enqueue_choices(&self, state: &State, node: Option<&Arc<PathNode>>, choices: Vec<Choice>) {
         let choices = choices.into_iter().rev();
         let tasks: Vec<_> = choices
-            .map(|choice| (state.clone(), Way::then(way, choice)))
+            .map(|choice| (state.clone(), PathNode::append(node, choice)))
             .collect();
-        if let Ok(mut left) = self.left.lock() {
-            left.tasks.extend(tasks);
+        if let Ok(mut queue) = self.queue.lock() {
+            queue.tasks.extend(tasks);
         }
         self.changed.notify_all();
     }
 
     /// Goes one step, and then on in order to rest, where nothing can go wrong any more: until a state that is known.
-    fn follow(&self, mut state: State, mut way: Arc<Way>) {
+    fn run_task(&self, mut state: State, mut node: Arc<PathNode>) {
         let progress = self.progress;
-        let mut spent = Vec::new();
+        let mut exhausted = Vec::new();
         let last = loop {
             if progress.stop.load(Ordering::Relaxed) {
                 return;
             }
-            state.take(way.choice);
+            state.apply(node.choice);
             progress.steps.fetch_add(1, Ordering::Relaxed);
             if state.violation().is_some() {
-                return self.found(&way);
+                return self.report_violation(&node);
             }
             let fingerprint = state.fingerprint();
-            if state.is_beyond() {
-                progress.beyond.fetch_add(1, Ordering::Relaxed);
+            if state.exceeds_create_limit() {
+                progress.pruned.fetch_add(1, Ordering::Relaxed);
                 break fingerprint;
             }
             if !self.seen.insert(fingerprint) {
                 break fingerprint;
             }
             progress.states.fetch_add(1, Ordering::Relaxed);
-            progress.deepest.fetch_max(way.depth, Ordering::Relaxed);
+            progress.max_depth.fetch_max(node.depth, Ordering::Relaxed);
             let mut choices = state.choices();
-            if !state.is_spent() {
-                return self.branch(&state, Some(&way), choices);
+            if !state.is_budget_exhausted() {
+                return self.enqueue_choices(&state, Some(&node), choices);
             }
-            spent.push(fingerprint);
-            let next = state.next_in_order();
+            exhausted.push(fingerprint);
+            let next = state.default_choice();
             let index = choices.iter().position(|choice| Some(*choice) == next);
             let next = index.map(|index| choices.remove(index));
-            self.branch(&state, Some(&way), choices);
+            self.enqueue_choices(&state, Some(&node), choices);
             match next {
-                Some(next) => way = Way::then(Some(&way), next),
+                Some(next) => node = PathNode::append(Some(&node), next),
                 None => break fingerprint,
             }
         };
-        if !spent.is_empty() && !self.rests.knows(last) {
-            match self.rests.comes_to_rest(&mut state, last) {
-                Ok(passed) => progress.resting.fetch_add(passed, Ordering::Relaxed),
-                Err(_) => return self.found(&way),
+        if !exhausted.is_empty() && !self.converging.contains(last) {
+            match self.converging.check_convergence(&mut state, last) {
+                Ok(visited) => progress
+                    .convergence_states
+                    .fetch_add(visited, Ordering::Relaxed),
+                Err(_) => return self.report_violation(&node),
             };
         }
         progress
-            .spent
-            .fetch_add(spent.len() as u64, Ordering::Relaxed);
-        self.rests.know(spent);
+            .exhausted
+            .fetch_add(exhausted.len() as u64, Ordering::Relaxed);
+        self.converging.extend(exhausted);
     }
 
-    fn found(&self, way: &Way) {
+    fn report_violation(&self, node: &PathNode) {
         if let Ok(mut found) = self.found.lock() {
-            found.get_or_insert_with(|| way.choices());
+            found.get_or_insert_with(|| node.choices());
         }
         self.progress.stop.store(true, Ordering::Relaxed);
     }
 }
 
 /// Fingerprints that several threads add to.
-struct Shards {
-    all: Vec<Mutex<HashSet<u128, fnv::FnvBuildHasher>>>,
+struct FingerprintSet {
+    shards: Vec<Mutex<HashSet<u128, fnv::FnvBuildHasher>>>,
 }
 
-impl Default for Shards {
+impl Default for FingerprintSet {
     fn default() -> Self {
-        let all = (0..64).map(|_| Mutex::default()).collect();
-        Self { all }
+        let shards = (0..64).map(|_| Mutex::default()).collect();
+        Self { shards }
     }
 }
 
-impl Shards {
+impl FingerprintSet {
     fn shard(&self, fingerprint: u128) -> &Mutex<HashSet<u128, fnv::FnvBuildHasher>> {
-        &self.all[(fingerprint >> 120) as usize % self.all.len()]
+        &self.shards[(fingerprint >> 120) as usize % self.shards.len()]
     }
 
     /// Whether it is new.

@@ -3,11 +3,11 @@
 use super::{
     Order, Scope,
     canon::fingerprint,
-    cluster::{Cluster, FLEET, LONGEST},
-    wire::Wire,
+    cluster::{Cluster, FLEET, MAX_TIMEOUT},
+    network::Wire,
 };
 use crate::{
-    judge::{Fact, Judge, Rest, Violation, missing},
+    invariants::{Checker, ConvergedFleet, Fact, Violation, unconverged_reason},
     recorder::Recorder,
 };
 use evenkeel::core::{
@@ -22,7 +22,7 @@ use std::{
 
 const GROUP: &str = "a";
 /// So many inputs in a row are none that one event can need.
-pub(super) const MOST_AT_ONCE: u32 = 100;
+pub(super) const MAX_INPUTS_PER_EVENT: u32 = 100;
 
 /// A state.
 #[derive(Clone)]
@@ -33,12 +33,12 @@ pub struct State {
     pub(super) process: u32,
     pub(super) controller: Controller,
     pub(super) cluster: Cluster,
-    pub(super) wire: Wire,
+    pub(super) network: Wire,
     pub(super) engine: Engine,
     /// What a controller left in the lease for the next, and when.
     pub(super) memory: (Time, Memory),
-    pub(super) spent: Spent,
-    pub(super) judge: Judge,
+    pub(super) used: BudgetUsed,
+    pub(super) checker: Checker,
     /// What went in and came out, where somebody wants to know.
     pub(super) recorder: Option<Recorder>,
 }
@@ -51,7 +51,7 @@ struct Ahead {
 
 /// What was used up on the way to a state.
 #[derive(Clone, Copy, Debug, Default, Serialize)]
-pub(super) struct Spent {
+pub(super) struct BudgetUsed {
     pub faults: u32,
     pub crashes: u32,
     pub creates: u32,
@@ -61,32 +61,34 @@ pub(super) struct Spent {
 #[derive(Clone, Default, Serialize)]
 pub(super) struct Engine {
     /// How many of its wishes it has said.
-    pub wishes: usize,
+    #[serde(rename = "wishes")]
+    pub targets_sent: usize,
     /// Those that run and are known to it as registered.
     pub registered: BTreeSet<ExecutorId>,
     /// Those of whom it told the controller that lives.
-    pub told: BTreeSet<ExecutorId>,
+    #[serde(rename = "told")]
+    pub reported: BTreeSet<ExecutorId>,
     pub draining: BTreeSet<ExecutorId>,
 }
 
 impl State {
     /// The first one: a controller has just started, and the engine has said what it wants.
-    pub fn first(scope: Arc<Scope>, recorder: Option<Recorder>) -> Self {
+    pub fn initial(scope: Arc<Scope>, recorder: Option<Recorder>) -> Self {
         let config = scope.config();
-        let judge = Judge::of_the_ledger(FLEET.into(), Arc::new(config.clone()));
+        let checker = Checker::stateless(FLEET.into(), Arc::new(config.clone()));
         let mut state = Self {
             now: Time(0),
             process: 0,
             controller: Controller::new(config, FLEET.into()),
             cluster: Cluster::default(),
-            wire: Wire::default(),
+            network: Wire::default(),
             engine: Engine {
-                wishes: 1,
+                targets_sent: 1,
                 ..Engine::default()
             },
             memory: (Time(0), Memory::default()),
-            spent: Spent::default(),
-            judge,
+            used: BudgetUsed::default(),
+            checker,
             recorder,
             scope,
         };
@@ -97,39 +99,39 @@ impl State {
     /// What tells it from other states: what may follow is the same where this is.
     pub fn fingerprint(&self) -> u128 {
         // Whether what was seen last is of the next listing's very revision counts only where that may come late.
-        let is_late = self.scope.order == Order::Free || self.spent.faults < self.scope.faults;
+        let can_be_late = self.scope.order == Order::Free || self.used.faults < self.scope.faults;
         let ahead = Ahead {
-            revision: is_late.then(|| self.cluster.revision()),
+            revision: can_be_late.then(|| self.cluster.revision()),
         };
         let all = (
             ahead,
             &self.controller,
-            self.judge.truth(),
+            self.checker.ground_truth(),
             &self.cluster,
-            &self.wire,
+            &self.network,
             &self.engine,
             &self.memory,
-            &self.spent,
+            &self.used,
             self.process,
         );
-        fingerprint(&all, self.now, LONGEST.0, &|revision| {
-            self.cluster.owner(revision)
+        fingerprint(&all, self.now, MAX_TIMEOUT.0, &|revision| {
+            self.cluster.pod_changed_at(revision)
         })
     }
 
     /// The invariant that is broken.
     pub fn violation(&self) -> Option<&Violation> {
-        self.judge.violation()
+        self.checker.violation()
     }
 
     /// More pods were asked for on the way here than are looked at.
-    pub fn is_beyond(&self) -> bool {
-        self.spent.creates > self.scope.creates()
+    pub fn exceeds_create_limit(&self) -> bool {
+        self.used.creates > self.scope.max_creates()
     }
 
     /// Nothing can go wrong any more.
-    pub fn is_spent(&self) -> bool {
-        self.spent.faults == self.scope.faults && self.spent.crashes == self.scope.crashes
+    pub fn is_budget_exhausted(&self) -> bool {
+        self.used.faults == self.scope.faults && self.used.crashes == self.scope.crashes
     }
 
     /// What was kept.
@@ -142,12 +144,12 @@ impl State {
         self.process += 1;
         self.controller = Controller::new(self.controller.config().clone(), FLEET.into());
         if let Some(recorder) = &mut self.recorder {
-            recorder.began(self.process, self.now);
+            recorder.record_start(self.process, self.now);
         }
-        self.look(&Fact::Began {
+        self.observe(&Fact::ProcessStarted {
             process: self.process,
         });
-        let whole = Some(self.wishes());
+        let whole = Some(self.desired_groups());
         self.handle(Input::Desired(DesiredChange {
             whole,
             ..DesiredChange::default()
@@ -155,73 +157,76 @@ impl State {
     }
 
     pub(super) fn crash(&mut self) {
-        self.spent.crashes += 1;
+        self.used.crashes += 1;
         if let Some(recorder) = &mut self.recorder {
-            recorder.died(self.process, self.now);
+            recorder.record_death(self.process, self.now);
         }
-        self.look(&Fact::Died {
+        self.observe(&Fact::ProcessDied {
             process: self.process,
         });
-        for effect in &mut self.wire.effects {
-            effect.awaited = None;
+        for request in &mut self.network.requests {
+            request.awaited = None;
         }
-        let effects = std::mem::take(&mut self.wire.effects);
-        self.wire = Wire {
-            effects,
+        let requests = std::mem::take(&mut self.network.requests);
+        self.network = Wire {
+            requests,
             ..Wire::default()
         };
-        self.engine.told.clear();
+        self.engine.reported.clear();
         self.engine.draining.clear();
         self.start();
     }
 
     /// What the engine wants by now.
-    pub(super) fn wishes(&self) -> BTreeMap<Group, GroupWish> {
-        let target = self.scope.targets[self.engine.wishes - 1];
-        let wish = GroupWish {
+    pub(super) fn desired_groups(&self) -> BTreeMap<Group, GroupWish> {
+        let target = self.scope.targets[self.engine.targets_sent - 1];
+        let spec = GroupWish {
             target,
             maximum: None,
             template: 1,
         };
-        BTreeMap::from([(GROUP.into(), wish)])
+        BTreeMap::from([(GROUP.into(), spec)])
     }
 
     /// The ledger forgets who is over: not there, and with nothing under way that could show them.
-    pub(super) fn forget(&mut self) {
-        let (cluster, wire) = (&self.cluster, &self.wire);
-        let is_there = |id| cluster.pods.contains_key(&id);
-        let comes = |id| wire.executors().any(|other| other == id);
-        self.judge.forget(|id| is_there(id) || comes(id));
+    pub(super) fn prune_executors(&mut self) {
+        let (cluster, network) = (&self.cluster, &self.network);
+        let exists = |id| cluster.pods.contains_key(&id);
+        let is_in_flight = |id| network.executors().any(|other| other == id);
+        self.checker.prune(|id| exists(id) || is_in_flight(id));
     }
 
-    pub(super) fn look(&mut self, fact: &Fact<'_>) {
-        self.judge.look(self.now, fact);
+    pub(super) fn observe(&mut self, fact: &Fact<'_>) {
+        self.checker.observe(self.now, fact);
     }
 
     /// What is not as it is wanted; None where all is.
-    pub fn missing(&self) -> Option<String> {
-        missing(self.judge.truth(), &self.rest(&BTreeSet::new()))
+    pub fn difference_from_desired(&self) -> Option<String> {
+        unconverged_reason(
+            self.checker.ground_truth(),
+            &self.convergence_context(&BTreeSet::new()),
+        )
     }
 
-    fn rest<'a>(&'a self, broken: &'a BTreeSet<Group>) -> Rest<'a> {
-        Rest {
+    fn convergence_context<'a>(&'a self, broken: &'a BTreeSet<Group>) -> ConvergedFleet<'a> {
+        ConvergedFleet {
             process: self.process,
             controller: &self.controller,
-            broken,
-            lasted: Span(0),
+            broken_groups: broken,
+            stable_for: Span(0),
             is_quiet: true,
         }
     }
 
     /// It is at rest: the judge looks at what is left.
-    pub fn judge_rest(&mut self) {
-        let mut judge = self.judge.clone();
-        judge.rest(self.now, &self.rest(&BTreeSet::new()));
-        self.judge = judge;
+    pub fn check_converged(&mut self) {
+        let mut checker = self.checker.clone();
+        checker.check_converged(self.now, &self.convergence_context(&BTreeSet::new()));
+        self.checker = checker;
     }
 
     /// It does not come to rest.
-    pub fn never_rests(&mut self, what: String) {
-        self.judge.broken(self.now, "L1", what);
+    pub fn report_no_convergence(&mut self, message: String) {
+        self.checker.report_violation(self.now, "L1", message);
     }
 }

@@ -2,11 +2,11 @@
 
 use super::{
     Choice, Order,
-    cluster::{Now, Pod},
-    state::{MOST_AT_ONCE, State},
-    wire::{Answer, Next, Watch},
+    cluster::{ClusterAt, Pod},
+    network::{EventFault, Response, Watch},
+    state::{MAX_INPUTS_PER_EVENT, State},
 };
-use crate::judge::Fact;
+use crate::invariants::Fact;
 use evenkeel::core::{
     ActionId, Input,
     input::{
@@ -16,36 +16,36 @@ use evenkeel::core::{
 
 impl State {
     /// Lets it happen, where it can; whether it could.
-    pub fn try_take(&mut self, choice: Choice) -> bool {
-        let can = self.choices().contains(&choice);
-        if can {
-            self.take(choice);
+    pub fn try_apply(&mut self, choice: Choice) -> bool {
+        let is_enabled = self.choices().contains(&choice);
+        if is_enabled {
+            self.apply(choice);
         }
-        can
+        is_enabled
     }
 
     /// Lets it happen.
-    pub fn take(&mut self, choice: Choice) {
-        self.spent.faults += u32::from(choice.is_fault());
+    pub fn apply(&mut self, choice: Choice) {
+        self.used.faults += u32::from(choice.is_fault());
         match choice {
-            Choice::Land(process, id) => self.land(process, id),
-            Choice::LandSlowly(process, id) => {
-                self.land(process, id);
-                if let Some(answer) = self.wire.answers.last_mut() {
-                    answer.slow = true;
+            Choice::ApplyRequest(process, id) => self.apply_request(process, id),
+            Choice::ApplyRequestSlowly(process, id) => {
+                self.apply_request(process, id);
+                if let Some(response) = self.network.responses.last_mut() {
+                    response.slow = true;
                 }
             }
-            Choice::Answer(id) => self.show_answer(id),
+            Choice::DeliverResponse(id) => self.deliver_response(id),
             Choice::ReadSlowly => {
-                self.read_listing();
-                if let Some(listing) = &mut self.wire.listing {
+                self.read_list();
+                if let Some(listing) = &mut self.network.listing {
                     listing.slow = true;
                 }
             }
-            Choice::Read => self.read_listing(),
-            Choice::List => self.show_listing(),
+            Choice::Read => self.read_list(),
+            Choice::List => self.deliver_list(),
             Choice::FailListing => {
-                if let Some(listing) = self.wire.listing.take() {
+                if let Some(listing) = self.network.listing.take() {
                     self.handle(Input::Listed {
                         request: listing.request,
                         started: listing.started,
@@ -53,25 +53,27 @@ impl State {
                     });
                 }
             }
-            Choice::Event => self.show_event(|watch| watch.queue.pop_front()),
-            Choice::LateEvent => self.show_event(|watch| watch.late.take()),
-            Choice::Hold => self.waylay(Next::Late),
-            Choice::Lose => self.waylay(Next::Lost),
+            Choice::Event => self.deliver_event(|watch| watch.queue.pop_front()),
+            Choice::LateEvent => self.deliver_event(|watch| watch.late.take()),
+            Choice::DelayEvent => self.inject_event_fault(EventFault::Late),
+            Choice::DropEvent => self.inject_event_fault(EventFault::Lost),
             Choice::Close => self.end_watch(WatchEnd::Closed),
             Choice::Expire => self.end_watch(WatchEnd::Expired),
-            Choice::Start(id) => self.in_cluster(|cluster| cluster.start(id)),
-            Choice::End(id) => self.in_cluster(|cluster| cluster.remove(id)),
-            Choice::Fail(id) => self.in_cluster(|cluster| cluster.fail(id, 1)),
-            Choice::Stranger(id) => self.in_cluster(|cluster| cluster.delete_by_stranger(id)),
-            Choice::Stick(id) => {
+            Choice::Start(id) => self.update_cluster(|cluster| cluster.start(id)),
+            Choice::FinishDeletion(id) => self.update_cluster(|cluster| cluster.remove(id)),
+            Choice::Fail(id) => self.update_cluster(|cluster| cluster.fail(id, 1)),
+            Choice::ExternalDelete(id) => {
+                self.update_cluster(|cluster| cluster.delete_externally(id))
+            }
+            Choice::StuckPending(id) => {
                 if let Some(pod) = self.cluster.pods.get_mut(&id) {
                     pod.stuck = true;
                 }
-                self.in_cluster(|cluster| cluster.hang(id));
+                self.update_cluster(|cluster| cluster.schedule_only(id));
             }
             Choice::Register(id) => {
                 self.engine.registered.insert(id);
-                self.engine.told.insert(id);
+                self.engine.reported.insert(id);
                 self.handle(Input::Engine(EngineReport::Registered(id)));
                 // There is no work here: whatever registers may go.
                 self.handle(Input::Engine(EngineReport::Idle {
@@ -83,9 +85,9 @@ impl State {
                 self.engine.draining.remove(&id);
                 self.handle(Input::Engine(EngineReport::Drained(id)));
             }
-            Choice::Wish => {
-                self.engine.wishes += 1;
-                let groups = self.wishes();
+            Choice::NextTarget => {
+                self.engine.targets_sent += 1;
+                let groups = self.desired_groups();
                 self.handle(Input::Desired(DesiredChange {
                     groups,
                     ..DesiredChange::default()
@@ -98,113 +100,121 @@ impl State {
                 self.handle(Input::Wake);
             }
             Choice::Unclear(process, id) => {
-                let mut effects = self.wire.effects.iter_mut();
-                let found = effects.find(|of| of.process == process && of.id.0 == id);
-                if let Some(effect) = found {
-                    effect.awaited = None;
+                let mut requests = self.network.requests.iter_mut();
+                let found =
+                    requests.find(|request| request.process == process && request.id.0 == id);
+                if let Some(request) = found {
+                    request.awaited = None;
                     let lost = Outcome::Unclear(Failure::TimedOut);
-                    self.wire.answers.push(Answer::new(ActionId(id), lost));
+                    self.network
+                        .responses
+                        .push(Response::new(ActionId(id), lost));
                 }
             }
             Choice::Refuse(process, id) => {
-                if self.wire.take_effect(process, id).is_some() {
+                if self.network.take_request(process, id).is_some() {
                     let refused = Outcome::Refused(Refusal::Throttled {
                         retry_after_ms: None,
                     });
-                    self.wire.answers.push(Answer::new(ActionId(id), refused));
+                    self.network
+                        .responses
+                        .push(Response::new(ActionId(id), refused));
                 }
             }
             Choice::Crash => self.crash(),
         }
         if self.scope.order == Order::Prompt {
-            self.arrive();
+            self.deliver_immediate();
         }
-        self.wire.forget_history();
-        self.forget();
+        self.network.compact_history();
+        self.prune_executors();
     }
 
     /// What is not slow arrives at once.
-    fn arrive(&mut self) {
-        for _ in 0..MOST_AT_ONCE {
-            let wire = &self.wire;
-            let answer = wire.answers.iter().find(|answer| !answer.slow);
-            let listing = wire.listing.as_ref();
-            let watch = wire.watch.as_ref();
+    fn deliver_immediate(&mut self) {
+        for _ in 0..MAX_INPUTS_PER_EVENT {
+            let network = &self.network;
+            let response = network.responses.iter().find(|response| !response.slow);
+            let listing = network.listing.as_ref();
+            let watch = network.watch.as_ref();
             if self.violation().is_some() {
                 return;
-            } else if let Some(answer) = answer {
-                self.show_answer(answer.action.0);
+            } else if let Some(response) = response {
+                self.deliver_response(response.action.0);
             } else if listing.is_some_and(|listing| listing.read.is_some() && !listing.slow) {
-                self.show_listing();
+                self.deliver_list();
             } else if watch.is_some_and(Watch::has_next) {
-                self.show_event(|watch| watch.queue.pop_front());
+                self.deliver_event(|watch| watch.queue.pop_front());
             } else {
                 return;
             }
         }
-        let what = format!("{MOST_AT_ONCE} answers at one moment: it turns in circles");
-        self.judge.broken(self.now, "S6", what);
+        let message = format!("{MAX_INPUTS_PER_EVENT} answers at one moment: it turns in circles");
+        self.checker.report_violation(self.now, "S6", message);
     }
 
     /// The next event of the watch is late, or lost: one that is on its way, or else the one that comes next.
-    fn waylay(&mut self, how: Next) {
-        if let Some(watch) = &mut self.wire.watch {
+    fn inject_event_fault(&mut self, fault: EventFault) {
+        if let Some(watch) = &mut self.network.watch {
             match watch.queue.pop_front() {
-                Some(event) if how == Next::Late => watch.late = Some(event),
+                Some(event) if fault == EventFault::Late => watch.late = Some(event),
                 Some(_) => {}
-                None => watch.next = Some(how),
+                None => watch.next_fault = Some(fault),
             }
         }
     }
 
-    fn show_answer(&mut self, id: u64) {
-        let answers = &mut self.wire.answers;
-        if let Some(index) = answers.iter().position(|answer| answer.action.0 == id) {
-            let Answer {
+    fn deliver_response(&mut self, id: u64) {
+        let responses = &mut self.network.responses;
+        if let Some(index) = responses
+            .iter()
+            .position(|response| response.action.0 == id)
+        {
+            let Response {
                 action, outcome, ..
-            } = answers.remove(index);
+            } = responses.remove(index);
             self.handle(Input::Answered { action, outcome });
         }
     }
 
-    fn land(&mut self, process: u32, id: u64) {
-        let Some(effect) = self.wire.take_effect(process, id) else {
+    fn apply_request(&mut self, process: u32, id: u64) {
+        let Some(request) = self.network.take_request(process, id) else {
             return;
         };
-        let outcome = self.cluster.at(self.now).land(&effect.action);
-        self.look(&Fact::Landed {
+        let outcome = self.cluster.at(self.now).apply(&request.action);
+        self.observe(&Fact::RequestArrived {
             process,
-            action: &effect.action,
-            why: effect.why,
+            action: &request.action,
+            rule: request.why,
             outcome: &outcome,
-            late: effect.is_forgotten(),
+            late: request.is_abandoned(),
         });
-        self.tell_changes();
-        if let Some(action) = effect.awaited {
-            self.wire.answers.push(Answer::new(action, outcome));
+        self.publish_changes();
+        if let Some(action) = request.awaited {
+            self.network.responses.push(Response::new(action, outcome));
         }
     }
 
     /// Something happens to the pods.
-    fn in_cluster(&mut self, happens: impl FnOnce(&mut Now<'_>)) {
-        happens(&mut self.cluster.at(self.now));
-        self.tell_changes();
+    fn update_cluster(&mut self, update: impl FnOnce(&mut ClusterAt<'_>)) {
+        update(&mut self.cluster.at(self.now));
+        self.publish_changes();
     }
 
     /// What changed: to the judge, to the engine, and to the watch.
-    fn tell_changes(&mut self) {
+    fn publish_changes(&mut self) {
         for change in self.cluster.take_changes() {
-            self.look(&Fact::Pod {
+            self.observe(&Fact::PodChanged {
                 executor: Some(change.executor),
-                now: &change.view,
+                view: &change.view,
                 gone: change.gone,
             });
-            let there = self.cluster.pods.get(&change.executor);
-            if !there.is_some_and(Pod::runs) {
+            let pod = self.cluster.pods.get(&change.executor);
+            if !pod.is_some_and(Pod::is_running) {
                 self.engine.registered.remove(&change.executor);
             }
             if change.gone {
-                self.engine.told.remove(&change.executor);
+                self.engine.reported.remove(&change.executor);
                 self.engine.draining.remove(&change.executor);
             }
             let event = if change.gone || change.view.labels.finished {
@@ -212,19 +222,19 @@ impl State {
             } else {
                 WatchEvent::Seen(change.view)
             };
-            if let Some(watch) = &mut self.wire.watch {
-                match watch.next.take() {
+            if let Some(watch) = &mut self.network.watch {
+                match watch.next_fault.take() {
                     None => watch.queue.push_back(event.clone()),
-                    Some(Next::Late) => watch.late = Some(event.clone()),
-                    Some(Next::Lost) => {}
+                    Some(EventFault::Late) => watch.late = Some(event.clone()),
+                    Some(EventFault::Lost) => {}
                 }
             }
-            self.wire.history.push_back(event);
+            self.network.history.push_back(event);
         }
     }
 
-    fn read_listing(&mut self) {
-        let Some(listing) = &mut self.wire.listing else {
+    fn read_list(&mut self) {
+        let Some(listing) = &mut self.network.listing else {
             return;
         };
         listing.read = Some(Listing {
@@ -235,12 +245,12 @@ impl State {
         });
     }
 
-    fn show_listing(&mut self) {
-        let Some(listing) = self.wire.listing.take() else {
+    fn deliver_list(&mut self) {
+        let Some(listing) = self.network.listing.take() else {
             return;
         };
         if let Some(read) = listing.read {
-            self.wire.shown = self.wire.shown.max(Some(read.revision));
+            self.network.shown = self.network.shown.max(Some(read.revision));
             self.handle(Input::Listed {
                 request: listing.request,
                 started: listing.started,
@@ -249,22 +259,22 @@ impl State {
         }
     }
 
-    fn show_event(&mut self, which: impl FnOnce(&mut Watch) -> Option<WatchEvent>) {
-        let Some(watch) = &mut self.wire.watch else {
+    fn deliver_event(&mut self, select_event: impl FnOnce(&mut Watch) -> Option<WatchEvent>) {
+        let Some(watch) = &mut self.network.watch else {
             return;
         };
         let request = watch.request;
-        if let Some(event) = which(watch) {
-            self.wire.shown = self.wire.shown.max(event.revision());
+        if let Some(event) = select_event(watch) {
+            self.network.shown = self.network.shown.max(event.revision());
             self.handle(Input::Watched { request, event });
         }
     }
 
     fn end_watch(&mut self, end: WatchEnd) {
-        if let Some(watch) = self.wire.watch.take() {
+        if let Some(watch) = self.network.watch.take() {
             if end == WatchEnd::Expired {
                 // No watch goes on from there.
-                self.wire.shown = None;
+                self.network.shown = None;
             }
             let event = WatchEvent::Ended(end);
             self.handle(Input::Watched {

@@ -2,14 +2,14 @@
 
 use super::{
     oracle,
-    play::{Played, play_tallied},
+    play::{RunResult, play_with_coverage},
     shrink::shrink,
 };
 use crate::{
-    draw::{self, Mix, Size},
-    judge::Violation,
-    story::Story,
-    table::Tally,
+    coverage::Coverage,
+    generate::{self, Mix, Size},
+    invariants::Violation,
+    test_case::TestCase,
 };
 use std::{
     ops::Range,
@@ -50,8 +50,8 @@ pub struct Progress {
 }
 
 impl Progress {
-    fn lived(&self, played: &Played) {
-        let report = &played.report;
+    fn add_run(&self, result: &RunResult) {
+        let report = &result.report;
         self.inputs.fetch_add(report.inputs, Ordering::Relaxed);
         self.virtual_ms
             .fetch_add(report.virtual_ms, Ordering::Relaxed);
@@ -60,22 +60,22 @@ impl Progress {
 
 /// An invariant that a seed breaks.
 #[derive(Clone, Debug)]
-pub struct Found {
+pub struct Failure {
     /// The seed.
     pub seed: u64,
     /// The story, made small.
-    pub story: Story,
+    pub case: TestCase,
     /// How it breaks what.
     pub violation: Violation,
 }
 
 /// What a search came to.
 #[derive(Clone, Debug, Default)]
-pub struct Sum {
+pub struct SearchResult {
     /// The find with the lowest seed.
-    pub found: Option<Found>,
+    pub failure: Option<Failure>,
     /// What met what.
-    pub tally: Tally,
+    pub coverage: Coverage,
     /// Over the digests of all lives, in any order.
     pub digest: u128,
 }
@@ -83,81 +83,82 @@ pub struct Sum {
 impl Search {
     /// The story of that seed.
     #[must_use]
-    pub fn story(&self, seed: u64) -> Story {
-        draw::story(seed, self.size, &self.mix)
+    pub fn test_case(&self, seed: u64) -> TestCase {
+        generate::test_case(seed, self.size, &self.mix)
     }
 
     /// Goes through the seeds, until one breaks an invariant.
     #[must_use]
-    pub fn run(&self, progress: &Progress) -> Sum {
+    pub fn run(&self, progress: &Progress) -> SearchResult {
         let next = AtomicU64::new(self.seeds.start);
-        let lowest = AtomicU64::new(u64::MAX);
-        let sum = Mutex::new(Sum::default());
-        let found: Mutex<Option<(u64, Story, Violation)>> = Mutex::new(None);
+        let lowest_failing = AtomicU64::new(u64::MAX);
+        let summary = Mutex::new(SearchResult::default());
+        let failure: Mutex<Option<(u64, TestCase, Violation)>> = Mutex::new(None);
         std::thread::scope(|scope| {
             for _ in 0..self.jobs.max(1) {
                 scope.spawn(|| {
-                    let mut tally = Some(Tally::default());
+                    let mut coverage = Some(Coverage::default());
                     let mut digest = 0u128;
                     loop {
                         let seed = next.fetch_add(1, Ordering::Relaxed);
                         // Seeds below a find are played to their end, so that the lowest one is told.
-                        let over = seed >= self.seeds.end || seed > lowest.load(Ordering::Relaxed);
-                        if over || progress.stop.load(Ordering::Relaxed) {
+                        let done =
+                            seed >= self.seeds.end || seed > lowest_failing.load(Ordering::Relaxed);
+                        if done || progress.stop.load(Ordering::Relaxed) {
                             break;
                         }
-                        let story = self.story(seed);
-                        let played = play_tallied(&story, &mut tally);
+                        let case = self.test_case(seed);
+                        let result = play_with_coverage(&case, &mut coverage);
                         progress.seeds.fetch_add(1, Ordering::Relaxed);
-                        progress.lived(&played);
-                        digest = digest.wrapping_add(mixed(seed, &played.report.digest));
-                        let violation = match played.violation.clone() {
+                        progress.add_run(&result);
+                        digest = digest.wrapping_add(seeded_digest(seed, &result.report.digest));
+                        let violation = match result.violation.clone() {
                             None if self.oracle => {
-                                let compared = oracle::compare(&story, &played);
-                                compared.and_then(|(without, differs)| {
-                                    progress.lived(&without);
-                                    differs
+                                let compared = oracle::compare(&case, &result);
+                                compared.and_then(|(reference, violation)| {
+                                    progress.add_run(&reference);
+                                    violation
                                 })
                             }
                             violation => violation,
                         };
                         if let Some(violation) = violation {
-                            lowest.fetch_min(seed, Ordering::Relaxed);
-                            if let Ok(mut found) = found.lock()
-                                && found.as_ref().is_none_or(|(before, _, _)| seed < *before)
+                            lowest_failing.fetch_min(seed, Ordering::Relaxed);
+                            if let Ok(mut failure) = failure.lock()
+                                && failure.as_ref().is_none_or(|(before, _, _)| seed < *before)
                             {
-                                *found = Some((seed, story, violation));
+                                *failure = Some((seed, case, violation));
                             }
                         }
                     }
-                    if let Ok(mut sum) = sum.lock() {
-                        sum.tally.add(&tally.unwrap_or_default());
-                        sum.digest = sum.digest.wrapping_add(digest);
+                    if let Ok(mut summary) = summary.lock() {
+                        summary.coverage.add(&coverage.unwrap_or_default());
+                        summary.digest = summary.digest.wrapping_add(digest);
                     }
                 });
             }
         });
-        let mut sum = sum.into_inner().unwrap_or_default();
-        let found = found.into_inner().unwrap_or_default();
-        sum.found = found.map(|(seed, story, violation)| {
+        let mut summary = summary.into_inner().unwrap_or_default();
+        let failure = failure.into_inner().unwrap_or_default();
+        summary.failure = failure.map(|(seed, case, violation)| {
             let stop = || progress.stop.load(Ordering::Relaxed);
-            let (story, violation) = match violation.invariant {
+            let (case, violation) = match violation.invariant {
                 // The oracle compares two lives; only one is played while a story is made smaller.
-                "L5" => (story, violation),
-                _ => shrink(&story, &violation, self.shrink, stop),
+                "L5" => (case, violation),
+                _ => shrink(&case, &violation, self.shrink, stop),
             };
-            Found {
+            Failure {
                 seed,
-                story,
+                case,
                 violation,
             }
         });
-        sum
+        summary
     }
 }
 
 /// A life's digest, bound to its seed.
-fn mixed(seed: u64, digest: &str) -> u128 {
+fn seeded_digest(seed: u64, digest: &str) -> u128 {
     let digest = u128::from_str_radix(digest, 16).unwrap_or(0);
     digest.rotate_left((seed % 127) as u32) ^ u128::from(seed)
 }

@@ -8,6 +8,10 @@ mod oracle;
 mod play;
 mod shrink;
 
-pub use jobs::{Found, Progress, Search, Sum};
-pub use play::{FLEET, Played, config, play, play_recorded, play_with};
+pub use jobs::{Failure, Progress, Search, SearchResult};
+pub use play::{FLEET, RunResult, config, play, play_recorded, play_with};
 pub use shrink::shrink;
+
+// Earlier names, for programs that were written against them.
+#[doc(hidden)]
+pub use self::{Failure as Found, RunResult as Played, SearchResult as Sum};

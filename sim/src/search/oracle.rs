@@ -1,47 +1,50 @@
 //! The differential oracle: the same story without its faults ends in the same place, with a bounded surplus of writes.
 
-use super::play::{Played, play};
+use super::play::{RunResult, play};
 use crate::{
-    judge::Violation,
-    story::{Happening, Kind, Story},
+    invariants::Violation,
+    test_case::{Happening, Kind, TestCase},
 };
 use evenkeel::core::config::Costs;
 
 /// Writes that each end of an executor, and each fault, may lead to beyond what happens anyway.
-const WRITES_EACH: u64 = 8;
+const WRITES_PER_EVENT: u64 = 8;
 /// Writes that one whose create is rejected takes: its claim, and that claim's delete.
-const WRITES_REJECTED: u64 = 2;
+const WRITES_PER_REJECTION: u64 = 2;
 /// Writes that are never too many.
-const SPARE: u64 = 40;
+const EXTRA_WRITES: u64 = 40;
 
 /// How the story went without its faults, and what breaks the comparison; None where that says nothing.
-pub(super) fn compare(story: &Story, played: &Played) -> Option<(Played, Option<Violation>)> {
-    let without = play(&calm(story, played)?);
-    let differs = differs(story, played, &without);
-    Some((without, differs))
+pub(super) fn compare(
+    case: &TestCase,
+    result: &RunResult,
+) -> Option<(RunResult, Option<Violation>)> {
+    let reference = play(&without_faults(case, result)?);
+    let violation = find_difference(case, result, &reference);
+    Some((reference, violation))
 }
 
 /// The story without its faults, where to compare says something.
-fn calm(story: &Story, played: &Played) -> Option<Story> {
-    let endless = |kind| matches!(kind, Kind::BrokenGroup);
-    let says_nothing = played.violation.is_some()
-        || story.ends_at.is_some()
+fn without_faults(case: &TestCase, result: &RunResult) -> Option<TestCase> {
+    let is_permanent = |kind| matches!(kind, Kind::BrokenGroup);
+    let not_comparable = result.violation.is_some()
+        || case.ends_at.is_some()
         // It sleeps, or not yet; or makes nobody any more.
-        || story.config.costs != Costs::default()
-        || story
+        || case.config.costs != Costs::default()
+        || case
             .config
             .groups
             .values()
             .any(|group| group.roll.every.is_some())
-        || story
+        || case
             .happenings
             .iter()
-            .any(|happening| happening.what.kind().is_some_and(endless));
-    if says_nothing {
+            .any(|happening| happening.what.kind().is_some_and(is_permanent));
+    if not_comparable {
         return None;
     }
-    Some(Story {
-        happenings: story
+    Some(TestCase {
+        happenings: case
             .happenings
             .iter()
             .filter(|happening| happening.what.is_wanted())
@@ -49,61 +52,65 @@ fn calm(story: &Story, played: &Played) -> Option<Story> {
             .collect(),
         ends: None,
         ends_at: None,
-        ..story.clone()
+        ..case.clone()
     })
 }
 
-fn differs(story: &Story, played: &Played, without: &Played) -> Option<Violation> {
+fn find_difference(
+    case: &TestCase,
+    result: &RunResult,
+    reference: &RunResult,
+) -> Option<Violation> {
     let is_fault = |happening: &&Happening| !happening.what.is_wanted();
-    let faults = story.happenings.iter().filter(is_fault).count() as u64;
-    let violation = |what: String| {
+    let faults = case.happenings.iter().filter(is_fault).count() as u64;
+    let violation = |message: String| {
         Some(Violation {
             invariant: "L5",
-            at: evenkeel::core::Time(played.report.virtual_ms),
-            what,
+            at: evenkeel::core::Time(result.report.virtual_ms),
+            what: message,
         })
     };
-    if let Some(broken) = &without.violation {
+    if let Some(failure) = &reference.violation {
         return violation(format!(
             "without faults, {} is broken: {}",
-            broken.invariant, broken.what
+            failure.invariant, failure.what
         ));
     }
     // Where more is wanted than there may be, nothing says who is short.
-    let wanted = without.rested.wanted;
-    let short = story
+    let total_target = reference.rested.wanted;
+    let is_capped = case
         .config
         .growing
         .max_executors
-        .is_some_and(|most| most < wanted);
-    let count = |played: &Played| played.rested.live.values().sum::<u64>();
-    let differs = if short {
-        count(played) < count(without)
+        .is_some_and(|limit| limit < total_target);
+    let count = |result: &RunResult| result.rested.live.values().sum::<u64>();
+    let differs = if is_capped {
+        count(result) < count(reference)
     } else {
-        without.rested.live != played.rested.live
+        reference.rested.live != result.rested.live
     };
     if differs {
         return violation(format!(
             "it ended with {:?}, and without faults with {:?}",
-            played.rested.live, without.rested.live
+            result.rested.live, reference.rested.live
         ));
     }
     // Without a wait between failures nothing bounds the writes that a fault may lead to.
-    let failing = &story.config.failing;
-    let waits = failing.backoff_first.0 >= 1000 && failing.backoff_window.0 >= 1000;
-    if failing.backoff_after > 1000 || !waits {
+    let failing = &case.config.failing;
+    let has_backoff = failing.backoff_first.0 >= 1000 && failing.backoff_window.0 >= 1000;
+    if failing.backoff_after > 1000 || !has_backoff {
         return None;
     }
     // What is rejected is asked for again at once, up to backoff_after times before each backoff of its group: there is no
     // pod that ends. Backoffs come anew after a good start, and over a crash that the lease's next renewal was not before.
-    let rejected = played.report.lost.get("create_rejected");
-    let at_once = WRITES_REJECTED * rejected.copied().unwrap_or(0);
-    let each = WRITES_EACH * (played.rested.ended + faults);
-    let most = without.rested.effects + each + at_once + SPARE;
-    if played.rested.effects > most {
+    let rejected = result.report.lost.get("create_rejected");
+    let rejection_writes = WRITES_PER_REJECTION * rejected.copied().unwrap_or(0);
+    let event_writes = WRITES_PER_EVENT * (result.rested.ended + faults);
+    let limit = reference.rested.effects + event_writes + rejection_writes + EXTRA_WRITES;
+    if result.rested.effects > limit {
         return violation(format!(
-            "it took {} writes, and without faults {}: with {faults} faults and {} ends, at most {most}",
-            played.rested.effects, without.rested.effects, played.rested.ended
+            "it took {} writes, and without faults {}: with {faults} faults and {} ends, at most {limit}",
+            result.rested.effects, reference.rested.effects, result.rested.ended
         ));
     }
     None

@@ -2,12 +2,12 @@
 
 use crate::{
     Report,
+    coverage::Coverage,
     engine::{self, Engine},
-    judge::{Judge, Violation},
-    life::{Life, ON_DEMAND, Rested, Setup},
+    invariants::{Checker, Violation},
     recorder::Recorder,
-    story::{Happening, Story, Wanted, What, Wish},
-    table::Tally,
+    simulation::{FleetSummary, ON_DEMAND, Setup, Simulation},
+    test_case::{Event, GroupSpec, Happening, SpecChange, TestCase},
 };
 use evenkeel::{
     PodTemplate,
@@ -29,123 +29,124 @@ const VERSIONS: u32 = 3;
 /// Where a config waits for ages, a fleet that does not come to rest without that never will.
 const LONGEST_WAIT: Span = Span::seconds(86_400);
 /// A shutdown takes no longer.
-const SHUTDOWN: Span = Span::seconds(3600);
+const SHUTDOWN_TIMEOUT: Span = Span::seconds(3600);
 
 /// What became of a story.
 #[derive(Clone, Debug)]
-pub struct Played {
+pub struct RunResult {
     /// What it came to.
     pub report: Report,
     /// The first invariant that was broken.
     pub violation: Option<Violation>,
     /// Where it came to rest, once faults were over.
-    pub rested: Rested,
+    pub rested: FleetSummary,
 }
 
 /// Plays a story with the plain engine and every invariant.
 #[must_use]
-pub fn play(story: &Story) -> Played {
-    let mut tally = None;
-    run(story, engine(story), &mut tally, false).0
+pub fn play(case: &TestCase) -> RunResult {
+    let mut coverage = None;
+    run(case, default_engine(case), &mut coverage, false).0
 }
 
 /// Plays a story with an engine of your own, and every invariant.
 #[must_use]
-pub fn play_with(story: &Story, engine: Box<dyn Engine>) -> Played {
-    run(story, engine, &mut None, false).0
+pub fn play_with(case: &TestCase, engine: Box<dyn Engine>) -> RunResult {
+    run(case, engine, &mut None, false).0
 }
 
 /// Plays a story, and keeps everything that goes in and comes out.
 #[must_use]
-pub fn play_recorded(story: &Story) -> (Played, Recorder) {
-    let (played, recorder) = run(story, engine(story), &mut None, true);
-    (played, recorder.unwrap_or_default())
+pub fn play_recorded(case: &TestCase) -> (RunResult, Recorder) {
+    let (result, recorder) = run(case, default_engine(case), &mut None, true);
+    (result, recorder.unwrap_or_default())
 }
 
 /// Plays a story, and adds what met what to the tally.
-pub(super) fn play_tallied(story: &Story, tally: &mut Option<Tally>) -> Played {
-    run(story, engine(story), tally, false).0
+pub(super) fn play_with_coverage(case: &TestCase, coverage: &mut Option<Coverage>) -> RunResult {
+    run(case, default_engine(case), coverage, false).0
 }
 
-fn engine(story: &Story) -> Box<dyn Engine> {
-    engine::usual(story.engine, &story.config)
+fn default_engine(case: &TestCase) -> Box<dyn Engine> {
+    engine::default_engine(case.engine, &case.config)
 }
 
 fn run(
-    story: &Story,
+    case: &TestCase,
     engine: Box<dyn Engine>,
-    tally: &mut Option<Tally>,
+    coverage: &mut Option<Coverage>,
     record: bool,
-) -> (Played, Option<Recorder>) {
+) -> (RunResult, Option<Recorder>) {
     let fleet: Name = FLEET.into();
-    let setup = setup(story, fleet.clone());
-    let judge = Judge::new(fleet, Arc::new(setup.config.clone()));
-    if let Some(tally) = tally.as_mut() {
-        tally.begin();
-        if story.absurd {
-            tally.stands(crate::story::Kind::AbsurdConfig);
+    let setup = setup(case, fleet.clone());
+    let checker = Checker::new(fleet, Arc::new(setup.config.clone()));
+    if let Some(coverage) = coverage.as_mut() {
+        coverage.start_run();
+        if case.absurd {
+            coverage.record_permanent_fault(crate::test_case::Kind::AbsurdConfig);
         }
     }
     let recorder = record.then(Recorder::default);
-    let mut life = Life::watched(setup, engine, Some(judge), tally.take(), recorder);
-    let shows_again = |happening: &Happening| matches!(happening.what, What::WatchReplay(_));
-    if story.happenings.iter().any(shows_again) {
-        life.remember_shown();
+    let mut simulation =
+        Simulation::watched(setup, engine, Some(checker), coverage.take(), recorder);
+    let is_replay = |happening: &Happening| matches!(happening.what, Event::WatchReplay(_));
+    if case.happenings.iter().any(is_replay) {
+        simulation.remember_shown();
     }
-    let mut closes = story.ends.zip(story.ends_at);
-    for happening in &story.happenings {
-        if let Some((shutdown, at)) = closes.filter(|(_, at)| *at <= happening.at) {
-            life.run_to(at);
-            life.shut_down(shutdown);
-            closes = None;
+    let mut early_shutdown = case.ends.zip(case.ends_at);
+    for happening in &case.happenings {
+        if let Some((shutdown, at)) = early_shutdown.filter(|(_, at)| *at <= happening.at) {
+            simulation.run_to(at);
+            simulation.shut_down(shutdown);
+            early_shutdown = None;
         }
-        life.run_to(happening.at);
-        if life.is_over() {
+        simulation.run_to(happening.at);
+        if simulation.is_over() {
             break;
         }
-        life.strike(&happening.what);
+        simulation.strike(&happening.what);
     }
-    let lasts = Time(story.lasts.0);
-    if let Some((shutdown, at)) = closes {
-        life.run_to(at.min(lasts));
-        life.shut_down(shutdown);
+    let fault_phase_end = Time(case.lasts.0);
+    if let Some((shutdown, at)) = early_shutdown {
+        simulation.run_to(at.min(fault_phase_end));
+        simulation.shut_down(shutdown);
     }
-    life.run_to(lasts);
-    let mut rested = Rested::default();
-    if life.violation().is_none() {
-        life.calm();
+    simulation.run_to(fault_phase_end);
+    let mut summary = FleetSummary::default();
+    if simulation.violation().is_none() {
+        simulation.calm();
     }
-    if life.violation().is_none() && story.ends_at.is_none() {
-        life.come_to_rest(patience(story), stay(&story.config));
-        rested = life.rested();
+    if simulation.violation().is_none() && case.ends_at.is_none() {
+        simulation.come_to_rest(convergence_timeout(case), observation_time(&case.config));
+        summary = simulation.rested();
     }
     // COST: it may have ended by itself.
-    let ended = match story.config.costs.on_max_idle {
-        AtRest::End(how) if story.ends_at.is_none() && life.is_over() => Some(how),
+    let idle_shutdown = match case.config.costs.on_max_idle {
+        AtRest::End(policy) if case.ends_at.is_none() && simulation.is_over() => Some(policy),
         _ => None,
     };
-    let ends = ended.or(story.ends);
-    if let Some(shutdown) = ends.filter(|_| life.violation().is_none()) {
-        if story.ends_at.is_none() && ended.is_none() {
-            life.shut_down(shutdown);
+    let final_shutdown = idle_shutdown.or(case.ends);
+    if let Some(shutdown) = final_shutdown.filter(|_| simulation.violation().is_none()) {
+        if case.ends_at.is_none() && idle_shutdown.is_none() {
+            simulation.shut_down(shutdown);
         }
-        life.run(SHUTDOWN);
-        life.judge_end(shutdown);
+        simulation.run(SHUTDOWN_TIMEOUT);
+        simulation.judge_end(shutdown);
     }
-    let played = Played {
-        report: life.report(),
-        violation: life.violation().cloned(),
-        rested,
+    let result = RunResult {
+        report: simulation.report(),
+        violation: simulation.violation().cloned(),
+        rested: summary,
     };
-    let recorder = life.recorder().cloned();
-    *tally = life.into_tally();
-    (played, recorder)
+    let recorder = simulation.recorder().cloned();
+    *coverage = simulation.into_tally();
+    (result, recorder)
 }
 
 /// How long a fleet may take to come to rest once all is well: all that it may have to wait for, one after another.
-fn patience(story: &Story) -> Span {
-    let config = &story.config;
-    let known = |span: Option<Span>| span.map_or(0, |span| span.0);
+fn convergence_timeout(case: &TestCase) -> Span {
+    let config = &case.config;
+    let millis = |span: Option<Span>| span.map_or(0, |span| span.0);
     let growing = &config.growing;
     let ending = &config.ending;
     let failing = &config.failing;
@@ -155,11 +156,11 @@ fn patience(story: &Story) -> Span {
     });
     let waits = [
         idle.max().unwrap_or(0),
-        known(growing.start_timeout),
-        known(growing.avoid_nodes.map(|avoid| avoid.lasts)),
-        known(growing.register_timeout),
-        known(growing.image_pull_patience),
-        known(config.seeing.relist_every),
+        millis(growing.start_timeout),
+        millis(growing.avoid_nodes.map(|avoid| avoid.lasts)),
+        millis(growing.register_timeout),
+        millis(growing.image_pull_patience),
+        millis(config.seeing.relist_every),
         config.seeing.watch_silence.0,
         growing.request_timeout.0,
         config.shrinking.pending_protection.0,
@@ -170,118 +171,121 @@ fn patience(story: &Story) -> Span {
         failing.backoff_max.0,
         failing.quota_retry_max.0,
         config.living.lease_duration.0,
-        chosen(config),
+        fallback_and_gang_wait(config),
     ];
     let waits = waits.into_iter().map(|wait| wait.min(LONGEST_WAIT.0));
-    let sum = waits.sum::<u64>() + throttled(config, most_wanted(story)) + rolled(story);
+    let sum = waits.sum::<u64>() + throttling_time(config, peak_target(case)) + rollout_time(case);
     Span(2 * sum + 1_800_000)
 }
 
 /// How long groups may wait for other nodes, or to begin again (NEXT, GANG).
-fn chosen(config: &Config) -> u64 {
+fn fallback_and_gang_wait(config: &Config) -> u64 {
     let groups = config.every_group().map(|group| {
-        let after = group.fallbacks.iter().map(|it| it.after.0).sum::<u64>();
-        after + group.minimum.map_or(0, |it| 2 * it.within.0)
+        let after = group
+            .fallbacks
+            .iter()
+            .map(|fallback| fallback.after.0)
+            .sum::<u64>();
+        after + group.minimum.map_or(0, |minimum| 2 * minimum.within.0)
     });
     groups.max().unwrap_or(0)
 }
 
 /// How long it takes to replace all for their template, so many at a time (ROLL).
-fn rolled(story: &Story) -> u64 {
-    let mut happenings = story.happenings.iter();
-    if !happenings.any(|it| matches!(it.what, What::Wish(Wish::Template { .. }))) {
+fn rollout_time(case: &TestCase) -> u64 {
+    let mut happenings = case.happenings.iter();
+    if !happenings
+        .any(|happening| matches!(happening.what, Event::Wish(SpecChange::Template { .. })))
+    {
         return 0;
     }
-    let groups = story.config.every_group();
+    let groups = case.config.every_group();
     let at_once = groups.map(|group| group.roll.at_once).min().unwrap_or(1);
-    let (engine, cluster) = (&story.engine, &story.cluster);
+    let (engine, cluster) = (&case.engine, &case.cluster);
     let steps = [
         engine.drains_after,
         cluster.stop,
         cluster.start,
         engine.registers_after,
     ];
-    let each: u64 = steps.iter().map(|step| step.0).sum();
-    most_wanted(story).div_ceil(at_once.max(1).into()) * each
+    let per_batch: u64 = steps.iter().map(|step| step.0).sum();
+    peak_target(case).div_ceil(at_once.max(1).into()) * per_batch
 }
 
 /// How long the config's own bounds alone stretch so many creates and as many deletes.
-fn throttled(config: &Config, executors: u64) -> u64 {
-    let each = |size: u32, every: Span| executors.div_ceil(u64::from(size.max(1))) * every.0;
+fn throttling_time(config: &Config, executors: u64) -> u64 {
+    let time_for = |size: u32, every: Span| executors.div_ceil(u64::from(size.max(1))) * every.0;
     let creates = match config.growing.ramp {
-        Ramp::Fixed { size, every } => each(size, every),
+        Ramp::Fixed { size, every } => time_for(size, every),
         Ramp::Governed => 0,
     };
     let deletes = config.shrinking.max_deletes;
-    creates + deletes.map_or(0, |budget| each(budget.size, budget.every))
+    creates + deletes.map_or(0, |budget| time_for(budget.size, budget.every))
 }
 
 /// The most executors that a story ever wants at a time, or more.
-fn most_wanted(story: &Story) -> u64 {
-    let mut most: BTreeMap<&Group, u64> = BTreeMap::new();
-    let first = story
-        .groups
-        .iter()
-        .map(|(group, wanted)| (group, wanted.target));
-    let later = story
+fn peak_target(case: &TestCase) -> u64 {
+    let mut peak: BTreeMap<&Group, u64> = BTreeMap::new();
+    let first = case.groups.iter().map(|(group, spec)| (group, spec.target));
+    let later = case
         .happenings
         .iter()
         .filter_map(|happening| match &happening.what {
-            What::Wish(Wish::Target { group, target }) => Some((group, *target)),
+            Event::Wish(SpecChange::Target { group, target }) => Some((group, *target)),
             _ => None,
         });
     for (group, target) in first.chain(later) {
-        let most = most.entry(group).or_default();
-        *most = target.max(*most);
+        let peak = peak.entry(group).or_default();
+        *peak = target.max(*peak);
     }
-    most.into_values().fold(0, u64::saturating_add)
+    peak.into_values().fold(0, u64::saturating_add)
 }
 
 /// How long it is watched at rest: over the next listing.
-fn stay(config: &Config) -> Span {
+fn observation_time(config: &Config) -> Span {
     let every = config.seeing.relist_every.map_or(300_000, |every| every.0);
     Span(every + 60_000)
 }
 
 /// The config that a story is played with: its groups' fallbacks have templates there.
 #[must_use]
-pub fn config(story: &Story) -> Config {
-    setup(story, FLEET.into()).config
+pub fn config(case: &TestCase) -> Config {
+    setup(case, FLEET.into()).config
 }
 
 /// The world and the fleet of a story.
-fn setup(story: &Story, fleet: Name) -> Setup {
+fn setup(case: &TestCase, fleet: Name) -> Setup {
     let mut templates = Templates::new();
     let mut versions = BTreeMap::new();
-    let mut wishes = BTreeMap::new();
-    let mut config = story.config.clone();
-    for (group, wanted) in &story.groups {
-        let all: Vec<u32> = (0..VERSIONS).rev().collect();
-        let mut hashes: Vec<u64> = all
+    let mut specs = BTreeMap::new();
+    let mut config = case.config.clone();
+    for (group, spec) in &case.groups {
+        let newest_first: Vec<u32> = (0..VERSIONS).rev().collect();
+        let mut hashes: Vec<u64> = newest_first
             .into_iter()
             .map(|version| {
-                let template = template(version, wanted, story.cluster.grace, wanted.spot);
+                let template = template(version, spec, case.cluster.grace, spec.spot);
                 templates.insert(group.clone(), template)
             })
             .collect();
         hashes.reverse();
-        if let Some(knobs) = config.groups.get_mut(group) {
-            for fallback in &mut knobs.fallbacks {
-                let anywhere = template(0, wanted, story.cluster.grace, false);
-                fallback.template = templates.also(group.clone(), anywhere);
+        if let Some(group_config) = config.groups.get_mut(group) {
+            for fallback in &mut group_config.fallbacks {
+                let any_node = template(0, spec, case.cluster.grace, false);
+                fallback.template = templates.also(group.clone(), any_node);
             }
         }
-        let wish = GroupWish {
-            target: wanted.target,
+        let initial = GroupWish {
+            target: spec.target,
             maximum: None,
             template: hashes[0],
         };
-        wishes.insert(group.clone(), wish);
+        specs.insert(group.clone(), initial);
         versions.insert(group.clone(), hashes);
     }
-    let cluster = &story.cluster;
-    let weather = Weather {
-        seed: story.seed,
+    let cluster = &case.cluster;
+    let profile = Weather {
+        seed: case.seed,
         nodes: cluster.nodes,
         node_pods: cluster.pods_per_node,
         schedule: cluster.schedule,
@@ -294,35 +298,35 @@ fn setup(story: &Story, fleet: Name) -> Setup {
     Setup {
         fleet,
         config,
-        wishes,
+        wishes: specs,
         templates,
         versions,
-        lease: story.lease,
-        owner: story.owner,
+        lease: case.lease,
+        owner: case.owner,
         world: WorldConfig {
-            weather,
+            weather: profile,
             audit: 0,
             ..WorldConfig::default()
         },
     }
 }
 
-fn template(version: u32, wanted: &Wanted, grace: u32, spot: bool) -> PodTemplate {
+fn template(version: u32, spec: &GroupSpec, grace: u32, spot: bool) -> PodTemplate {
     let mut containers = vec![json!({
         "name": "main", "image": "worker:1",
         "env": [{"name": "VERSION", "value": version.to_string()}],
         "resources": {"requests": {"memory": "1Gi"}, "limits": {"memory": "1Gi"}},
     })];
-    if wanted.sidecar {
+    if spec.sidecar {
         containers.push(json!({"name": "sidecar", "image": "sidecar:1"}));
     }
     let mut template =
         json!({"spec": {"containers": containers, "terminationGracePeriodSeconds": grace}});
     if spot {
-        let other =
+        let not_on_demand =
             json!({"key": "kubernetes.io/hostname", "operator": "NotIn", "values": [ON_DEMAND]});
         template["spec"]["affinity"] = json!({"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": {
-            "nodeSelectorTerms": [{"matchExpressions": [other]}],
+            "nodeSelectorTerms": [{"matchExpressions": [not_on_demand]}],
         }}});
     }
     PodTemplate::from_value(template)

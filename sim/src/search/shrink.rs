@@ -2,56 +2,56 @@
 
 use super::play::play;
 use crate::{
-    engine::Habits,
-    judge::Violation,
-    story::{Cluster, Story},
+    engine::EngineBehavior,
+    invariants::Violation,
+    test_case::{Cluster, TestCase},
 };
 use evenkeel::core::{Span, Time};
 
 /// The smallest story found that breaks the same invariant, and how it does. `tries`: the most stories that are played.
 #[must_use]
 pub fn shrink(
-    story: &Story,
+    case: &TestCase,
     violation: &Violation,
-    tries: u32,
-    mut stop: impl FnMut() -> bool,
-) -> (Story, Violation) {
-    let mut best = Shrinking {
-        story: story.clone(),
+    max_runs: u32,
+    mut should_stop: impl FnMut() -> bool,
+) -> (TestCase, Violation) {
+    let mut best = Shrinker {
+        case: case.clone(),
         violation: violation.clone(),
-        left: tries,
+        runs_remaining: max_runs,
     };
     // Nothing that comes after can matter for what is always to hold.
-    best.cut_after();
+    best.truncate_after_violation();
     loop {
-        let before = best.story.clone();
-        best.drop_happenings(&mut stop);
-        best.simplify(&mut stop);
-        if best.story == before || best.left == 0 || stop() {
-            return (best.story, best.violation);
+        let before = best.case.clone();
+        best.drop_events(&mut should_stop);
+        best.simplify(&mut should_stop);
+        if best.case == before || best.runs_remaining == 0 || should_stop() {
+            return (best.case, best.violation);
         }
     }
 }
 
 /// Makes a story plainer in one respect.
-type Simplify = Box<dyn Fn(&mut Story)>;
+type Simplify = Box<dyn Fn(&mut TestCase)>;
 
-struct Shrinking {
-    story: Story,
+struct Shrinker {
+    case: TestCase,
     violation: Violation,
-    left: u32,
+    runs_remaining: u32,
 }
 
-impl Shrinking {
+impl Shrinker {
     /// Takes that story instead, if it breaks the same invariant.
-    fn try_story(&mut self, story: Story) -> bool {
-        if self.left == 0 || story == self.story {
+    fn try_case(&mut self, case: TestCase) -> bool {
+        if self.runs_remaining == 0 || case == self.case {
             return false;
         }
-        self.left -= 1;
-        match play(&story).violation {
+        self.runs_remaining -= 1;
+        match play(&case).violation {
             Some(violation) if violation.invariant == self.violation.invariant => {
-                self.story = story;
+                self.case = case;
                 self.violation = violation;
                 true
             }
@@ -59,29 +59,29 @@ impl Shrinking {
         }
     }
 
-    fn cut_after(&mut self) {
-        let mut shorter = self.story.clone();
+    fn truncate_after_violation(&mut self) {
+        let mut shorter = self.case.clone();
         let at = self.violation.at;
         if at.0 < shorter.lasts.0 {
             shorter.happenings.retain(|happening| happening.at <= at);
             shorter.lasts = Span(at.0 + 1);
-            self.try_story(shorter);
+            self.try_case(shorter);
         }
     }
 
     /// Leaves out runs of happenings: halves first, single ones last.
-    fn drop_happenings(&mut self, stop: &mut impl FnMut() -> bool) {
-        let mut size = self.story.happenings.len();
+    fn drop_events(&mut self, should_stop: &mut impl FnMut() -> bool) {
+        let mut size = self.case.happenings.len();
         while size > 0 {
             let mut start = 0;
-            while start < self.story.happenings.len() {
-                if stop() || self.left == 0 {
+            while start < self.case.happenings.len() {
+                if should_stop() || self.runs_remaining == 0 {
                     return;
                 }
-                let mut fewer = self.story.clone();
+                let mut fewer = self.case.clone();
                 let end = (start + size).min(fewer.happenings.len());
                 fewer.happenings.drain(start..end);
-                if !self.try_story(fewer) {
+                if !self.try_case(fewer) {
                     start += size;
                 }
             }
@@ -89,80 +89,80 @@ impl Shrinking {
         }
     }
 
-    fn simplify(&mut self, stop: &mut impl FnMut() -> bool) {
-        let mut simpler: Vec<Simplify> = vec![
-            Box::new(|story| story.ends_at = None),
-            Box::new(|story| {
-                story.ends = None;
-                story.ends_at = None;
+    fn simplify(&mut self, should_stop: &mut impl FnMut() -> bool) {
+        let mut simplifications: Vec<Simplify> = vec![
+            Box::new(|case| case.ends_at = None),
+            Box::new(|case| {
+                case.ends = None;
+                case.ends_at = None;
             }),
-            Box::new(|story| story.config = plain(story)),
-            Box::new(|story| story.cluster = Cluster::default()),
-            Box::new(|story| story.engine = Habits::PROMPT),
-            Box::new(|story| story.owner = false),
-            Box::new(|story| story.config.jitter = false),
-            Box::new(|story| story.config.seeing = plain(story).seeing),
-            Box::new(|story| story.config.growing = plain(story).growing),
-            Box::new(|story| story.config.shrinking = plain(story).shrinking),
-            Box::new(|story| story.config.ending = plain(story).ending),
-            Box::new(|story| story.config.failing = plain(story).failing),
-            Box::new(|story| story.config.living = plain(story).living),
+            Box::new(|case| case.config = default_config(case)),
+            Box::new(|case| case.cluster = Cluster::default()),
+            Box::new(|case| case.engine = EngineBehavior::PROMPT),
+            Box::new(|case| case.owner = false),
+            Box::new(|case| case.config.jitter = false),
+            Box::new(|case| case.config.seeing = default_config(case).seeing),
+            Box::new(|case| case.config.growing = default_config(case).growing),
+            Box::new(|case| case.config.shrinking = default_config(case).shrinking),
+            Box::new(|case| case.config.ending = default_config(case).ending),
+            Box::new(|case| case.config.failing = default_config(case).failing),
+            Box::new(|case| case.config.living = default_config(case).living),
         ];
-        for group in self.story.groups.keys().cloned() {
+        for group in self.case.groups.keys().cloned() {
             let (a, b, c, d) = (group.clone(), group.clone(), group.clone(), group);
-            simpler.push(Box::new(move |story| {
-                story.groups.remove(&a);
-                story.config.groups.remove(&a);
+            simplifications.push(Box::new(move |case| {
+                case.groups.remove(&a);
+                case.config.groups.remove(&a);
             }));
-            simpler.push(Box::new(move |story| {
-                story.config.groups.remove(&b);
+            simplifications.push(Box::new(move |case| {
+                case.config.groups.remove(&b);
             }));
-            simpler.push(Box::new(move |story| {
-                if let Some(wanted) = story.groups.get_mut(&c) {
-                    wanted.target /= 2;
+            simplifications.push(Box::new(move |case| {
+                if let Some(spec) = case.groups.get_mut(&c) {
+                    spec.target /= 2;
                 }
             }));
-            simpler.push(Box::new(move |story| {
-                if let Some(wanted) = story.groups.get_mut(&d) {
-                    wanted.target = wanted.target.saturating_sub(1);
-                    wanted.sidecar = false;
+            simplifications.push(Box::new(move |case| {
+                if let Some(spec) = case.groups.get_mut(&d) {
+                    spec.target = spec.target.saturating_sub(1);
+                    spec.sidecar = false;
                 }
             }));
         }
-        for simplify in simpler {
-            if stop() {
+        for simplify in simplifications {
+            if should_stop() {
                 return;
             }
-            let mut story = self.story.clone();
-            simplify(&mut story);
-            self.try_story(story);
+            let mut case = self.case.clone();
+            simplify(&mut case);
+            self.try_case(case);
         }
-        self.round_times(stop);
+        self.round_times(should_stop);
     }
 
     /// Whole seconds are easier to read.
-    fn round_times(&mut self, stop: &mut impl FnMut() -> bool) {
-        for index in 0..self.story.happenings.len() {
-            if stop() {
+    fn round_times(&mut self, should_stop: &mut impl FnMut() -> bool) {
+        for index in 0..self.case.happenings.len() {
+            if should_stop() {
                 return;
             }
-            let mut story = self.story.clone();
-            let at = story.happenings[index].at;
-            story.happenings[index].at = Time(at.0 / 1000 * 1000);
-            let earlier =
-                index == 0 || story.happenings[index - 1].at <= story.happenings[index].at;
-            if earlier {
-                self.try_story(story);
+            let mut case = self.case.clone();
+            let at = case.happenings[index].at;
+            case.happenings[index].at = Time(at.0 / 1000 * 1000);
+            let still_sorted =
+                index == 0 || case.happenings[index - 1].at <= case.happenings[index].at;
+            if still_sorted {
+                self.try_case(case);
             }
         }
     }
 }
 
 /// The defaults, for the story's engine and seed.
-fn plain(story: &Story) -> evenkeel::core::Config {
+fn default_config(case: &TestCase) -> evenkeel::core::Config {
     evenkeel::core::Config {
-        engine: story.config.engine,
-        seed: story.config.seed,
+        engine: case.config.engine,
+        seed: case.config.seed,
         ..evenkeel::defaults::config()
     }
 }

@@ -31,7 +31,7 @@ pub async fn run(kubeconfig: &Path, namespace: &str, pods: u32) -> Result<(), Bo
         image: "registry.example/worker:1".to_owned(),
         ..ShortTemplate::default()
     })?;
-    let place = Place {
+    let context = Place {
         fleet: "bare".into(),
         group: "workers".into(),
         owner: None,
@@ -39,10 +39,10 @@ pub async fn run(kubeconfig: &Path, namespace: &str, pods: u32) -> Result<(), Bo
         claim: None,
     };
 
-    let making = stream::iter(0..pods)
+    let creates = stream::iter(0..pods)
         .map(|number| {
             let (api, executor) = (api.clone(), ExecutorId::new(1, number + 1));
-            let pod = template.manifest(&place, executor);
+            let pod = template.manifest(&context, executor);
             async move {
                 let pod = serde_json::from_str(&pod)?;
                 api.create(&PostParams::default(), &pod).await?;
@@ -51,20 +51,23 @@ pub async fn run(kubeconfig: &Path, namespace: &str, pods: u32) -> Result<(), Bo
         })
         .buffer_unordered(IN_FLIGHT)
         .try_for_each(async |()| Ok(()));
-    futures::try_join!(watch(&api), making)?;
+    futures::try_join!(watch(&api), creates)?;
     Ok(())
 }
 
 /// Goes on from where the last watch ended: the server ends those that are slow.
 async fn watch(pods: &Api<Pod>) -> Result<(), Box<dyn Error>> {
-    let mut from = "0".to_owned();
+    let mut revision = "0".to_owned();
     loop {
-        let mut events = pods.watch(&WatchParams::default(), &from).await?.boxed();
+        let mut events = pods
+            .watch(&WatchParams::default(), &revision)
+            .await?
+            .boxed();
         while let Some(event) = events.try_next().await? {
             if let WatchEvent::Added(pod) | WatchEvent::Modified(pod) | WatchEvent::Deleted(pod) =
                 event
             {
-                from = pod.metadata.resource_version.unwrap_or(from);
+                revision = pod.metadata.resource_version.unwrap_or(revision);
             }
         }
     }

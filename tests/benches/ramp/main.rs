@@ -7,8 +7,8 @@ mod table;
 
 use clap::Parser;
 use evenkeel_tests::{
-    control_plane::{ControlPlane, assets, missing},
-    end_to_end::Stage,
+    control_plane::{ControlPlane, assets, missing_message},
+    end_to_end::TestEnv,
 };
 use ramps::{Contender, Ramp, clear, ramp};
 use std::{path::PathBuf, process::ExitCode};
@@ -55,7 +55,7 @@ async fn main() -> ExitCode {
         return ExitCode::FAILURE;
     }
     if assets().is_none() {
-        eprintln!("{}", missing());
+        eprintln!("{}", missing_message());
         return ExitCode::FAILURE;
     }
     for executors in &arguments.executors {
@@ -79,31 +79,31 @@ async fn measure(arguments: &Arguments, executors: usize) {
             .controller_manager(true)
             .kwok_nodes(nodes)
             .api_server_flag("--audit-log-maxsize=10000");
-        let stage = Stage::on(plane.start().await).await;
+        let env = TestEnv::with_control_plane(plane.start().await).await;
         let mut turns: Vec<_> = Contender::ALL
             .into_iter()
-            .filter(|it| arguments.only.is_empty() || arguments.only.contains(it))
+            .filter(|contender| arguments.only.is_empty() || arguments.only.contains(contender))
             // The manager's own limit of 20 requests a second decides about it: once is enough.
-            .filter(|it| round == 1 || *it != Contender::ReplicaSet)
+            .filter(|contender| round == 1 || *contender != Contender::ReplicaSet)
             .collect();
         if round % 2 == 0 {
             turns.reverse();
         }
         if round == 1 && turns.contains(&Contender::Evenkeel) {
-            ramps.push(ramp(&stage, Contender::Evenkeel, "empty", 0, false).await);
+            ramps.push(ramp(&env, Contender::Evenkeel, "empty", 0, false).await);
         }
         // The server's first creates are slow: nobody is to pay for that.
         let mut last = "warm-up".to_owned();
-        ramp(&stage, Contender::BareLoop, &last, 200, nodes > 0).await;
+        ramp(&env, Contender::BareLoop, &last, 200, nodes > 0).await;
         for contender in turns {
-            clear(&stage, &last).await;
+            clear(&env, &last).await;
             let name = format!("{}-{round}", contender.name());
-            let one = ramp(&stage, contender, &name, executors, nodes > 0).await;
+            let result = ramp(&env, contender, &name, executors, nodes > 0).await;
             println!(
                 "{executors} executors, round {round}: {}",
-                table::line(&one)
+                table::line(&result)
             );
-            ramps.push(one);
+            ramps.push(result);
             last = name;
         }
     }

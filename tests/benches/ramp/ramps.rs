@@ -3,7 +3,7 @@
 use clap::ValueEnum;
 use evenkeel_tests::{
     control_plane::AuditEvent,
-    end_to_end::{Stage, USER, cargo_build, created, per_second, until},
+    end_to_end::{TestEnv, USER, cargo_build, created, per_second, wait_until},
     usage::Usage,
 };
 use serde_json::json;
@@ -16,7 +16,7 @@ use std::{
 };
 use tokio::process::Command;
 
-const PATIENCE: Duration = Duration::from_secs(1200);
+const TIMEOUT: Duration = Duration::from_secs(1200);
 /// kube-controller-manager's name, as a program and as a client.
 const MANAGER: &str = "kube-controller-manager";
 
@@ -66,26 +66,26 @@ impl Ramp {
 
 /// Lets the contender make so many pods in a new namespace. `run`: they are scheduled and run.
 pub async fn ramp(
-    stage: &Stage,
+    env: &TestEnv,
     contender: Contender,
     namespace: &str,
     executors: usize,
     run: bool,
 ) -> Ramp {
-    stage.admin.create_namespace(namespace).await;
-    let made = async || {
-        until("all are made and run", PATIENCE, async || {
+    env.admin.create_namespace(namespace).await;
+    let wait_for_pods = async || {
+        wait_until("all are made and run", TIMEOUT, async || {
             // Seldom: we are not to take part.
             tokio::time::sleep(Duration::from_millis(500)).await;
-            all_are_there(stage, namespace, executors, run).await
+            all_pods_ready(env, namespace, executors, run).await
         })
         .await;
         // For what is still on its way to the contender.
         tokio::time::sleep(Duration::from_secs(1)).await;
     };
     let program = match contender {
-        Contender::Evenkeel => evenkeel(stage, namespace, executors),
-        Contender::BareLoop => bare_loop(stage, namespace, executors),
+        Contender::Evenkeel => evenkeel(env, namespace, executors),
+        Contender::BareLoop => bare_loop(env, namespace, executors),
         Contender::ReplicaSet => None,
     };
     let usage = if let Some(mut program) = program {
@@ -96,21 +96,21 @@ pub async fn ramp(
             .kill_on_drop(true)
             .spawn();
         let mut child = started.expect("it starts");
-        made().await;
+        wait_for_pods().await;
         let usage = child.id().and_then(Usage::of);
         child.kill().await.expect("it is ours");
         usage
     } else {
-        let before = stage.plane.usage(MANAGER).unwrap_or_default();
-        replicas(stage, namespace, executors).await;
-        made().await;
-        let after = stage.plane.usage(MANAGER);
+        let before = env.plane.usage(MANAGER).unwrap_or_default();
+        create_replica_set(env, namespace, executors).await;
+        wait_for_pods().await;
+        let after = env.plane.usage(MANAGER);
         after.map(|after| Usage {
             cpu: after.cpu - before.cpu,
             ..after
         })
     };
-    let audit = stage.plane.audit();
+    let audit = env.plane.audit();
     Ramp {
         contender,
         executors,
@@ -131,30 +131,30 @@ fn command() -> &'static Path {
     })
 }
 
-fn evenkeel(stage: &Stage, fleet: &str, executors: usize) -> Option<Command> {
+fn evenkeel(env: &TestEnv, fleet: &str, executors: usize) -> Option<Command> {
     let file = json!({"fleet": fleet, "cluster": "kube", "shutdown": "leave",
         "config": {"engine": "none", "owner": "none"},
         "groups": {"workers": {"target": executors, "image": "registry.example/worker:1"}}});
-    let path = stage.folder().join(fleet);
+    let path = env.dir().join(fleet);
     std::fs::write(&path, file.to_string()).expect("a file");
     let mut program = Command::new(command());
     program.arg("run").arg(path).args(["--namespace", fleet]);
-    program.arg("--kubeconfig").arg(stage.kubeconfig());
+    program.arg("--kubeconfig").arg(env.kubeconfig());
     Some(program)
 }
 
 /// A process of its own, so that what it uses is its own too.
-fn bare_loop(stage: &Stage, namespace: &str, pods: usize) -> Option<Command> {
+fn bare_loop(env: &TestEnv, namespace: &str, pods: usize) -> Option<Command> {
     let mut program = Command::new(std::env::current_exe().expect("we run"));
     program.args(["--bench", "--bare-loop", namespace, "--kubeconfig"]);
-    program.arg(stage.kubeconfig()).arg(pods.to_string());
+    program.arg(env.kubeconfig()).arg(pods.to_string());
     Some(program)
 }
 
 /// Whether there are so many pods, and all of them run. Asks for one at most, which costs the server next to nothing.
-async fn all_are_there(stage: &Stage, namespace: &str, executors: usize, run: bool) -> bool {
+async fn all_pods_ready(env: &TestEnv, namespace: &str, executors: usize, run: bool) -> bool {
     let pods = format!("/api/v1/namespaces/{namespace}/pods?limit=1");
-    let first = stage.admin.get(&pods).await.expect("a list");
+    let first = env.admin.get(&pods).await.expect("a list");
     let one = first["items"].as_array().map_or(0, Vec::len);
     let others = first["metadata"]["remainingItemCount"]
         .as_u64()
@@ -163,30 +163,30 @@ async fn all_are_there(stage: &Stage, namespace: &str, executors: usize, run: bo
         return false;
     }
     let waiting = format!("{pods}&fieldSelector=status.phase!=Running");
-    let waiting = stage.admin.get(&waiting).await.expect("a list");
+    let waiting = env.admin.get(&waiting).await.expect("a list");
     !run || waiting["items"].as_array().is_some_and(Vec::is_empty)
 }
 
-async fn replicas(stage: &Stage, namespace: &str, replicas: usize) {
+async fn create_replica_set(env: &TestEnv, namespace: &str, create_replica_set: usize) {
     let labels = json!({"app": "workers"});
     let set = json!({"apiVersion": "apps/v1", "kind": "ReplicaSet", "metadata": {"name": "workers"},
-        "spec": {"replicas": replicas, "selector": {"matchLabels": labels}, "template": {
+        "spec": {"replicas": create_replica_set, "selector": {"matchLabels": labels}, "template": {
             "metadata": {"labels": labels},
             "spec": {"containers": [{"name": "main", "image": "registry.example/worker:1"}]}}}});
     let path = format!("/apis/apps/v1/namespaces/{namespace}/replicasets");
-    stage.admin.post(&path, &set).await.expect("a ReplicaSet");
+    env.admin.post(&path, &set).await.expect("a ReplicaSet");
 }
 
 /// How often the contender asked for what.
 fn calls(audit: &[AuditEvent], contender: Contender, namespace: &str) -> BTreeMap<String, usize> {
     let mut calls = BTreeMap::new();
     for event in audit.iter().filter(|event| event.namespace() == namespace) {
-        let theirs = match contender {
+        let from_contender = match contender {
             Contender::ReplicaSet => event.user_agent.starts_with(MANAGER),
             _ => event.user() == USER,
         };
         // A watch is told when it begins and when it ends, all others when they end.
-        if theirs && (event.verb == "watch") == (event.stage == "ResponseStarted") {
+        if from_contender && (event.verb == "watch") == (event.stage == "ResponseStarted") {
             let call = format!("{} {}", event.verb, event.resource());
             *calls.entry(call).or_default() += 1;
         }
@@ -195,16 +195,16 @@ fn calls(audit: &[AuditEvent], contender: Contender, namespace: &str) -> BTreeMa
 }
 
 /// Clears away what was made there, so that the next one begins with the same.
-pub async fn clear(stage: &Stage, namespace: &str) {
+pub async fn clear(env: &TestEnv, namespace: &str) {
     let sets = format!("/apis/apps/v1/namespaces/{namespace}/replicasets");
     let pods = format!("/api/v1/namespaces/{namespace}/pods");
     let options = json!({"gracePeriodSeconds": 0, "propagationPolicy": "Background"});
-    stage.admin.delete(&sets, &options).await.expect("deleted");
-    until("they are gone", PATIENCE, async || {
+    env.admin.delete(&sets, &options).await.expect("deleted");
+    wait_until("they are gone", TIMEOUT, async || {
         // With thousands the server does not get through in the minute that a request may take, but on.
-        let _ = stage.admin.delete(&pods, &options).await;
-        let left = stage.admin.get(&format!("{pods}?limit=1")).await;
-        left.is_ok_and(|left| left["items"].as_array().is_some_and(Vec::is_empty))
+        let _ = env.admin.delete(&pods, &options).await;
+        let remaining = env.admin.get(&format!("{pods}?limit=1")).await;
+        remaining.is_ok_and(|remaining| remaining["items"].as_array().is_some_and(Vec::is_empty))
     })
     .await;
 }

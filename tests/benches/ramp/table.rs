@@ -25,7 +25,7 @@ pub fn line(ramp: &Ramp) -> String {
 
 /// The medians of all ramps to that many executors, beside those of the bare loop.
 pub fn medians(executors: usize, ramps: &[Ramp]) -> String {
-    let of = |contender: Contender, number: fn(&Ramp) -> f64| {
+    let median_of = |contender: Contender, number: fn(&Ramp) -> f64| {
         let ramps = ramps.iter();
         let mut numbers: Vec<f64> = ramps
             .filter(|ramp| ramp.contender == contender && ramp.executors == executors)
@@ -39,20 +39,22 @@ pub fn medians(executors: usize, ramps: &[Ramp]) -> String {
     let peak = |ramp: &Ramp| mib(ramp.usage.peak);
     let mut text = format!("{executors} executors, medians   creates/s     CPU s  peak MiB\n");
     for contender in Contender::ALL {
-        if let (Some(rate), Some(cpu), Some(peak)) =
-            (of(contender, rate), of(contender, cpu), of(contender, peak))
-        {
+        if let (Some(rate), Some(cpu), Some(peak)) = (
+            median_of(contender, rate),
+            median_of(contender, cpu),
+            median_of(contender, peak),
+        ) {
             let name = contender.name();
             let _ = writeln!(text, "{name:28} {rate:9.0} {cpu:9.2} {peak:9.1}");
         }
     }
-    let evenkeel = |number| of(Contender::Evenkeel, number);
+    let evenkeel = |number| median_of(Contender::Evenkeel, number);
     for (other, number, what) in [
         (Contender::BareLoop, rate as fn(&Ramp) -> f64, "creates/s"),
         (Contender::BareLoop, cpu, "CPU"),
         (Contender::ReplicaSet, rate, "creates/s"),
     ] {
-        if let (Some(ours), Some(theirs)) = (evenkeel(number), of(other, number)) {
+        if let (Some(ours), Some(theirs)) = (evenkeel(number), median_of(other, number)) {
             let (name, ratio) = (other.name(), ours / theirs);
             let _ = writeln!(text, "evenkeel / {name}, {what}: {ratio:.2}");
         }

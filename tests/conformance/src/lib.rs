@@ -4,7 +4,7 @@
 //! These are tests' tools: what goes wrong in them panics, with what is needed to see why.
 
 pub mod conformance;
-pub mod lives;
+pub mod traces;
 
 use std::path::Path;
 
@@ -14,8 +14,9 @@ use std::path::Path;
 /// Never: this crate is two folders below it.
 #[must_use]
 pub fn workspace() -> &'static Path {
-    let own = Path::new(env!("CARGO_MANIFEST_DIR"));
-    own.ancestors()
+    let crate_dir = Path::new(env!("CARGO_MANIFEST_DIR"));
+    crate_dir
+        .ancestors()
         .nth(2)
         .expect("the tests are in the workspace")
 }

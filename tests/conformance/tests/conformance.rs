@@ -7,20 +7,20 @@ use std::sync::Arc;
 fn main() {
     let arguments = Arguments::from_args();
     let fake = CASES.iter().map(|case| {
-        let run = || play(case, FakeStage::default());
+        let run = || run_case(case, FakeStage::default());
         Trial::test(format!("fake::{}", case.name), run)
     });
     let process = CASES.iter().map(|case| {
         let run = || {
             let state = tempfile::tempdir()?;
-            play(case, FakeStage::of_processes(state.path()))
+            run_case(case, FakeStage::of_processes(state.path()))
         };
         Trial::test(format!("process::{}", case.name), run)
     });
     libtest_mimic::run(&arguments, fake.chain(process).collect()).exit();
 }
 
-fn play(case: &Case, stage: FakeStage) -> Result<(), Failed> {
+fn run_case(case: &Case, stage: FakeStage) -> Result<(), Failed> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_time()
         .start_paused(true)

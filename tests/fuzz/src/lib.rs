@@ -53,7 +53,7 @@ macro_rules! target {
         #[cfg(not(fuzzing))]
         fn main() -> std::io::Result<()> {
             for file in std::env::args_os().skip(1) {
-                $crate::play($crate::$name, file.as_ref())?;
+                $crate::replay_file($crate::$name, file.as_ref())?;
             }
             Ok(())
         }
@@ -64,7 +64,7 @@ macro_rules! target {
 ///
 /// # Errors
 /// It can't be read.
-pub fn play(target: Target, file: &Path) -> std::io::Result<()> {
+pub fn replay_file(target: Target, file: &Path) -> std::io::Result<()> {
     target(&std::fs::read(file)?);
     Ok(())
 }
@@ -80,13 +80,13 @@ pub fn fleet_file(data: &[u8]) {
 /// A scenario file, which is then played.
 pub fn scenario(data: &[u8]) {
     let text = String::from_utf8_lossy(data);
-    let _ = evenkeel_sim::check::play_text(&text, "scenario.yaml");
+    let _ = evenkeel_sim::check::run_text(&text, "scenario.yaml");
 }
 
 /// A story of the simulator's, or a path of its explorer's.
 pub fn story(data: &[u8]) {
     let text = String::from_utf8_lossy(data);
-    let _ = evenkeel_sim::story::Story::parse(&text);
+    let _ = evenkeel_sim::test_case::TestCase::parse(&text);
     let _ = evenkeel_sim::explore::Path::parse(&text);
 }
 
@@ -105,9 +105,9 @@ fn cluster(data: &[u8]) -> KubeCluster {
     let code = CODES[usize::from(*first) % CODES.len()];
     let body = body.to_vec();
     let server = tower::service_fn(move |_: http::Request<Body>| {
-        let mut answer = Response::new(Body::from(body.clone()));
-        *answer.status_mut() = code.try_into().expect("a status");
-        std::future::ready(Ok::<_, Infallible>(answer))
+        let mut response = Response::new(Body::from(body.clone()));
+        *response.status_mut() = code.try_into().expect("a status");
+        std::future::ready(Ok::<_, Infallible>(response))
     });
     KubeCluster::from_client(Client::new(server, "default"), "default", "demo")
 }
@@ -122,11 +122,11 @@ fn run(act: impl AsyncFnOnce()) {
 /// What an API server answers where pods and claims are listed.
 pub fn listing(data: &[u8]) {
     run(async || {
-        let wish = ListWish {
+        let options = ListWish {
             all: true,
             claims: true,
         };
-        let _ = cluster(data).list(wish).await;
+        let _ = cluster(data).list(options).await;
     });
 }
 
@@ -161,7 +161,7 @@ pub fn answer(data: &[u8]) {
 /// A fleet that is served over HTTP, and where.
 struct Served {
     runtime: Runtime,
-    at: SocketAddr,
+    address: SocketAddr,
     _fleet: (Running, Server),
 }
 
@@ -179,13 +179,13 @@ fn served() -> Served {
         let fleet = fleet.group("small", 1, template).start(Arc::new(cluster));
         let fleet = fleet.expect("it starts");
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
-        let at = listener.local_addr().expect("an address");
+        let address = listener.local_addr().expect("an address");
         let server = Server::start(listener, fleet.handle.clone(), Options::default());
-        (at, (fleet, server.expect("it serves")))
+        (address, (fleet, server.expect("it serves")))
     });
     Served {
         runtime,
-        at: fleet.0,
+        address: fleet.0,
         _fleet: fleet.1,
     }
 }
@@ -198,15 +198,15 @@ pub fn request(data: &[u8]) {
             data,
             b"GET /healthz HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n",
         ] {
-            let mut client = TcpStream::connect(SERVED.at).await.expect("connected");
-            let mut answer = Vec::new();
+            let mut client = TcpStream::connect(SERVED.address).await.expect("connected");
+            let mut response = Vec::new();
             // It may hang up before it has heard all.
             let _ = client.write_all(data).await;
             let _ = client.shutdown().await;
             // Notices go on until nobody listens any more.
-            let listens = data.windows(11).any(|it| it == b"/v1/notices");
-            if !listens {
-                let _ = client.read_to_end(&mut answer).await;
+            let streams_notices = data.windows(11).any(|window| window == b"/v1/notices");
+            if !streams_notices {
+                let _ = client.read_to_end(&mut response).await;
             }
         }
     });
@@ -215,12 +215,12 @@ pub fn request(data: &[u8]) {
 // In here, so that `cargo test` need not build each target's program.
 #[cfg(test)]
 mod tests {
-    use super::{TARGETS, play};
+    use super::{TARGETS, replay_file};
     use std::path::Path;
 
     /// What the fuzzer has found, and one good input of each kind, is taken in and come back from.
     #[test]
-    fn all_that_was_found_is_come_back_from() {
+    fn corpus_replays_without_panics() {
         let corpus = Path::new(env!("CARGO_MANIFEST_DIR")).join("corpus");
         for (name, target) in TARGETS {
             let files = std::fs::read_dir(corpus.join(name));
@@ -230,7 +230,8 @@ mod tests {
                 .collect();
             assert!(!files.is_empty(), "{name} has no corpus");
             for file in files {
-                play(*target, &file).unwrap_or_else(|error| panic!("{}: {error}", file.display()));
+                replay_file(*target, &file)
+                    .unwrap_or_else(|error| panic!("{}: {error}", file.display()));
             }
         }
     }

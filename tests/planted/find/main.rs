@@ -26,8 +26,8 @@ fn main() -> ExitCode {
     match run(&Args::parse()) {
         Ok(true) => ExitCode::SUCCESS,
         Ok(false) => ExitCode::FAILURE,
-        Err(why) => {
-            eprintln!("planted: {why}");
+        Err(reason) => {
+            eprintln!("planted: {reason}");
             ExitCode::from(2)
         }
     }
@@ -39,7 +39,7 @@ fn run(args: &Args) -> Result<bool, String> {
     let chosen = args.choose(&all)?;
     let search = Search::new(args.search.then_some(args.most))?;
     let tasks = chosen.iter().flat_map(|bug| {
-        let finders = bug.facts.found_by.iter();
+        let finders = bug.spec.found_by.iter();
         finders.map(move |finder| (*bug, &**finder))
     });
     // Small worlds take all threads, and a bug is there for all of them.
@@ -52,24 +52,24 @@ fn run(args: &Args) -> Result<bool, String> {
     std::panic::set_hook(Box::new(|_| {}));
     let missed: usize = worlds
         .iter()
-        .map(|(bug, _)| look(bug, "explore", || worlds::find(bug, jobs)))
+        .map(|(bug, _)| run_finder(bug, "explore", || worlds::find(bug, jobs)))
         .sum();
-    let (next, left) = (AtomicUsize::new(0), AtomicUsize::new(missed));
+    let (next, missed_total) = (AtomicUsize::new(0), AtomicUsize::new(missed));
     thread::scope(|scope| {
         for _ in 0..jobs.max(1) {
             scope.spawn(|| {
                 while let Some((bug, finder)) = others.get(next.fetch_add(1, Ordering::Relaxed)) {
-                    let missed = look(bug, finder, || match *finder {
+                    let missed = run_finder(bug, finder, || match *finder {
                         "scenarios" => scenarios::find(bug),
                         invariant => search.find(bug, invariant),
                     });
-                    left.fetch_add(missed, Ordering::Relaxed);
+                    missed_total.fetch_add(missed, Ordering::Relaxed);
                 }
             });
         }
     });
     std::panic::set_hook(hook);
-    let missed = left.into_inner();
+    let missed = missed_total.into_inner();
     search.write()?;
     println!(
         "{} planted bugs, {missed} not found by what has to find them",
@@ -79,14 +79,14 @@ fn run(args: &Args) -> Result<bool, String> {
 }
 
 /// Looks for a bug in one way, and says what came of it; 1 where it was not found.
-fn look(bug: &Bug, finder: &str, find: impl FnOnce() -> Result<String, String>) -> usize {
-    let began = Instant::now();
+fn run_finder(bug: &Bug, finder: &str, find: impl FnOnce() -> Result<String, String>) -> usize {
+    let start = Instant::now();
     let found = catch_unwind(AssertUnwindSafe(find)).unwrap_or_else(|_| Err("a panic".to_owned()));
-    let took = began.elapsed().as_secs_f64();
-    let (verdict, missed) = match &found {
-        Ok(how) => (how.clone(), 0),
-        Err(why) => (format!("NOT FOUND: {why}"), 1),
+    let took = start.elapsed().as_secs_f64();
+    let (summary, missed) = match &found {
+        Ok(description) => (description.clone(), 0),
+        Err(reason) => (format!("NOT FOUND: {reason}"), 1),
     };
-    println!("{:<24} {finder:<9} {took:>6.2} s  {verdict}", bug.name);
+    println!("{:<24} {finder:<9} {took:>6.2} s  {summary}", bug.name);
     missed
 }

@@ -6,7 +6,7 @@ use evenkeel_sim::check;
 use std::{fs, path::Path};
 
 /// Whether the file's `about` names the rule.
-fn names(text: &str, rule: &str) -> bool {
+fn mentions_rule(text: &str, rule: &str) -> bool {
     let about = text.lines().find_map(|line| line.strip_prefix("about:"));
     let mut words = about
         .unwrap_or_default()
@@ -16,16 +16,16 @@ fn names(text: &str, rule: &str) -> bool {
 
 /// The scenario that fails.
 pub fn find(bug: &Bug) -> Result<String, String> {
-    let rule = &bug.facts.rule;
+    let rule = &bug.spec.rule;
     let mut tried = 0;
-    for file in check::files(&[Path::new(ROOT).join("tests/scenarios")])? {
+    for file in check::find_files(&[Path::new(ROOT).join("tests/scenarios")])? {
         let text = fs::read_to_string(&file).map_err(|error| error.to_string())?;
-        if !names(&text, rule) {
+        if !mentions_rule(&text, rule) {
             continue;
         }
         tried += 1;
-        let played = switch::here(bug, || check::play(&file));
-        if played.is_ok_and(|played| played.failed.is_some()) {
+        let result = switch::with_bug_on_thread(bug, || check::run_file(&file));
+        if result.is_ok_and(|result| result.failed.is_some()) {
             let name = file.file_name().unwrap_or_default().to_string_lossy();
             return Ok(format!("{name} fails"));
         }

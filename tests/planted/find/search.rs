@@ -4,9 +4,9 @@
 use crate::ROOT;
 use evenkeel_planted::{bugs::Bug, switch};
 use evenkeel_sim::{
-    draw::{self, Mix, Size},
+    generate::{self, Mix, Size},
     search::play,
-    story::Story,
+    test_case::TestCase,
 };
 use serde_json::{Value, json};
 use std::{
@@ -22,7 +22,7 @@ pub struct Search {
     /// The seeds that find, by the bug's name.
     seeds: Mutex<BTreeMap<String, u64>>,
     /// In how many stories others are looked for; None: in none.
-    anew: Option<u64>,
+    search_limit: Option<u64>,
 }
 
 fn path() -> PathBuf {
@@ -37,26 +37,27 @@ fn size(seed: u64) -> Size {
     }
 }
 
-fn story(seed: u64) -> Story {
-    draw::story(seed, Some(size(seed)), &Mix::Swarm)
+fn generate_case(seed: u64) -> TestCase {
+    generate::test_case(seed, Some(size(seed)), &Mix::Swarm)
 }
 
 /// The first so many seeds, those of small stories before the others: a middle one takes as long as a dozen of them.
-fn small_first(most: u64) -> Vec<u64> {
-    let mut seeds: Vec<u64> = (0..most).collect();
+fn small_first(max: u64) -> Vec<u64> {
+    let mut seeds: Vec<u64> = (0..max).collect();
     seeds.sort_by_key(|seed| size(*seed) != Size::Small);
     seeds
 }
 
 impl Search {
-    pub fn new(anew: Option<u64>) -> Result<Self, String> {
-        let told = |error: &dyn std::fmt::Display| format!("tests/mutants.json: {error}");
-        let text = fs::read_to_string(path()).map_err(|error| told(&error))?;
-        let mut file: Value = serde_json::from_str(&text).map_err(|error| told(&error))?;
-        let seeds = serde_json::from_value(file["seeds"].take()).map_err(|error| told(&error))?;
+    pub fn new(search_limit: Option<u64>) -> Result<Self, String> {
+        let with_path = |error: &dyn std::fmt::Display| format!("tests/mutants.json: {error}");
+        let text = fs::read_to_string(path()).map_err(|error| with_path(&error))?;
+        let mut file: Value = serde_json::from_str(&text).map_err(|error| with_path(&error))?;
+        let seeds =
+            serde_json::from_value(file["seeds"].take()).map_err(|error| with_path(&error))?;
         Ok(Self {
             seeds: Mutex::new(seeds),
-            anew,
+            search_limit,
         })
     }
 
@@ -64,51 +65,52 @@ impl Search {
     pub fn find(&self, bug: &Bug, expected: &str) -> Result<String, String> {
         let known = {
             let mut seeds = self.seeds.lock().map_err(|error| error.to_string())?;
-            match self.anew {
+            match self.search_limit {
                 Some(_) => seeds.remove(&bug.name),
                 None => seeds.get(&bug.name).copied(),
             }
         };
-        let seeds = match (self.anew, known) {
-            (Some(most), _) => small_first(most),
+        let seeds = match (self.search_limit, known) {
+            (Some(max), _) => small_first(max),
             (None, Some(seed)) => vec![seed],
             (None, None) => {
                 return Err("it has no seed; search for one with --search".to_owned());
             }
         };
-        let (played, mut panics) = (seeds.len(), 0_u64);
+        let (tried, mut panics) = (seeds.len(), 0_u64);
         for seed in seeds {
-            let story = story(seed);
-            let life = switch::here(bug, || catch_unwind(AssertUnwindSafe(|| play(&story))));
-            let Ok(life) = life else {
+            let case = generate_case(seed);
+            let run =
+                switch::with_bug_on_thread(bug, || catch_unwind(AssertUnwindSafe(|| play(&case))));
+            let Ok(run) = run else {
                 panics += 1;
                 continue;
             };
-            let Some(broken) = life.violation else {
+            let Some(violation) = run.violation else {
                 continue;
             };
-            if let Some(without) = play(&story).violation {
-                if self.anew.is_some() {
+            if let Some(without) = play(&case).violation {
+                if self.search_limit.is_some() {
                     continue;
                 }
                 return Err(format!("seed {seed} breaks without it, too: {without}"));
             }
             let mut seeds = self.seeds.lock().map_err(|error| error.to_string())?;
             seeds.insert(bug.name.clone(), seed);
-            let other = match broken.invariant == expected {
+            let other = match violation.invariant == expected {
                 true => String::new(),
                 false => format!(", not {expected}"),
             };
-            return Ok(format!("seed {seed} breaks {}{other}", broken.invariant));
+            return Ok(format!("seed {seed} breaks {}{other}", violation.invariant));
         }
         Err(format!(
-            "{played} seeds break nothing, {panics} of them with a panic"
+            "{tried} seeds break nothing, {panics} of them with a panic"
         ))
     }
 
     /// Keeps the seeds that were found.
     pub fn write(&self) -> Result<(), String> {
-        if self.anew.is_none() {
+        if self.search_limit.is_none() {
             return Ok(());
         }
         let seeds = self.seeds.lock().map_err(|error| error.to_string())?;

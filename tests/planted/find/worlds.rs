@@ -2,7 +2,7 @@
 
 use evenkeel::core::config::EngineMode;
 use evenkeel_planted::{bugs::Bug, switch};
-use evenkeel_sim::explore::{Order, Progress, Scope, explore, walk};
+use evenkeel_sim::explore::{Order, Progress, Scope, explore, replay};
 
 fn scope(name: &str) -> Option<Scope> {
     let (engine, targets, faults, crashes) = match name {
@@ -24,10 +24,10 @@ fn scope(name: &str) -> Option<Scope> {
 /// The invariant that breaks there, and that breaks again on the way that was written down.
 pub fn find(bug: &Bug, jobs: usize) -> Result<String, String> {
     let scope = scope(&bug.name).ok_or("no small world is known for it")?;
-    switch::everywhere(bug, || {
+    switch::with_bug_globally(bug, || {
         let found = explore(&scope, jobs, &Progress::default());
         let found = found.ok_or_else(|| format!("nothing breaks in {scope:?}"))?;
-        if walk(&found.path).0.as_ref() != Some(&found.violation) {
+        if replay(&found.path).0.as_ref() != Some(&found.violation) {
             return Err(format!(
                 "{}: it does not break on its own path",
                 found.violation

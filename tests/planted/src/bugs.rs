@@ -13,13 +13,13 @@ pub struct Bug {
     /// The file in `bugs` that has it.
     pub file: String,
     /// What is written of it.
-    pub facts: Facts,
+    pub spec: BugSpec,
 }
 
 /// What is written of a bug.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
-pub struct Facts {
+pub struct BugSpec {
     /// The rule of docs/rules.md that it breaks.
     pub rule: String,
     /// What the controller does wrong.
@@ -51,20 +51,20 @@ pub struct Edit {
 /// # Errors
 /// A file can't be read, or a name is there twice.
 pub fn all(root: &Path) -> Result<Vec<Bug>, String> {
-    let folder = root.join("tests/planted/bugs");
-    let told = |error: std::io::Error| format!("{}: {error}", folder.display());
+    let dir = root.join("tests/planted/bugs");
+    let with_path = |error: std::io::Error| format!("{}: {error}", dir.display());
     let mut files = Vec::new();
-    for entry in fs::read_dir(&folder).map_err(told)? {
-        files.push(entry.map_err(told)?.path());
+    for entry in fs::read_dir(&dir).map_err(with_path)? {
+        files.push(entry.map_err(with_path)?.path());
     }
     files.sort();
     let mut all: Vec<Bug> = Vec::new();
     for path in files {
         let file = path.file_name().unwrap_or_default().to_string_lossy();
         let text = fs::read_to_string(&path).map_err(|error| format!("{file}: {error}"))?;
-        let bugs: BTreeMap<String, Facts> =
+        let bugs: BTreeMap<String, BugSpec> =
             serde_saphyr::from_str(&text).map_err(|error| format!("{file}: {error}"))?;
-        for (name, facts) in bugs {
+        for (name, spec) in bugs {
             if let Some(other) = all.iter().find(|bug| bug.name == name) {
                 return Err(format!(
                     "{file}: {name}: {} has one of that name",
@@ -75,7 +75,7 @@ pub fn all(root: &Path) -> Result<Vec<Bug>, String> {
                 number: u16::try_from(all.len() + 1).map_err(|error| error.to_string())?,
                 file: file.clone().into_owned(),
                 name,
-                facts,
+                spec,
             });
         }
     }

@@ -28,29 +28,29 @@ const MANIFEST: (&str, &str, &str) = (
 pub fn planted(root: &Path, bugs: &[Bug]) -> Result<BTreeMap<PathBuf, String>, Vec<String>> {
     let mut files = Files::new();
     for bug in bugs {
-        for edit in &bug.facts.edits {
+        for edit in &bug.spec.edits {
             files.entry(&edit.file).or_default().push((bug, edit));
         }
     }
-    let (mut texts, mut wrong) = (BTreeMap::new(), Vec::new());
+    let (mut texts, mut errors) = (BTreeMap::new(), Vec::new());
     for (file, edits) in files {
         let source = match fs::read_to_string(root.join(file)) {
             Ok(source) => source,
             Err(error) => {
                 let names: Vec<&str> = edits.iter().map(|(bug, _)| &*bug.name).collect();
-                wrong.push(format!("{file}: {error}; it has {}", names.join(", ")));
+                errors.push(format!("{file}: {error}; it has {}", names.join(", ")));
                 continue;
             }
         };
         match text::plant(&source, &edits) {
             Ok(text) => drop(texts.insert(file.into(), text)),
-            Err(all) => wrong.extend(all),
+            Err(all) => errors.extend(all),
         }
     }
-    if wrong.is_empty() {
+    if errors.is_empty() {
         Ok(texts)
     } else {
-        Err(wrong)
+        Err(errors)
     }
 }
 
@@ -58,8 +58,8 @@ pub fn planted(root: &Path, bugs: &[Bug]) -> Result<BTreeMap<PathBuf, String>, V
 ///
 /// # Errors
 /// An entry does not fit, Git does not answer, or a file can't be read or written.
-pub fn make(root: &Path, copy: &Path, bugs: &[Bug]) -> Result<(), String> {
-    let mut planted = planted(root, bugs).map_err(|wrong| wrong.join("\n"))?;
+pub fn create(root: &Path, copy: &Path, bugs: &[Bug]) -> Result<(), String> {
+    let mut planted = planted(root, bugs).map_err(|errors| errors.join("\n"))?;
     let (file, text, becomes) = MANIFEST;
     let manifest = fs::read_to_string(root.join(file)).map_err(|error| error.to_string())?;
     if !manifest.contains(text) {
@@ -86,31 +86,31 @@ pub fn make(root: &Path, copy: &Path, bugs: &[Bug]) -> Result<(), String> {
         .map(PathBuf::from)
         .filter(|file| root.join(file).is_file())
         .collect();
-    let told = |error: io::Error| format!("{}: {error}", copy.display());
+    let with_path = |error: io::Error| format!("{}: {error}", copy.display());
     for file in &files {
         let text = match planted.remove(file) {
             Some(text) => text.into_bytes(),
-            None => fs::read(root.join(file)).map_err(told)?,
+            None => fs::read(root.join(file)).map_err(with_path)?,
         };
         let to = copy.join(file);
-        if fs::read(&to).is_ok_and(|there| there == text) {
+        if fs::read(&to).is_ok_and(|existing| existing == text) {
             continue;
         }
-        if let Some(folder) = to.parent() {
-            fs::create_dir_all(folder).map_err(told)?;
+        if let Some(dir) = to.parent() {
+            fs::create_dir_all(dir).map_err(with_path)?;
         }
-        fs::write(&to, text).map_err(told)?;
+        fs::write(&to, text).map_err(with_path)?;
     }
-    remove_others(copy, Path::new(""), &files).map_err(told)
+    remove_stale_files(copy, Path::new(""), &files).map_err(with_path)
 }
 
 /// A module that has moved would be there twice.
-fn remove_others(copy: &Path, folder: &Path, files: &BTreeSet<PathBuf>) -> io::Result<()> {
-    for entry in fs::read_dir(copy.join(folder))? {
+fn remove_stale_files(copy: &Path, dir: &Path, files: &BTreeSet<PathBuf>) -> io::Result<()> {
+    for entry in fs::read_dir(copy.join(dir))? {
         let entry = entry?;
-        let path = folder.join(entry.file_name());
+        let path = dir.join(entry.file_name());
         if entry.file_type()?.is_dir() {
-            remove_others(copy, &path, files)?;
+            remove_stale_files(copy, &path, files)?;
         } else if !files.contains(&path) {
             fs::remove_file(entry.path())?;
         }

@@ -11,8 +11,8 @@ use std::{
 fn main() -> ExitCode {
     match run(&Args::parse()) {
         Ok(code) => code,
-        Err(why) => {
-            eprintln!("planted: {why}");
+        Err(reason) => {
+            eprintln!("planted: {reason}");
             ExitCode::from(2)
         }
     }
@@ -25,18 +25,18 @@ fn run(args: &Args) -> Result<ExitCode, String> {
     let chosen = args.choose(&all)?;
     if args.list {
         for bug in chosen {
-            let found_by = bug.facts.found_by.join(" ");
+            let found_by = bug.spec.found_by.join(" ");
             println!(
                 "{:<24} {:<9} {found_by:<20} {}",
-                bug.name, bug.facts.rule, bug.facts.what
+                bug.name, bug.spec.rule, bug.spec.what
             );
         }
         return Ok(ExitCode::SUCCESS);
     }
     let target = env::var_os("CARGO_TARGET_DIR").map_or_else(|| root.join("target"), PathBuf::from);
     let target = std::path::absolute(target).map_err(|error| error.to_string())?;
-    let there = target.join("planted");
-    copy::make(&root, &there, &all)?;
+    let copy_dir = target.join("planted");
+    copy::create(&root, &copy_dir, &all)?;
     let status = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()))
         .args([
             "test",
@@ -50,14 +50,14 @@ fn run(args: &Args) -> Result<ExitCode, String> {
             "--",
         ])
         .args(env::args_os().skip(1))
-        .current_dir(&there)
+        .current_dir(&copy_dir)
         // What others have built of the libraries is not built again.
         .env("CARGO_TARGET_DIR", &target)
         .status()
         .map_err(|error| format!("cargo: {error}"))?;
     if args.search {
         let seeds = "tests/mutants.json";
-        fs::copy(there.join(seeds), root.join(seeds))
+        fs::copy(copy_dir.join(seeds), root.join(seeds))
             .map_err(|error| format!("{seeds}: {error}"))?;
     }
     Ok(match status.code() {

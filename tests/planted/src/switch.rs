@@ -17,24 +17,24 @@ pub fn is_on(number: u16) -> bool {
 }
 
 /// Does something at its end, after a panic too.
-struct AtEnd(fn());
+struct OnDrop(fn());
 
-impl Drop for AtEnd {
+impl Drop for OnDrop {
     fn drop(&mut self) {
         (self.0)();
     }
 }
 
 /// Does something with that bug there, for this thread alone.
-pub fn here<T>(bug: &Bug, act: impl FnOnce() -> T) -> T {
+pub fn with_bug_on_thread<T>(bug: &Bug, act: impl FnOnce() -> T) -> T {
     HERE.set(bug.number);
-    let _off = AtEnd(|| HERE.set(0));
+    let _off = OnDrop(|| HERE.set(0));
     act()
 }
 
 /// Does something with that bug there, for all threads.
-pub fn everywhere<T>(bug: &Bug, act: impl FnOnce() -> T) -> T {
+pub fn with_bug_globally<T>(bug: &Bug, act: impl FnOnce() -> T) -> T {
     EVERYWHERE.store(bug.number, Ordering::Relaxed);
-    let _off = AtEnd(|| EVERYWHERE.store(0, Ordering::Relaxed));
+    let _off = OnDrop(|| EVERYWHERE.store(0, Ordering::Relaxed));
     act()
 }

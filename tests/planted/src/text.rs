@@ -6,18 +6,18 @@ use std::ops::Range;
 /// A text without its blank space, and where each byte that is left was.
 struct Dense {
     text: String,
-    at: Vec<usize>,
+    offsets: Vec<usize>,
 }
 
 impl Dense {
     fn of(text: &str) -> Self {
         let mut dense = Self {
             text: String::with_capacity(text.len()),
-            at: Vec::with_capacity(text.len()),
+            offsets: Vec::with_capacity(text.len()),
         };
-        for (at, letter) in text.char_indices().filter(|(_, it)| !it.is_whitespace()) {
-            dense.text.push(letter);
-            dense.at.extend(at..at + letter.len_utf8());
+        for (offset, c) in text.char_indices().filter(|(_, c)| !c.is_whitespace()) {
+            dense.text.push(c);
+            dense.offsets.extend(offset..offset + c.len_utf8());
         }
         dense
     }
@@ -25,26 +25,29 @@ impl Dense {
     /// What of the text lies between those that stay on its left and on its right, with the blank space there.
     fn between(&self, whole: Range<usize>, left: usize, right: usize) -> Range<usize> {
         let from = match left {
-            0 => self.at[whole.start],
-            _ => self.at[whole.start + left - 1] + 1,
+            0 => self.offsets[whole.start],
+            _ => self.offsets[whole.start + left - 1] + 1,
         };
         let to = match right {
-            0 => self.at[whole.end - 1] + 1,
-            _ => self.at[whole.end - right],
+            0 => self.offsets[whole.end - 1] + 1,
+            _ => self.offsets[whole.end - right],
         };
         from..to.max(from)
     }
 }
 
 /// How many letters two texts have in common from their beginning, in bytes.
-fn common<'a>(a: impl Iterator<Item = char> + 'a, b: impl Iterator<Item = char> + 'a) -> usize {
+fn common_prefix_len<'a>(
+    a: impl Iterator<Item = char> + 'a,
+    b: impl Iterator<Item = char> + 'a,
+) -> usize {
     let same = a.zip(b).take_while(|(a, b)| a == b);
-    same.map(|(letter, _)| letter.len_utf8()).sum()
+    same.map(|(c, _)| c.len_utf8()).sum()
 }
 
 /// What is to be put in place of a part of the source.
 struct Change<'a> {
-    place: Range<usize>,
+    range: Range<usize>,
     text: String,
     bug: &'a Bug,
 }
@@ -56,12 +59,12 @@ struct Change<'a> {
 /// other's way.
 pub fn plant(source: &str, edits: &[(&Bug, &Edit)]) -> Result<String, Vec<String>> {
     let dense = Dense::of(source);
-    let (mut changes, mut wrong) = (Vec::new(), Vec::new());
+    let (mut changes, mut errors) = (Vec::new(), Vec::new());
     for (bug, edit) in edits {
         match change(&dense, bug, edit) {
             Ok(change) => changes.push(change),
-            Err(why) => wrong.push(format!(
-                "tests/planted/bugs/{}: {}: {} {why}:\n    {}",
+            Err(reason) => errors.push(format!(
+                "tests/planted/bugs/{}: {}: {} {reason}:\n    {}",
                 bug.file,
                 bug.name,
                 edit.file,
@@ -69,24 +72,24 @@ pub fn plant(source: &str, edits: &[(&Bug, &Edit)]) -> Result<String, Vec<String
             )),
         }
     }
-    changes.sort_by_key(|change| (change.place.start, change.place.end));
+    changes.sort_by_key(|change| (change.range.start, change.range.end));
     for pair in changes.windows(2) {
-        if pair[1].place.start < pair[0].place.end {
-            wrong.push(format!(
+        if pair[1].range.start < pair[0].range.end {
+            errors.push(format!(
                 "tests/planted/bugs/{}: {} changes what {} changes, too: write one of them with less text",
                 pair[1].bug.file, pair[1].bug.name, pair[0].bug.name
             ));
         }
     }
-    if !wrong.is_empty() {
-        return Err(wrong);
+    if !errors.is_empty() {
+        return Err(errors);
     }
     let mut planted = String::with_capacity(2 * source.len());
     let mut done = 0;
     for change in changes {
-        planted.push_str(&source[done..change.place.start]);
+        planted.push_str(&source[done..change.range.start]);
         planted.push_str(&change.text);
-        done = change.place.end;
+        done = change.range.end;
     }
     planted.push_str(&source[done..]);
     Ok(planted)
@@ -106,8 +109,8 @@ fn change<'a>(source: &Dense, bug: &'a Bug, edit: &Edit) -> Result<Change<'a>, S
         }
         (None, _) => return Err("has no such text any more; write it as it is now".to_owned()),
     };
-    let left = common(old.text.chars(), new.text.chars());
-    let right = common(
+    let left = common_prefix_len(old.text.chars(), new.text.chars());
+    let right = common_prefix_len(
         old.text[left..].chars().rev(),
         new.text[left..].chars().rev(),
     );
@@ -115,14 +118,14 @@ fn change<'a>(source: &Dense, bug: &'a Bug, edit: &Edit) -> Result<Change<'a>, S
         0 => "",
         all => &edit.becomes[new.between(0..all, left, right)],
     };
-    let mut place = source.between(start..start + old.text.len(), left, right);
+    let mut range = source.between(start..start + old.text.len(), left, right);
     if left + right == old.text.len() {
         // What is only put in leaves the blank space there to others.
-        place.end = place.start;
+        range.end = range.start;
     }
     let on = format!("::evenkeel_planted::switch::is_on({})", bug.number);
     Ok(Change {
-        place,
+        range,
         text: text.replace("PLANTED", &on),
         bug,
     })

@@ -1,7 +1,7 @@
 //! Each planted bug still fits the source, and says what there is to say of it.
 
 use evenkeel_planted::{
-    bugs::{self, Bug, Edit, Facts},
+    bugs::{self, Bug, BugSpec, Edit},
     copy, text,
 };
 use std::{fs, path::Path};
@@ -13,31 +13,34 @@ fn all() -> Vec<Bug> {
 }
 
 #[test]
-fn each_can_be_planted() {
-    if let Err(wrong) = copy::planted(Path::new(ROOT), &all()) {
-        panic!("{}", wrong.join("\n"));
+fn every_bug_can_be_planted() {
+    if let Err(errors) = copy::planted(Path::new(ROOT), &all()) {
+        panic!("{}", errors.join("\n"));
     }
 }
 
 #[test]
-fn each_names_a_rule_and_what_finds_it() {
+fn every_bug_names_a_rule_and_a_detector() {
     let rules = fs::read_to_string(Path::new(ROOT).join("docs/rules.md")).expect("the rules");
     for bug in all() {
-        let Facts {
+        let BugSpec {
             rule,
             found_by,
             faults,
             edits,
             ..
-        } = &bug.facts;
-        let named = |line: &str| {
+        } = &bug.spec;
+        let rule_name = |line: &str| {
             line.strip_prefix("## ")?
                 .split(' ')
                 .next()
                 .map(str::to_owned)
         };
         assert!(
-            rules.lines().filter_map(named).any(|known| known == *rule),
+            rules
+                .lines()
+                .filter_map(rule_name)
+                .any(|known| known == *rule),
             "{}: docs/rules.md has no {rule}",
             bug.name
         );
@@ -58,7 +61,7 @@ fn bug(name: &str, number: u16) -> Bug {
         name: name.to_owned(),
         number,
         file: "some.yaml".to_owned(),
-        facts: Facts {
+        spec: BugSpec {
             rule: "SEE-1".to_owned(),
             what: String::new(),
             found_by: Vec::new(),
@@ -77,7 +80,7 @@ fn edit(text: &str, becomes: &str) -> Edit {
 }
 
 #[test]
-fn several_bugs_go_into_one_place_however_it_is_laid_out() {
+fn several_bugs_match_the_same_text_regardless_of_formatting() {
     let (one, two) = (bug("one", 1), bug("two", 2));
     let on = |number: u16| format!("::evenkeel_planted::switch::is_on({number})");
     let edits = [
@@ -89,28 +92,29 @@ fn several_bugs_go_into_one_place_however_it_is_laid_out() {
         (&two, &edit("a.b()", "PLANTED || a.b()")),
     ];
     let planted = text::plant("if a\n    .b()\n{\n    c();\n}\n", &edits).expect("it fits");
-    let words = |text: &str| text.split_whitespace().collect::<String>();
-    let wanted = format!(
+    let without_whitespace = |text: &str| text.split_whitespace().collect::<String>();
+    let expected = format!(
         "if {} {{ d(); }} if {} || a.b() && !{} {{ c(); }}",
         on(2),
         on(2),
         on(1)
     );
-    assert_eq!(words(&planted), words(&wanted));
+    assert_eq!(without_whitespace(&planted), without_whitespace(&expected));
 }
 
 #[test]
-fn what_no_longer_fits_is_told_with_its_file_and_text() {
+fn stale_edit_is_reported_with_its_file_and_text() {
     let one = bug("one", 1);
-    for (source, why) in [
+    for (source, reason) in [
         ("b", "a.rs has no such text any more"),
         ("a; a;", "a.rs has this text 2 times"),
     ] {
-        let wrong = text::plant(source, &[(&one, &edit("a", "PLANTED"))]).expect_err("it does not");
+        let errors =
+            text::plant(source, &[(&one, &edit("a", "PLANTED"))]).expect_err("it does not");
         assert!(
-            wrong[0].contains("some.yaml: one: ") && wrong[0].contains(why),
-            "{wrong:?}"
+            errors[0].contains("some.yaml: one: ") && errors[0].contains(reason),
+            "{errors:?}"
         );
-        assert!(wrong[0].ends_with(":\n    a"), "{wrong:?}");
+        assert!(errors[0].ends_with(":\n    a"), "{errors:?}");
     }
 }

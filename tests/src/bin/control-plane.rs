@@ -3,13 +3,13 @@
 //!
 //! `control-plane [NODES]`: with NODES, also scheduler, controller manager, and so many nodes that KWOK keeps.
 
-use evenkeel_tests::control_plane::{ControlPlane, assets, missing};
+use evenkeel_tests::control_plane::{ControlPlane, assets, missing_message};
 use std::{error::Error, io::Read};
 
 #[tokio::main]
 async fn main() -> Result<(), Box<dyn Error>> {
     if assets().is_none() {
-        return Err(missing().into());
+        return Err(missing_message().into());
     }
     let nodes = std::env::args()
         .nth(1)

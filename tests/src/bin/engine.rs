@@ -48,19 +48,19 @@ async fn main() -> Result<(), Box<dyn Error>> {
         .start(Arc::new(cluster))?;
     let handle = running.handle.clone();
     let mut status = handle.status();
-    let mut wishes = BufReader::new(stdin()).lines();
-    let mut wanted = true;
+    let mut input_lines = BufReader::new(stdin()).lines();
+    let mut stdin_open = true;
     loop {
         tokio::select! {
-            wish = wishes.next_line(), if wanted => match wish? {
+            input_line = input_lines.next_line(), if stdin_open => match input_line? {
                 Some(target) => handle.scale(GROUP, target.trim().parse()?)?,
                 None => {
-                    wanted = false;
-                    say(&json!({"type": "stopping"}));
+                    stdin_open = false;
+                    print_line(&json!({"type": "stopping"}));
                     handle.shutdown(Shutdown::Delete)?;
                 }
             },
-            Ok(()) = status.changed() => say(&told(&status.borrow_and_update())),
+            Ok(()) = status.changed() => print_line(&status_json(&status.borrow_and_update())),
             event = running.events.recv() => match event {
                 Some(Event::Notice(notice)) => {
                     match &notice {
@@ -72,8 +72,8 @@ async fn main() -> Result<(), Box<dyn Error>> {
                         Notice::Drain { executor, .. } => handle.drained(*executor)?,
                         _ => {}
                     }
-                    if let Some(line) = heard(&notice)? {
-                        say(&line);
+                    if let Some(line) = notice_json(&notice)? {
+                        print_line(&line);
                     }
                 }
                 Some(_) => {}
@@ -84,11 +84,11 @@ async fn main() -> Result<(), Box<dyn Error>> {
     Ok(running.finished().await?)
 }
 
-fn say(line: &Value) {
+fn print_line(line: &Value) {
     println!("{line}");
 }
 
-fn told(status: &Status) -> Value {
+fn status_json(status: &Status) -> Value {
     let group = status.groups.get(GROUP).cloned().unwrap_or_default();
     json!({
         "type": "status", "at_target": status.at_target, "target": group.target,
@@ -96,7 +96,7 @@ fn told(status: &Status) -> Value {
     })
 }
 
-fn heard(notice: &Notice) -> serde_json::Result<Option<Value>> {
+fn notice_json(notice: &Notice) -> serde_json::Result<Option<Value>> {
     let (name, executor, cause) = match notice {
         Notice::Started { executor, .. } => ("started", executor, None),
         Notice::Lost {

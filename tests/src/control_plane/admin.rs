@@ -70,7 +70,7 @@ impl Admin {
     /// The server's refusal.
     pub async fn text(&self, path: &str) -> Result<String, Refused> {
         let request = Request::get(path).body(Vec::new()).expect("a path");
-        self.client.request_text(request).await.map_err(refusal)
+        self.client.request_text(request).await.map_err(to_refused)
     }
 
     /// Makes a namespace, and waits for nothing.
@@ -83,11 +83,11 @@ impl Admin {
 
     /// Makes a node of 64 CPUs, 256 GiB and 1,000 pods, with these annotations.
     pub async fn create_node(&self, name: &str, annotations: Value) {
-        let room = json!({"cpu": "64", "memory": "256Gi", "pods": "1000"});
+        let capacity = json!({"cpu": "64", "memory": "256Gi", "pods": "1000"});
         let object = json!({
             "apiVersion": "v1", "kind": "Node",
             "metadata": {"name": name, "annotations": annotations, "labels": {"kubernetes.io/hostname": name}},
-            "status": {"allocatable": room, "capacity": room},
+            "status": {"allocatable": capacity, "capacity": capacity},
         });
         self.post("/api/v1/nodes", &object)
             .await
@@ -103,28 +103,28 @@ impl Admin {
         conditions
             .unwrap_or_default()
             .iter()
-            .any(|it| it["type"] == "Ready" && it["status"] == "True")
+            .any(|condition| condition["type"] == "Ready" && condition["status"] == "True")
     }
 
     pub(crate) async fn send(
         &self,
         method: Method,
         path: &str,
-        kind: &str,
+        content_type: &str,
         body: Option<&Value>,
     ) -> Result<Value, Refused> {
         let body = body.map_or_else(Vec::new, |body| body.to_string().into_bytes());
         let request = Request::builder()
             .method(method)
             .uri(path)
-            .header(http::header::CONTENT_TYPE, kind);
+            .header(http::header::CONTENT_TYPE, content_type);
         let request = request.body(body).expect("a path");
-        self.client.request(request).await.map_err(refusal)
+        self.client.request(request).await.map_err(to_refused)
     }
 }
 
 /// Code 0 where there was no answer.
-pub(crate) fn refusal(error: kube::Error) -> Refused {
+pub(crate) fn to_refused(error: kube::Error) -> Refused {
     let kube::Error::Api(status) = error else {
         return Refused {
             message: error.to_string(),

@@ -7,16 +7,16 @@ use std::path::PathBuf;
 pub fn assets() -> Option<PathBuf> {
     let named = std::env::var_os("KUBEBUILDER_ASSETS").map(PathBuf::from);
     let built = super::workspace().join("target/control-plane");
-    named.or(Some(built)).filter(|folder| {
+    named.or(Some(built)).filter(|dir| {
         ["etcd", "kube-apiserver"]
             .iter()
-            .all(|it| folder.join(it).exists())
+            .all(|binary| dir.join(binary).exists())
     })
 }
 
 /// What is missing, and the way out.
 #[must_use]
-pub fn missing() -> String {
+pub fn missing_message() -> String {
     "no control plane: build one by tests/control-plane/build.sh target/control-plane, or name one by KUBEBUILDER_ASSETS".into()
 }
 
@@ -26,8 +26,8 @@ pub fn missing() -> String {
 /// # Panics
 /// Where a control plane is required and missing.
 #[must_use]
-pub fn skips(test: &str) -> bool {
-    assets().is_none() && skip(test, &missing())
+pub fn should_skip(test: &str) -> bool {
+    assets().is_none() && skip(test, &missing_message())
 }
 
 /// The same, of a test that needs kubectl as well: folders from before it was built have none.
@@ -35,10 +35,10 @@ pub fn skips(test: &str) -> bool {
 /// # Panics
 /// Where a control plane is required, and it or its kubectl is missing.
 #[must_use]
-pub fn skips_kubectl(test: &str) -> bool {
+pub fn should_skip_without_kubectl(test: &str) -> bool {
     let missing = "no kubectl beside the control plane: build both by tests/control-plane/build.sh target/control-plane";
-    let there = || assets().is_some_and(|folder| folder.join("kubectl").exists());
-    skips(test) || (!there() && skip(test, missing))
+    let has_kubectl = || assets().is_some_and(|dir| dir.join("kubectl").exists());
+    should_skip(test) || (!has_kubectl() && skip(test, missing))
 }
 
 /// Says that a test is skipped for want of something that can be built or installed.
@@ -51,11 +51,11 @@ pub(crate) fn skip(test: &str, missing: &str) -> bool {
     true
 }
 
-/// Returns from a test that needs a control plane where there is none (see [`skips`]).
+/// Returns from a test that needs a control plane where there is none (see [`should_skip`]).
 #[macro_export]
 macro_rules! needs_control_plane {
     ($test:expr) => {
-        if $crate::control_plane::skips($test) {
+        if $crate::control_plane::should_skip($test) {
             return;
         }
     };

@@ -28,7 +28,7 @@ pub struct AuditEvent {
     pub requested: Timestamp,
     /// When this stage was reached.
     #[serde(rename = "stageTimestamp")]
-    pub answered: Timestamp,
+    pub responded: Timestamp,
 }
 
 /// Empty where the server did not know who it was.
@@ -92,15 +92,15 @@ impl AuditEvent {
 }
 
 /// Reads what the API servers have written into that folder so far, in order of their answers.
-pub(super) fn read(folder: &Path) -> Vec<AuditEvent> {
-    let files = std::fs::read_dir(folder).into_iter().flatten().flatten();
+pub(super) fn read(dir: &Path) -> Vec<AuditEvent> {
+    let files = std::fs::read_dir(dir).into_iter().flatten().flatten();
     let logs = files.filter(|file| {
         let name = file.file_name();
         let name = name.to_string_lossy();
         name.starts_with("audit") && name.ends_with(".log")
     });
     let mut events: Vec<_> = logs.flat_map(|log| read_log(&log.path())).collect();
-    events.sort_by_key(|event| event.answered);
+    events.sort_by_key(|event| event.responded);
     events
 }
 

@@ -23,8 +23,8 @@ impl Etcd {
     /// There was no such pod.
     pub async fn erase_pod(&self, namespace: &str, name: &str) {
         let key = STANDARD.encode(format!("/registry/pods/{namespace}/{name}"));
-        let answer = self.post("kv/deleterange", &json!({"key": key})).await;
-        assert_eq!(answer["deleted"], "1", "{namespace}/{name}: {answer}");
+        let response = self.post("kv/deleterange", &json!({"key": key})).await;
+        assert_eq!(response["deleted"], "1", "{namespace}/{name}: {response}");
     }
 
     /// Forgets all history before now.
@@ -33,17 +33,17 @@ impl Etcd {
     /// It could not.
     pub async fn compact(&self) {
         let key = STANDARD.encode("/");
-        let answer = self
+        let response = self
             .post("kv/range", &json!({"key": key, "count_only": true}))
             .await;
-        let revision = &answer["header"]["revision"];
-        let answer = self
+        let revision = &response["header"]["revision"];
+        let response = self
             .post(
                 "kv/compaction",
                 &json!({"revision": revision, "physical": true}),
             )
             .await;
-        assert!(answer["error"].is_null(), "{answer}");
+        assert!(response["error"].is_null(), "{response}");
     }
 
     /// Gives the space of forgotten history back to the disk; it answers nobody meanwhile.
@@ -51,8 +51,8 @@ impl Etcd {
     /// # Panics
     /// It could not.
     pub async fn defragment(&self) {
-        let answer = self.post("maintenance/defragment", &json!({})).await;
-        assert!(answer["error"].is_null(), "{answer}");
+        let response = self.post("maintenance/defragment", &json!({})).await;
+        assert!(response["error"].is_null(), "{response}");
     }
 
     async fn post(&self, path: &str, body: &Value) -> Value {
@@ -60,8 +60,12 @@ impl Etcd {
         let request = Request::post(format!("http://127.0.0.1:{}/v3/{path}", self.port))
             .body(Full::from(body.to_string()))
             .expect("a request");
-        let answer = client.request(request).await.expect("an answer of etcd");
-        let body = answer.into_body().collect().await.expect("the whole of it");
+        let response = client.request(request).await.expect("an answer of etcd");
+        let body = response
+            .into_body()
+            .collect()
+            .await
+            .expect("the whole of it");
         serde_json::from_slice(&body.to_bytes()).expect("JSON")
     }
 }

@@ -26,9 +26,9 @@ rules:
 const USERS: [&str; 4] = ["fleet-controller", "nobody-much", "no-create", "no-delete"];
 
 /// The certificate that the API server gets when it is changed.
-const NEXT: &str = "server-next";
+const NEXT_CERT: &str = "server-next";
 
-pub(super) fn write(folder: &Path, port: u16) {
+pub(super) fn write(dir: &Path, port: u16) {
     let key = || KeyPair::generate().expect("a key");
     let mut authority = CertificateParams::new(Vec::<String>::new()).expect("no names");
     authority.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
@@ -36,79 +36,76 @@ pub(super) fn write(folder: &Path, port: u16) {
     let certificate = authority
         .self_signed(&authority_key)
         .expect("a certificate");
-    secret(&folder.join("ca.crt"), &certificate.pem());
+    write_private(&dir.join("ca.crt"), &certificate.pem());
 
     let issuer = Issuer::new(authority, authority_key);
-    for name in ["server", NEXT] {
+    for name in ["server", NEXT_CERT] {
         let server_key = key();
         let server = CertificateParams::new(["127.0.0.1".to_owned(), "localhost".to_owned()])
             .expect("plain names");
         let server = server
             .signed_by(&server_key, &issuer)
             .expect("a certificate");
-        secret(&folder.join(format!("{name}.crt")), &server.pem());
-        secret(
-            &folder.join(format!("{name}.key")),
+        write_private(&dir.join(format!("{name}.crt")), &server.pem());
+        write_private(
+            &dir.join(format!("{name}.key")),
             &server_key.serialize_pem(),
         );
     }
     let accounts = key();
-    secret(
-        &folder.join("service-accounts.key"),
-        &accounts.serialize_pem(),
-    );
-    secret(
-        &folder.join("service-accounts.pub"),
+    write_private(&dir.join("service-accounts.key"), &accounts.serialize_pem());
+    write_private(
+        &dir.join("service-accounts.pub"),
         &accounts.public_key_pem(),
     );
 
     let mut tokens = format!("{ADMIN},{ADMIN},{ADMIN},system:masters\n");
     for user in USERS {
-        let secret_of = format!("secret-of-{user}");
-        tokens.push_str(&format!("{secret_of},{user},{user}\n"));
-        secret(&token(folder, user), &secret_of);
+        let user_token = format!("secret-of-{user}");
+        tokens.push_str(&format!("{user_token},{user},{user}\n"));
+        write_private(&token_path(dir, user), &user_token);
     }
-    secret(&folder.join("tokens.csv"), &tokens);
-    secret(&folder.join("audit.yaml"), AUDIT_POLICY);
-    secret(
-        &folder.join("kubeconfig"),
-        &content(folder, port, json!({"token": ADMIN})).to_string(),
+    write_private(&dir.join("tokens.csv"), &tokens);
+    write_private(&dir.join("audit.yaml"), AUDIT_POLICY);
+    write_private(
+        &dir.join("kubeconfig"),
+        &kubeconfig_json(dir, port, json!({"token": ADMIN})).to_string(),
     );
 }
 
 /// Another certificate for the API server, by the same authority, and another token for that user.
-pub(super) fn rotate(folder: &Path, user: &str) {
-    for kind in ["crt", "key"] {
-        let next = folder.join(format!("{NEXT}.{kind}"));
-        std::fs::copy(next, folder.join(format!("server.{kind}"))).expect("a copy");
+pub(super) fn rotate(dir: &Path, user: &str) {
+    for extension in ["crt", "key"] {
+        let next = dir.join(format!("{NEXT_CERT}.{extension}"));
+        std::fs::copy(next, dir.join(format!("server.{extension}"))).expect("a copy");
     }
-    let path = folder.join("tokens.csv");
+    let path = dir.join("tokens.csv");
     let tokens = std::fs::read_to_string(&path).expect("the tokens");
-    let old = std::fs::read_to_string(token(folder, user)).expect("its token");
+    let old = std::fs::read_to_string(token_path(dir, user)).expect("its token");
     let new = format!("{old}-next");
     let line = |token: &str| format!("{token},{user},{user}\n");
-    secret(&path, &tokens.replace(&line(&old), &line(&new)));
-    secret(&token(folder, user), &new);
+    write_private(&path, &tokens.replace(&line(&old), &line(&new)));
+    write_private(&token_path(dir, user), &new);
 }
 
-fn token(folder: &Path, user: &str) -> PathBuf {
-    folder.join(format!("token-{user}"))
+fn token_path(dir: &Path, user: &str) -> PathBuf {
+    dir.join(format!("token-{user}"))
 }
 
-pub(super) fn kubeconfig_of(folder: &Path, port: u16, user: &str) -> PathBuf {
+pub(super) fn kubeconfig_for(dir: &Path, port: u16, user: &str) -> PathBuf {
     assert!(USERS.contains(&user), "users are {USERS:?}");
-    let path = folder.join(format!("kubeconfig-{user}-{port}"));
-    let credentials = json!({"tokenFile": token(folder, user)});
-    secret(&path, &content(folder, port, credentials).to_string());
+    let path = dir.join(format!("kubeconfig-{user}-{port}"));
+    let credentials = json!({"tokenFile": token_path(dir, user)});
+    write_private(&path, &kubeconfig_json(dir, port, credentials).to_string());
     path
 }
 
 /// JSON, which is YAML too.
-fn content(folder: &Path, port: u16, credentials: Value) -> Value {
+fn kubeconfig_json(dir: &Path, port: u16, credentials: Value) -> Value {
     json!({
         "apiVersion": "v1", "kind": "Config", "current-context": "test",
         "clusters": [{"name": "test", "cluster": {
-            "server": format!("https://127.0.0.1:{port}"), "certificate-authority": folder.join("ca.crt"),
+            "server": format!("https://127.0.0.1:{port}"), "certificate-authority": dir.join("ca.crt"),
         }}],
         "users": [{"name": "test", "user": credentials}],
         "contexts": [{"name": "test", "context": {"cluster": "test", "user": "test"}}],
@@ -116,10 +113,10 @@ fn content(folder: &Path, port: u16, credentials: Value) -> Value {
 }
 
 /// The administrator's client configuration; made by hand, so that no proxy of the surroundings comes in.
-pub(super) fn config(folder: &Path, port: u16) -> kube::Config {
+pub(super) fn config(dir: &Path, port: u16) -> kube::Config {
     let url = format!("https://127.0.0.1:{port}").parse().expect("a URL");
     let mut config = kube::Config::new(url);
-    let pem = std::fs::read(folder.join("ca.crt")).expect("the authority's certificate");
+    let pem = std::fs::read(dir.join("ca.crt")).expect("the authority's certificate");
     config.root_cert = Some(vec![der(&pem)]);
     config.auth_info.token = Some(ADMIN.to_owned().into());
     config.default_retry = false;
@@ -134,7 +131,7 @@ fn der(pem: &[u8]) -> Vec<u8> {
 }
 
 /// Writes a file that only we may read.
-fn secret(path: &Path, text: &str) {
+fn write_private(path: &Path, text: &str) {
     use std::os::unix::fs::OpenOptionsExt;
     let mut options = std::fs::File::options();
     let file = options

@@ -18,11 +18,11 @@ const GUARD: &str =
 
 pub(super) struct Guarded {
     shell: Child,
-    hold: Option<ChildStdin>,
+    keepalive_pipe: Option<ChildStdin>,
 }
 
 impl Guarded {
-    pub(super) fn spawn(program: &Path, flags: &[String], folder: &Path, log: &Path) -> Self {
+    pub(super) fn spawn(program: &Path, flags: &[String], dir: &Path, log: &Path) -> Self {
         let log = File::options()
             .create(true)
             .append(true)
@@ -32,7 +32,7 @@ impl Guarded {
             .args(["-c", GUARD, "guard"])
             .arg(program)
             .args(flags)
-            .current_dir(folder)
+            .current_dir(dir)
             // Loopback only: no proxy is to come between.
             .env("NO_PROXY", "127.0.0.1")
             // What a terminal or a time limit sends to our group is not for them: they end when we do, at once.
@@ -42,8 +42,11 @@ impl Guarded {
             .stderr(log)
             .spawn()
             .unwrap_or_else(|error| panic!("{} does not start: {error}", program.display()));
-        let hold = shell.stdin.take();
-        Self { shell, hold }
+        let keepalive_pipe = shell.stdin.take();
+        Self {
+            shell,
+            keepalive_pipe,
+        }
     }
 
     /// The program's process, where the system says which it is.
@@ -54,7 +57,7 @@ impl Guarded {
 
 impl Drop for Guarded {
     fn drop(&mut self) {
-        self.hold = None;
+        self.keepalive_pipe = None;
         // Its status tells nothing: the program was killed.
         let _ = self.shell.wait();
     }

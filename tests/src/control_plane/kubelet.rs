@@ -5,7 +5,7 @@ use evenkeel::api::answer::Refused;
 use serde_json::{Value, json};
 
 /// The pod's path in the API.
-fn pod(namespace: &str, name: &str) -> String {
+fn pod_path(namespace: &str, name: &str) -> String {
     format!("/api/v1/namespaces/{namespace}/pods/{name}")
 }
 
@@ -19,7 +19,7 @@ impl Admin {
             "apiVersion": "v1", "kind": "Binding", "metadata": {"name": name},
             "target": {"apiVersion": "v1", "kind": "Node", "name": node},
         });
-        self.post(&format!("{}/binding", pod(namespace, name)), &binding)
+        self.post(&format!("{}/binding", pod_path(namespace, name)), &binding)
             .await
     }
 
@@ -33,7 +33,7 @@ impl Admin {
         name: &str,
         status: Value,
     ) -> Result<Value, Refused> {
-        let path = format!("{}/status", pod(namespace, name));
+        let path = format!("{}/status", pod_path(namespace, name));
         self.merge(&path, &json!({"status": status})).await
     }
 
@@ -41,16 +41,16 @@ impl Admin {
     ///
     /// # Errors
     /// The server's refusal.
-    pub async fn condition(
+    pub async fn set_condition(
         &self,
         namespace: &str,
         name: &str,
         [kind, status, reason, message]: [&str; 4],
     ) -> Result<Value, Refused> {
-        let there = self.get(&pod(namespace, name)).await?;
-        let there = there["status"]["conditions"].as_array().cloned();
-        let mut conditions = there.unwrap_or_default();
-        conditions.retain(|it| it["type"] != kind);
+        let existing = self.get(&pod_path(namespace, name)).await?;
+        let existing = existing["status"]["conditions"].as_array().cloned();
+        let mut conditions = existing.unwrap_or_default();
+        conditions.retain(|condition| condition["type"] != kind);
         conditions
             .push(json!({"type": kind, "status": status, "reason": reason, "message": message}));
         self.patch_status(namespace, name, json!({"conditions": conditions}))
@@ -61,7 +61,7 @@ impl Admin {
     ///
     /// # Errors
     /// The server's refusal.
-    pub async fn run(&self, namespace: &str, name: &str) -> Result<Value, Refused> {
+    pub async fn set_running(&self, namespace: &str, name: &str) -> Result<Value, Refused> {
         let container = json!({"running": {"startedAt": "2026-01-01T00:00:00Z"}});
         let status = json!({
             "phase": "Running", "podIP": "10.1.0.7",
@@ -75,7 +75,7 @@ impl Admin {
     ///
     /// # Errors
     /// The server's refusal.
-    pub async fn has_memory(
+    pub async fn set_memory(
         &self,
         namespace: &str,
         name: &str,
@@ -87,9 +87,9 @@ impl Admin {
         let mut container = container_status(&state, true);
         container["resources"] = json!({"requests": amount, "limits": amount});
         let mut conditions = vec![json!({"type": "Ready", "status": "True"})];
-        let waits =
+        let resize_pending =
             |reason| json!({"type": "PodResizePending", "status": "True", "reason": reason});
-        conditions.extend(pending.map(waits));
+        conditions.extend(pending.map(resize_pending));
         let status = json!({"conditions": conditions, "containerStatuses": [container]});
         self.patch_status(namespace, name, status).await
     }
@@ -98,7 +98,12 @@ impl Admin {
     ///
     /// # Errors
     /// The server's refusal.
-    pub async fn wait(&self, namespace: &str, name: &str, reason: &str) -> Result<Value, Refused> {
+    pub async fn set_waiting(
+        &self,
+        namespace: &str,
+        name: &str,
+        reason: &str,
+    ) -> Result<Value, Refused> {
         let container = json!({"waiting": {"reason": reason}});
         let status =
             json!({"phase": "Pending", "containerStatuses": [container_status(&container, false)]});
@@ -129,9 +134,12 @@ impl Admin {
     ///
     /// # Errors
     /// The server's refusal.
-    pub async fn let_go(&self, namespace: &str, name: &str) -> Result<Value, Refused> {
-        self.delete(&pod(namespace, name), &json!({"gracePeriodSeconds": 0}))
-            .await
+    pub async fn force_delete(&self, namespace: &str, name: &str) -> Result<Value, Refused> {
+        self.delete(
+            &pod_path(namespace, name),
+            &json!({"gracePeriodSeconds": 0}),
+        )
+        .await
     }
 
     /// Evicts the pod through the eviction API.
@@ -140,8 +148,11 @@ impl Admin {
     /// The server's refusal.
     pub async fn evict(&self, namespace: &str, name: &str) -> Result<Value, Refused> {
         let eviction = json!({"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": name, "namespace": namespace}});
-        self.post(&format!("{}/eviction", pod(namespace, name)), &eviction)
-            .await
+        self.post(
+            &format!("{}/eviction", pod_path(namespace, name)),
+            &eviction,
+        )
+        .await
     }
 }
 

@@ -1,6 +1,6 @@
 //! Kueue beside the control plane, as its own manifests install it: only its Deployment's pod is played here.
 
-use super::{ControlPlane, PATIENCE, free_port};
+use super::{ControlPlane, TIMEOUT, free_port};
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};
@@ -18,7 +18,7 @@ impl ControlPlane {
     /// Whether Kueue was built with the control plane: `tests/control-plane/build.sh FOLDER kueue`.
     #[must_use]
     pub fn has_kueue() -> bool {
-        super::assets().is_some_and(|folder| folder.join("kueue").exists())
+        super::assets().is_some_and(|dir| dir.join("kueue").exists())
     }
 
     /// Starts Kueue for single pods, and waits until it takes them.
@@ -28,8 +28,10 @@ impl ControlPlane {
     pub async fn start_kueue(&mut self) {
         let (port, health, admin) = (free_port(), free_port(), self.admin());
         let all = std::fs::read_to_string(self.assets.join("kueue.yaml")).expect("its manifests");
-        let wanted = |it: &&str| {
-            let kinds = it.lines().filter_map(|line| line.strip_prefix("kind: "));
+        let wanted = |document: &&str| {
+            let kinds = document
+                .lines()
+                .filter_map(|line| line.strip_prefix("kind: "));
             kinds.into_iter().any(|kind| KINDS.contains(&kind))
         };
         let all: Vec<_> = all.split("\n---\n").filter(wanted).collect();
@@ -48,8 +50,8 @@ impl ControlPlane {
         let _ = self.shell(&format!("kubectl create -f {}", file.display()));
         let service = json!({"apiVersion": "v1", "kind": "Service", "metadata": {"name": "kueue-webhook-service"},
             "spec": {"type": "ExternalName", "externalName": "localhost"}});
-        let made = admin.post(&format!("{NAMESPACE}/services"), &service).await;
-        made.expect("made");
+        let created = admin.post(&format!("{NAMESPACE}/services"), &service).await;
+        created.expect("made");
         let certificates = self.path("kueue-certificates");
         let config = json!({
             "apiVersion": "config.kueue.x-k8s.io/v1beta2", "kind": "Configuration",
@@ -67,7 +69,7 @@ impl ControlPlane {
             &[&config, "--feature-gates=VisibilityOnDemand=false"],
         );
         // A kubelet would mount them.
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + TIMEOUT;
         let secret = loop {
             let path = format!("{NAMESPACE}/secrets/kueue-webhook-server-cert");
             let secret = admin.get(&path).await.unwrap_or_default();
@@ -96,16 +98,16 @@ impl ControlPlane {
     /// Kueue refuses it.
     pub async fn add_queue(&self, namespace: &str, name: &str, cpu: u32) -> String {
         let (admin, group) = (self.admin(), "/apis/kueue.x-k8s.io/v1beta2");
-        let of = |kind: &str, spec: Value| json!({"apiVersion": "kueue.x-k8s.io/v1beta2", "kind": kind, "metadata": {"name": name}, "spec": spec});
+        let object = |kind: &str, spec: Value| json!({"apiVersion": "kueue.x-k8s.io/v1beta2", "kind": kind, "metadata": {"name": name}, "spec": spec});
         let resources = json!([{"name": "cpu", "nominalQuota": cpu}]);
         let spec = json!({
             "namespaceSelector": {}, "preemption": {"withinClusterQueue": "LowerPriority"},
             "resourceGroups": [{"coveredResources": ["cpu"], "flavors": [{"name": "any", "resources": resources}]}],
         });
         let path = format!("{group}/clusterqueues");
-        let made = admin.post(&path, &of("ClusterQueue", spec)).await;
-        made.expect("made");
-        let local = of("LocalQueue", json!({"clusterQueue": name}));
+        let created = admin.post(&path, &object("ClusterQueue", spec)).await;
+        created.expect("made");
+        let local = object("LocalQueue", json!({"clusterQueue": name}));
         let queues = format!("{group}/namespaces/{namespace}/localqueues");
         admin.post(&queues, &local).await.expect("made");
         format!("{path}/{name}")

@@ -1,14 +1,14 @@
 //! Cases that share one control plane, each a test with a name of its own.
 
-use super::Stage;
-use crate::control_plane::skips;
+use super::TestEnv;
+use crate::control_plane::should_skip;
 use futures::future::LocalBoxFuture;
 use libtest_mimic::{Arguments, Trial};
 use std::{panic::AssertUnwindSafe, sync::Arc};
 use tokio::{runtime::Runtime, sync::Mutex};
 
 /// One case.
-pub type Case = for<'a> fn(&'a mut Stage) -> LocalBoxFuture<'a, ()>;
+pub type Case = for<'a> fn(&'a mut TestEnv) -> LocalBoxFuture<'a, ()>;
 
 /// The cases of a test: `cases! { ROOM: CASE, CASE; … }`, where each room is a module.
 #[macro_export]
@@ -16,7 +16,7 @@ macro_rules! cases {
     ($($room:ident: $($case:ident),+;)+) => {
         &[$($((
             stringify!($case),
-            (|stage: &mut $crate::end_to_end::Stage| ::std::boxed::Box::pin($room::$case(stage)) as _)
+            (|stage: &mut $crate::end_to_end::TestEnv| ::std::boxed::Box::pin($room::$case(stage)) as _)
                 as $crate::end_to_end::Case,
         ),)+)+]
     };
@@ -31,11 +31,11 @@ pub fn run(test: &str, rounds: usize, cases: &[(&'static str, Case)], prepare: f
     let mut arguments = Arguments::from_args();
     // They share one server, some stop it, and all look at the time.
     arguments.test_threads = Some(1);
-    let missing = !arguments.list && skips(test);
+    let missing = !arguments.list && should_skip(test);
     let runtime = Arc::new(Runtime::new().expect("a runtime"));
     let stage = (!missing && !arguments.list).then(|| {
         prepare();
-        Arc::new(Mutex::new(runtime.block_on(Stage::start())))
+        Arc::new(Mutex::new(runtime.block_on(TestEnv::start())))
     });
     let trials = cases.iter().map(|(name, case)| {
         let (runtime, stage) = (runtime.clone(), stage.clone());
@@ -48,7 +48,7 @@ pub fn run(test: &str, rounds: usize, cases: &[(&'static str, Case)], prepare: f
                 let run = || runtime.block_on(case(&mut stage));
                 let failed = std::panic::catch_unwind(AssertUnwindSafe(run));
                 // A case that failed midway may have left something down.
-                runtime.block_on(stage.plane.mend());
+                runtime.block_on(stage.plane.restart_stopped());
                 if let Err(panic) = failed {
                     if rounds > 1 {
                         eprintln!("{name}: round {} of {rounds} failed", round + 1);

@@ -42,10 +42,10 @@ pub fn binary() -> &'static Path {
 #[must_use]
 pub fn cargo_build() -> escargot::CargoBuild {
     let manifest = crate::control_plane::workspace().join("Cargo.toml");
-    let own = ["CARGO_PKG_", "CARGO_MANIFEST_"];
+    let cargo_prefixes = ["CARGO_PKG_", "CARGO_MANIFEST_"];
     let names = std::env::vars_os().filter_map(|(name, _)| name.into_string().ok());
     names
-        .filter(|name| own.iter().any(|start| name.starts_with(start)))
+        .filter(|name| cargo_prefixes.iter().any(|start| name.starts_with(start)))
         .fold(
             escargot::CargoBuild::new(),
             escargot::CargoBuild::env_remove,
@@ -102,7 +102,7 @@ type Lines = Arc<Mutex<Vec<Line>>>;
 
 /// How it ended, and all that it wrote.
 #[derive(Clone, Debug)]
-pub struct Ended {
+pub struct Output {
     /// Its status.
     pub status: ExitStatus,
     /// Its standard output.
@@ -110,10 +110,10 @@ pub struct Ended {
     /// Its standard error.
     pub err: Vec<Line>,
     /// How long it ran.
-    pub took: Duration,
+    pub elapsed: Duration,
 }
 
-impl Ended {
+impl Output {
     /// Its exit code; None: a signal ended it.
     #[must_use]
     pub fn code(&self) -> Option<i32> {
@@ -160,7 +160,7 @@ impl Command {
 
     /// Another program, which can be told something: see [`Child::tell`].
     #[must_use]
-    pub fn of(program: impl Into<PathBuf>) -> Self {
+    pub fn with_program(program: impl Into<PathBuf>) -> Self {
         Self {
             program: Some(program.into()),
             ..Self::default()
@@ -194,18 +194,21 @@ impl Command {
     /// this machine does not let us make one.
     #[must_use]
     pub fn in_a_container(mut self) -> Option<Self> {
-        const MADE: [&str; 4] = ["--pid", "--fork", "--mount-proc", "--kill-child"];
-        let by = |more: &'static [&str]| more.iter().chain(&MADE).copied();
-        let works = |more: &&[&str]| {
+        const UNSHARE_FLAGS: [&str; 4] = ["--pid", "--fork", "--mount-proc", "--kill-child"];
+        let with_flags =
+            |extra_flags: &'static [&str]| extra_flags.iter().chain(&UNSHARE_FLAGS).copied();
+        let works = |extra_flags: &&[&str]| {
             let mut tried = std::process::Command::new("unshare");
-            let tried = tried.args(more.iter().chain(&MADE)).arg("true");
+            let tried = tried
+                .args(extra_flags.iter().chain(&UNSHARE_FLAGS))
+                .arg("true");
             let tried = tried.stderr(Stdio::null()).status();
             tried.is_ok_and(|status| status.success())
         };
-        let ways: [&[&str]; 2] = [&[], &["--user", "--map-root-user"]];
-        let more = ways.into_iter().find(works)?;
+        let flag_sets: [&[&str]; 2] = [&[], &["--user", "--map-root-user"]];
+        let extra_flags = flag_sets.into_iter().find(works)?;
         let program = self.program.take().unwrap_or_else(|| binary().to_owned());
-        let unshared = by(more).map(OsString::from);
+        let unshared = with_flags(extra_flags).map(OsString::from);
         let unshared = unshared.chain([program.into_os_string()]);
         self.arguments = unshared.chain(self.arguments).collect();
         self.program = Some("unshare".into());
@@ -239,7 +242,7 @@ impl Command {
         let mut child =
             child.unwrap_or_else(|error| panic!("{} does not start: {error}", program.display()));
         let (out, err) = (Lines::default(), Lines::default());
-        let reading = vec![
+        let readers = vec![
             tokio::spawn(read(child.stdout.take().expect("piped"), out.clone())),
             tokio::spawn(read(child.stderr.take().expect("piped"), err.clone())),
         ];
@@ -247,7 +250,7 @@ impl Command {
             child,
             out,
             err,
-            reading,
+            readers,
             started: Instant::now(),
         }
     }
@@ -256,8 +259,8 @@ impl Command {
     ///
     /// # Panics
     /// It does not end in time.
-    pub async fn run(self, patience: Duration) -> Ended {
-        self.start().ended(patience).await
+    pub async fn run(self, timeout: Duration) -> Output {
+        self.start().wait_with_output(timeout).await
     }
 }
 
@@ -279,7 +282,7 @@ pub struct Child {
     child: process::Child,
     out: Lines,
     err: Lines,
-    reading: Vec<JoinHandle<()>>,
+    readers: Vec<JoinHandle<()>>,
     started: Instant,
 }
 
@@ -303,14 +306,14 @@ impl Child {
     ///
     /// # Panics
     /// It reads none, or has ended.
-    pub async fn tell(&mut self, line: &str) {
+    pub async fn write_line(&mut self, line: &str) {
         let input = self.child.stdin.as_mut().expect("it is told things");
-        let told = input.write_all(format!("{line}\n").as_bytes()).await;
-        told.unwrap_or_else(|error| panic!("{error}\n{}", self.tail()));
+        let written = input.write_all(format!("{line}\n").as_bytes()).await;
+        written.unwrap_or_else(|error| panic!("{error}\n{}", self.tail()));
     }
 
     /// Ends its standard input.
-    pub fn tell_no_more(&mut self) {
+    pub fn close_stdin(&mut self) {
         self.child.stdin = None;
     }
 
@@ -321,16 +324,16 @@ impl Child {
     }
 
     /// Whether a line so far is such.
-    pub fn wrote(&self, such: impl Fn(&Line) -> bool) -> bool {
-        lock(&self.out).iter().any(such)
+    pub fn wrote(&self, predicate: impl Fn(&Line) -> bool) -> bool {
+        lock(&self.out).iter().any(predicate)
     }
 
     /// The last line that is such.
-    pub fn last(&self, such: impl Fn(&Line) -> bool) -> Option<Line> {
+    pub fn last(&self, predicate: impl Fn(&Line) -> bool) -> Option<Line> {
         lock(&self.out)
             .iter()
             .rev()
-            .find(|line| such(line))
+            .find(|line| predicate(line))
             .cloned()
     }
 
@@ -338,40 +341,40 @@ impl Child {
     ///
     /// # Panics
     /// There is none in time, or it has ended without.
-    pub async fn line(
+    pub async fn wait_for_line(
         &mut self,
         what: &str,
-        patience: Duration,
-        such: impl Fn(&Line) -> bool,
+        timeout: Duration,
+        predicate: impl Fn(&Line) -> bool,
     ) -> Line {
-        self.line_from(0, what, patience, such).await
+        self.wait_for_line_from(0, what, timeout, predicate).await
     }
 
     /// Waits for a line that is such, the first `from` lines aside.
     ///
     /// # Panics
     /// There is none in time, or it has ended without.
-    pub async fn line_from(
+    pub async fn wait_for_line_from(
         &mut self,
         from: usize,
         what: &str,
-        patience: Duration,
-        such: impl Fn(&Line) -> bool,
+        timeout: Duration,
+        predicate: impl Fn(&Line) -> bool,
     ) -> Line {
-        let end = Instant::now() + patience;
+        let deadline = Instant::now() + timeout;
         loop {
-            let ended = self.child.try_wait().expect("a status").is_some();
+            let exited = self.child.try_wait().expect("a status").is_some();
             let found = lock(&self.out)
                 .iter()
                 .skip(from)
-                .find(|line| such(line))
+                .find(|line| predicate(line))
                 .cloned();
             if let Some(line) = found {
                 return line;
             }
             assert!(
-                !ended && Instant::now() < end,
-                "waited until {what} (ended: {ended})\n{}",
+                !exited && Instant::now() < deadline,
+                "waited until {what} (ended: {exited})\n{}",
                 self.tail()
             );
             tokio::time::sleep(Duration::from_millis(10)).await;
@@ -381,13 +384,13 @@ impl Child {
     /// The last lines, for messages.
     #[must_use]
     pub fn tail(&self) -> String {
-        let end = |lines: &Lines| {
+        let tail_of = |lines: &Lines| {
             let lines = lock(lines);
             let from = lines.len().saturating_sub(12);
             let texts: Vec<_> = lines[from..].iter().map(|line| line.text.clone()).collect();
             texts.join("\n")
         };
-        format!("{}\n{}", end(&self.out), end(&self.err))
+        format!("{}\n{}", tail_of(&self.out), tail_of(&self.err))
     }
 
     /// Sends a signal.
@@ -405,7 +408,7 @@ impl Child {
     }
 
     /// Waits until it is over; [`ended`](Self::ended) tells how that was.
-    pub async fn over(&mut self) {
+    pub async fn wait(&mut self) {
         self.child.wait().await.expect("it is ours");
     }
 
@@ -413,21 +416,21 @@ impl Child {
     ///
     /// # Panics
     /// It does not end in time.
-    pub async fn ended(mut self, patience: Duration) -> Ended {
-        let status = match tokio::time::timeout(patience, self.child.wait()).await {
+    pub async fn wait_with_output(mut self, timeout: Duration) -> Output {
+        let status = match tokio::time::timeout(timeout, self.child.wait()).await {
             Ok(status) => status.expect("a status"),
-            Err(_) => panic!("waited {patience:?} for its end\n{}", self.tail()),
+            Err(_) => panic!("waited {timeout:?} for its end\n{}", self.tail()),
         };
-        let took = self.started.elapsed();
-        for reading in self.reading {
-            reading.await.expect("its lines are read");
+        let elapsed = self.started.elapsed();
+        for reader in self.readers {
+            reader.await.expect("its lines are read");
         }
         let (out, err) = (lock(&self.out).clone(), lock(&self.err).clone());
-        Ended {
+        Output {
             status,
             out,
             err,
-            took,
+            elapsed,
         }
     }
 }

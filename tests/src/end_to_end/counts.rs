@@ -6,13 +6,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// A create of a pod: when it came, when it was answered, with what.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Creates {
+pub struct CreateRequest {
     /// The pod.
     pub name: String,
     /// When it came to the server.
     pub requested: Timestamp,
     /// When it was answered.
-    pub answered: Timestamp,
+    pub responded: Timestamp,
     /// The HTTP status code.
     pub code: u16,
     /// Who asked.
@@ -21,7 +21,7 @@ pub struct Creates {
 
 /// All POSTs of pods in the namespace, whatever came of them, in order of their coming.
 #[must_use]
-pub fn creates(audit: &[AuditEvent], namespace: &str) -> Vec<Creates> {
+pub fn creates(audit: &[AuditEvent], namespace: &str) -> Vec<CreateRequest> {
     let mut creates: Vec<_> = audit
         .iter()
         .filter(|event| {
@@ -30,10 +30,10 @@ pub fn creates(audit: &[AuditEvent], namespace: &str) -> Vec<Creates> {
                 && event.subresource().is_empty()
                 && event.namespace() == namespace
         })
-        .map(|event| Creates {
+        .map(|event| CreateRequest {
             name: event.name().to_owned(),
             requested: event.requested,
-            answered: event.answered,
+            responded: event.responded,
             code: event.code(),
             user: event.user().to_owned(),
         })
@@ -44,7 +44,7 @@ pub fn creates(audit: &[AuditEvent], namespace: &str) -> Vec<Creates> {
 
 /// Those that made a pod.
 #[must_use]
-pub fn created(audit: &[AuditEvent], namespace: &str) -> Vec<Creates> {
+pub fn created(audit: &[AuditEvent], namespace: &str) -> Vec<CreateRequest> {
     let mut creates = creates(audit, namespace);
     creates.retain(|create| create.code == 201);
     creates
@@ -52,13 +52,13 @@ pub fn created(audit: &[AuditEvent], namespace: &str) -> Vec<Creates> {
 
 /// The names among them.
 #[must_use]
-pub fn names(creates: &[Creates]) -> BTreeSet<&str> {
+pub fn names(creates: &[CreateRequest]) -> BTreeSet<&str> {
     creates.iter().map(|create| &*create.name).collect()
 }
 
 /// The names that were made more than once.
 #[must_use]
-pub fn doubled(created: &[Creates]) -> Vec<&str> {
+pub fn duplicates(created: &[CreateRequest]) -> Vec<&str> {
     let mut times: BTreeMap<&str, usize> = BTreeMap::new();
     for create in created {
         *times.entry(&create.name).or_default() += 1;
@@ -69,17 +69,17 @@ pub fn doubled(created: &[Creates]) -> Vec<&str> {
 
 /// From the coming of the first to the answer of the last, in seconds.
 #[must_use]
-pub fn rate(created: &[Creates]) -> Option<f64> {
+pub fn elapsed_seconds(created: &[CreateRequest]) -> Option<f64> {
     let first = created.iter().map(|create| create.requested).min()?;
-    let last = created.iter().map(|create| create.answered).max()?;
+    let last = created.iter().map(|create| create.responded).max()?;
     Some(last.duration_since(first).as_secs_f64())
 }
 
 /// Creates a second, from the coming of the first to the answer of the last.
 #[must_use]
 #[allow(clippy::cast_precision_loss, reason = "a few thousand pods")]
-pub fn per_second(created: &[Creates]) -> f64 {
-    rate(created).map_or(0.0, |seconds| created.len() as f64 / seconds)
+pub fn per_second(created: &[CreateRequest]) -> f64 {
+    elapsed_seconds(created).map_or(0.0, |seconds| created.len() as f64 / seconds)
 }
 
 /// How often the lease in that namespace was read after that moment, until it was written. None: it was not written.

@@ -10,11 +10,11 @@ use tokio::{
 };
 
 /// How long a server has for what has reached it, when its client is gone.
-const LANDS: Duration = Duration::from_secs(2);
+const SERVER_LINGER: Duration = Duration::from_secs(2);
 
 /// What is wrong with a link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Trouble {
+pub enum Fault {
     /// Nothing.
     None,
     /// What is sent arrives later by this.
@@ -26,7 +26,7 @@ pub enum Trouble {
     /// All that is sent is lost, and nobody is told: connections stay half open for good.
     Silent,
     /// What clients send arrives; what they are answered is lost, for good.
-    Unanswered,
+    DropResponses,
     /// What clients send arrives when the trouble is over, though they may have given up by then.
     Held,
 }
@@ -34,8 +34,8 @@ pub enum Trouble {
 #[derive(Clone, Copy)]
 struct State {
     /// Of the server, on this machine.
-    leads_to: u16,
-    trouble: Trouble,
+    server_port: u16,
+    fault: Fault,
 }
 
 /// The link; it ends when it is dropped.
@@ -54,13 +54,13 @@ impl Link {
         let listener = TcpListener::bind(("127.0.0.1", 0)).await.expect("a port");
         let port = listener.local_addr().expect("its address").port();
         let state = State {
-            leads_to: server,
-            trouble: Trouble::None,
+            server_port: server,
+            fault: Fault::None,
         };
-        let (state, now) = watch::channel(state);
+        let (state, current) = watch::channel(state);
         let task = tokio::spawn(async move {
             while let Ok((client, _)) = listener.accept().await {
-                tokio::spawn(carry(client, now.clone()));
+                tokio::spawn(forward(client, current.clone()));
             }
         });
         Self { port, state, task }
@@ -73,13 +73,13 @@ impl Link {
     }
 
     /// Has this trouble from now on.
-    pub fn has(&self, trouble: Trouble) {
-        self.state.send_modify(|state| state.trouble = trouble);
+    pub fn set_fault(&self, fault: Fault) {
+        self.state.send_modify(|state| state.fault = fault);
     }
 
     /// Leads to another server from now on; connections to the one before are cut.
-    pub fn lead_to(&self, server: u16) {
-        self.state.send_modify(|state| state.leads_to = server);
+    pub fn redirect_to(&self, server: u16) {
+        self.state.send_modify(|state| state.server_port = server);
     }
 }
 
@@ -97,8 +97,8 @@ enum End {
     Silent,
 }
 
-async fn carry(mut client: TcpStream, state: watch::Receiver<State>) {
-    let port = state.borrow().leads_to;
+async fn forward(mut client: TcpStream, state: watch::Receiver<State>) {
+    let port = state.borrow().server_port;
     let Ok(mut server) = TcpStream::connect(("127.0.0.1", port)).await else {
         return;
     };
@@ -111,10 +111,10 @@ async fn carry(mut client: TcpStream, state: watch::Receiver<State>) {
         let (mut cut, mut silent) = (state.clone(), state.clone());
         tokio::select! {
             biased;
-            _ = cut.wait_for(|now| now.trouble == Trouble::Cut || now.leads_to != port) => End::Closed,
-            _ = silent.wait_for(|now| now.trouble == Trouble::Silent) => End::Silent,
-            end = up(&mut from_client, &mut to_server, state.clone()) => end,
-            () = down(&mut from_server, &mut to_client, state) => End::Closed,
+            _ = cut.wait_for(|current| current.fault == Fault::Cut || current.server_port != port) => End::Closed,
+            _ = silent.wait_for(|current| current.fault == Fault::Silent) => End::Silent,
+            end = forward_requests(&mut from_client, &mut to_server, state.clone()) => end,
+            () = forward_responses(&mut from_server, &mut to_client, state) => End::Closed,
         }
     };
     match end {
@@ -128,29 +128,29 @@ async fn carry(mut client: TcpStream, state: watch::Receiver<State>) {
         }
     }
     drop(client);
-    let _ = tokio::time::timeout(LANDS, copy(&mut server, &mut sink())).await;
+    let _ = tokio::time::timeout(SERVER_LINGER, copy(&mut server, &mut sink())).await;
 }
 
 /// What the client sends.
-async fn up(
+async fn forward_requests(
     from: &mut (impl AsyncRead + Unpin),
     to: &mut (impl AsyncWrite + Unpin),
     mut state: watch::Receiver<State>,
 ) -> End {
     let mut buffer = vec![0; 1 << 16];
     while let Ok(length @ 1..) = from.read(&mut buffer).await {
-        let trouble = state.borrow().trouble;
-        match trouble {
-            Trouble::Slow(by) => sleep(by).await,
-            Trouble::Held => {
-                let _ = state.wait_for(|now| now.trouble != Trouble::Held).await;
+        let fault = state.borrow().fault;
+        match fault {
+            Fault::Slow(delay) => sleep(delay).await,
+            Fault::Held => {
+                let _ = state.wait_for(|current| current.fault != Fault::Held).await;
             }
             _ => {}
         }
         if to.write_all(&buffer[..length]).await.is_err() {
             break;
         }
-        if trouble == Trouble::Reset {
+        if fault == Fault::Reset {
             return End::Reset;
         }
     }
@@ -158,17 +158,17 @@ async fn up(
 }
 
 /// What the server sends.
-async fn down(
+async fn forward_responses(
     from: &mut (impl AsyncRead + Unpin),
     to: &mut (impl AsyncWrite + Unpin),
     state: watch::Receiver<State>,
 ) {
     let mut buffer = vec![0; 1 << 16];
     while let Ok(length @ 1..) = from.read(&mut buffer).await {
-        let trouble = state.borrow().trouble;
-        match trouble {
-            Trouble::Slow(by) => sleep(by).await,
-            Trouble::Unanswered => {
+        let fault = state.borrow().fault;
+        match fault {
+            Fault::Slow(delay) => sleep(delay).await,
+            Fault::DropResponses => {
                 let _ = copy(from, &mut sink()).await;
                 std::future::pending::<()>().await;
             }

@@ -26,10 +26,10 @@ use std::{
 use tokio::{net::TcpListener, sync::oneshot, task::JoinHandle};
 use tokio_rustls::TlsAcceptor;
 
-type Answer = Response<UnsyncBoxBody<Bytes, std::io::Error>>;
+type ProxyResponse = Response<UnsyncBoxBody<Bytes, std::io::Error>>;
 
 /// How long the command gets to read an answer before the trap springs.
-const READ: Duration = Duration::from_millis(20);
+const READ_DELAY: Duration = Duration::from_millis(20);
 
 /// When of a request's life.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -38,7 +38,7 @@ pub enum Moment {
     /// a create that lands late.
     Sent,
     /// The server has answered it, and the answer is on its way to the command, or lost with it.
-    Answered,
+    Responded,
 }
 
 /// Which requests a trap counts.
@@ -52,7 +52,7 @@ pub enum Write {
 
 /// Waits for one write of a pod.
 pub struct Trap {
-    sprung: oneshot::Receiver<oneshot::Sender<()>>,
+    triggered: oneshot::Receiver<oneshot::Sender<()>>,
 }
 
 impl Trap {
@@ -60,23 +60,23 @@ impl Trap {
     ///
     /// # Panics
     /// It can't spring any more.
-    pub async fn sprung(self) -> oneshot::Sender<()> {
-        self.sprung.await.expect("the proxy runs")
+    pub async fn triggered(self) -> oneshot::Sender<()> {
+        self.triggered.await.expect("the proxy runs")
     }
 }
 
-struct Set {
+struct ArmedTrap {
     write: Write,
     at: u64,
     moment: Moment,
-    sprung: oneshot::Sender<oneshot::Sender<()>>,
+    triggered: oneshot::Sender<oneshot::Sender<()>>,
 }
 
 #[derive(Default)]
 struct Control {
     creates: u64,
     all: u64,
-    set: Option<Set>,
+    armed: Option<ArmedTrap>,
 }
 
 /// The proxy; it ends when it is dropped.
@@ -91,20 +91,20 @@ impl Proxy {
     ///
     /// # Panics
     /// There is no port or no folder for it.
-    pub async fn start(upstream: Client, folder: &Path) -> Self {
-        let made = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]);
-        let made = made.expect("a certificate");
-        let key = PrivatePkcs8KeyDer::from(made.signing_key.serialize_der());
+    pub async fn start(upstream: Client, dir: &Path) -> Self {
+        let generated = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]);
+        let generated = generated.expect("a certificate");
+        let key = PrivatePkcs8KeyDer::from(generated.signing_key.serialize_der());
         let tls = ServerConfig::builder()
             .with_no_client_auth()
-            .with_single_cert(vec![made.cert.der().clone()], PrivateKeyDer::from(key));
+            .with_single_cert(vec![generated.cert.der().clone()], PrivateKeyDer::from(key));
         let acceptor = TlsAcceptor::from(Arc::new(tls.expect("a certificate and its key")));
         let listener = TcpListener::bind(("127.0.0.1", 0)).await.expect("a port");
         let port = listener.local_addr().expect("its address").port();
 
-        let authority = folder.join("proxy.crt");
-        std::fs::write(&authority, made.cert.pem()).expect("a file");
-        let kubeconfig = folder.join("kubeconfig-proxy");
+        let authority = dir.join("proxy.crt");
+        std::fs::write(&authority, generated.cert.pem()).expect("a file");
+        let kubeconfig = dir.join("kubeconfig-proxy");
         let text = json!({
             "apiVersion": "v1", "kind": "Config", "current-context": "proxy",
             "clusters": [{"name": "proxy", "cluster": {
@@ -133,17 +133,19 @@ impl Proxy {
     /// Holds the `at`-th such write since the proxy's start, or the first one after, at that moment.
     #[must_use]
     pub fn trap(&self, write: Write, at: u64, moment: Moment) -> Trap {
-        let (sprung, waits) = oneshot::channel();
+        let (triggered, receiver) = oneshot::channel();
         self.control
             .lock()
             .unwrap_or_else(PoisonError::into_inner)
-            .set = Some(Set {
+            .armed = Some(ArmedTrap {
             write,
             at,
             moment,
-            sprung,
+            triggered,
         });
-        Trap { sprung: waits }
+        Trap {
+            triggered: receiver,
+        }
     }
 }
 
@@ -170,8 +172,8 @@ async fn serve(
                 let (upstream, control) = (upstream.clone(), control.clone());
                 async move {
                     // On its own: what has come goes on to the server, though the command be dead by then.
-                    let answer = tokio::spawn(pass(upstream, control, request)).await;
-                    Ok::<_, Infallible>(answer.unwrap_or_else(|_| bad_gateway()))
+                    let reply = tokio::spawn(forward(upstream, control, request)).await;
+                    Ok::<_, Infallible>(reply.unwrap_or_else(|_| bad_gateway()))
                 }
             });
             // A client that goes away in the middle is what this is for.
@@ -182,72 +184,75 @@ async fn serve(
     }
 }
 
-async fn pass(
+async fn forward(
     upstream: Client,
     control: Arc<Mutex<Control>>,
     request: Request<Incoming>,
-) -> Answer {
+) -> ProxyResponse {
     let (head, body) = request.into_parts();
     let Ok(body) = body.collect().await else {
         return bad_gateway();
     };
     let is_write = head.method != http::Method::GET && head.uri.path().contains("/pods");
     let create = head.method == http::Method::POST;
-    let mut set = is_write.then(|| count(&control, create)).flatten();
-    if let Some(set) = set.take_if(|set| set.moment == Moment::Sent) {
-        hold(set).await;
+    let mut armed = is_write.then(|| count(&control, create)).flatten();
+    if let Some(armed) = armed.take_if(|armed| armed.moment == Moment::Sent) {
+        hold(armed).await;
     }
-    let mut onward = Request::builder().method(head.method).uri(head.uri);
+    let mut upstream_request = Request::builder().method(head.method).uri(head.uri);
     for name in [header::ACCEPT, header::CONTENT_TYPE, header::USER_AGENT] {
         if let Some(value) = head.headers.get(&name) {
-            onward = onward.header(name, value);
+            upstream_request = upstream_request.header(name, value);
         }
     }
-    let onward = onward.body(Body::from(body.to_bytes().to_vec()));
-    let Ok(answer) = upstream.send(onward.expect("it came as one")).await else {
+    let upstream_request = upstream_request.body(Body::from(body.to_bytes().to_vec()));
+    let Ok(reply) = upstream
+        .send(upstream_request.expect("it came as one"))
+        .await
+    else {
         return bad_gateway();
     };
-    let (head, body) = answer.into_parts();
-    let answer = match set {
+    let (head, body) = reply.into_parts();
+    let reply = match armed {
         None => body.map_err(std::io::Error::other).boxed_unsync(),
-        Some(set) => {
+        Some(armed) => {
             let Ok(body) = body.collect().await else {
                 return bad_gateway();
             };
             tokio::spawn(async move {
-                tokio::time::sleep(READ).await;
-                hold(set).await;
+                tokio::time::sleep(READ_DELAY).await;
+                hold(armed).await;
             });
             full(body.to_bytes())
         }
     };
-    let mut response = Response::new(answer);
+    let mut response = Response::new(reply);
     *response.status_mut() = head.status;
-    *response.headers_mut() = end_to_end(head.headers);
+    *response.headers_mut() = strip_hop_by_hop(head.headers);
     response
 }
 
 /// Counts a write; the trap, where it is for this one.
-fn count(control: &Mutex<Control>, create: bool) -> Option<Set> {
+fn count(control: &Mutex<Control>, create: bool) -> Option<ArmedTrap> {
     let mut control = control.lock().unwrap_or_else(PoisonError::into_inner);
     control.all += 1;
     control.creates += u64::from(create);
     let (creates, all) = (control.creates, control.all);
-    control.set.take_if(|set| match set.write {
-        Write::Create => create && set.at <= creates,
-        Write::Any => set.at <= all,
+    control.armed.take_if(|armed| match armed.write {
+        Write::Create => create && armed.at <= creates,
+        Write::Any => armed.at <= all,
     })
 }
 
-async fn hold(set: Set) {
+async fn hold(armed: ArmedTrap) {
     let (release, released) = oneshot::channel();
-    if set.sprung.send(release).is_ok() {
+    if armed.triggered.send(release).is_ok() {
         let _ = released.await;
     }
 }
 
 /// The headers that are not about one connection only.
-fn end_to_end(mut headers: HeaderMap) -> HeaderMap {
+fn strip_hop_by_hop(mut headers: HeaderMap) -> HeaderMap {
     for name in [
         header::CONNECTION,
         header::TRANSFER_ENCODING,
@@ -264,7 +269,7 @@ fn full(bytes: Bytes) -> UnsyncBoxBody<Bytes, std::io::Error> {
         .boxed_unsync()
 }
 
-fn bad_gateway() -> Answer {
+fn bad_gateway() -> ProxyResponse {
     let mut response = Response::new(full(Bytes::new()));
     *response.status_mut() = http::StatusCode::BAD_GATEWAY;
     response

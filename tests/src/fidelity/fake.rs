@@ -1,6 +1,6 @@
 //! The fake as a server to be compared: its scheduler and kubelets are off.
 
-use super::{Call, Given, Server, Version, history::Past};
+use super::{Call, Reply, Server, Version, history::Disruption};
 use async_trait::async_trait;
 use evenkeel::{
     api::answer::Refused,
@@ -16,12 +16,12 @@ pub struct FakeServer(World);
 
 impl Default for FakeServer {
     fn default() -> Self {
-        let weather = Weather {
+        let fault_profile = Weather {
             nodes: 0,
             ..Weather::default()
         };
         Self(World::new(WorldConfig {
-            weather,
+            weather: fault_profile,
             scheduler: false,
             kubelet: false,
             ..WorldConfig::default()
@@ -33,8 +33,8 @@ fn json_of(object: &impl Serialize) -> Value {
     serde_json::to_value(object).expect("JSON")
 }
 
-fn object(answer: Answer<impl Serialize>) -> Answer<Given> {
-    answer.map(|object| Given::Object(json_of(&object)))
+fn object(response: Answer<impl Serialize>) -> Answer<Reply> {
+    response.map(|object| Reply::Object(json_of(&object)))
 }
 
 fn claim(claim: &impl Serialize) -> Value {
@@ -43,8 +43,8 @@ fn claim(claim: &impl Serialize) -> Value {
     object
 }
 
-fn lease(name: &str, lease: &Lease) -> Given {
-    Given::Object(json!({
+fn lease(name: &str, lease: &Lease) -> Reply {
+    Reply::Object(json!({
         "kind": "leases", "holder": lease.spec.holder, "metadata": {
             "name": name, "uid": lease.uid.to_string(), "resourceVersion": lease.revision.to_string(),
         },
@@ -69,7 +69,7 @@ fn version(version: &Version) -> (Uid, Revision) {
 
 #[async_trait]
 impl Server for FakeServer {
-    async fn ask(&mut self, call: Call) -> Result<Given, Refused> {
+    async fn send(&mut self, call: Call) -> Result<Reply, Refused> {
         if let Call::Watch {
             selector,
             from,
@@ -85,29 +85,29 @@ impl Server for FakeServer {
             Call::Delete(pod, options) => object(api.delete(&pod, &options)),
             Call::Patch(pod, patch) => object(api.patch(&pod, &patch)),
             Call::Status(pod, status) => object(api.set_status(&pod, *status)),
-            Call::Bind(pod, node) => api.bind(&pod, &node).map(|_| Given::Nothing),
+            Call::Bind(pod, node) => api.bind(&pod, &node).map(|_| Reply::Empty),
             Call::Evict(pod) => api
                 .evict(&pod, &evenkeel::fake::DeleteOptions::default())
-                .map(|_| Given::Nothing),
+                .map(|_| Reply::Empty),
             Call::Resize(pod, resize) => object(api.resize(&pod, &resize)),
             Call::List(options) => {
                 let list = api.list(&options)?;
-                Ok(Given::List {
+                Ok(Reply::List {
                     revision: list.revision,
                     items: list.items.iter().map(json_of).collect(),
                     next: list.next,
                 })
             }
             Call::Watch { .. } => unreachable!("answered above"),
-            Call::CreateClaim(it) => {
-                let made = api.create_claim(&it.to_string())?;
-                Ok(Given::Object(claim(&made)))
+            Call::CreateClaim(manifest) => {
+                let created = api.create_claim(&manifest.to_string())?;
+                Ok(Reply::Object(claim(&created)))
             }
-            Call::GetClaim(name) => Ok(Given::Object(claim(&api.get_claim(&name)?))),
-            Call::DeleteClaim(name) => Ok(Given::Object(claim(&api.delete_claim(&name)?))),
+            Call::GetClaim(name) => Ok(Reply::Object(claim(&api.get_claim(&name)?))),
+            Call::DeleteClaim(name) => Ok(Reply::Object(claim(&api.delete_claim(&name)?))),
             Call::ListClaims(selector) => {
                 let list = api.list_claims(&selector)?;
-                Ok(Given::List {
+                Ok(Reply::List {
                     revision: list.revision,
                     items: list.items.iter().map(claim).collect(),
                     next: None,
@@ -125,7 +125,7 @@ impl Server for FakeServer {
             Call::DeleteLease(name, at) => {
                 let (uid, revision) = version(&at);
                 api.delete_lease(&name, &uid, revision)
-                    .map(|_| Given::Nothing)
+                    .map(|_| Reply::Empty)
             }
         }
     }
@@ -133,20 +133,20 @@ impl Server for FakeServer {
 
 impl FakeServer {
     /// That befalls it.
-    pub(super) fn befalls(&mut self, past: Past) {
-        match past {
-            Past::Compacted => {
+    pub(super) fn disrupt(&mut self, disruption: Disruption) {
+        match disruption {
+            Disruption::Compacted => {
                 // Others write to the same store: what was read before is older than what is kept.
                 let other = held_by("other".to_owned());
                 let written = self.0.api("other").create_lease("other", &other);
                 written.expect("it is the first");
                 self.0.compact();
             }
-            Past::Restarted => self.0.restart_api_server(),
+            Disruption::Restarted => self.0.restart_api_server(),
         }
     }
 
-    fn watch(&mut self, selector: &str, from: u64, until: &str) -> Result<Given, Refused> {
+    fn watch(&mut self, selector: &str, from: u64, until: &str) -> Result<Reply, Refused> {
         let id = self.0.api("client").watch(selector, from)?;
         let mut events = Vec::new();
         while let Some(event) = self.0.watch_event(id) {
@@ -165,6 +165,6 @@ impl FakeServer {
             }
         }
         self.0.watch_close(id);
-        Ok(Given::Events(events))
+        Ok(Reply::Events(events))
     }
 }

@@ -1,6 +1,6 @@
 //! The fake with its scheduler, kubelets and controllers; minutes pass after each deed.
 
-use super::deeds::{Deed, Site, manifest, pod_state, told};
+use super::steps::{Site, Step, manifest, normalize, pod_state};
 use async_trait::async_trait;
 use evenkeel::{
     api::pod::Pod,
@@ -37,65 +37,65 @@ impl Default for FakeSite {
     }
 }
 
-fn uid(owner: u8, made: u32) -> String {
-    format!("owner-{owner}-{made}")
+fn uid(owner: u8, generation: u32) -> String {
+    format!("owner-{owner}-{generation}")
 }
 
 #[async_trait]
 impl Site for FakeSite {
-    async fn act(&mut self, deed: &Deed) -> Value {
+    async fn apply(&mut self, step: &Step) -> Value {
         let owners = self.owners;
         let world = &mut self.world;
-        let answer = match deed {
-            Deed::Create { .. } => {
-                let pod = manifest(deed, |owner| uid(owner, owners[usize::from(owner)]));
-                told(world.api("client").create(&pod.expect("a pod").to_string()))
+        let response = match step {
+            Step::Create { .. } => {
+                let pod = manifest(step, |owner| uid(owner, owners[usize::from(owner)]));
+                normalize(world.api("client").create(&pod.expect("a pod").to_string()))
             }
-            Deed::Delete { pod, grace } => {
+            Step::Delete { pod, grace } => {
                 let options = DeleteOptions {
                     grace: *grace,
                     ..DeleteOptions::default()
                 };
                 let name = format!("pod-{pod}");
-                told(world.api("client").delete(&name, &options))
+                normalize(world.api("client").delete(&name, &options))
             }
-            Deed::Release(pod) => {
+            Step::Release(pod) => {
                 let patch = Patch {
                     finalizers: Some(Vec::new()),
                     ..Patch::default()
                 };
-                told(world.api("client").patch(&format!("pod-{pod}"), &patch))
+                normalize(world.api("client").patch(&format!("pod-{pod}"), &patch))
             }
-            Deed::End(pod, code) => {
+            Step::End(pod, code) => {
                 let name = format!("pod-{pod}");
-                let stays = |pod: &Arc<Pod>| pod.metadata.deletion_timestamp.is_none();
-                if world.pod(&name).is_some_and(stays) {
+                let not_deleting = |pod: &Arc<Pod>| pod.metadata.deletion_timestamp.is_none();
+                if world.pod(&name).is_some_and(not_deleting) {
                     // One that does not run goes on as it is.
                     let _ = world.kill_container(&name, *code, None);
                 }
                 json!("done")
             }
-            Deed::Owner(owner) => {
-                let made = &mut self.owners[usize::from(*owner)];
-                *made += 1;
-                world.add_owner(&uid(*owner, *made));
+            Step::Owner(owner) => {
+                let generation = &mut self.owners[usize::from(*owner)];
+                *generation += 1;
+                world.add_owner(&uid(*owner, *generation));
                 json!("done")
             }
-            Deed::OwnerGone(owner) => {
+            Step::OwnerGone(owner) => {
                 world.delete_owner(&uid(*owner, owners[usize::from(*owner)]));
                 json!("done")
             }
-            Deed::Claim(claim) => {
+            Step::Claim(claim) => {
                 let claim = json!({
                     "metadata": {"name": format!("claim-{claim}")},
                     "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}},
                 });
-                told(world.api("client").create_claim(&claim.to_string()))
+                normalize(world.api("client").create_claim(&claim.to_string()))
             }
-            Deed::ClaimGone(claim) => {
-                told(world.api("client").delete_claim(&format!("claim-{claim}")))
+            Step::ClaimGone(claim) => {
+                normalize(world.api("client").delete_claim(&format!("claim-{claim}")))
             }
-            Deed::Quota(pods) => {
+            Step::Quota(pods) => {
                 self.limit = pods.map(u64::from);
                 world.set_quota(self.limit.map(|pods| Quota {
                     name: "few".to_owned(),
@@ -107,7 +107,7 @@ impl Site for FakeSite {
         };
         let later = world.now().after(Span::seconds(300));
         world.advance(later);
-        answer
+        response
     }
 
     async fn state(&mut self) -> Value {
@@ -123,11 +123,13 @@ impl Site for FakeSite {
             })
             .collect();
         // By now one that is still on its way out is stuck, and does not count any more.
-        let lives = |pod: &&Value| {
-            let finished = ["Failed", "Succeeded"].iter().any(|it| pod["phase"] == *it);
+        let is_live = |pod: &&Value| {
+            let finished = ["Failed", "Succeeded"]
+                .iter()
+                .any(|phase| pod["phase"] == *phase);
             !finished && pod["deleting"] == false
         };
-        let used = self.limit.map(|_| pods.values().filter(lives).count());
+        let used = self.limit.map(|_| pods.values().filter(is_live).count());
         json!({"pods": pods, "claims": claims, "used": used})
     }
 }

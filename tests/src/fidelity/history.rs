@@ -1,13 +1,13 @@
 //! The past of a server: its store forgets, or it is started anew; then it is asked for what was before.
 
-use super::{Book, FakeServer, Like, Op, Precondition};
+use super::{FakeServer, Op, PodVariant, Precondition, Session};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 /// What befalls a server's memory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Past {
+pub enum Disruption {
     /// etcd forgets all revisions but the newest.
     Compacted,
     /// The API server is stopped and started.
@@ -16,25 +16,25 @@ pub enum Past {
 
 /// A written case: after some requests, that befalls the server, and then it is asked this.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Tale {
+pub struct HistoryCase {
     /// One after the other.
-    pub past: Vec<Past>,
+    pub past: Vec<Disruption>,
     /// What is asked then.
     pub then: Vec<Op>,
 }
 
 /// The pasts that are told.
-pub const PASTS: [&[Past]; 5] = [
+pub const DISRUPTIONS: [&[Disruption]; 5] = [
     &[],
-    &[Past::Compacted],
-    &[Past::Restarted],
-    &[Past::Compacted, Past::Restarted],
-    &[Past::Restarted, Past::Compacted],
+    &[Disruption::Compacted],
+    &[Disruption::Restarted],
+    &[Disruption::Compacted, Disruption::Restarted],
+    &[Disruption::Restarted, Disruption::Compacted],
 ];
 
 /// What is asked before: three pods that change, one that goes, a lease, and a list that is read to its first page.
 #[must_use]
-pub fn before() -> Vec<Op> {
+pub fn setup_ops() -> Vec<Op> {
     let label = |pod, value: &str| Op::Label {
         pod,
         key: "tier".to_owned(),
@@ -42,11 +42,11 @@ pub fn before() -> Vec<Op> {
         uid: Precondition::None,
         revision: Precondition::None,
     };
-    let create = |pod, like| Op::Create { pod, like };
+    let create = |pod, like| Op::Create { pod, variant: like };
     vec![
-        create(0, Like::LabelledA),
-        create(1, Like::LabelledB),
-        create(2, Like::Plain),
+        create(0, PodVariant::LabelledA),
+        create(1, PodVariant::LabelledB),
+        create(2, PodVariant::Plain),
         Op::CreateLease(0),
         label(0, "x"),
         label(2, "y"),
@@ -65,12 +65,12 @@ pub fn before() -> Vec<Op> {
 
 /// What is asked after each of them.
 #[must_use]
-pub fn questions() -> Vec<Vec<Op>> {
+pub fn follow_up_ops() -> Vec<Vec<Op>> {
     let watch = |selector, back| vec![Op::Watch { selector, back }];
     let known = Precondition::Known;
     let create = Op::Create {
         pod: 3,
-        like: Like::LabelledA,
+        variant: PodVariant::LabelledA,
     };
     vec![
         watch(0, 0),
@@ -121,20 +121,23 @@ pub fn questions() -> Vec<Vec<Op>> {
 }
 
 /// What the fake tells.
-pub async fn told_by_the_fake(tale: &Tale) -> Vec<Value> {
-    let (mut book, mut server) = (Book::default(), FakeServer::default());
-    let mut told = book.run(&before(), &mut server).await;
-    for past in &tale.past {
-        server.befalls(*past);
+pub async fn run_on_fake(case: &HistoryCase) -> Vec<Value> {
+    let (mut session, mut server) = (Session::default(), FakeServer::default());
+    let mut responses = session.run(&setup_ops(), &mut server).await;
+    for disruption in &case.past {
+        server.disrupt(*disruption);
     }
-    told.extend(book.run(&tale.then, &mut server).await);
-    told
+    responses.extend(session.run(&case.then, &mut server).await);
+    responses
 }
 
 /// Pasts that a fake may mistake for others, planted to show that comparing finds them.
-pub const MISTAKEN: [(Past, &[Past]); 4] = [
-    (Past::Compacted, &[]),
-    (Past::Restarted, &[]),
-    (Past::Compacted, &[Past::Compacted, Past::Restarted]),
-    (Past::Restarted, &[Past::Compacted]),
+pub const PLANTED_BUGS: [(Disruption, &[Disruption]); 4] = [
+    (Disruption::Compacted, &[]),
+    (Disruption::Restarted, &[]),
+    (
+        Disruption::Compacted,
+        &[Disruption::Compacted, Disruption::Restarted],
+    ),
+    (Disruption::Restarted, &[Disruption::Compacted]),
 ];

@@ -1,7 +1,7 @@
 //! A real API server to compare with: a namespace of its own, plain requests, no controllers.
 
-use super::{Call, Given, Server, Version};
-use crate::control_plane::{Admin, ControlPlane, refusal};
+use super::{Call, Reply, Server, Version};
+use crate::control_plane::{Admin, ControlPlane, to_refused};
 use async_trait::async_trait;
 use evenkeel::{
     api::{answer::Refused, claim::Claim, pod::Pod, quantity::binary},
@@ -23,7 +23,7 @@ pub struct KubeServer {
 }
 
 /// As the adapter asks: what is not known is refused.
-const STRICTLY: &str = "?fieldValidation=Strict";
+const STRICT_VALIDATION: &str = "?fieldValidation=Strict";
 
 impl KubeServer {
     /// Makes the namespace.
@@ -37,21 +37,21 @@ impl KubeServer {
         }
     }
 
-    fn core(&self, resource: &str, rest: &str) -> String {
-        format!("/api/v1/namespaces/{}/{resource}{rest}", self.namespace)
+    fn core(&self, resource: &str, suffix: &str) -> String {
+        format!("/api/v1/namespaces/{}/{resource}{suffix}", self.namespace)
     }
 
-    fn pod(&self, rest: &str) -> String {
-        self.core("pods/", rest)
+    fn pod(&self, suffix: &str) -> String {
+        self.core("pods/", suffix)
     }
 
     fn claim(&self, name: &str) -> String {
         self.core("persistentvolumeclaims/", name)
     }
 
-    fn lease(&self, rest: &str) -> String {
+    fn lease(&self, suffix: &str) -> String {
         let namespace = &self.namespace;
-        format!("/apis/coordination.k8s.io/v1/namespaces/{namespace}/leases{rest}")
+        format!("/apis/coordination.k8s.io/v1/namespaces/{namespace}/leases{suffix}")
     }
 
     /// The server decides some requests by what its cache shows: waits until that has caught up with what was written.
@@ -64,26 +64,26 @@ impl KubeServer {
     }
 
     /// All events up to the one that shows the pod of that name.
-    async fn watch(&self, selector: &str, from: u64, until: &str) -> Result<Given, Refused> {
+    async fn watch(&self, selector: &str, from: u64, until: &str) -> Result<Reply, Refused> {
         let query = format!(
             "?watch=1&resourceVersion={from}&labelSelector={}",
             encoded(selector)
         );
         let request = Request::get(self.core("pods", &query)).body(Vec::new());
         let watch = self.client.request_events::<Pod>(request.expect("a path"));
-        let mut watch = pin!(watch.await.map_err(refusal)?);
+        let mut watch = pin!(watch.await.map_err(to_refused)?);
         let mut events = Vec::new();
         while let Some(event) = watch.try_next().await.expect("it goes on") {
             let (kind, pod) = match event {
                 WatchEvent::Added(pod) => ("ADDED", pod),
                 WatchEvent::Modified(pod) => ("MODIFIED", pod),
                 WatchEvent::Deleted(pod) => ("DELETED", pod),
-                WatchEvent::Error(status) => return Err(refusal(kube::Error::Api(status))),
+                WatchEvent::Error(status) => return Err(to_refused(kube::Error::Api(status))),
                 WatchEvent::Bookmark(_) => continue,
             };
             events.push((kind.to_owned(), json!(pod)));
             if pod.metadata.name == until {
-                return Ok(Given::Events(events));
+                return Ok(Reply::Events(events));
             }
         }
         panic!("the watch ended before it showed {until}: {events:?}");
@@ -102,9 +102,9 @@ fn claim(object: Value) -> Value {
     claim
 }
 
-fn lease(object: &Value) -> Given {
+fn lease(object: &Value) -> Reply {
     let meta = &object["metadata"];
-    Given::Object(json!({
+    Reply::Object(json!({
         "kind": "leases", "holder": object["spec"]["holderIdentity"], "metadata": {
             "name": meta["name"], "uid": meta["uid"], "resourceVersion": meta["resourceVersion"],
         },
@@ -123,12 +123,14 @@ fn lease_spec(name: &str, holder: &str, at: Option<&Version>) -> Value {
     })
 }
 
-fn list(mut list: Value, kind: fn(Value) -> Value) -> Given {
+fn list(mut list: Value, kind: fn(Value) -> Value) -> Reply {
     let meta = list["metadata"].take();
     let items = list["items"].as_array_mut().map(std::mem::take);
     let revision = meta["resourceVersion"].as_str();
-    Given::List {
-        revision: revision.and_then(|it| it.parse().ok()).expect("a revision"),
+    Reply::List {
+        revision: revision
+            .and_then(|text| text.parse().ok())
+            .expect("a revision"),
         items: items.unwrap_or_default().into_iter().map(kind).collect(),
         next: meta["continue"]
             .as_str()
@@ -175,21 +177,21 @@ fn merge_patch(patch: &Patch) -> Value {
 }
 
 impl KubeServer {
-    async fn answer(&self, call: Call) -> Result<Given, Refused> {
+    async fn execute(&self, call: Call) -> Result<Reply, Refused> {
         let admin = &self.admin;
-        let pod = |object: Value| Given::Object(decoded::<Pod>(object));
-        let (given, written) = match call {
-            Call::Create(it) => {
-                let name = it["metadata"]["name"].as_str().map(str::to_owned);
-                let path = self.core("pods", STRICTLY);
-                let made = admin.post(&path, &it).await?;
-                (pod(made), name)
+        let pod = |object: Value| Reply::Object(decoded::<Pod>(object));
+        let (reply, written) = match call {
+            Call::Create(manifest) => {
+                let name = manifest["metadata"]["name"].as_str().map(str::to_owned);
+                let path = self.core("pods", STRICT_VALIDATION);
+                let created = admin.post(&path, &manifest).await?;
+                (pod(created), name)
             }
             Call::Get(name) => (pod(admin.get(&self.pod(&name)).await?), None),
             Call::Delete(name, options) => {
                 let options = delete_options(&options);
-                let gone = admin.delete(&self.pod(&name), &options).await?;
-                (pod(gone), Some(name))
+                let deleted = admin.delete(&self.pod(&name), &options).await?;
+                (pod(deleted), Some(name))
             }
             Call::Patch(name, patch) => {
                 let patched = admin.merge(&self.pod(&name), &merge_patch(&patch)).await?;
@@ -204,11 +206,11 @@ impl KubeServer {
             }
             Call::Bind(name, node) => {
                 admin.bind(&self.namespace, &name, &node).await?;
-                (Given::Nothing, Some(name))
+                (Reply::Empty, Some(name))
             }
             Call::Evict(name) => {
                 admin.evict(&self.namespace, &name).await?;
-                (Given::Nothing, Some(name))
+                (Reply::Empty, Some(name))
             }
             Call::Resize(name, resize) => {
                 let (request, limit) = (binary(resize.request), binary(resize.limit));
@@ -239,19 +241,19 @@ impl KubeServer {
                 from,
                 until,
             } => (self.watch(&selector, from, &until).await?, None),
-            Call::CreateClaim(it) => {
-                let path = self.core("persistentvolumeclaims", STRICTLY);
-                let made = admin.post(&path, &it).await?;
-                (Given::Object(claim(made)), None)
+            Call::CreateClaim(manifest) => {
+                let path = self.core("persistentvolumeclaims", STRICT_VALIDATION);
+                let created = admin.post(&path, &manifest).await?;
+                (Reply::Object(claim(created)), None)
             }
             Call::GetClaim(name) => {
-                let there = admin.get(&self.claim(&name)).await?;
-                (Given::Object(claim(there)), None)
+                let existing = admin.get(&self.claim(&name)).await?;
+                (Reply::Object(claim(existing)), None)
             }
             Call::DeleteClaim(name) => {
                 let path = self.claim(&name);
-                let gone = admin.delete(&path, &json!({})).await?;
-                (Given::Object(claim(gone)), None)
+                let deleted = admin.delete(&path, &json!({})).await?;
+                (Reply::Object(claim(deleted)), None)
             }
             Call::ListClaims(selector) => {
                 let query = format!("?labelSelector={}", encoded(&selector));
@@ -259,13 +261,13 @@ impl KubeServer {
                 (list(admin.get(&path).await?, claim), None)
             }
             Call::GetLease(name) => {
-                let there = admin.get(&self.lease(&format!("/{name}"))).await?;
-                (lease(&there), None)
+                let existing = admin.get(&self.lease(&format!("/{name}"))).await?;
+                (lease(&existing), None)
             }
             Call::CreateLease(name, holder) => {
                 let spec = lease_spec(&name, &holder, None);
-                let made = admin.post(&self.lease(""), &spec).await?;
-                (lease(&made), None)
+                let created = admin.post(&self.lease(""), &spec).await?;
+                (lease(&created), None)
             }
             Call::ReplaceLease(name, at, holder) => {
                 let spec = lease_spec(&name, &holder, Some(&at));
@@ -278,26 +280,26 @@ impl KubeServer {
                 let options = json!({"preconditions": preconditions(Some(&uid), revision)});
                 let path = self.lease(&format!("/{name}"));
                 admin.delete(&path, &options).await?;
-                (Given::Nothing, None)
+                (Reply::Empty, None)
             }
         };
         if let Some(name) = written {
             self.catch_up(&name).await;
         }
-        Ok(given)
+        Ok(reply)
     }
 }
 
 #[async_trait]
 impl Server for KubeServer {
-    async fn ask(&mut self, call: Call) -> Result<Given, Refused> {
-        let answer = self.answer(call).await;
-        answer.map_err(|refused| in_default(refused, &self.namespace))
+    async fn send(&mut self, call: Call) -> Result<Reply, Refused> {
+        let response = self.execute(call).await;
+        response.map_err(|refused| normalize_namespace(refused, &self.namespace))
     }
 }
 
 /// As if the namespace were the fake's.
-pub(super) fn in_default(refused: Refused, namespace: &str) -> Refused {
+pub(super) fn normalize_namespace(refused: Refused, namespace: &str) -> Refused {
     let message = refused.message;
     let message = message.replace(&format!("\"{namespace}\""), "\"default\"");
     Refused {

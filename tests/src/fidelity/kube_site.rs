@@ -1,8 +1,8 @@
 //! A namespace of a real control plane with all its parts, and KWOK for kubelets.
 
 use super::{
-    deeds::{Deed, Site, manifest, pod_state, told},
-    kube::in_default,
+    kube::normalize_namespace,
+    steps::{Site, Step, manifest, normalize, pod_state},
 };
 use crate::control_plane::{Admin, ControlPlane};
 use async_trait::async_trait;
@@ -38,8 +38,8 @@ impl KubeSite {
         format!("/api/v1/namespaces/{}/{resource}{name}", self.namespace)
     }
 
-    fn told(&self, answer: Result<Value, Refused>) -> Value {
-        told(answer.map_err(|refused| in_default(refused, &self.namespace)))
+    fn normalize_response(&self, response: Result<Value, Refused>) -> Value {
+        normalize(response.map_err(|refused| normalize_namespace(refused, &self.namespace)))
     }
 
     /// Takes the quota away, and makes it anew: what is used is counted again.
@@ -66,66 +66,66 @@ impl KubeSite {
                 "persistentVolumeReclaimPolicy": "Retain", "hostPath": {"path": "/tmp/none"},
             },
         });
-        let made = self.admin.post("/api/v1/persistentvolumes", &volume).await;
-        made.expect("a volume");
+        let created = self.admin.post("/api/v1/persistentvolumes", &volume).await;
+        created.expect("a volume");
     }
 }
 
 #[async_trait]
 impl Site for KubeSite {
-    async fn act(&mut self, deed: &Deed) -> Value {
+    async fn apply(&mut self, step: &Step) -> Value {
         let admin = self.admin.clone();
-        match deed {
-            Deed::Create { .. } => {
-                let pod = manifest(deed, |owner| self.owners[usize::from(owner)].clone());
+        match step {
+            Step::Create { .. } => {
+                let pod = manifest(step, |owner| self.owners[usize::from(owner)].clone());
                 let (path, pod) = (self.path("pods", ""), pod.expect("a pod"));
-                let made = admin.post(&path, &pod).await;
-                if made.as_ref().is_err_and(|refused| refused.code == 409) {
+                let created = admin.post(&path, &pod).await;
+                if created.as_ref().is_err_and(|refused| refused.code == 409) {
                     // It has been charged all the same, for up to 5 minutes.
                     self.renew_quota().await;
                 }
-                self.told(made)
+                self.normalize_response(created)
             }
-            Deed::Delete { pod, grace } => {
+            Step::Delete { pod, grace } => {
                 let options =
                     grace.map_or_else(|| json!({}), |grace| json!({"gracePeriodSeconds": grace}));
                 let path = self.path("pods", &format!("/pod-{pod}"));
-                self.told(admin.delete(&path, &options).await)
+                self.normalize_response(admin.delete(&path, &options).await)
             }
-            Deed::Release(pod) => {
+            Step::Release(pod) => {
                 let patch = json!({"metadata": {"finalizers": []}});
                 let path = self.path("pods", &format!("/pod-{pod}"));
-                self.told(admin.merge(&path, &patch).await)
+                self.normalize_response(admin.merge(&path, &patch).await)
             }
-            Deed::End(pod, code) => {
+            Step::End(pod, code) => {
                 let name = format!("pod-{pod}");
-                let there = admin.get(&self.path("pods", &format!("/{name}"))).await;
-                let there = there.unwrap_or_default();
-                let stays = there["metadata"]["deletionTimestamp"].is_null();
-                if there["status"]["phase"] == "Running" && stays {
+                let existing = admin.get(&self.path("pods", &format!("/{name}"))).await;
+                let existing = existing.unwrap_or_default();
+                let not_deleting = existing["metadata"]["deletionTimestamp"].is_null();
+                if existing["status"]["phase"] == "Running" && not_deleting {
                     let ended = admin.finish(&self.namespace, &name, *code, "Error").await;
                     ended.expect("it has ended");
                 }
                 json!("done")
             }
-            Deed::Owner(owner) => {
+            Step::Owner(owner) => {
                 let name = format!("owner-{owner}");
                 let object =
                     json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name}});
                 // One that is there already stays.
-                let made = admin.post(&self.path("configmaps", ""), &object).await;
-                if let Ok(made) = made {
-                    let uid = made["metadata"]["uid"].as_str();
+                let created = admin.post(&self.path("configmaps", ""), &object).await;
+                if let Ok(created) = created {
+                    let uid = created["metadata"]["uid"].as_str();
                     self.owners[usize::from(*owner)] = uid.expect("a UID").to_owned();
                 }
                 json!("done")
             }
-            Deed::OwnerGone(owner) => {
+            Step::OwnerGone(owner) => {
                 let path = self.path("configmaps", &format!("/owner-{owner}"));
                 let _ = admin.delete(&path, &json!({})).await;
                 json!("done")
             }
-            Deed::Claim(claim) => {
+            Step::Claim(claim) => {
                 self.add_volume().await;
                 let claim = json!({
                     "apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": format!("claim-{claim}")},
@@ -135,13 +135,13 @@ impl Site for KubeSite {
                     },
                 });
                 let path = self.path("persistentvolumeclaims", "");
-                self.told(admin.post(&path, &claim).await)
+                self.normalize_response(admin.post(&path, &claim).await)
             }
-            Deed::ClaimGone(claim) => {
+            Step::ClaimGone(claim) => {
                 let path = self.path("persistentvolumeclaims", &format!("/claim-{claim}"));
-                self.told(admin.delete(&path, &json!({})).await)
+                self.normalize_response(admin.delete(&path, &json!({})).await)
             }
-            Deed::Quota(pods) => {
+            Step::Quota(pods) => {
                 self.quota = *pods;
                 self.renew_quota().await;
                 json!("done")

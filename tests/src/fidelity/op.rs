@@ -9,7 +9,8 @@ use serde::{Deserialize, Serialize};
 pub enum Op {
     Create {
         pod: u8,
-        like: Like,
+        #[serde(rename = "like")]
+        variant: PodVariant,
     },
     Get(u8),
     Delete {
@@ -41,7 +42,7 @@ pub enum Op {
     },
     Status {
         pod: u8,
-        stage: Stage,
+        stage: PodStage,
     },
     Evict(u8),
     Resize {
@@ -99,7 +100,7 @@ pub enum Precondition {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[allow(missing_docs, reason = "each says what it is")]
-pub enum Like {
+pub enum PodVariant {
     #[default]
     Plain,
     /// `app=a`.
@@ -115,7 +116,8 @@ pub enum Like {
     NameInCapitals,
     NoContainers,
     NoImage,
-    TwoOfOneName,
+    #[serde(rename = "two_of_one_name")]
+    DuplicateContainerName,
     UnknownField,
     LabelWithSpaces,
     RequestAboveLimit,
@@ -127,11 +129,14 @@ pub enum Like {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[allow(missing_docs, reason = "each says what it is")]
-pub enum Stage {
-    Waits,
-    Runs,
+pub enum PodStage {
+    #[serde(rename = "waits")]
+    Waiting,
+    #[serde(rename = "runs")]
+    Running,
     /// Its main container has ended with that code, and the pod with it.
-    Ends(i32),
+    #[serde(rename = "ends")]
+    Terminated(i32),
 }
 
 /// The label selectors, each with labels that it selects.

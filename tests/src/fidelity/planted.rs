@@ -1,6 +1,6 @@
 //! Errors that a fake may have, planted to show that comparing finds them.
 
-use super::{Call, Given, Server, Version};
+use super::{Call, Reply, Server, Version};
 use async_trait::async_trait;
 use evenkeel::{
     api::answer::Refused,
@@ -11,7 +11,7 @@ use serde_json::json;
 /// What a server does wrong.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[allow(missing_docs, reason = "each says what it is")]
-pub enum Planted {
+pub enum ServerBug {
     IgnoresUids,
     IgnoresRevisions,
     DeletesAtOnce,
@@ -24,12 +24,12 @@ pub enum Planted {
     RepeatedCreateSucceeds,
     BindsTwice,
     IgnoresStatus,
-    TakesUnknownFields,
-    TakesClaimsOfNothing,
-    AnswersGoneForMissing,
+    AcceptsUnknownFields,
+    AcceptsEmptyClaims,
+    ReturnsGoneForMissing,
 }
 
-impl Planted {
+impl ServerBug {
     /// All of them.
     pub const ALL: [Self; 15] = [
         Self::IgnoresUids,
@@ -44,13 +44,13 @@ impl Planted {
         Self::RepeatedCreateSucceeds,
         Self::BindsTwice,
         Self::IgnoresStatus,
-        Self::TakesUnknownFields,
-        Self::TakesClaimsOfNothing,
-        Self::AnswersGoneForMissing,
+        Self::AcceptsUnknownFields,
+        Self::AcceptsEmptyClaims,
+        Self::ReturnsGoneForMissing,
     ];
 
     /// What the server hears.
-    fn hears(self, call: Call) -> Call {
+    fn rewrite_request(self, call: Call) -> Call {
         match (self, call) {
             (Self::IgnoresUids, Call::Delete(name, options)) => Call::Delete(
                 name,
@@ -92,13 +92,13 @@ impl Planted {
                 Call::List(ListOptions { limit, ..options })
             }
             (Self::IgnoresStatus, Call::Status(name, _)) => Call::Get(name),
-            (Self::TakesUnknownFields, Call::Create(mut pod)) => {
+            (Self::AcceptsUnknownFields, Call::Create(mut pod)) => {
                 if let Some(spec) = pod["spec"].as_object_mut() {
                     spec.remove("containres");
                 }
                 Call::Create(pod)
             }
-            (Self::TakesClaimsOfNothing, Call::CreateClaim(mut claim)) => {
+            (Self::AcceptsEmptyClaims, Call::CreateClaim(mut claim)) => {
                 claim["spec"]["resources"]["requests"]["storage"] = json!("64Mi");
                 Call::CreateClaim(claim)
             }
@@ -108,71 +108,76 @@ impl Planted {
 }
 
 /// A server with an error.
-pub struct Wrong<S> {
+pub struct BuggyServer<S> {
     /// The server as it should be.
     pub server: S,
     /// Its error.
-    pub error: Planted,
+    pub bug: ServerBug,
 }
 
 #[async_trait]
-impl<S: Server> Server for Wrong<S> {
-    async fn ask(&mut self, call: Call) -> Result<Given, Refused> {
-        let (error, server) = (self.error, &mut self.server);
-        match (error, &call) {
-            (Planted::IgnoresFinalizers, Call::Delete(name, _)) => {
+impl<S: Server> Server for BuggyServer<S> {
+    async fn send(&mut self, call: Call) -> Result<Reply, Refused> {
+        let (bug, server) = (self.bug, &mut self.server);
+        match (bug, &call) {
+            (ServerBug::IgnoresFinalizers, Call::Delete(name, _)) => {
                 let finalizers = Some(Vec::new());
                 let patch = Patch {
                     finalizers,
                     ..Patch::default()
                 };
-                let _ = server.ask(Call::Patch(name.clone(), patch)).await;
+                let _ = server.send(Call::Patch(name.clone(), patch)).await;
             }
-            (Planted::ReplacesAnyLease, Call::ReplaceLease(name, _, holder)) => {
-                let Given::Object(there) = server.ask(Call::GetLease(name.clone())).await? else {
+            (ServerBug::ReplacesAnyLease, Call::ReplaceLease(name, _, holder)) => {
+                let Reply::Object(existing) = server.send(Call::GetLease(name.clone())).await?
+                else {
                     unreachable!("a Lease is an object");
                 };
-                let meta = |field: &str| there["metadata"][field].as_str().unwrap_or_default();
+                let meta = |field: &str| existing["metadata"][field].as_str().unwrap_or_default();
                 let at = Version {
                     uid: meta("uid").to_owned(),
                     revision: meta("resourceVersion").parse().unwrap_or(0),
                 };
                 let call = Call::ReplaceLease(name.clone(), at, holder.clone());
-                return server.ask(call).await;
+                return server.send(call).await;
             }
             _ => {}
         }
-        let again = match &call {
+        let created_name = match &call {
             Call::Create(pod) => pod["metadata"]["name"].as_str().map(str::to_owned),
             _ => None,
         };
-        let binds = matches!(call, Call::Bind(..));
-        match (error, server.ask(error.hears(call)).await) {
-            (Planted::RepeatedCreateSucceeds, Err(refused)) if refused.code == 409 => match again {
-                Some(name) => server.ask(Call::Get(name)).await,
-                None => Err(refused),
-            },
-            (Planted::BindsTwice, Err(refused)) if refused.code == 409 && binds => {
-                Ok(Given::Nothing)
+        let is_bind = matches!(call, Call::Bind(..));
+        match (bug, server.send(bug.rewrite_request(call)).await) {
+            (ServerBug::RepeatedCreateSucceeds, Err(refused)) if refused.code == 409 => {
+                match created_name {
+                    Some(name) => server.send(Call::Get(name)).await,
+                    None => Err(refused),
+                }
             }
-            (Planted::AnswersGoneForMissing, Err(refused)) if refused.code == 404 => Err(Refused {
-                code: 410,
-                reason: "Gone".into(),
-                ..refused
-            }),
-            (Planted::HidesDeletions, Ok(Given::Events(mut events))) => {
+            (ServerBug::BindsTwice, Err(refused)) if refused.code == 409 && is_bind => {
+                Ok(Reply::Empty)
+            }
+            (ServerBug::ReturnsGoneForMissing, Err(refused)) if refused.code == 404 => {
+                Err(Refused {
+                    code: 410,
+                    reason: "Gone".into(),
+                    ..refused
+                })
+            }
+            (ServerBug::HidesDeletions, Ok(Reply::Events(mut events))) => {
                 events.retain(|(kind, _)| kind != "DELETED");
-                Ok(Given::Events(events))
+                Ok(Reply::Events(events))
             }
-            (Planted::ShowsChangesAsNew, Ok(Given::Events(mut events))) => {
+            (ServerBug::ShowsChangesAsNew, Ok(Reply::Events(mut events))) => {
                 for (kind, _) in &mut events {
                     if kind == "MODIFIED" {
                         "ADDED".clone_into(kind);
                     }
                 }
-                Ok(Given::Events(events))
+                Ok(Reply::Events(events))
             }
-            (_, answer) => answer,
+            (_, response) => response,
         }
     }
 }

@@ -1,66 +1,66 @@
 //! Errors that a fake's controllers may have, planted to show that comparing finds them.
 
-use super::{Deed, Site};
+use super::{Site, Step};
 use async_trait::async_trait;
 use serde_json::{Value, json};
 
 /// What a site does wrong.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[allow(missing_docs, reason = "each says what it is")]
-pub enum PlantedInSite {
+pub enum SiteBug {
     KeepsDependents,
-    TakesPodsOfNoOwner,
+    KeepsPodsWithMissingOwner,
     IgnoresQuotas,
-    HasRoomForAll,
+    IgnoresNodeCapacity,
     IgnoresFinalizers,
-    RestartsWhatEnds,
-    LetsUsedClaimsGo,
+    RestartsExitedPods,
+    DeletesClaimsInUse,
     StartsWithoutClaims,
 }
 
-impl PlantedInSite {
+impl SiteBug {
     /// All of them.
     pub const ALL: [Self; 8] = [
         Self::KeepsDependents,
-        Self::TakesPodsOfNoOwner,
+        Self::KeepsPodsWithMissingOwner,
         Self::IgnoresQuotas,
-        Self::HasRoomForAll,
+        Self::IgnoresNodeCapacity,
         Self::IgnoresFinalizers,
-        Self::RestartsWhatEnds,
-        Self::LetsUsedClaimsGo,
+        Self::RestartsExitedPods,
+        Self::DeletesClaimsInUse,
         Self::StartsWithoutClaims,
     ];
 }
 
 /// A site with an error.
-pub struct WrongSite<S> {
+pub struct BuggySite<S> {
     /// The site as it should be.
     pub site: S,
     /// Its error.
-    pub error: PlantedInSite,
+    pub bug: SiteBug,
 }
 
 #[async_trait]
-impl<S: Site> Site for WrongSite<S> {
-    async fn act(&mut self, deed: &Deed) -> Value {
-        let mut heard = deed.clone();
-        match (self.error, &mut heard) {
-            (PlantedInSite::KeepsDependents, Deed::OwnerGone(_))
-            | (PlantedInSite::IgnoresQuotas, Deed::Quota(_))
-            | (PlantedInSite::RestartsWhatEnds, Deed::End(..)) => return json!("done"),
-            (PlantedInSite::TakesPodsOfNoOwner, Deed::Create { owner, .. }) => *owner = None,
-            (PlantedInSite::HasRoomForAll, Deed::Create { huge, .. }) => *huge = false,
-            (PlantedInSite::IgnoresFinalizers, Deed::Create { held, .. }) => *held = false,
-            (PlantedInSite::StartsWithoutClaims, Deed::Create { claim, .. }) => *claim = None,
+impl<S: Site> Site for BuggySite<S> {
+    async fn apply(&mut self, step: &Step) -> Value {
+        let mut rewritten = step.clone();
+        match (self.bug, &mut rewritten) {
+            (SiteBug::KeepsDependents, Step::OwnerGone(_))
+            | (SiteBug::IgnoresQuotas, Step::Quota(_))
+            | (SiteBug::RestartsExitedPods, Step::End(..)) => return json!("done"),
+            (SiteBug::KeepsPodsWithMissingOwner, Step::Create { owner, .. }) => *owner = None,
+            (SiteBug::IgnoresNodeCapacity, Step::Create { huge, .. }) => *huge = false,
+            (SiteBug::IgnoresFinalizers, Step::Create { held, .. }) => *held = false,
+            (SiteBug::StartsWithoutClaims, Step::Create { claim, .. }) => *claim = None,
             _ => {}
         }
-        self.site.act(&heard).await
+        self.site.apply(&rewritten).await
     }
 
     async fn state(&mut self) -> Value {
         let mut state = self.site.state().await;
-        if let (PlantedInSite::LetsUsedClaimsGo, Some(claims)) =
-            (self.error, state["claims"].as_object_mut())
+        if let (SiteBug::DeletesClaimsInUse, Some(claims)) =
+            (self.bug, state["claims"].as_object_mut())
         {
             claims.retain(|_, claim| claim["deleting"] == false);
         }

@@ -1,6 +1,6 @@
 //! Random requests: few objects, so that they meet.
 
-use super::{Like, Op, Precondition, Stage};
+use super::{Op, PodStage, PodVariant, Precondition};
 use proptest::{collection::vec, option, prelude::*, sample::select};
 
 const PODS: std::ops::Range<u8> = 0..3;
@@ -10,42 +10,42 @@ fn precondition() -> impl Strategy<Value = Precondition> {
     prop_oneof![4 => Just(None), 2 => Just(Known), 1 => Just(Wrong)]
 }
 
-fn like() -> impl Strategy<Value = Like> {
+fn pod_variant() -> impl Strategy<Value = PodVariant> {
     let good = select(vec![
-        Like::Plain,
-        Like::LabelledA,
-        Like::LabelledB,
-        Like::Held,
-        Like::Grace(0),
-        Like::Grace(60),
-        Like::Memory(64),
+        PodVariant::Plain,
+        PodVariant::LabelledA,
+        PodVariant::LabelledB,
+        PodVariant::Held,
+        PodVariant::Grace(0),
+        PodVariant::Grace(60),
+        PodVariant::Memory(64),
     ]);
     let bad = select(vec![
-        Like::Grace(-5),
-        Like::NameInCapitals,
-        Like::NoContainers,
-        Like::NoImage,
-        Like::TwoOfOneName,
-        Like::UnknownField,
-        Like::LabelWithSpaces,
-        Like::RequestAboveLimit,
-        Like::OtherNamespace,
-        Like::WithRevision,
+        PodVariant::Grace(-5),
+        PodVariant::NameInCapitals,
+        PodVariant::NoContainers,
+        PodVariant::NoImage,
+        PodVariant::DuplicateContainerName,
+        PodVariant::UnknownField,
+        PodVariant::LabelWithSpaces,
+        PodVariant::RequestAboveLimit,
+        PodVariant::OtherNamespace,
+        PodVariant::WithRevision,
     ]);
     prop_oneof![12 => good, 1 => bad]
 }
 
-fn of_pods() -> impl Strategy<Value = Op> {
+fn pod_op() -> impl Strategy<Value = Op> {
     let grace = || option::of(select(vec![0, 30, 300]));
     let value = || option::of(select(vec!["a".to_owned(), "b".into(), "a b".into()]));
     let key = || select(vec!["app".to_owned(), "tier".into(), "example.org/".into()]);
     let stage = prop_oneof![
-        Just(Stage::Waits),
-        Just(Stage::Runs),
-        select(vec![0, 137]).prop_map(Stage::Ends),
+        Just(PodStage::Waiting),
+        Just(PodStage::Running),
+        select(vec![0, 137]).prop_map(PodStage::Terminated),
     ];
     prop_oneof![
-        6 => (PODS, like()).prop_map(|(pod, like)| Op::Create { pod, like }),
+        6 => (PODS, pod_variant()).prop_map(|(pod, variant)| Op::Create { pod, variant }),
         1 => PODS.prop_map(Op::Get),
         5 => (PODS, precondition(), precondition(), grace())
             .prop_map(|(pod, uid, revision, grace)| Op::Delete { pod, uid, revision, grace }),
@@ -64,7 +64,7 @@ fn of_pods() -> impl Strategy<Value = Op> {
 fn op() -> impl Strategy<Value = Op> {
     let two = 0..2u8;
     prop_oneof![
-        30 => of_pods(),
+        30 => pod_op(),
         3 => (0..7u8, 0..3u8).prop_map(|(selector, limit)| Op::List { selector, limit }),
         1 => Just(Op::More),
         2 => (0..7u8, 0..12u8).prop_map(|(selector, back)| Op::Watch { selector, back }),

@@ -32,14 +32,18 @@ pub fn run(
     // They share a machine, and some of them look at the time.
     arguments.test_threads = Some(1);
     let inside = std::env::var_os(INSIDE).is_some();
-    let of_ours = |name: &&str| {
+    let matches_a_case = |name: &&str| {
         let all = cases.iter().chain(on_demand);
         let mut all = all.map(|(name, _)| *name);
-        all.any(|there| there.contains(*name))
+        all.any(|case_name| case_name.contains(*name))
     };
-    let none = arguments.list || arguments.filter.as_deref().is_some_and(|it| !of_ours(&it));
-    let skipped = !none && !inside && skips(test);
-    if !none && !inside && !skipped {
+    let nothing_to_run = arguments.list
+        || arguments
+            .filter
+            .as_deref()
+            .is_some_and(|filter| !matches_a_case(&filter));
+    let skipped = !nothing_to_run && !inside && should_skip(test);
+    if !nothing_to_run && !inside && !skipped {
         let error = Command::new(workspace().join("tests/node/up.sh"))
             .arg(std::env::current_exe().expect("we run"))
             .args(std::env::args_os().skip(1))
@@ -53,7 +57,7 @@ pub fn run(
         let trial = Trial::test(*name, move || {
             assert!(inside, "only in a cluster");
             let runtime = Runtime::new()?;
-            runtime.block_on(async { case(&Cluster::here().await).await });
+            runtime.block_on(async { case(&Cluster::from_env().await).await });
             Ok(())
         });
         trial.with_ignored_flag(ignored)
@@ -64,7 +68,7 @@ pub fn run(
 }
 
 /// Whether this machine has no such cluster: says so where it is.
-fn skips(test: &str) -> bool {
+fn should_skip(test: &str) -> bool {
     /// The exit code for what can be built or installed.
     const MISSING: i32 = 4;
     let check = Command::new(workspace().join("tests/node/up.sh"))
@@ -72,12 +76,12 @@ fn skips(test: &str) -> bool {
         .stdin(Stdio::null())
         .output();
     let check = check.expect("there is bash");
-    let why = String::from_utf8_lossy(&check.stderr);
+    let reason = String::from_utf8_lossy(&check.stderr);
     match check.status.code() {
         Some(0) => false,
-        Some(MISSING) => skip(test, why.trim()),
+        Some(MISSING) => skip(test, reason.trim()),
         _ => {
-            eprintln!("SKIPPED {test}: {}", why.trim());
+            eprintln!("SKIPPED {test}: {}", reason.trim());
             true
         }
     }

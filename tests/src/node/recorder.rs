@@ -1,7 +1,7 @@
 //! Plays a pod's life on a real node, and writes down what a watch shows.
 
-use super::{Cluster, PATIENCE};
-use evenkeel_conformance::lives::{Life, Names, Step, Told, neutral};
+use super::{Cluster, TIMEOUT};
+use evenkeel_conformance::traces::{Placeholders, PodTrace, RecordedEvent, Step, normalize};
 use futures::StreamExt;
 use kube::core::WatchEvent;
 use serde_json::{Map, Value, json};
@@ -12,7 +12,7 @@ use std::{
 
 /// Where lives are played.
 #[derive(Clone, Debug)]
-pub struct Place {
+pub struct Location {
     /// The namespace.
     pub namespace: String,
     /// The node.
@@ -27,7 +27,7 @@ type Seen = Arc<Mutex<Vec<(bool, Value)>>>;
 
 struct Recorder<'a> {
     cluster: &'a Cluster,
-    place: &'a Place,
+    location: &'a Location,
     name: &'a str,
     seen: Seen,
 }
@@ -36,33 +36,38 @@ struct Recorder<'a> {
 ///
 /// # Panics
 /// It does not go as its script says.
-pub async fn record(cluster: &Cluster, place: &Place, name: &str, life: &Life) -> Life {
+pub async fn record(
+    cluster: &Cluster,
+    location: &Location,
+    name: &str,
+    trace: &PodTrace,
+) -> PodTrace {
     let recorder = Recorder {
         cluster,
-        place,
+        location,
         name,
         seen: Seen::default(),
     };
     let watching = recorder.watch().await;
     let mut from = 0;
-    for line in &life.script {
+    for line in &trace.script {
         match line.split_once(' ') {
-            Some(("until", word)) => from = recorder.until(word, from).await,
-            _ if line == "create" => recorder.create(life).await,
+            Some(("until", state)) => from = recorder.wait_for_state(state, from).await,
+            _ if line == "create" => recorder.create(trace).await,
             _ => {
-                let (namespace, node) = (&place.namespace, &place.node);
+                let (namespace, node) = (&location.namespace, &location.node);
                 let line = format!("POD={name} NODE={node}\n{line}");
                 cluster.shell(namespace, &line).await;
             }
         }
     }
-    recorder.quiet().await;
+    recorder.wait_until_quiet().await;
     watching.abort();
     let seen = recorder.seen();
-    let mut names = Names::default();
-    names.add(&place.node, "node");
+    let mut names = Placeholders::default();
+    names.add(&location.node, "node");
     for (_, pod) in &seen {
-        names.learn(pod);
+        names.add_pod(pod);
     }
     let mut steps: Vec<Step> = Vec::new();
     for (gone, pod) in &seen {
@@ -73,25 +78,25 @@ pub async fn record(cluster: &Cluster, place: &Place, name: &str, life: &Life) -
     }
     let events = recorder.events(&names).await;
     recorder.clean_up().await;
-    Life {
+    PodTrace {
         steps,
         events,
-        ..life.clone()
+        ..trace.clone()
     }
 }
 
-fn step(first: &Value, gone: bool, pod: &Value, names: &Names) -> Step {
-    let asks = |pod: &Value| -> Map<String, Value> {
+fn step(first: &Value, gone: bool, pod: &Value, names: &Placeholders) -> Step {
+    let resources_of = |pod: &Value| -> Map<String, Value> {
         let containers = pod["spec"]["containers"].as_array().into_iter().flatten();
-        let name = |it: &Value| it["name"].as_str().unwrap_or_default().to_owned();
+        let name = |container: &Value| container["name"].as_str().unwrap_or_default().to_owned();
         containers
-            .map(|it| (name(it), it["resources"].clone()))
+            .map(|container| (name(container), container["resources"].clone()))
             .collect()
     };
-    let now = asks(pod);
+    let resources = resources_of(pod);
     let meta = &pod["metadata"];
     let node = pod["spec"]["nodeName"].as_str();
-    let mut status = neutral(&pod["status"], names);
+    let mut status = normalize(&pod["status"], names);
     // What the whole pod may use: as good as all, where only its containers have limits.
     status
         .as_object_mut()
@@ -104,7 +109,7 @@ fn step(first: &Value, gone: bool, pod: &Value, names: &Names) -> Step {
                 .as_i64()
                 .unwrap_or_default()
         }),
-        asks: (now != asks(first)).then_some(Value::Object(now)),
+        asks: (resources != resources_of(first)).then_some(Value::Object(resources)),
         status,
     }
 }
@@ -113,7 +118,7 @@ impl Recorder<'_> {
     fn path(&self) -> String {
         format!(
             "/api/v1/namespaces/{}/pods/{}",
-            self.place.namespace, self.name
+            self.location.namespace, self.name
         )
     }
 
@@ -124,7 +129,7 @@ impl Recorder<'_> {
 
     /// Begins to watch the pod, before it is there.
     async fn watch(&self) -> tokio::task::JoinHandle<()> {
-        let (namespace, name) = (&self.place.namespace, self.name);
+        let (namespace, name) = (&self.location.namespace, self.name);
         let path = format!(
             "/api/v1/namespaces/{namespace}/pods?watch=true&timeoutSeconds=3600&fieldSelector=metadata.name={name}"
         );
@@ -147,50 +152,50 @@ impl Recorder<'_> {
         })
     }
 
-    async fn create(&self, life: &Life) {
-        let mut pod = life.pod.clone();
+    async fn create(&self, trace: &PodTrace) {
+        let mut pod = trace.pod.clone();
         pod["apiVersion"] = "v1".into();
         pod["kind"] = "Pod".into();
         pod["metadata"]["name"] = self.name.into();
-        if life.own_node {
+        if trace.own_node {
             let spec = &mut pod["spec"];
-            spec["nodeSelector"]["kubernetes.io/hostname"] = json!(self.place.node);
+            spec["nodeSelector"]["kubernetes.io/hostname"] = json!(self.location.node);
             let mut tolerations = spec["tolerations"].as_array().cloned().unwrap_or_default();
             tolerations.push(json!({"key": "own", "operator": "Exists"}));
             spec["tolerations"] = tolerations.into();
         }
-        let path = format!("/api/v1/namespaces/{}/pods", self.place.namespace);
-        let made = self.cluster.admin.post(&path, &pod).await;
-        made.unwrap_or_else(|error| panic!("{}: {error:?}", self.name));
+        let path = format!("/api/v1/namespaces/{}/pods", self.location.namespace);
+        let created = self.cluster.admin.post(&path, &pod).await;
+        created.unwrap_or_else(|error| panic!("{}: {error:?}", self.name));
     }
 
     /// Waits until the pod is so, from that step on; which step that is.
-    async fn until(&self, word: &str, from: usize) -> usize {
-        let end = Instant::now() + PATIENCE;
+    async fn wait_for_state(&self, state: &str, from: usize) -> usize {
+        let deadline = Instant::now() + TIMEOUT;
         loop {
             let seen = self.seen();
             let found = seen
                 .iter()
                 .skip(from)
-                .position(|(gone, pod)| is(word, *gone, pod));
-            if let Some(place) = found {
-                return from + place;
+                .position(|(gone, pod)| is_in_state(state, *gone, pod));
+            if let Some(offset) = found {
+                return from + offset;
             }
             let last = seen.last().map(|(_, pod)| pod["status"].to_string());
             let name = self.name;
             assert!(
-                Instant::now() < end,
-                "{name}: waited until {word}: {last:?}"
+                Instant::now() < deadline,
+                "{name}: waited until {state}: {last:?}"
             );
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
     }
 
     /// Waits until nothing more comes.
-    async fn quiet(&self) {
-        let end = Instant::now() + PATIENCE;
+    async fn wait_until_quiet(&self) {
+        let deadline = Instant::now() + TIMEOUT;
         let mut last = (0, Instant::now());
-        while last.1.elapsed() < QUIET && Instant::now() < end {
+        while last.1.elapsed() < QUIET && Instant::now() < deadline {
             let seen = self.seen();
             if seen.last().is_some_and(|(gone, _)| *gone) {
                 break;
@@ -203,10 +208,10 @@ impl Recorder<'_> {
     }
 
     /// What the cluster told of the pod, each thing once, in the order in which it came first.
-    async fn events(&self, names: &Names) -> Vec<Told> {
+    async fn events(&self, names: &Placeholders) -> Vec<RecordedEvent> {
         // They are written a moment after what they tell of.
         tokio::time::sleep(Duration::from_secs(1)).await;
-        let (namespace, name) = (&self.place.namespace, self.name);
+        let (namespace, name) = (&self.location.namespace, self.name);
         let path = format!(
             "/api/v1/namespaces/{namespace}/events?fieldSelector=involvedObject.name={name},involvedObject.kind=Pod"
         );
@@ -215,14 +220,14 @@ impl Recorder<'_> {
         let mut events = list["items"].as_array().cloned().unwrap_or_default();
         // An event's name ends with its moment.
         events.sort_by_key(|event| text(&event["metadata"]["name"]));
-        let mut all: Vec<Told> = Vec::new();
+        let mut all: Vec<RecordedEvent> = Vec::new();
         for event in events {
-            let told = Told {
+            let recorded = RecordedEvent {
                 reason: text(&event["reason"]),
-                message: names.said(&text(&event["message"])),
+                message: names.normalize_message(&text(&event["message"])),
             };
-            if !all.contains(&told) {
-                all.push(told);
+            if !all.contains(&recorded) {
+                all.push(recorded);
             }
         }
         all
@@ -245,9 +250,9 @@ impl Recorder<'_> {
 }
 
 /// Whether a pod is so: `gone`, `deleting`, `ready`, `ended`, or any word that its status has.
-fn is(word: &str, gone: bool, pod: &Value) -> bool {
+fn is_in_state(state: &str, gone: bool, pod: &Value) -> bool {
     let status = &pod["status"];
-    match word {
+    match state {
         "gone" => gone,
         "deleting" => !pod["metadata"]["deletionTimestamp"].is_null(),
         "ended" => ["Succeeded", "Failed"]
@@ -255,16 +260,17 @@ fn is(word: &str, gone: bool, pod: &Value) -> bool {
             .any(|phase| status["phase"] == **phase),
         "ready" => {
             let mut conditions = status["conditions"].as_array().into_iter().flatten();
-            conditions.any(|it| it["type"] == "Ready" && it["status"] == "True")
+            conditions
+                .any(|condition| condition["type"] == "Ready" && condition["status"] == "True")
         }
-        _ => says(word, status),
+        _ => contains_value(state, status),
     }
 }
 
-fn says(word: &str, value: &Value) -> bool {
+fn contains_value(state: &str, value: &Value) -> bool {
     match value {
-        Value::Object(object) => object.values().any(|value| says(word, value)),
-        Value::Array(items) => items.iter().any(|item| says(word, item)),
-        _ => value == word,
+        Value::Object(object) => object.values().any(|value| contains_value(state, value)),
+        Value::Array(items) => items.iter().any(|item| contains_value(state, item)),
+        _ => value == state,
     }
 }

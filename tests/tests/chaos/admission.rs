@@ -1,24 +1,24 @@
 //! What has a say in the pods of one group fails: that group waits, and no other.
 
-use evenkeel_tests::end_to_end::{Child, Line, Stage, created, doubled, lost, until};
+use evenkeel_tests::end_to_end::{Child, Line, TestEnv, created, duplicates, lost, wait_until};
 use rustix::process::Signal;
 use serde_json::{Value, json};
 use std::{collections::BTreeSet, time::Duration};
 use tokio::{net::TcpListener, time::sleep};
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 const CONFIGURATIONS: &str =
     "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations";
 
 /// So many in the group that the webhook is asked about, and in the other.
-const ASKED: usize = 20;
-const PLAIN: usize = 60;
+const WEBHOOK_TARGET: usize = 20;
+const PLAIN_TARGET: usize = 60;
 
 /// A webhook takes each question and answers none.
-pub async fn webhook_of_one_group(stage: &mut Stage) {
+pub async fn webhook_of_one_group(env: &mut TestEnv) {
     let silent = TcpListener::bind("127.0.0.1:0").await.expect("a port");
     let port = silent.local_addr().expect("an address").port();
-    let fleet = stage.fleet("webhook").await;
+    let fleet = env.fleet("webhook").await;
     let rule = json!({"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["pods"]});
     let webhook = json!({
         "apiVersion": "admissionregistration.k8s.io/v1", "kind": "ValidatingWebhookConfiguration",
@@ -31,17 +31,17 @@ pub async fn webhook_of_one_group(stage: &mut Stage) {
             "failurePolicy": "Fail", "sideEffects": "None", "admissionReviewVersions": ["v1"],
         }],
     });
-    let made = stage.admin.post(CONFIGURATIONS, &webhook).await;
-    made.expect("made");
+    let result = env.admin.post(CONFIGURATIONS, &webhook).await;
+    result.expect("made");
     // The server's own view of its webhooks lags a little.
-    until("it is asked", PATIENCE, async || {
+    wait_until("it is asked", TIMEOUT, async || {
         let probe = json!({"metadata": {"name": "probe", "labels": {"evenkeel.dev/group": "asked"}},
             "spec": {"containers": [{"name": "main", "image": "i"}]}});
-        let made = stage.admin.post(&fleet.pods_path(), &probe).await;
+        let result = env.admin.post(&fleet.pods_path(), &probe).await;
         let probe = format!("{}/probe", fleet.pods_path());
         let now = json!({"gracePeriodSeconds": 0});
-        let _ = stage.admin.delete(&probe, &now).await;
-        made.is_err()
+        let _ = env.admin.delete(&probe, &now).await;
+        result.is_err()
     })
     .await;
 
@@ -50,26 +50,25 @@ pub async fn webhook_of_one_group(stage: &mut Stage) {
         "fleet": fleet.name, "cluster": "kube", "shutdown": "delete",
         "config": {"engine": "none", "owner": "none", "healthy_after": "1s", "max_failures": 0,
             "quota_retry": "3s", "quota_retry_max": "6s"},
-        "groups": {"asked": group(ASKED), "plain": group(PLAIN)},
+        "groups": {"asked": group(WEBHOOK_TARGET), "plain": group(PLAIN_TARGET)},
     });
     let file = fleet.write("fleet.yaml", &file.to_string());
     let mut child = fleet.run(&file).args(["--format", "json"]).start();
-    let stands = |line: &Line| serving(line, "plain") == PLAIN && serving(line, "asked") == 0;
+    let plain_at_target =
+        |line: &Line| serving(line, "plain") == PLAIN_TARGET && serving(line, "asked") == 0;
     let what = "the other group is at its target";
-    child.line(what, Duration::from_secs(20), stands).await;
+    child
+        .wait_for_line(what, Duration::from_secs(20), plain_at_target)
+        .await;
 
     // While the one is tried again and again, the other is kept.
     for _ in 0..3 {
         let pods = fleet.pods().await;
         let path = format!("{}/{}", fleet.pods_path(), pods[0]);
-        stage
-            .admin
-            .delete(&path, &json!({}))
-            .await
-            .expect("deleted");
+        env.admin.delete(&path, &json!({})).await.expect("deleted");
         let quick = Duration::from_secs(6);
-        until("it is made good", quick, async || {
-            !fleet.pods().await.contains(&pods[0]) && fleet.outside.live() == PLAIN
+        wait_until("it is made good", quick, async || {
+            !fleet.pods().await.contains(&pods[0]) && fleet.observer.live() == PLAIN_TARGET
         })
         .await;
         sleep(Duration::from_secs(2)).await;
@@ -82,20 +81,25 @@ pub async fn webhook_of_one_group(stage: &mut Stage) {
         child.tail()
     );
     let unmet = &last.json["groups"]["plain"]["unmet"];
-    for why in ["halted", "throttled", "not_permitted", "unreachable"] {
-        assert_eq!(unmet[why], Value::Null, "{why}");
+    for reason in ["halted", "throttled", "not_permitted", "unreachable"] {
+        assert_eq!(unmet[reason], Value::Null, "{reason}");
     }
 
     let path = format!("{CONFIGURATIONS}/{}", fleet.name);
-    let gone = stage.admin.delete(&path, &json!({})).await;
-    gone.expect("deleted");
-    let all = |line: &Line| line.at_target() && serving(line, "asked") == ASKED;
-    child.line("both are at their targets", PATIENCE, all).await;
+    let deleted = env.admin.delete(&path, &json!({})).await;
+    deleted.expect("deleted");
+    let all = |line: &Line| line.at_target() && serving(line, "asked") == WEBHOOK_TARGET;
+    child
+        .wait_for_line("both are at their targets", TIMEOUT, all)
+        .await;
     assert_eq!(lost(&child.out()).len(), 3, "{}", child.tail());
-    let audit = stage.plane.audit();
-    assert_eq!(doubled(&created(&audit, &fleet.name)), Vec::<&str>::new());
-    ends_well(child).await;
-    assert_eq!(fleet.left().await, Vec::<String>::new());
+    let audit = env.plane.audit();
+    assert_eq!(
+        duplicates(&created(&audit, &fleet.name)),
+        Vec::<&str>::new()
+    );
+    assert_clean_shutdown(child).await;
+    assert_eq!(fleet.leftovers().await, Vec::<String>::new());
 }
 
 fn serving(line: &Line, group: &str) -> usize {
@@ -105,9 +109,9 @@ fn serving(line: &Line, group: &str) -> usize {
     })
 }
 
-async fn ends_well(child: Child) {
+async fn assert_clean_shutdown(child: Child) {
     child.signal(Signal::TERM);
-    let ended = child.ended(PATIENCE).await;
+    let ended = child.wait_with_output(TIMEOUT).await;
     assert_eq!(ended.code(), Some(0), "{}", ended.errors());
     let halted = ended.out.iter().filter(|line| line.notice("halted"));
     let halted: BTreeSet<_> = halted.map(|line| line.text.clone()).collect();

@@ -2,95 +2,98 @@
 
 use crate::{TARGET, config};
 use evenkeel::port::{Cluster, ListWish};
-use evenkeel_tests::end_to_end::{Kept, Stage, rights, until};
+use evenkeel_tests::end_to_end::{ManagedFleet, TestEnv, permissions, wait_until};
 use serde_json::json;
 use std::{collections::BTreeSet, time::Duration};
 
 /// How long the cluster's controllers may take: PodGC needs a minute to miss a node.
-const PATIENCE: Duration = Duration::from_secs(150);
+const TIMEOUT: Duration = Duration::from_secs(150);
 
 /// A quota comes in the middle of a ramp, and is raised.
-pub async fn quota_in_a_ramp(stage: &mut Stage) {
-    let fleet = stage.fleet("quota").await;
+pub async fn quota_in_a_ramp(env: &mut TestEnv) {
+    let fleet = env.fleet("quota").await;
     let path = format!("/api/v1/namespaces/{}/resourcequotas", fleet.name);
     let quota = |pods: usize| json!({"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "few"}, "spec": {"hard": {"pods": pods.to_string()}}});
-    let mut kept = Kept::start(fleet, TARGET, config(), stage.kubeconfig());
-    let from = kept
-        .meets_in_a_ramp(async {
-            stage.admin.post(&path, &quota(20)).await.expect("made");
-            until("the quota is counted", PATIENCE, async || {
-                let quota = stage.admin.get(&format!("{path}/few")).await;
+    let mut managed = ManagedFleet::start(fleet, TARGET, config(), env.kubeconfig());
+    let from = managed
+        .inject_during_ramp(async {
+            env.admin.post(&path, &quota(20)).await.expect("made");
+            wait_until("the quota is counted", TIMEOUT, async || {
+                let quota = env.admin.get(&format!("{path}/few")).await;
                 quota.is_ok_and(|quota| quota["status"]["used"]["pods"].is_string())
             })
             .await;
         })
         .await;
-    kept.is_short_by(from, "quota").await;
-    let raised = stage
+    managed.wait_for_shortfall(from, "quota").await;
+    let raised = env
         .admin
         .merge(&format!("{path}/few"), &quota(TARGET))
         .await;
     raised.expect("raised");
-    kept.is_well_without(stage, &BTreeSet::new()).await;
+    managed.assert_recovers(env, &BTreeSet::new()).await;
 }
 
 /// All rights are taken away in the middle of a ramp, and given back.
-pub async fn rights_withdrawn(stage: &mut Stage) {
+pub async fn permissions_revoked(env: &mut TestEnv) {
     const USER: &str = "nobody-much";
-    let kubeconfig = stage.user(USER, rights()).await;
-    let mut kept = Kept::start(stage.fleet("rights").await, TARGET, config(), &kubeconfig);
-    let cluster = kept.fleet.cluster(&kubeconfig).await;
-    let from = kept
-        .meets_in_a_ramp(async {
-            stage.user(USER, json!([])).await;
-            until("the server goes by that", PATIENCE, async || {
+    let kubeconfig = env.user(USER, permissions()).await;
+    let mut managed = ManagedFleet::start(env.fleet("rights").await, TARGET, config(), &kubeconfig);
+    let cluster = managed.fleet.cluster(&kubeconfig).await;
+    let from = managed
+        .inject_during_ramp(async {
+            env.user(USER, json!([])).await;
+            wait_until("the server goes by that", TIMEOUT, async || {
                 cluster.list(ListWish::default()).await.is_err()
             })
             .await;
         })
         .await;
-    kept.is_short_by(from, "not_permitted").await;
-    stage.user(USER, rights()).await;
-    kept.is_well_without(stage, &BTreeSet::new()).await;
+    managed.wait_for_shortfall(from, "not_permitted").await;
+    env.user(USER, permissions()).await;
+    managed.assert_recovers(env, &BTreeSet::new()).await;
 }
 
 /// `kubectl delete pods --all`.
-pub async fn all_deleted(stage: &mut Stage) {
-    let fleet = stage.fleet("deleted").await;
-    let mut kept = Kept::start(fleet, TARGET, config(), stage.kubeconfig());
-    kept.stands().await;
-    let pods = kept.fleet.pods().await;
-    let killed = pods.iter().map(|pod| kept.fleet.executor(pod)).collect();
-    let all = stage
+pub async fn all_deleted(env: &mut TestEnv) {
+    let fleet = env.fleet("deleted").await;
+    let mut managed = ManagedFleet::start(fleet, TARGET, config(), env.kubeconfig());
+    managed.wait_for_target().await;
+    let pods = managed.fleet.pods().await;
+    let killed = pods.iter().map(|pod| managed.fleet.executor(pod)).collect();
+    let all = env
         .admin
-        .delete(&kept.fleet.pods_path(), &json!({}))
+        .delete(&managed.fleet.pods_path(), &json!({}))
         .await;
     all.expect("deleted");
-    kept.is_well_without(stage, &killed).await;
+    managed.assert_recovers(env, &killed).await;
 }
 
 /// A node is deleted, and the cluster collects its pods after a minute.
-pub async fn node_deleted(stage: &mut Stage) {
-    let fleet = stage.fleet("node").await;
-    let mut kept = Kept::start(fleet, TARGET, config(), stage.kubeconfig());
-    kept.stands().await;
-    let pods = stage.admin.get(&kept.fleet.pods_path()).await;
+pub async fn node_deleted(env: &mut TestEnv) {
+    let fleet = env.fleet("node").await;
+    let mut managed = ManagedFleet::start(fleet, TARGET, config(), env.kubeconfig());
+    managed.wait_for_target().await;
+    let pods = env.admin.get(&managed.fleet.pods_path()).await;
     let pods = pods.expect("a list");
     let pods = pods["items"].as_array().expect("items");
     let node = pods[0]["spec"]["nodeName"].as_str().expect("it runs");
-    let on_it = pods.iter().filter(|pod| pod["spec"]["nodeName"] == node);
-    let on_it: BTreeSet<_> = on_it
+    let on_node = pods.iter().filter(|pod| pod["spec"]["nodeName"] == node);
+    let on_node: BTreeSet<_> = on_node
         .filter_map(|pod| pod["metadata"]["name"].as_str())
         .collect();
     let path = format!("/api/v1/nodes/{node}");
-    let gone = stage.admin.delete(&path, &json!({})).await;
-    gone.expect("deleted");
-    until("its pods are collected", PATIENCE, async || {
-        let left = kept.fleet.pods().await;
-        !left.iter().any(|pod| on_it.contains(&**pod))
+    let deleted = env.admin.delete(&path, &json!({})).await;
+    deleted.expect("deleted");
+    wait_until("its pods are collected", TIMEOUT, async || {
+        let remaining = managed.fleet.pods().await;
+        !remaining.iter().any(|pod| on_node.contains(&**pod))
     })
     .await;
-    let killed = on_it.iter().map(|pod| kept.fleet.executor(pod)).collect();
-    kept.is_well_without(stage, &killed).await;
-    stage.plane.add_nodes(1).await;
+    let killed = on_node
+        .iter()
+        .map(|pod| managed.fleet.executor(pod))
+        .collect();
+    managed.assert_recovers(env, &killed).await;
+    env.plane.add_nodes(1).await;
 }

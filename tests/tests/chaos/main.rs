@@ -15,11 +15,11 @@ use evenkeel_tests::{
 use serde_json::{Value, json};
 
 const CASES: &[(&str, Case)] = cases! {
-    network: cut, slow, reset, unanswered, landing_late, half_open;
+    network: cut, slow, reset, dropped_responses, late_requests, half_open;
     servers: api_server_killed, api_server_killed_in_a_ramp, etcd_stopped, store_restored, frozen_replica, credentials_changed;
     admission: webhook_of_one_group;
-    cluster: quota_in_a_ramp, rights_withdrawn, all_deleted, node_deleted;
-    process: killed_at_every_effect, leader_cut_off, stopped_for_a_minute, two_containers;
+    cluster: quota_in_a_ramp, permissions_revoked, all_deleted, node_deleted;
+    process: killed_at_every_write, leader_cut_off, stopped_for_a_minute, two_containers;
     time: clock_jumps, wall_clock_steps;
 };
 

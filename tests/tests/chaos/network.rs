@@ -1,66 +1,66 @@
 //! The network between the command and the API server fails.
 
 use crate::{TARGET, config};
-use evenkeel_tests::end_to_end::{Kept, Stage, Trouble};
+use evenkeel_tests::end_to_end::{Fault, ManagedFleet, TestEnv};
 use serde_json::json;
 use std::{collections::BTreeSet, time::Duration};
 use tokio::time::sleep;
 
 /// The trouble comes in the middle of a ramp, and kills nobody.
-async fn in_a_ramp(stage: &Stage, name: &str, trouble: Trouble, lasts: Duration) {
-    let (link, kubeconfig) = stage.link().await;
-    let kept = Kept::start(stage.fleet(name).await, TARGET, config(), &kubeconfig);
-    kept.grows_to(10).await;
-    link.has(trouble);
-    sleep(lasts).await;
-    link.has(Trouble::None);
-    kept.is_well_without(stage, &BTreeSet::new()).await;
+async fn inject_during_ramp(env: &TestEnv, name: &str, fault: Fault, duration: Duration) {
+    let (link, kubeconfig) = env.link().await;
+    let managed = ManagedFleet::start(env.fleet(name).await, TARGET, config(), &kubeconfig);
+    managed.wait_for_pods(10).await;
+    link.set_fault(fault);
+    sleep(duration).await;
+    link.set_fault(Fault::None);
+    managed.assert_recovers(env, &BTreeSet::new()).await;
 }
 
 /// Nobody is reached.
-pub async fn cut(stage: &mut Stage) {
-    in_a_ramp(stage, "cut", Trouble::Cut, Duration::from_secs(3)).await;
+pub async fn cut(env: &mut TestEnv) {
+    inject_during_ramp(env, "cut", Fault::Cut, Duration::from_secs(3)).await;
 }
 
 /// Each answer takes most of the time that a request has.
-pub async fn slow(stage: &mut Stage) {
-    let by = Duration::from_secs(1);
-    in_a_ramp(stage, "slow", Trouble::Slow(by), Duration::from_secs(6)).await;
+pub async fn slow(env: &mut TestEnv) {
+    let delay = Duration::from_secs(1);
+    inject_during_ramp(env, "slow", Fault::Slow(delay), Duration::from_secs(6)).await;
 }
 
 /// Each request arrives, and is told broken.
-pub async fn reset(stage: &mut Stage) {
-    in_a_ramp(stage, "reset", Trouble::Reset, Duration::from_secs(3)).await;
+pub async fn reset(env: &mut TestEnv) {
+    inject_during_ramp(env, "reset", Fault::Reset, Duration::from_secs(3)).await;
 }
 
 /// Each request arrives, and is told nothing.
-pub async fn unanswered(stage: &mut Stage) {
-    in_a_ramp(
-        stage,
+pub async fn dropped_responses(env: &mut TestEnv) {
+    inject_during_ramp(
+        env,
         "unanswered",
-        Trouble::Unanswered,
+        Fault::DropResponses,
         Duration::from_secs(5),
     )
     .await;
 }
 
 /// Requests that were given up, and sent again, arrive.
-pub async fn landing_late(stage: &mut Stage) {
-    in_a_ramp(stage, "late", Trouble::Held, Duration::from_secs(5)).await;
+pub async fn late_requests(env: &mut TestEnv) {
+    inject_during_ramp(env, "late", Fault::Held, Duration::from_secs(5)).await;
 }
 
 /// Connections go nowhere, and nobody says so: a watch that is silent for too long is replaced (SEE-4), and the many
 /// connections that a quick ramp left idle cost no request each.
-pub async fn half_open(stage: &mut Stage) {
-    let (link, kubeconfig) = stage.link().await;
-    let fleet = stage.fleet("half-open").await;
+pub async fn half_open(env: &mut TestEnv) {
+    let (link, kubeconfig) = env.link().await;
+    let fleet = env.fleet("half-open").await;
     let mut config = config();
     config["ramp"] = json!("governed");
-    let mut kept = Kept::start(fleet, TARGET * 3, config, &kubeconfig);
-    kept.stands().await;
-    link.has(Trouble::Silent);
-    let killed = kept.loses(&stage.admin, 5).await;
+    let mut managed = ManagedFleet::start(fleet, TARGET * 3, config, &kubeconfig);
+    managed.wait_for_target().await;
+    link.set_fault(Fault::Silent);
+    let killed = managed.delete_pods(&env.admin, 5).await;
     sleep(Duration::from_secs(3)).await;
-    link.has(Trouble::None);
-    kept.is_well_without(stage, &killed).await;
+    link.set_fault(Fault::None);
+    managed.assert_recovers(env, &killed).await;
 }

@@ -2,125 +2,127 @@
 
 use crate::{TARGET, config};
 use evenkeel_tests::end_to_end::{
-    Child, Kept, Line, Moment, Stage, Trouble, Write, created, doubled, until,
+    Child, Fault, Line, ManagedFleet, Moment, TestEnv, Write, created, duplicates, wait_until,
 };
 use rustix::process::Signal;
 use serde_json::json;
 use std::{collections::BTreeSet, time::Duration};
 use tokio::time::sleep;
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Killed at each create of six and at each delete of four, which then lands; and again when they have been answered.
-pub async fn killed_at_every_effect(stage: &mut Stage) {
-    let lives = killed_at(stage, "sent", Moment::Sent).await;
-    assert!(lives >= 10, "killed {lives} times");
+pub async fn killed_at_every_write(env: &mut TestEnv) {
+    let kills = killed_at(env, "sent", Moment::Sent).await;
+    assert!(kills >= 10, "killed {kills} times");
     // The next ones may be sent before it is dead.
-    let lives = killed_at(stage, "answered", Moment::Answered).await;
-    assert!(lives >= 2, "killed {lives} times");
+    let kills = killed_at(env, "answered", Moment::Responded).await;
+    assert!(kills >= 2, "killed {kills} times");
 }
 
-async fn killed_at(stage: &Stage, name: &str, moment: Moment) -> usize {
-    let fleet = stage.fleet(name).await;
-    let proxy = stage.proxy().await;
+async fn killed_at(env: &TestEnv, name: &str, moment: Moment) -> usize {
+    let fleet = env.fleet(name).await;
+    let proxy = env.proxy().await;
     let one_at_a_time = json!({"max_in_flight": 1});
-    let mut lives = 0;
+    let mut kills = 0;
     for target in [6, 2] {
         let file = fleet.file(target, "leave", one_at_a_time.clone());
         loop {
             let trap = proxy.trap(Write::Any, 0, moment);
-            let run = fleet.run_by(&file, proxy.kubeconfig());
+            let run = fleet.run_with_kubeconfig(&file, proxy.kubeconfig());
             let mut child = run.args(["--until-converged", "--format", "json"]).start();
             let release = tokio::select! {
-                release = trap.sprung() => release,
-                () = child.over() => {
-                    let ended = child.ended(PATIENCE).await;
-                    assert_eq!(ended.code(), Some(0), "{}{}", ended.text(), ended.errors());
+                release = trap.triggered() => release,
+                () = child.wait() => {
+                    let output = child.wait_with_output(TIMEOUT).await;
+                    assert_eq!(output.code(), Some(0), "{}{}", output.text(), output.errors());
                     break;
                 }
-                () = sleep(PATIENCE) => panic!("it neither writes nor ends\n{}", child.tail()),
+                () = sleep(TIMEOUT) => panic!("it neither writes nor ends\n{}", child.tail()),
             };
             child.kill().await;
             drop(release);
-            lives += 1;
-            assert!(lives < 40, "it does not get on\n{}", child.tail());
+            kills += 1;
+            assert!(kills < 40, "it does not get on\n{}", child.tail());
         }
-        until("so many live", PATIENCE, async || {
-            fleet.outside.live() == target && fleet.outside.pods() == target
+        wait_until("so many live", TIMEOUT, async || {
+            fleet.observer.live() == target && fleet.observer.pods() == target
         })
         .await;
     }
-    eprintln!("{}: killed {lives} times", fleet.name);
+    eprintln!("{}: killed {kills} times", fleet.name);
     assert_eq!(
-        doubled(&created(&stage.plane.audit(), &fleet.name)),
+        duplicates(&created(&env.plane.audit(), &fleet.name)),
         Vec::<&str>::new()
     );
-    let none = fleet.file(0, "delete", json!({}));
-    let ended = fleet
-        .run(&none)
+    let empty_fleet = fleet.file(0, "delete", json!({}));
+    let output = fleet
+        .run(&empty_fleet)
         .arg("--until-converged")
-        .run(PATIENCE)
+        .run(TIMEOUT)
         .await;
-    assert_eq!(ended.code(), Some(0), "{}", ended.errors());
-    assert_eq!(fleet.left().await, Vec::<String>::new());
-    lives
+    assert_eq!(output.code(), Some(0), "{}", output.errors());
+    assert_eq!(fleet.leftovers().await, Vec::<String>::new());
+    kills
 }
 
-fn leads(child: &Child) -> bool {
+fn is_leader(child: &Child) -> bool {
     child.wrote(|line| line.at_target())
 }
 
 /// Of two, the one that has the lease is cut off: the other takes over, and the first one does nothing more.
-pub async fn leader_cut_off(stage: &mut Stage) {
-    let fleet = stage.fleet("parted").await;
+pub async fn leader_cut_off(env: &mut TestEnv) {
+    let fleet = env.fleet("parted").await;
     let file = fleet.file(TARGET, "delete", config());
     let mut pair = Vec::new();
     for _ in 0..2 {
-        let (link, kubeconfig) = stage.link().await;
-        let run = fleet.run_by(&file, &kubeconfig);
+        let (link, kubeconfig) = env.link().await;
+        let run = fleet.run_with_kubeconfig(&file, &kubeconfig);
         pair.push((link, run.args(["--format", "json"]).start()));
     }
-    until("one is at its target", PATIENCE, async || {
-        pair.iter().any(|(_, child)| leads(child))
+    wait_until("one is at its target", TIMEOUT, async || {
+        pair.iter().any(|(_, child)| is_leader(child))
     })
     .await;
-    pair.sort_by_key(|(_, child)| leads(child));
+    pair.sort_by_key(|(_, child)| is_leader(child));
     let (link, first) = pair.pop().expect("two");
     let (_other_link, mut second) = pair.pop().expect("two");
-    assert!(!leads(&second), "both lead");
+    assert!(!is_leader(&second), "both lead");
 
-    link.has(Trouble::Silent);
+    link.set_fault(Fault::Silent);
     for pod in fleet.pods().await.iter().take(5) {
         let path = format!("{}/{pod}", fleet.pods_path());
-        let gone = stage.admin.delete(&path, &json!({})).await;
-        gone.expect("deleted");
+        let deleted = env.admin.delete(&path, &json!({})).await;
+        deleted.expect("deleted");
     }
     let at_target = "the other is at its target";
     second
-        .line(at_target, PATIENCE, |line| line.at_target())
+        .wait_for_line(at_target, TIMEOUT, |line| line.at_target())
         .await;
-    link.has(Trouble::None);
-    until("the first one knows", PATIENCE, async || {
+    link.set_fault(Fault::None);
+    wait_until("the first one knows", TIMEOUT, async || {
         let last = first.last(|line| line.is("status"));
         last.is_some_and(|line| line.json["groups"]["workers"]["unmet"]["no_lease"].is_object())
     })
     .await;
     first.signal(Signal::TERM);
-    let ended = first.ended(PATIENCE).await;
-    assert_eq!(ended.code(), Some(0), "{}", ended.errors());
-    fleet.outside.saw_made(TARGET + 5).await;
+    let output = first.wait_with_output(TIMEOUT).await;
+    assert_eq!(output.code(), Some(0), "{}", output.errors());
+    fleet.observer.assert_total_created(TARGET + 5).await;
     // Those that were deleted before it led were never its own.
-    let kept = Kept::by(fleet, TARGET, second);
-    kept.is_well_without(stage, &BTreeSet::new()).await;
+    let managed = ManagedFleet::from_child(fleet, TARGET, second);
+    managed.assert_recovers(env, &BTreeSet::new()).await;
 }
 
 /// Two containers of one host, which have its name and its boot, and processes of their own (a pod with `hostNetwork` is
 /// another): the first one keeps the fleet.
-pub async fn two_containers(stage: &mut Stage) {
-    let fleet = stage.fleet("containers").await;
+pub async fn two_containers(env: &mut TestEnv) {
+    let fleet = env.fleet("containers").await;
     let file = fleet.file(TARGET, "delete", config());
-    let run = |lasts: &str| {
-        let run = fleet.run(&file).args(["--format", "json", "--for", lasts]);
+    let run = |duration: &str| {
+        let run = fleet
+            .run(&file)
+            .args(["--format", "json", "--for", duration]);
         run.in_a_container()
     };
     let (Some(first), Some(second)) = (run("35s"), run("20s")) else {
@@ -132,27 +134,27 @@ pub async fn two_containers(stage: &mut Stage) {
     let mut first = first.start();
     let at_target = |line: &Line| line.at_target();
     let what = "the fleet is at its target";
-    first.line(what, PATIENCE, at_target).await;
-    let second = second.start().ended(PATIENCE).await;
+    first.wait_for_line(what, TIMEOUT, at_target).await;
+    let second = second.start().wait_with_output(TIMEOUT).await;
     assert_eq!(second.code(), Some(1), "{}", second.errors());
-    let acts = |line: &&Line| line.is("action");
-    assert_eq!(second.out.iter().filter(acts).count(), 0);
+    let is_action = |line: &&Line| line.is("action");
+    assert_eq!(second.out.iter().filter(is_action).count(), 0);
     let lease = fleet.lease().await.expect("it is held");
     assert_eq!(lease["spec"]["leaseTransitions"], 1);
-    let first = first.ended(PATIENCE).await;
+    let first = first.wait_with_output(TIMEOUT).await;
     assert_eq!(first.code(), Some(0), "{}", first.errors());
-    fleet.outside.saw_made(TARGET).await;
-    assert_eq!(fleet.left().await, Vec::<String>::new());
+    fleet.observer.assert_total_created(TARGET).await;
+    assert_eq!(fleet.leftovers().await, Vec::<String>::new());
 }
 
 /// As a machine that is suspended: the lease runs out meanwhile.
-pub async fn stopped_for_a_minute(stage: &mut Stage) {
-    let fleet = stage.fleet("stopped").await;
-    let mut kept = Kept::start(fleet, TARGET, config(), stage.kubeconfig());
-    kept.stands().await;
-    kept.child.signal(Signal::STOP);
-    let killed = kept.loses(&stage.admin, 5).await;
+pub async fn stopped_for_a_minute(env: &mut TestEnv) {
+    let fleet = env.fleet("stopped").await;
+    let mut managed = ManagedFleet::start(fleet, TARGET, config(), env.kubeconfig());
+    managed.wait_for_target().await;
+    managed.child.signal(Signal::STOP);
+    let killed = managed.delete_pods(&env.admin, 5).await;
     sleep(Duration::from_secs(60)).await;
-    kept.child.signal(Signal::CONT);
-    kept.is_well_without(stage, &killed).await;
+    managed.child.signal(Signal::CONT);
+    managed.assert_recovers(env, &killed).await;
 }

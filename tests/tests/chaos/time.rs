@@ -6,19 +6,19 @@ use evenkeel::{
     core::{Span, input::Shutdown},
 };
 use evenkeel_tests::{
-    end_to_end::{Kept, MENDED, Stage, until},
+    end_to_end::{ManagedFleet, RECOVERY_TIMEOUT, TestEnv, wait_until},
     engine::Engine,
 };
 use jiff::{SignedDuration, Timestamp};
 use serde_json::json;
 use std::{collections::BTreeSet, path::PathBuf, time::Duration};
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The shell's own clock jumps by an hour: each deadline is over at once, the lease's too.
-pub async fn clock_jumps(stage: &mut Stage) {
-    let fleet = stage.fleet("jumps").await;
-    let cluster = fleet.cluster(stage.kubeconfig()).await;
+pub async fn clock_jumps(env: &mut TestEnv) {
+    let fleet = env.fleet("jumps").await;
+    let cluster = fleet.cluster(env.kubeconfig()).await;
     let pod =
         json!({"spec": {"containers": [{"name": "main", "image": "registry.example/worker:1"}]}});
     let template = PodTemplate::from_value(pod).expect("a good template");
@@ -36,34 +36,34 @@ pub async fn clock_jumps(stage: &mut Stage) {
             .build();
         runtime.expect("a runtime").block_on(async {
             let engine = Engine::start(builder, cluster);
-            engine.at_target(PATIENCE).await;
+            engine.wait_for_target(TIMEOUT).await;
             for _ in 0..3 {
                 tokio::time::pause();
                 tokio::time::advance(Duration::from_secs(3600)).await;
                 tokio::time::resume();
                 tokio::time::sleep(Duration::from_secs(1)).await;
-                engine.at_target(MENDED).await;
+                engine.wait_for_target(RECOVERY_TIMEOUT).await;
             }
             assert_eq!(engine.lost(), []);
-            engine.end(Shutdown::Delete, PATIENCE).await;
+            engine.shutdown(Shutdown::Delete, TIMEOUT).await;
         });
     });
     let ended = tokio::task::spawn_blocking(|| thread.join()).await;
     ended
         .expect("it is waited for")
         .unwrap_or_else(|panic| std::panic::resume_unwind(panic));
-    assert_eq!(fleet.left().await, Vec::<String>::new());
+    assert_eq!(fleet.leftovers().await, Vec::<String>::new());
 }
 
 /// The library of Debian's package `faketime`.
 fn faketime() -> Option<PathBuf> {
-    let folders = std::fs::read_dir("/usr/lib").ok()?.flatten();
-    let mut libraries = folders.map(|folder| folder.path().join("faketime/libfaketime.so.1"));
+    let dirs = std::fs::read_dir("/usr/lib").ok()?.flatten();
+    let mut libraries = dirs.map(|dir| dir.path().join("faketime/libfaketime.so.1"));
     libraries.find(|library| library.exists())
 }
 
 /// The machine's date is set a day forth and two back: nothing but the dates in the lease may notice.
-pub async fn wall_clock_steps(stage: &mut Stage) {
+pub async fn wall_clock_steps(env: &mut TestEnv) {
     let Some(library) = faketime() else {
         assert!(
             std::env::var_os("CI").is_none(),
@@ -72,7 +72,7 @@ pub async fn wall_clock_steps(stage: &mut Stage) {
         eprintln!("SKIPPED wall_clock_steps: the package faketime is missing");
         return;
     };
-    let fleet = stage.fleet("wall-clock").await;
+    let fleet = env.fleet("wall-clock").await;
     let file = fleet.file(TARGET, "delete", config());
     let date = fleet.write("date", "+0");
     let command = fleet.run(&file).args(["--format", "json"]);
@@ -82,21 +82,21 @@ pub async fn wall_clock_steps(stage: &mut Stage) {
         .env("FAKETIME_NO_CACHE", "1")
         .env("FAKETIME_DONT_FAKE_MONOTONIC", "1")
         .env("DONT_FAKE_MONOTONIC", "1");
-    let mut kept = Kept::by(fleet, TARGET, command.start());
-    kept.stands().await;
+    let mut managed = ManagedFleet::from_child(fleet, TARGET, command.start());
+    managed.wait_for_target().await;
     let mut killed = BTreeSet::new();
     for step in ["+1d", "-1d"] {
         std::fs::write(&date, step).expect("a file");
         let stepped = "the lease has another date";
-        until(stepped, PATIENCE, async || {
-            let lease = kept.fleet.lease().await.unwrap_or_default();
+        wait_until(stepped, TIMEOUT, async || {
+            let lease = managed.fleet.lease().await.unwrap_or_default();
             let renewed = lease["spec"]["renewTime"].as_str().unwrap_or_default();
             let renewed: Timestamp = renewed.parse().expect("a date");
             renewed.duration_since(Timestamp::now()).abs() > SignedDuration::from_hours(12)
         })
         .await;
-        killed.extend(kept.loses(&stage.admin, 5).await);
-        kept.replaces(&killed).await;
+        killed.extend(managed.delete_pods(&env.admin, 5).await);
+        managed.wait_for_replacements(&killed).await;
     }
-    kept.is_well_without(stage, &killed).await;
+    managed.assert_recovers(env, &killed).await;
 }

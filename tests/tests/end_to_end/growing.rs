@@ -1,9 +1,9 @@
 //! A ramp, and what makes good a loss.
 
-use crate::PATIENCE;
+use crate::TIMEOUT;
 use evenkeel_tests::{
     control_plane::workspace,
-    end_to_end::{Stage, USER, created, creates, doubled, names, per_second, until},
+    end_to_end::{TestEnv, USER, created, creates, duplicates, names, per_second, wait_until},
 };
 use jiff::{SignedDuration, Timestamp};
 use rustix::process::Signal;
@@ -11,10 +11,10 @@ use serde_json::json;
 use std::{collections::BTreeMap, process::Command};
 
 /// The example of the README, as it is but for its number.
-pub async fn ramp(stage: &mut Stage) {
+pub async fn ramp(env: &mut TestEnv) {
     let target: usize = std::env::var("EVENKEEL_E2E_EXECUTORS")
         .map_or(200, |number| number.parse().expect("a number"));
-    let fleet = stage.fleet("ramp").await;
+    let fleet = env.fleet("ramp").await;
     let example = std::fs::read_to_string(workspace().join("examples/kube.yaml"));
     let example = example.expect("the example");
     assert_eq!(example.matches("target: 500").count(), 1, "{example}");
@@ -23,29 +23,32 @@ pub async fn ramp(stage: &mut Stage) {
         &example.replace("target: 500", &format!("target: {target}")),
     );
 
-    let ended = fleet
+    let output = fleet
         .run(&file)
         .args(["--cluster", "kube", "--until-converged", "--format", "json"])
-        .run(PATIENCE)
+        .run(TIMEOUT)
         .await;
-    assert_eq!(ended.code(), Some(0), "{}", ended.errors());
-    assert!(ended.err.is_empty(), "{}", ended.errors());
-    fleet.outside.has_and_had_at_most(target).await;
+    assert_eq!(output.code(), Some(0), "{}", output.errors());
+    assert!(output.err.is_empty(), "{}", output.errors());
+    fleet.observer.assert_live_and_peak(target).await;
 
-    let audit = stage.plane.audit();
-    let (posts, made) = (creates(&audit, "ramp"), created(&audit, "ramp"));
+    let audit = env.plane.audit();
+    let (posts, successful) = (creates(&audit, "ramp"), created(&audit, "ramp"));
     assert!(posts.iter().all(|post| post.user == USER));
-    assert_eq!((names(&made).len(), doubled(&made)), (target, vec![]));
+    assert_eq!(
+        (names(&successful).len(), duplicates(&successful)),
+        (target, vec![])
+    );
     assert!(
         posts.len() * 100 <= target * 105,
         "{} creates for {target} pods",
         posts.len()
     );
 
-    for line in &ended.out {
+    for line in &output.out {
         assert!(line.json["type"].is_string(), "{}", line.text);
     }
-    let summary = ended.summary();
+    let summary = output.summary();
     assert_eq!(summary["at_target"], true);
     assert_eq!(
         (&summary["created"], &summary["deleted"]),
@@ -64,18 +67,18 @@ pub async fn ramp(stage: &mut Stage) {
     eprintln!(
         "ramp: {target} executors, {} POSTs, {:.0} creates/s, at target after {seconds:.1} s",
         posts.len(),
-        per_second(&made)
+        per_second(&successful)
     );
 }
 
 /// Somebody deletes 50 of 100: each is made good within 2 seconds, and never is one too many.
-pub async fn deleted_by_kubectl(stage: &mut Stage) {
+pub async fn deleted_by_kubectl(env: &mut TestEnv) {
     const TARGET: usize = 100;
-    let fleet = stage.fleet("deleted").await;
+    let fleet = env.fleet("deleted").await;
     let file = fleet.file(TARGET, "delete", json!({}));
     let mut child = fleet.run(&file).args(["--format", "json"]).start();
     child
-        .line("the fleet is at its target", PATIENCE, |line| {
+        .wait_for_line("the fleet is at its target", TIMEOUT, |line| {
             line.at_target()
         })
         .await;
@@ -83,7 +86,7 @@ pub async fn deleted_by_kubectl(stage: &mut Stage) {
     let victims: Vec<_> = fleet.pods().await.into_iter().take(50).collect();
     let status = Command::new("kubectl")
         .arg("--kubeconfig")
-        .arg(stage.plane.kubeconfig())
+        .arg(env.plane.kubeconfig())
         .args(["delete", "pod", "--namespace", "deleted", "--wait=false"])
         .args(&victims)
         .stdout(std::process::Stdio::null())
@@ -92,11 +95,7 @@ pub async fn deleted_by_kubectl(stage: &mut Stage) {
     if !status.is_ok_and(|status| status.success()) {
         for victim in &victims {
             let path = format!("{}/{victim}", fleet.pods_path());
-            stage
-                .admin
-                .delete(&path, &json!({}))
-                .await
-                .expect("deleted");
+            env.admin.delete(&path, &json!({})).await.expect("deleted");
         }
     }
     let lost = |child: &evenkeel_tests::end_to_end::Child| {
@@ -106,33 +105,33 @@ pub async fn deleted_by_kubectl(stage: &mut Stage) {
             .filter(|line| line.notice("lost"))
             .count()
     };
-    until("all are told lost", PATIENCE, async || {
+    wait_until("all are told lost", TIMEOUT, async || {
         lost(&child) >= victims.len()
     })
     .await;
     let last_lost = child.out().iter().rposition(|line| line.notice("lost"));
     let from = last_lost.expect("they were told");
     child
-        .line_from(from, "it is at its target again", PATIENCE, |line| {
+        .wait_for_line_from(from, "it is at its target again", TIMEOUT, |line| {
             line.at_target()
         })
         .await;
 
-    let audit = stage.plane.audit();
+    let audit = env.plane.audit();
     // KWOK deletes each again when it has ended.
     let mut first: BTreeMap<&str, Timestamp> = BTreeMap::new();
     let deletes = audit
         .iter()
         .filter(|event| event.verb == "delete" && event.resource() == "pods");
     for event in deletes.filter(|event| event.namespace() == "deleted") {
-        let at = first.entry(event.name()).or_insert(event.answered);
-        *at = event.answered.min(*at);
+        let at = first.entry(event.name()).or_insert(event.responded);
+        *at = event.responded.min(*at);
     }
     let mut deletions: Vec<_> = first.into_values().collect();
     deletions.sort();
     assert_eq!(deletions.len(), victims.len());
-    let made = created(&audit, "deleted");
-    let mut posts = made[TARGET..].iter().map(|post| post.requested);
+    let successful = created(&audit, "deleted");
+    let mut posts = successful[TARGET..].iter().map(|post| post.requested);
     let mut slowest = SignedDuration::ZERO;
     for deletion in &deletions {
         // The first that no earlier deletion has claimed.
@@ -150,15 +149,15 @@ pub async fn deleted_by_kubectl(stage: &mut Stage) {
         slowest = slowest.max(took);
     }
     assert_eq!(posts.next(), None, "a create for no deletion");
-    assert_eq!(doubled(&made), Vec::<&str>::new());
-    fleet.outside.has_and_had_at_most(TARGET).await;
+    assert_eq!(duplicates(&successful), Vec::<&str>::new());
+    fleet.observer.assert_live_and_peak(TARGET).await;
     eprintln!(
         "deleted_by_kubectl: the slowest replacement came after {} ms",
         slowest.as_millis()
     );
 
     child.signal(Signal::TERM);
-    let ended = child.ended(PATIENCE).await;
-    assert_eq!(ended.code(), Some(0), "{}", ended.errors());
-    assert_eq!(ended.summary()["lost"]["deleted_by_other"], victims.len());
+    let output = child.wait_with_output(TIMEOUT).await;
+    assert_eq!(output.code(), Some(0), "{}", output.errors());
+    assert_eq!(output.summary()["lost"]["deleted_by_other"], victims.len());
 }

@@ -1,8 +1,8 @@
 //! The command is killed at a create, started again, and killed again: the fleet comes out as if nothing had been.
 
-use crate::{PATIENCE, set};
+use crate::{TIMEOUT, is_env_set};
 use evenkeel_tests::end_to_end::{
-    Command, Moment, Stage, Write, created, doubled, names, reads_until_leased, until,
+    Command, Moment, TestEnv, Write, created, duplicates, names, reads_until_leased, wait_until,
 };
 use jiff::Timestamp;
 use serde_json::json;
@@ -13,66 +13,76 @@ const FULL: [u64; 10] = [1, 20, 40, 60, 80, 100, 120, 140, 160, 180];
 const SHORT: [u64; 4] = [1, 60, 120, 180];
 
 /// At ten moments of a ramp up to 200, half of them with the create sent and half with it answered.
-pub async fn killed_at_every_post(stage: &mut Stage) {
-    let fleet = stage.fleet("killed").await;
-    let proxy = stage.proxy().await;
+pub async fn killed_at_every_create(env: &mut TestEnv) {
+    let fleet = env.fleet("killed").await;
+    let proxy = env.proxy().await;
     let file = fleet.file(TARGET, "leave", json!({}));
-    let moments: &[u64] = if set("EVENKEEL_E2E_FULL") {
+    let kill_points: &[u64] = if is_env_set("EVENKEEL_E2E_FULL") {
         &FULL
     } else {
         &SHORT
     };
     let run = |number: usize| {
         fleet
-            .run_by(&file, proxy.kubeconfig())
+            .run_with_kubeconfig(&file, proxy.kubeconfig())
             .args(["--until-converged", "--format", "json", "--record"])
             .arg(fleet.path(&format!("flight-{number}.jsonl")))
     };
     let mut starts = Vec::new();
-    for (number, at) in moments.iter().enumerate() {
+    for (number, at) in kill_points.iter().enumerate() {
         let moment = if number % 2 == 0 {
             Moment::Sent
         } else {
-            Moment::Answered
+            Moment::Responded
         };
         let trap = proxy.trap(Write::Create, *at, moment);
         starts.push(Timestamp::now());
         let mut child = run(number).start();
-        let release = tokio::time::timeout(PATIENCE, trap.sprung()).await;
+        let release = tokio::time::timeout(TIMEOUT, trap.triggered()).await;
         let release = release.unwrap_or_else(|_| panic!("no {at}th create\n{}", child.tail()));
         child.kill().await;
         drop(release);
     }
     starts.push(Timestamp::now());
-    let ended = run(moments.len()).run(PATIENCE).await;
-    assert_eq!(ended.code(), Some(0), "{}{}", ended.text(), ended.errors());
+    let output = run(kill_points.len()).run(TIMEOUT).await;
+    assert_eq!(
+        output.code(),
+        Some(0),
+        "{}{}",
+        output.text(),
+        output.errors()
+    );
 
     // A late create would be here by now.
     tokio::time::sleep(Duration::from_secs(3)).await;
-    until("the watch is there too", PATIENCE, async || {
-        fleet.outside.pods() == TARGET
+    wait_until("the watch is there too", TIMEOUT, async || {
+        fleet.observer.pods() == TARGET
     })
     .await;
-    assert_eq!(fleet.outside.live(), TARGET);
+    assert_eq!(fleet.observer.live(), TARGET);
     let pods = fleet.pods().await;
     assert_eq!(pods.len(), TARGET, "{pods:?}");
-    let audit = stage.plane.audit();
-    let made = created(&audit, "killed");
-    assert_eq!(doubled(&made), Vec::<&str>::new());
-    assert!(pods.iter().all(|pod| names(&made).contains(&**pod)));
+    let audit = env.plane.audit();
+    let successful = created(&audit, "killed");
+    assert_eq!(duplicates(&successful), Vec::<&str>::new());
+    assert!(pods.iter().all(|pod| names(&successful).contains(&**pod)));
 
     for start in &starts[1..] {
         let reads = reads_until_leased(&audit, "killed", *start);
         assert_eq!(reads, Some(1), "it takes a dead one's lease at first sight");
     }
     // A create that was held until its sender was dead may land when the next one has counted: one too many, for a while.
-    let late = moments.len().div_ceil(2);
-    assert!(made.len() <= TARGET + late, "{} made", made.len());
-    assert!(fleet.outside.most() <= TARGET + late);
+    let late = kill_points.len().div_ceil(2);
+    assert!(
+        successful.len() <= TARGET + late,
+        "{} made",
+        successful.len()
+    );
+    assert!(fleet.observer.peak_live() <= TARGET + late);
 
-    for number in 0..=moments.len() {
+    for number in 0..=kill_points.len() {
         let flight = fleet.path(&format!("flight-{number}.jsonl"));
-        let replay = Command::new().arg("replay").arg(flight).run(PATIENCE).await;
+        let replay = Command::new().arg("replay").arg(flight).run(TIMEOUT).await;
         assert_eq!(replay.code(), Some(0), "life {number}: {}", replay.errors());
     }
 }

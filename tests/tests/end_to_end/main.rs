@@ -4,14 +4,14 @@
 //! `EVENKEEL_E2E_EXECUTORS=500` ramps up to 500 executors (200), `EVENKEEL_E2E_FULL=1` kills at ten moments (four), and
 //! `EVENKEEL_E2E_QUIET=600` looks at a quiet fleet for ten minutes (20 seconds).
 
+mod bad_config;
+mod concurrent;
 mod ending;
 mod growing;
 mod killed;
-mod nowhere;
 mod quiet;
 mod records;
 mod secured;
-mod together;
 
 use evenkeel_tests::{
     cases,
@@ -22,16 +22,16 @@ use std::time::Duration;
 const CASES: &[(&str, Case)] = cases! {
     growing: ramp, deleted_by_kubectl;
     quiet: quiet;
-    killed: killed_at_every_post;
+    killed: killed_at_every_create;
     ending: nothing_left_at_target_0, nothing_left_after_sigterm, nothing_left_after_a_drain, a_second_ctrl_c;
     records: flight;
     secured: restricted_and_logged;
-    nowhere: nowhere;
-    together: two_at_once;
+    bad_config: bad_kubeconfigs;
+    concurrent: two_drivers;
 };
 
 /// Whatever takes longer than this on a machine of two busy cores hangs.
-const PATIENCE: Duration = Duration::from_secs(120);
+const TIMEOUT: Duration = Duration::from_secs(120);
 
 fn main() {
     run("end_to_end", 1, CASES, || {
@@ -41,6 +41,6 @@ fn main() {
 }
 
 /// Whether an environment variable is set, and to something.
-fn set(name: &str) -> bool {
+fn is_env_set(name: &str) -> bool {
     std::env::var(name).is_ok_and(|value| !["", "0"].contains(&value.as_str()))
 }

@@ -1,16 +1,21 @@
 //! A run's flight record, played again: as it is, with one thing altered, and broken off.
 
-use crate::PATIENCE;
-use evenkeel_tests::end_to_end::{Command, Ended, Fleet, Stage};
+use crate::TIMEOUT;
+use evenkeel_tests::end_to_end::{Command, Fleet, Output, TestEnv};
 use serde_json::{Value, json};
 
-async fn replay(fleet: &Fleet, lines: &[String]) -> Ended {
+async fn replay(fleet: &Fleet, lines: &[String]) -> Output {
     let path = fleet.write("played.jsonl", &lines.join("\n"));
-    Command::new().arg("replay").arg(path).run(PATIENCE).await
+    Command::new().arg("replay").arg(path).run(TIMEOUT).await
 }
 
 /// Alters the first line that `alter` changes, and finds that the replay names one, and which it is.
-async fn altered(fleet: &Fleet, lines: &[String], what: &str, alter: impl Fn(&mut Value) -> bool) {
+async fn assert_alteration_detected(
+    fleet: &Fleet,
+    lines: &[String],
+    what: &str,
+    alter: impl Fn(&mut Value) -> bool,
+) {
     let mut lines = lines.to_vec();
     let mut found = None;
     for (index, line) in lines.iter_mut().enumerate().skip(1) {
@@ -22,21 +27,22 @@ async fn altered(fleet: &Fleet, lines: &[String], what: &str, alter: impl Fn(&mu
         }
     }
     let number = found.unwrap_or_else(|| panic!("no line to alter: {what}"));
-    let ended = replay(fleet, &lines).await;
-    let errors = ended.errors();
+    let output = replay(fleet, &lines).await;
+    let errors = output.errors();
     assert_eq!(
-        ended.code(),
+        output.code(),
         Some(1),
         "{what} of line {number}: {}{errors}",
-        ended.text()
+        output.text()
     );
-    let named = errors
+    let reported_line = errors
         .split_once("line ")
         .and_then(|(_, rest)| rest.split(':').next()?.parse::<usize>().ok());
-    let named = named.unwrap_or_else(|| panic!("{what}: no line is named: {errors}"));
+    let reported_line =
+        reported_line.unwrap_or_else(|| panic!("{what}: no line is named: {errors}"));
     assert!(
-        named >= number,
-        "{what} of line {number} was found in line {named}"
+        reported_line >= number,
+        "{what} of line {number} was found in line {reported_line}"
     );
     assert!(
         errors.contains("recorded:") && errors.contains("replayed:"),
@@ -44,34 +50,32 @@ async fn altered(fleet: &Fleet, lines: &[String], what: &str, alter: impl Fn(&mu
     );
 }
 
-pub async fn flight(stage: &mut Stage) {
-    let fleet = stage.fleet("flight").await;
+pub async fn flight(env: &mut TestEnv) {
+    let fleet = env.fleet("flight").await;
     let file = fleet.file(40, "delete", json!({}));
     let record = fleet.path("flight.jsonl");
-    let ended = fleet
+    let output = fleet
         .run(&file)
         .args(["--until-converged", "--record"])
         .arg(&record)
-        .run(PATIENCE)
+        .run(TIMEOUT)
         .await;
-    assert_eq!(ended.code(), Some(0), "{}", ended.errors());
+    assert_eq!(output.code(), Some(0), "{}", output.errors());
     let text = std::fs::read_to_string(&record).expect("a record");
     let lines: Vec<String> = text.lines().map(str::to_owned).collect();
 
-    let ended = Command::new()
-        .arg("replay")
-        .arg(&record)
-        .run(PATIENCE)
-        .await;
-    assert_eq!(ended.code(), Some(0), "{}", ended.errors());
+    let output = Command::new().arg("replay").arg(&record).run(TIMEOUT).await;
+    assert_eq!(output.code(), Some(0), "{}", output.errors());
     assert!(
-        ended.text().contains(&format!("{} steps", lines.len() - 1)),
+        output
+            .text()
+            .contains(&format!("{} steps", lines.len() - 1)),
         "{}",
-        ended.text()
+        output.text()
     );
-    assert!(ended.err.is_empty(), "{}", ended.errors());
+    assert!(output.err.is_empty(), "{}", output.errors());
 
-    altered(&fleet, &lines, "a pod's phase", |step| {
+    assert_alteration_detected(&fleet, &lines, "a pod's phase", |step| {
         let phase = step.pointer_mut("/input/Watched/event/Seen/phase");
         let Some(phase) = phase.filter(|phase| *phase == "Running") else {
             return false;
@@ -80,7 +84,7 @@ pub async fn flight(stage: &mut Stage) {
         true
     })
     .await;
-    altered(&fleet, &lines, "the end of the lease", |step| {
+    assert_alteration_detected(&fleet, &lines, "the end of the lease", |step| {
         let Some(until) = step.pointer_mut("/input/Lease/Held/until") else {
             return false;
         };
@@ -89,7 +93,7 @@ pub async fn flight(stage: &mut Stage) {
         true
     })
     .await;
-    altered(&fleet, &lines, "an output", |step| {
+    assert_alteration_detected(&fleet, &lines, "an output", |step| {
         let outputs = step["outputs"].as_array_mut().expect("outputs");
         !outputs.is_empty() && outputs.pop().is_some()
     })
@@ -99,17 +103,17 @@ pub async fn flight(stage: &mut Stage) {
     let mut broken = lines.clone();
     let last = broken.last_mut().expect("lines");
     last.truncate(last.len() / 2);
-    let ended = replay(&fleet, &broken).await;
-    assert_eq!(ended.code(), Some(0), "{}", ended.errors());
+    let output = replay(&fleet, &broken).await;
+    assert_eq!(output.code(), Some(0), "{}", output.errors());
     assert!(
-        ended.errors().contains("middle of a line"),
+        output.errors().contains("middle of a line"),
         "{}",
-        ended.errors()
+        output.errors()
     );
     // In the middle that is no break-off.
     let mut broken = lines.clone();
     broken[3].truncate(20);
-    let ended = replay(&fleet, &broken).await;
-    assert_eq!(ended.code(), Some(2), "{}", ended.errors());
-    assert!(ended.errors().contains("line 4"), "{}", ended.errors());
+    let output = replay(&fleet, &broken).await;
+    assert_eq!(output.code(), Some(2), "{}", output.errors());
+    assert!(output.errors().contains("line 4"), "{}", output.errors());
 }

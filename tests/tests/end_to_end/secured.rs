@@ -1,36 +1,42 @@
 //! Where only restricted pods may run, and every line is read by somebody.
 
-use crate::PATIENCE;
-use evenkeel_tests::end_to_end::Stage;
+use crate::TIMEOUT;
+use evenkeel_tests::end_to_end::TestEnv;
 use serde_json::json;
 
 /// The namespace takes no pod that is not `restricted` (Pod Security), and the log has all that there is: the fleet gets to
 /// its target, and the token that it came by is in no output.
-pub async fn restricted_and_logged(stage: &mut Stage) {
-    let fleet = stage.fleet("restricted").await;
+pub async fn restricted_and_logged(env: &mut TestEnv) {
+    let fleet = env.fleet("restricted").await;
     let namespace = format!("/api/v1/namespaces/{}", fleet.name);
     let enforced =
         json!({"metadata": {"labels": {"pod-security.kubernetes.io/enforce": "restricted"}}});
-    let labelled = stage.admin.merge(&namespace, &enforced).await;
+    let labelled = env.admin.merge(&namespace, &enforced).await;
     labelled.expect("labelled");
-    let loose = json!({"metadata": {"name": "loose"}, "spec": {"containers": [{"name": "main", "image": "i"}]}});
-    let refused = stage.admin.post(&fleet.pods_path(), &loose).await;
+    let unrestricted = json!({"metadata": {"name": "loose"}, "spec": {"containers": [{"name": "main", "image": "i"}]}});
+    let refused = env.admin.post(&fleet.pods_path(), &unrestricted).await;
     assert_eq!(refused.expect_err("it is not restricted").code, 403);
 
     let file = fleet.file(5, "delete", json!({}));
     let flight = fleet.path("flight.jsonl");
     let run = fleet.run(&file).arg("--until-converged").arg("--record");
     let run = run.arg(&flight).env("EVENKEEL_LOG", "trace");
-    let ended = run.run(PATIENCE).await;
-    assert_eq!(ended.code(), Some(0), "{}{}", ended.text(), ended.errors());
-    let kubeconfig = std::fs::read_to_string(stage.kubeconfig()).expect("a kubeconfig");
+    let output = run.run(TIMEOUT).await;
+    assert_eq!(
+        output.code(),
+        Some(0),
+        "{}{}",
+        output.text(),
+        output.errors()
+    );
+    let kubeconfig = std::fs::read_to_string(env.kubeconfig()).expect("a kubeconfig");
     let kubeconfig: serde_json::Value = serde_json::from_str(&kubeconfig).expect("JSON");
     let file = kubeconfig["users"][0]["user"]["tokenFile"].as_str();
     let token = std::fs::read_to_string(file.expect("a file")).expect("a token");
     let flight = std::fs::read_to_string(flight).expect("a flight record");
-    let errors = ended.errors();
+    let errors = output.errors();
     assert!(errors.contains("hyper"), "the log has the connections too");
-    for text in [ended.text(), errors, flight] {
+    for text in [output.text(), errors, flight] {
         assert!(!text.contains(&token), "{text}");
     }
 }

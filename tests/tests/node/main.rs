@@ -3,7 +3,7 @@
 //! Needs root, namespaces, cgroup v1, and what `tests/node/README.md` says is to be built.
 
 mod fleets;
-mod lives;
+mod traces;
 mod wordcount;
 
 use evenkeel_tests::{
@@ -12,14 +12,18 @@ use evenkeel_tests::{
 };
 
 const CASES: &[(&str, Case)] = &[
-    ("three_run", |it| Box::pin(fleets::three_run(it))),
-    ("adopted", |it| Box::pin(fleets::adopted(it))),
-    ("logs_are_read", |it| Box::pin(fleets::logs_are_read(it))),
-    ("wordcount", |it| Box::pin(wordcount::counts(it))),
-    ("lives_are_as_recorded", |it| Box::pin(lives::held(it))),
+    ("three_run", |cluster| Box::pin(fleets::three_run(cluster))),
+    ("adopted", |cluster| Box::pin(fleets::adopted(cluster))),
+    ("logs_are_read", |cluster| {
+        Box::pin(fleets::logs_are_read(cluster))
+    }),
+    ("wordcount", |cluster| Box::pin(wordcount::counts(cluster))),
+    ("lives_are_as_recorded", |cluster| {
+        Box::pin(traces::match_recordings(cluster))
+    }),
 ];
 
-const ON_DEMAND: &[(&str, Case)] = &[("record", |it| Box::pin(lives::record(it)))];
+const ON_DEMAND: &[(&str, Case)] = &[("record", |cluster| Box::pin(traces::record(cluster)))];
 
 fn main() {
     // Built outside: cargo may look for something there.

@@ -2,8 +2,8 @@
 
 use evenkeel_tests::{
     control_plane::workspace,
-    end_to_end::{cargo_build, until},
-    node::{Cluster, PATIENCE},
+    end_to_end::{cargo_build, wait_until},
+    node::{Cluster, TIMEOUT},
 };
 use serde_json::{Value, json};
 use std::{
@@ -18,7 +18,7 @@ const NAMESPACE: &str = "engines";
 /// How often the text is counted.
 const TIMES: u64 = 60;
 /// What becomes of three workers at once, and then of three others.
-const ENDS: [&str; 3] = ["killed", "out of memory", "evicted"];
+const FAULTS: [&str; 3] = ["killed", "out of memory", "evicted"];
 
 /// Builds the engine with the features that the workspace has, so that what `cargo test` built is used.
 pub fn build() -> PathBuf {
@@ -36,11 +36,11 @@ pub fn build() -> PathBuf {
 
 /// The project's own source and documentation.
 fn text() -> String {
-    fn add(folder: &Path, text: &mut String) {
-        let mut entries: Vec<_> = std::fs::read_dir(folder)
+    fn add(dir: &Path, text: &mut String) {
+        let mut entries: Vec<_> = std::fs::read_dir(dir)
             .expect("a folder")
             .flatten()
-            .map(|it| it.path())
+            .map(|item| item.path())
             .collect();
         entries.sort();
         for path in entries {
@@ -48,7 +48,7 @@ fn text() -> String {
                 add(&path, text);
             } else if path
                 .extension()
-                .is_some_and(|it| ["md", "rs"].iter().any(|kind| it == *kind))
+                .is_some_and(|item| ["md", "rs"].iter().any(|kind| item == *kind))
             {
                 text.push_str(&std::fs::read_to_string(&path).expect("a text"));
                 text.push('\n');
@@ -56,7 +56,7 @@ fn text() -> String {
         }
     }
     let mut text = String::new();
-    for folder in [
+    for dir in [
         "docs",
         "core",
         "adapters",
@@ -64,7 +64,7 @@ fn text() -> String {
         "tests/src",
         "tests/tests",
     ] {
-        add(&workspace().join(folder), &mut text);
+        add(&workspace().join(dir), &mut text);
     }
     text
 }
@@ -76,10 +76,10 @@ pub async fn counts(cluster: &Cluster) {
     for word in text.split_ascii_whitespace() {
         *expected.entry(word).or_default() += TIMES;
     }
-    cluster.namespace(NAMESPACE).await;
-    make_image(cluster, &text).await;
-    let rights = "kubectl apply -f examples/kubernetes/driver-rights.yaml";
-    cluster.shell(NAMESPACE, rights).await;
+    cluster.create_namespace(NAMESPACE).await;
+    build_image(cluster, &text).await;
+    let apply_rbac = "kubectl apply -f examples/kubernetes/driver-rights.yaml";
+    cluster.shell(NAMESPACE, apply_rbac).await;
     // Workers get a part of a processor each, so that the work lasts until all are struck.
     let limits = json!({"apiVersion": "v1", "kind": "LimitRange", "metadata": {"name": "slow"},
         "spec": {"limits": [{"type": "Container", "default": {"cpu": "300m"}, "defaultRequest": {"cpu": "10m"}}]}});
@@ -88,63 +88,69 @@ pub async fn counts(cluster: &Cluster) {
     let jobs = format!("/apis/batch/v1/namespaces/{NAMESPACE}/jobs");
     cluster.admin.post(&jobs, &job()).await.expect("made");
 
-    let mut struck: Vec<(String, &str)> = Vec::new();
+    let mut killed: Vec<(String, &str)> = Vec::new();
     for _ in 0..2 {
-        let workers = next_workers(cluster, &struck).await;
-        let now: Vec<_> = workers.into_iter().zip(ENDS).collect();
-        let strikes = now.iter().map(async |(worker, end)| {
-            cluster.shell(NAMESPACE, &strike(end, worker)).await;
+        let workers = next_workers(cluster, &killed).await;
+        let now: Vec<_> = workers.into_iter().zip(FAULTS).collect();
+        let injections = now.iter().map(async |(worker, fault)| {
+            cluster
+                .shell(NAMESPACE, &fault_command(fault, worker))
+                .await;
         });
-        futures::future::join_all(strikes).await;
-        struck.extend(now);
+        futures::future::join_all(injections).await;
+        killed.extend(now);
     }
     let path = format!("{jobs}/wordcount");
-    until("the job is done", 2 * PATIENCE, async || {
+    wait_until("the job is done", 2 * TIMEOUT, async || {
         let job = cluster.admin.get(&path).await.expect("it is there");
         assert!(job["status"]["failed"].is_null(), "{job:#}");
         job["status"]["succeeded"] == 1
     })
     .await;
     let log = cluster.shell(NAMESPACE, "kubectl logs job/wordcount").await;
-    let (counts, told): (Vec<_>, Vec<_>) = log.lines().partition(|line| count(line).is_some());
+    let (counts, messages): (Vec<_>, Vec<_>) =
+        log.lines().partition(|line| parse_count(line).is_some());
     let mut causes = 0;
-    for (worker, end) in &struck {
+    for (worker, fault) in &killed {
         let id = worker.trim_start_matches("wordcount-exec-");
         let lost = format!("lost {id}: ");
-        let cause = told.iter().find_map(|line| line.strip_prefix(&*lost));
+        let cause = messages.iter().find_map(|line| line.strip_prefix(&*lost));
         // The work may be done before the cluster tells of the last ones.
         let Some(cause) = cause else { continue };
         causes += 1;
         // The engine may notice before the cluster that a worker of its own is dead, and gives it up then.
-        let right: &[&str] = match *end {
+        let expected_causes: &[&str] = match *fault {
             "evicted" => &["evicted", "unhealthy"],
             "out of memory" => &["oom_killed", "unhealthy"],
             _ => &["app_failed", "unhealthy"],
         };
-        assert!(right.contains(&cause), "{id} was {end}: {told:#?}");
+        assert!(
+            expected_causes.contains(&cause),
+            "{id} was {fault}: {messages:#?}"
+        );
     }
-    assert!(causes > 0, "{told:#?}");
-    let counts: BTreeMap<_, _> = counts.into_iter().filter_map(count).collect();
-    let others = expected
+    assert!(causes > 0, "{messages:#?}");
+    let counts: BTreeMap<_, _> = counts.into_iter().filter_map(parse_count).collect();
+    let mismatches = expected
         .iter()
         .filter(|(word, count)| counts.get(*word) != Some(*count));
-    assert_eq!(others.collect::<Vec<_>>(), Vec::new());
+    assert_eq!(mismatches.collect::<Vec<_>>(), Vec::new());
     assert_eq!(counts.len(), expected.len());
 }
 
 /// A line of the counts: the word, and how often it was there.
-fn count(line: &str) -> Option<(&str, u64)> {
+fn parse_count(line: &str) -> Option<(&str, u64)> {
     let (count, word) = line.trim_start().split_once(' ')?;
     Some((word, count.parse().ok()?))
 }
 
 /// The image that the example's Dockerfile makes.
-async fn make_image(cluster: &Cluster, text: &str) {
-    let folder = tempfile::tempdir().expect("a folder");
-    std::fs::write(folder.path().join("text"), text).expect("written");
-    std::fs::copy(build(), folder.path().join("wordcount")).expect("a copy");
+async fn build_image(cluster: &Cluster, text: &str) {
+    let dir = tempfile::tempdir().expect("a folder");
+    std::fs::write(dir.path().join("text"), text).expect("written");
+    std::fs::copy(build(), dir.path().join("wordcount")).expect("a copy");
     let image = "image registry.example/wordcount:1 wordcount text --user 1000 -- /wordcount";
-    let line = format!("cd {} && {image}", folder.path().display());
+    let line = format!("cd {} && {image}", dir.path().display());
     cluster.shell(NAMESPACE, &line).await;
 }
 
@@ -162,9 +168,9 @@ fn job() -> Value {
 }
 
 /// Three workers that run, and were not struck.
-async fn next_workers(cluster: &Cluster, struck: &[(String, &str)]) -> Vec<String> {
+async fn next_workers(cluster: &Cluster, killed: &[(String, &str)]) -> Vec<String> {
     let mut found = Vec::new();
-    until("there are three workers", PATIENCE, async || {
+    wait_until("there are three workers", TIMEOUT, async || {
         let pods = cluster.pods(NAMESPACE).await.into_iter();
         let running = pods.filter(|pod| {
             let meta = &pod["metadata"];
@@ -173,19 +179,19 @@ async fn next_workers(cluster: &Cluster, struck: &[(String, &str)]) -> Vec<Strin
         });
         let names = running.filter_map(|pod| pod["metadata"]["name"].as_str().map(str::to_owned));
         found = names
-            .filter(|name| struck.iter().all(|(it, _)| it != name))
-            .take(ENDS.len())
+            .filter(|name| killed.iter().all(|(item, _)| item != name))
+            .take(FAULTS.len())
             .collect();
-        found.len() == ENDS.len()
+        found.len() == FAULTS.len()
     })
     .await;
     found
 }
 
 /// The command line that does that to a worker.
-fn strike(end: &str, worker: &str) -> String {
+fn fault_command(fault: &str, worker: &str) -> String {
     let process = format!("$(processes {worker} worker -n $NAMESPACE)");
-    match end {
+    match fault {
         "killed" => format!("kill -9 {process}"),
         "evicted" => {
             let eviction = json!({"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": worker}});

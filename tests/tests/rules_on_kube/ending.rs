@@ -1,6 +1,6 @@
 //! END-1, END-4, SEE-4: executors that end by what others do, and are replaced.
 
-use crate::{PATIENCE, config, fleet, pod, pod_name, template};
+use crate::{TIMEOUT, config, fleet_builder, pod, pod_name, template};
 use evenkeel::{
     api::owner::Owner,
     core::{
@@ -11,129 +11,128 @@ use evenkeel::{
     },
 };
 use evenkeel_tests::{
-    end_to_end::{Stage, until},
+    end_to_end::{TestEnv, wait_until},
     engine::Engine,
 };
 use serde_json::{Value, json};
 use std::time::Duration;
 
 /// Evicted through the API: no failure, and replaced.
-pub async fn evicted(stage: &mut Stage) {
-    let place = stage.fleet("evicted").await;
-    let builder = fleet(&place, config()).group("workers", 3, template(pod()));
-    let engine = Engine::start(builder, place.cluster(stage.kubeconfig()).await);
-    engine.at_target(PATIENCE).await;
-    let evicted = stage.admin.evict(&place.name, &pod_name(&place, 2)).await;
+pub async fn evicted(env: &mut TestEnv) {
+    let fleet = env.fleet("evicted").await;
+    let builder = fleet_builder(&fleet, config()).group("workers", 3, template(pod()));
+    let engine = Engine::start(builder, fleet.cluster(env.kubeconfig()).await);
+    engine.wait_for_target(TIMEOUT).await;
+    let evicted = env.admin.evict(&fleet.name, &pod_name(&fleet, 2)).await;
     evicted.expect("evicted");
     let lost = [(ExecutorId::new(1, 2), Cause::Evicted)];
     engine
-        .until("it is told evicted", PATIENCE, |engine| {
+        .wait_until("it is told evicted", TIMEOUT, |engine| {
             engine.lost() == lost
         })
         .await;
-    engine.at_target(PATIENCE).await;
+    engine.wait_for_target(TIMEOUT).await;
     assert_eq!(engine.status().groups["workers"].failures, 0);
     assert_eq!(engine.lost(), lost);
-    engine.end(Shutdown::Delete, PATIENCE).await;
+    engine.shutdown(Shutdown::Delete, TIMEOUT).await;
 }
 
 /// A pod that loses our label was not deleted: it is a finding, ends as deleted by another, and is deleted by us.
-pub async fn lost_label(stage: &mut Stage) {
-    let place = stage.fleet("strayed").await;
-    let builder = fleet(&place, config()).group("workers", 3, template(pod()));
-    let engine = Engine::start(builder, place.cluster(stage.kubeconfig()).await);
-    engine.at_target(PATIENCE).await;
-    let strays = pod_name(&place, 2);
-    let path = format!("{}/{strays}", place.pods_path());
+pub async fn lost_label(env: &mut TestEnv) {
+    let fleet = env.fleet("strayed").await;
+    let builder = fleet_builder(&fleet, config()).group("workers", 3, template(pod()));
+    let engine = Engine::start(builder, fleet.cluster(env.kubeconfig()).await);
+    engine.wait_for_target(TIMEOUT).await;
+    let stray = pod_name(&fleet, 2);
+    let path = format!("{}/{stray}", fleet.pods_path());
     let none = json!({"metadata": {"labels": {"evenkeel.dev/fleet": Value::Null}}});
-    stage.admin.merge(&path, &none).await.expect("relabelled");
+    env.admin.merge(&path, &none).await.expect("relabelled");
     engine
-        .until("it is told lost", PATIENCE, |engine| {
+        .wait_until("it is told lost", TIMEOUT, |engine| {
             engine.lost() == [(ExecutorId::new(1, 2), Cause::DeletedByOther)]
         })
         .await;
-    let finding = Finding::StrayedPod(strays.as_str().into());
+    let finding = Finding::StrayedPod(stray.as_str().into());
     let raised = Notice::Raised(finding.clone());
-    assert!(engine.heard().contains(&raised), "{:?}", engine.heard());
-    until("the stray is gone", PATIENCE, async || {
-        stage.admin.get(&path).await.is_err()
+    assert!(engine.notices().contains(&raised), "{:?}", engine.notices());
+    wait_until("the stray is gone", TIMEOUT, async || {
+        env.admin.get(&path).await.is_err()
     })
     .await;
     engine
-        .until("all is well", PATIENCE, |engine| {
+        .wait_until("all is well", TIMEOUT, |engine| {
             let status = engine.status();
             status.at_target && !status.findings.contains(&finding)
         })
         .await;
-    engine.end(Shutdown::Delete, PATIENCE).await;
-    assert_eq!(place.left().await, Vec::<String>::new());
+    engine.shutdown(Shutdown::Delete, TIMEOUT).await;
+    assert_eq!(fleet.leftovers().await, Vec::<String>::new());
 }
 
 /// A node that is deleted takes its executors with it: the cluster says so after a minute.
-pub async fn node_deleted(stage: &mut Stage) {
-    stage.plane.add_nodes(1).await;
+pub async fn node_deleted(env: &mut TestEnv) {
+    env.plane.add_nodes(1).await;
     let node = "kwok-4";
-    let place = stage.fleet("node").await;
-    let mut there = pod();
-    there["spec"]["nodeSelector"] = json!({"kubernetes.io/hostname": node});
-    let builder = fleet(&place, config())
+    let fleet = env.fleet("node").await;
+    let mut pinned = pod();
+    pinned["spec"]["nodeSelector"] = json!({"kubernetes.io/hostname": node});
+    let builder = fleet_builder(&fleet, config())
         .group("elsewhere", 2, template(pod()))
-        .group("there", 2, template(there));
-    let engine = Engine::start(builder, place.cluster(stage.kubeconfig()).await);
-    engine.at_target(PATIENCE).await;
-    let mut on_it: Vec<_> = engine
-        .heard()
+        .group("there", 2, template(pinned));
+    let engine = Engine::start(builder, fleet.cluster(env.kubeconfig()).await);
+    engine.wait_for_target(TIMEOUT).await;
+    let mut on_node: Vec<_> = engine
+        .notices()
         .into_iter()
         .filter_map(|notice| match notice {
             Notice::Started {
                 executor,
-                node: Some(its),
+                node: Some(node_name),
                 ..
-            } if &*its == node => Some(executor),
+            } if &*node_name == node => Some(executor),
             _ => None,
         })
         .collect();
-    on_it.sort();
-    assert!(on_it.len() >= 2);
-    let gone = stage
+    on_node.sort();
+    assert!(on_node.len() >= 2);
+    let deleted = env
         .admin
         .delete(&format!("/api/v1/nodes/{node}"), &json!({}))
         .await;
-    gone.expect("deleted");
+    deleted.expect("deleted");
     engine
-        .until("all on it are lost", Duration::from_secs(150), |engine| {
-            engine.lost().len() >= on_it.len()
+        .wait_until("all on it are lost", Duration::from_secs(150), |engine| {
+            engine.lost().len() >= on_node.len()
         })
         .await;
     let mut lost = engine.lost();
     lost.sort();
-    let mut expected: Vec<_> = on_it.iter().map(|id| (*id, Cause::NodeLost)).collect();
+    let mut expected: Vec<_> = on_node.iter().map(|id| (*id, Cause::NodeLost)).collect();
     expected.sort();
     assert_eq!(lost, expected);
     engine
-        .until("what can be is replaced", PATIENCE, |engine| {
+        .wait_until("what can be is replaced", TIMEOUT, |engine| {
             engine.status().groups["elsewhere"].serving == 2
         })
         .await;
     assert_eq!(engine.status().groups["there"].failures, 0);
-    engine.end(Shutdown::Delete, PATIENCE).await;
+    engine.shutdown(Shutdown::Delete, TIMEOUT).await;
 }
 
 /// LIVE-3: a StatefulSet lets go of pods that it did not make, where they name it as their controller, as a Job does. Those that
 /// an earlier version had made so are given it back.
-pub async fn owned_by_a_set(stage: &mut Stage) {
-    let place = stage.fleet("of-a-set").await;
-    let sets = format!("/apis/apps/v1/namespaces/{}/statefulsets", place.name);
+pub async fn owned_by_a_set(env: &mut TestEnv) {
+    let fleet = env.fleet("of-a-set").await;
+    let sets = format!("/apis/apps/v1/namespaces/{}/statefulsets", fleet.name);
     let labels = json!({"app": "engine"});
     let container = json!({"name": "engine", "image": "engine:1"});
-    let template_of_its_own =
-        json!({"metadata": {"labels": labels}, "spec": {"containers": [container]}});
+    let set_template = json!({"metadata": {"labels": labels}, "spec": {"containers": [container]}});
     let set = json!({"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": "engine"},
         "spec": {"replicas": 0, "serviceName": "engine", "selector": {"matchLabels": labels},
-            "template": template_of_its_own}});
-    stage.admin.post(&sets, &set).await.expect("made");
+            "template": set_template}});
+    env.admin.post(&sets, &set).await.expect("made");
     // The driver need not be allowed to look at it: its owner is named once.
-    let cluster = place.cluster(&stage.plane.kubeconfig()).await;
+    let cluster = fleet.cluster(&env.plane.kubeconfig()).await;
     let owner = Owner::Object {
         api_version: None,
         kind: "StatefulSet".into(),
@@ -142,64 +141,62 @@ pub async fn owned_by_a_set(stage: &mut Stage) {
     let owner = cluster.resolve_owner(&owner).await.expect("it is there");
     let uid = owner.as_ref().map(|owner| owner.uid.clone());
     let owned = async || {
-        let pods = stage.admin.get(&place.pods_path()).await.expect("pods");
+        let pods = env.admin.get(&fleet.pods_path()).await.expect("pods");
         let pods = pods["items"].as_array().cloned().unwrap_or_default();
-        let names_it = |pod: &&Value| {
+        let references_owner = |pod: &&Value| {
             let owners = &pod["metadata"]["ownerReferences"];
             owners[0]["uid"].as_str() == uid.as_deref() && owners[0]["controller"] == false
         };
-        pods.iter().filter(names_it).count()
+        pods.iter().filter(references_owner).count()
     };
     let start = async |owner| {
-        let builder = fleet(&place, config()).group("workers", 3, template(pod()));
-        let cluster = place.cluster(stage.kubeconfig()).await;
+        let builder = fleet_builder(&fleet, config()).group("workers", 3, template(pod()));
+        let cluster = fleet.cluster(env.kubeconfig()).await;
         let engine = Engine::start(builder.owner(owner), cluster);
-        engine.at_target(PATIENCE).await;
+        engine.wait_for_target(TIMEOUT).await;
         engine
     };
     let first = start(owner.clone()).await;
     tokio::time::sleep(Duration::from_secs(3)).await;
     assert_eq!(owned().await, 3, "none was let go");
-    first.end(Shutdown::Leave, PATIENCE).await;
+    first.shutdown(Shutdown::Leave, TIMEOUT).await;
 
     // As version 0.1 left them: one was let go, and one will be.
-    let path = |sequence| format!("{}/{}", place.pods_path(), pod_name(&place, sequence));
+    let path = |sequence| format!("{}/{}", fleet.pods_path(), pod_name(&fleet, sequence));
     let none = json!({"metadata": {"ownerReferences": null}});
-    stage.admin.merge(&path(1), &none).await.expect("let go");
+    env.admin.merge(&path(1), &none).await.expect("let go");
     let reference = json!({"apiVersion": "apps/v1", "kind": "StatefulSet", "name": "engine", "uid": uid, "controller": true});
     let controlled = json!({"metadata": {"ownerReferences": [reference]}});
-    stage
-        .admin
-        .merge(&path(2), &controlled)
-        .await
-        .expect("named");
+    env.admin.merge(&path(2), &controlled).await.expect("named");
     let second = start(owner).await;
-    until("all have their owner again", PATIENCE, async || {
+    wait_until("all have their owner again", TIMEOUT, async || {
         owned().await == 3
     })
     .await;
-    second.end(Shutdown::Delete, PATIENCE).await;
+    second.shutdown(Shutdown::Delete, TIMEOUT).await;
 }
 
 /// LIVE-4: what is left of a pod that will never run is for whoever holds it.
-pub async fn held_by_a_finalizer(stage: &mut Stage) {
-    let place = stage.fleet("held").await;
+pub async fn held_by_a_finalizer(env: &mut TestEnv) {
+    let fleet = env.fleet("held").await;
     let mut config = config();
     config.ending.overdue_after = Span::seconds(2);
     let mut held = pod();
     held["metadata"] = json!({"finalizers": ["example.org/queue"]});
     held["spec"]["nodeSelector"] = json!({"none": "fits"});
     held["spec"]["terminationGracePeriodSeconds"] = json!(1);
-    let builder = fleet(&place, config).group("workers", 2, template(held));
-    let engine = Engine::start(builder, place.cluster(stage.kubeconfig()).await);
-    until("they are made", PATIENCE, async || {
-        place.pods().await.len() == 2
+    let builder = fleet_builder(&fleet, config).group("workers", 2, template(held));
+    let engine = Engine::start(builder, fleet.cluster(env.kubeconfig()).await);
+    wait_until("they are made", TIMEOUT, async || {
+        fleet.pods().await.len() == 2
     })
     .await;
-    engine.end(Shutdown::Delete, Duration::from_secs(20)).await;
-    for pod in place.pods().await {
-        let path = format!("{}/{pod}", place.pods_path());
+    engine
+        .shutdown(Shutdown::Delete, Duration::from_secs(20))
+        .await;
+    for pod in fleet.pods().await {
+        let path = format!("{}/{pod}", fleet.pods_path());
         let none = json!({"metadata": {"finalizers": null}});
-        stage.admin.merge(&path, &none).await.expect("let go");
+        env.admin.merge(&path, &none).await.expect("let go");
     }
 }

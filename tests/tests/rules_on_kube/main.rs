@@ -2,12 +2,12 @@
 //! `cargo test -p evenkeel-tests --test rules_on_kube [-- CASE]`.
 
 mod ending;
+mod events;
 mod extras;
-mod refusing;
-mod rights;
+mod permissions;
+mod rejections;
 mod rolling;
 mod starting;
-mod telling;
 
 use evenkeel::{
     Fleet, FleetBuilder, PodTemplate,
@@ -21,17 +21,17 @@ use serde_json::{Value, json};
 use std::time::Duration;
 
 const CASES: &[(&str, Case)] = cases! {
-    refusing: quota_full_and_freed, limit_range, create_forbidden, delete_forbidden, pods_of_nonsense;
+    rejections: quota_full_and_freed, limit_range, create_forbidden, delete_forbidden, malformed_pods;
     starting: image_never_pulls, sidecar_failed;
     ending: evicted, lost_label, node_deleted, owned_by_a_set, held_by_a_finalizer;
     rolling: new_template;
-    rights: each_right_is_needed, owner_forbidden, log_forbidden;
-    telling: events_of_a_full_quota, events_of_a_lost_watch, events_forbidden;
-    extras: claims_used_again, claims_of_an_owner, memory_grown, memory_not_grown;
+    permissions: each_permission_needed, owner_forbidden, log_forbidden;
+    events: events_of_a_full_quota, events_of_a_lost_watch, events_forbidden;
+    extras: claims_are_reused, claims_of_an_owner, memory_grown, memory_not_grown;
 };
 
 /// Whatever takes longer than this on a machine of two busy cores hangs.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 fn main() {
     run("rules_on_kube", 1, CASES, || {});
@@ -44,7 +44,7 @@ fn pod() -> Value {
 }
 
 /// The same, left alone by the scheduler: the test binds it, and plays its kubelet.
-fn pod_by_hand() -> Value {
+fn manually_scheduled_pod() -> Value {
     let mut pod = pod();
     pod["spec"]["schedulerName"] = json!("by-hand");
     pod
@@ -66,8 +66,8 @@ fn config() -> Config {
 }
 
 /// A fleet of that name and these knobs.
-fn fleet(fleet: &end_to_end::Fleet, config: Config) -> FleetBuilder {
-    Fleet::builder(fleet.name.as_str()).config(config)
+fn fleet_builder(fleet_builder: &end_to_end::Fleet, config: Config) -> FleetBuilder {
+    Fleet::builder(fleet_builder.name.as_str()).config(config)
 }
 
 /// The name of the pod `1-SEQUENCE`.

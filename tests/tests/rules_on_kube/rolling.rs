@@ -1,6 +1,6 @@
 //! ROLL: executors are replaced while they serve.
 
-use crate::{PATIENCE, config, fleet, pod, template};
+use crate::{TIMEOUT, config, fleet_builder, pod, template};
 use evenkeel::{
     core::{
         ExecutorId,
@@ -10,7 +10,7 @@ use evenkeel::{
     template::Templates,
 };
 use evenkeel_tests::{
-    end_to_end::{Stage, until},
+    end_to_end::{TestEnv, wait_until},
     engine::Engine,
 };
 use std::collections::BTreeMap;
@@ -18,42 +18,44 @@ use std::collections::BTreeMap;
 const TARGET: u64 = 10;
 
 /// A new template replaces all ten, and never are there fewer than ten that run.
-pub async fn new_template(stage: &mut Stage) {
-    let place = stage.fleet("rolled").await;
+pub async fn new_template(env: &mut TestEnv) {
+    let fleet = env.fleet("rolled").await;
     let mut newer = pod();
     newer["spec"]["containers"][0]["image"] = "registry.example/worker:2".into();
     let mut templates = Templates::new();
-    let wish = |template| {
-        let wish = GroupWish {
+    let groups_with = |template| {
+        let spec = GroupWish {
             target: TARGET,
             maximum: None,
             template,
         };
-        BTreeMap::from([("workers".into(), wish)])
+        BTreeMap::from([("workers".into(), spec)])
     };
-    let first = wish(templates.insert("workers", template(pod())));
-    let second = wish(templates.insert("workers", template(newer)));
-    let mut knobs = config();
-    knobs.other_groups.roll.at_once = 2;
-    let builder = fleet(&place, knobs).templates(templates).wish(first);
-    let engine = Engine::start(builder, place.cluster(stage.kubeconfig()).await);
-    engine.at_target(PATIENCE).await;
+    let first = groups_with(templates.insert("workers", template(pod())));
+    let second = groups_with(templates.insert("workers", template(newer)));
+    let mut fleet_config = config();
+    fleet_config.other_groups.roll.at_once = 2;
+    let builder = fleet_builder(&fleet, fleet_config)
+        .templates(templates)
+        .wish(first);
+    let engine = Engine::start(builder, fleet.cluster(env.kubeconfig()).await);
+    engine.wait_for_target(TIMEOUT).await;
     // The watch by which they are counted may be behind.
     let all_run = async || {
-        until("ten run, and no others are there", PATIENCE, async || {
-            (place.outside.running(), place.outside.pods()) == (10, 10)
+        wait_until("ten run, and no others are there", TIMEOUT, async || {
+            (fleet.observer.running(), fleet.observer.pods()) == (10, 10)
         })
         .await;
     };
     all_run().await;
-    place.outside.mark();
+    fleet.observer.reset_min_running();
     let change = DesiredChange {
         groups: second,
         ..DesiredChange::default()
     };
     engine.handle.update(change).expect("it runs");
     engine
-        .until("all are replaced", PATIENCE, |engine| {
+        .wait_until("all are replaced", TIMEOUT, |engine| {
             engine.lost().len() >= 10 && engine.status().at_target
         })
         .await;
@@ -64,11 +66,11 @@ pub async fn new_template(stage: &mut Stage) {
         .map(|sequence| (ExecutorId::new(1, sequence), Cause::Rolled))
         .collect();
     assert_eq!(lost, all);
-    let (least, most) = (place.outside.least_running(), place.outside.most());
-    assert!(least >= 10, "only {least} ran at one moment");
+    let (min_running, peak_live) = (fleet.observer.min_running(), fleet.observer.peak_live());
+    assert!(min_running >= 10, "only {min_running} ran at one moment");
     assert!(
-        most <= 12,
-        "{most} at one moment: two at a time were asked for"
+        peak_live <= 12,
+        "{peak_live} at one moment: two at a time were asked for"
     );
     let status = engine.status();
     assert_eq!(
@@ -78,10 +80,10 @@ pub async fn new_template(stage: &mut Stage) {
         ),
         (0, 0)
     );
-    for name in place.pods().await {
-        let pod = stage
+    for name in fleet.pods().await {
+        let pod = env
             .admin
-            .get(&format!("{}/{name}", place.pods_path()))
+            .get(&format!("{}/{name}", fleet.pods_path()))
             .await;
         let pod = pod.expect("it is there");
         assert_eq!(
@@ -89,5 +91,5 @@ pub async fn new_template(stage: &mut Stage) {
             "registry.example/worker:2"
         );
     }
-    engine.end(Shutdown::Delete, PATIENCE).await;
+    engine.shutdown(Shutdown::Delete, TIMEOUT).await;
 }

@@ -1,6 +1,6 @@
 //! The link that has troubles when a test says so.
 
-use evenkeel_tests::end_to_end::{Link, Trouble, until};
+use evenkeel_tests::end_to_end::{Fault, Link, wait_until};
 use std::{
     io::ErrorKind,
     sync::{
@@ -15,8 +15,8 @@ use tokio::{
     time::{Instant, timeout},
 };
 
-const SOON: Duration = Duration::from_millis(300);
-const PATIENCE: Duration = Duration::from_secs(60);
+const SHORT_DELAY: Duration = Duration::from_millis(300);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A server that sends back what it gets, and counts it.
 async fn echo() -> (u16, Arc<AtomicUsize>) {
@@ -40,83 +40,83 @@ async fn echo() -> (u16, Arc<AtomicUsize>) {
 }
 
 /// Says something, and waits for the answer.
-async fn says(client: &mut TcpStream) -> std::io::Result<usize> {
+async fn round_trip(client: &mut TcpStream) -> std::io::Result<usize> {
     client.write_all(b"hello").await?;
     let mut buffer = [0; 16];
-    let answer = timeout(PATIENCE, client.read(&mut buffer)).await;
-    answer.expect("an answer")
+    let response = timeout(TIMEOUT, client.read(&mut buffer)).await;
+    response.expect("an answer")
 }
 
 /// Waits until so many bytes have arrived, and a little for more.
 async fn have_arrived(arrived: &AtomicUsize, bytes: usize) -> bool {
     let count = || arrived.load(Ordering::SeqCst);
-    until("they arrive", PATIENCE, async || count() >= bytes).await;
-    tokio::time::sleep(SOON).await;
+    wait_until("they arrive", TIMEOUT, async || count() >= bytes).await;
+    tokio::time::sleep(SHORT_DELAY).await;
     count() == bytes
 }
 
 #[tokio::test]
-async fn each_trouble_is_what_it_says() {
+async fn each_fault_behaves_as_documented() {
     let (server, arrived) = echo().await;
     let link = Link::to(server).await;
-    let reach = async || {
+    let connect = async || {
         let mut client = TcpStream::connect(("127.0.0.1", link.port()))
             .await
             .expect("the link listens");
-        assert!(matches!(says(&mut client).await, Ok(5)));
+        assert!(matches!(round_trip(&mut client).await, Ok(5)));
         arrived.store(0, Ordering::SeqCst);
         client
     };
 
-    let mut client = reach().await;
-    link.has(Trouble::Slow(SOON / 4));
-    let began = Instant::now();
-    assert!(matches!(says(&mut client).await, Ok(5)));
-    assert!(began.elapsed() >= SOON / 2);
+    let mut client = connect().await;
+    link.set_fault(Fault::Slow(SHORT_DELAY / 4));
+    let start = Instant::now();
+    assert!(matches!(round_trip(&mut client).await, Ok(5)));
+    assert!(start.elapsed() >= SHORT_DELAY / 2);
 
-    link.has(Trouble::Cut);
-    assert!(matches!(says(&mut client).await, Ok(0) | Err(_)));
+    link.set_fault(Fault::Cut);
+    assert!(matches!(round_trip(&mut client).await, Ok(0) | Err(_)));
 
-    link.has(Trouble::None);
-    let mut client = reach().await;
-    link.has(Trouble::Reset);
-    let answer = says(&mut client).await;
+    link.set_fault(Fault::None);
+    let mut client = connect().await;
+    link.set_fault(Fault::Reset);
+    let response = round_trip(&mut client).await;
     assert_eq!(
-        answer.map_err(|error| error.kind()),
+        response.map_err(|error| error.kind()),
         Err(ErrorKind::ConnectionReset)
     );
     assert!(have_arrived(&arrived, 5).await);
 
-    for (trouble, arrives, after) in [
-        (Trouble::Silent, 0, 0),
-        (Trouble::Unanswered, 5, 5),
-        (Trouble::Held, 0, 5),
+    for (fault, arrives, after) in [
+        (Fault::Silent, 0, 0),
+        (Fault::DropResponses, 5, 5),
+        (Fault::Held, 0, 5),
     ] {
-        link.has(Trouble::None);
-        let mut client = reach().await;
-        link.has(trouble);
-        let answer = timeout(SOON, says(&mut client)).await;
-        assert!(answer.is_err(), "{trouble:?}");
-        assert!(have_arrived(&arrived, arrives).await, "{trouble:?}");
+        link.set_fault(Fault::None);
+        let mut client = connect().await;
+        link.set_fault(fault);
+        let response = timeout(SHORT_DELAY, round_trip(&mut client)).await;
+        assert!(response.is_err(), "{fault:?}");
+        assert!(have_arrived(&arrived, arrives).await, "{fault:?}");
         drop(client);
-        link.has(Trouble::None);
-        assert!(have_arrived(&arrived, after).await, "{trouble:?}");
+        link.set_fault(Fault::None);
+        assert!(have_arrived(&arrived, after).await, "{fault:?}");
     }
 }
 
 #[tokio::test]
-async fn it_can_lead_elsewhere() {
+async fn link_can_be_redirected() {
     let ((one, _), (other, arrived)) = (echo().await, echo().await);
     let link = Link::to(one).await;
-    let reach = async || {
+    let connect = async || {
         TcpStream::connect(("127.0.0.1", link.port()))
             .await
             .expect("the link listens")
     };
-    let mut client = reach().await;
-    assert!(matches!(says(&mut client).await, Ok(5)));
-    link.lead_to(other);
-    assert!(matches!(says(&mut client).await, Ok(0) | Err(_)));
-    assert!(matches!(says(&mut reach().await).await, Ok(5)));
+    let mut client = connect().await;
+    assert!(matches!(round_trip(&mut client).await, Ok(5)));
+    link.redirect_to(other);
+    assert!(matches!(round_trip(&mut client).await, Ok(0) | Err(_)));
+    assert!(matches!(round_trip(&mut connect().await).await, Ok(5)));
     assert_eq!(arrived.load(Ordering::SeqCst), 5);
 }

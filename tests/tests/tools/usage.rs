@@ -4,15 +4,15 @@ use evenkeel_tests::usage::Usage;
 use std::hint::black_box;
 
 #[test]
-fn a_process_knows_what_it_uses_itself() {
+fn usage_of_own_process_is_measured() {
     let pid = std::process::id();
-    let begun = Usage::of(pid).expect("we run");
-    assert!(begun.peak > 100_000);
+    let initial = Usage::of(pid).expect("we run");
+    assert!(initial.peak > 100_000);
     let block = black_box(vec![1u8; 64 << 20]);
     let filled = Usage::of(pid).expect("we run");
-    let least = 48 << 20;
+    let min_bytes = 48 << 20;
     assert!(
-        filled.peak > least && filled.resident > least,
+        filled.peak > min_bytes && filled.resident > min_bytes,
         "{filled:?} with 64 MiB filled"
     );
     let file = std::fs::File::open("/proc/self/stat").expect("we run");

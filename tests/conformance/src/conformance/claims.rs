@@ -1,6 +1,6 @@
 //! Persistent volume claims (CLAIM): made once, listed where that is wished for, gone when nobody uses them.
 
-use super::{FLEET, Stage, tools::*};
+use super::{FLEET, Stage, helpers::*};
 use evenkeel::{
     api::labels,
     core::input::{Listing, Outcome, Refusal},
@@ -28,7 +28,7 @@ fn claim_name(number: u32) -> String {
     format!("{FLEET}-claim-1-{number}")
 }
 
-async fn make_claim(stage: &dyn Stage, manifest: &Value) -> Outcome {
+async fn create_claim(stage: &dyn Stage, manifest: &Value) -> Outcome {
     let name = manifest["metadata"]["name"].as_str().expect("a name");
     let request = Request::CreateClaim {
         name: name.into(),
@@ -49,18 +49,18 @@ async fn delete_claim(stage: &dyn Stage, number: u32) -> Outcome {
     panic!("it is always too late");
 }
 
-async fn with_claims(stage: &dyn Stage) -> Listing {
-    let wish = ListWish {
+async fn list_with_claims(stage: &dyn Stage) -> Listing {
+    let options = ListWish {
         claims: true,
         ..ListWish::default()
     };
-    stage.cluster().list(wish).await.expect("a listing")
+    stage.cluster().list(options).await.expect("a listing")
 }
 
-pub(super) async fn one_made_is_listed_as_it_is(stage: &dyn Stage) {
-    let began = Instant::now();
-    let (_, revision) = done(&make_claim(stage, &claim(1, FLEET)).await);
-    let listing = with_claims(stage).await;
+pub(super) async fn created_claim_is_listed_with_its_fields(stage: &dyn Stage) {
+    let start = Instant::now();
+    let (_, revision) = expect_done(&create_claim(stage, &claim(1, FLEET)).await);
+    let listing = list_with_claims(stage).await;
     let view = &listing.claims[0];
     assert_eq!(*view.name, *claim_name(1));
     assert_eq!((&*view.group, view.bytes), ("small", 10 << 30));
@@ -68,27 +68,27 @@ pub(super) async fn one_made_is_listed_as_it_is(stage: &dyn Stage) {
         (view.revision, view.deleting, view.class.clone()),
         (revision, false, None)
     );
-    assert_age(view.age_ms, 0, began);
-    let mut classy = claim(2, FLEET);
-    classy["spec"]["storageClassName"] = json!("fast");
-    done(&make_claim(stage, &classy).await);
-    let listing = with_claims(stage).await;
+    assert_age(view.age_ms, 0, start);
+    let mut with_class = claim(2, FLEET);
+    with_class["spec"]["storageClassName"] = json!("fast");
+    expect_done(&create_claim(stage, &with_class).await);
+    let listing = list_with_claims(stage).await;
     let class = listing.claims.iter().find_map(|claim| claim.class.clone());
     assert_eq!(class.as_deref(), Some("fast"));
 }
 
-pub(super) async fn none_is_listed_where_none_is_wished_for(stage: &dyn Stage) {
-    done(&make_claim(stage, &claim(1, FLEET)).await);
+pub(super) async fn claims_are_listed_only_on_request(stage: &dyn Stage) {
+    expect_done(&create_claim(stage, &claim(1, FLEET)).await);
     let lists = |stage: &dyn Stage| stage.cluster().calls().get("list").copied().unwrap_or(0);
     let before = lists(stage);
     assert!(list(stage).await.claims.is_empty());
     assert_eq!(lists(stage), before + 1, "claims were not asked for");
-    assert_eq!(with_claims(stage).await.claims.len(), 1);
+    assert_eq!(list_with_claims(stage).await.claims.len(), 1);
     assert_eq!(lists(stage), before + 3);
 }
 
-pub(super) async fn only_the_fleets_own_are_listed(stage: &dyn Stage) {
-    done(&make_claim(stage, &claim(1, FLEET)).await);
+pub(super) async fn only_own_claims_are_listed(stage: &dyn Stage) {
+    expect_done(&create_claim(stage, &claim(1, FLEET)).await);
     stage.create_claim(&claim(2, "other").to_string()).await;
     let mut unlabelled = claim(3, FLEET);
     unlabelled["metadata"]["labels"] = json!({});
@@ -97,66 +97,66 @@ pub(super) async fn only_the_fleets_own_are_listed(stage: &dyn Stage) {
     let mut groupless = claim(4, FLEET);
     groupless["metadata"]["labels"] = json!({labels::FLEET: FLEET});
     stage.create_claim(&groupless.to_string()).await;
-    let listing = with_claims(stage).await;
+    let listing = list_with_claims(stage).await;
     let named: Vec<_> = listing.claims.iter().map(|claim| &*claim.name).collect();
     assert_eq!(named, [claim_name(1)]);
     assert_eq!(listing.undecodable, [claim_name(4).into()]);
 }
 
-pub(super) async fn many_are_listed_whole(stage: &dyn Stage) {
+pub(super) async fn large_claim_list_is_complete(stage: &dyn Stage) {
     const CLAIMS: u32 = 510;
     let manifests: Vec<Value> = (1..=CLAIMS).map(|number| claim(number, FLEET)).collect();
-    let made = stream::iter(&manifests)
-        .map(|manifest| make_claim(stage, manifest))
+    let created = stream::iter(&manifests)
+        .map(|manifest| create_claim(stage, manifest))
         .buffer_unordered(32);
-    let made: Vec<Outcome> = made.collect().await;
-    for outcome in &made {
-        done(outcome);
+    let created: Vec<Outcome> = created.collect().await;
+    for outcome in &created {
+        expect_done(outcome);
     }
-    assert_eq!(with_claims(stage).await.claims.len(), CLAIMS as usize);
+    assert_eq!(list_with_claims(stage).await.claims.len(), CLAIMS as usize);
 }
 
-pub(super) async fn a_name_of_ours_is_an_earlier_try(stage: &dyn Stage) {
-    let first = make_claim(stage, &claim(1, FLEET)).await;
-    done(&first);
-    assert_eq!(make_claim(stage, &claim(1, FLEET)).await, first);
+pub(super) async fn repeated_create_is_idempotent(stage: &dyn Stage) {
+    let first = create_claim(stage, &claim(1, FLEET)).await;
+    expect_done(&first);
+    assert_eq!(create_claim(stage, &claim(1, FLEET)).await, first);
 }
 
-pub(super) async fn a_name_of_a_strangers_is_not_ours(stage: &dyn Stage) {
+pub(super) async fn foreign_claim_is_not_adopted(stage: &dyn Stage) {
     stage.create_claim(&claim(1, "other").to_string()).await;
-    let taken = make_claim(stage, &claim(1, FLEET)).await;
+    let taken = create_claim(stage, &claim(1, FLEET)).await;
     assert_eq!(taken, Outcome::Exists(None));
-    assert!(with_claims(stage).await.claims.is_empty());
+    assert!(list_with_claims(stage).await.claims.is_empty());
 }
 
-pub(super) async fn one_of_a_strangers_is_not_deleted(stage: &dyn Stage) {
+pub(super) async fn foreign_claim_is_not_deleted(stage: &dyn Stage) {
     stage.create_claim(&claim(1, "other").to_string()).await;
     assert_eq!(delete_claim(stage, 1).await, Outcome::Absent);
-    let taken = make_claim(stage, &claim(1, FLEET)).await;
+    let taken = create_claim(stage, &claim(1, FLEET)).await;
     assert_eq!(taken, Outcome::Exists(None), "it is still there");
 }
 
-pub(super) async fn one_on_its_way_out_is_not_ours_to_use(stage: &dyn Stage) {
-    done(&make_claim(stage, &claim(1, FLEET)).await);
-    done(&delete_claim(stage, 1).await);
-    let taken = make_claim(stage, &claim(1, FLEET)).await;
+pub(super) async fn terminating_claim_is_not_reused(stage: &dyn Stage) {
+    expect_done(&create_claim(stage, &claim(1, FLEET)).await);
+    expect_done(&delete_claim(stage, 1).await);
+    let taken = create_claim(stage, &claim(1, FLEET)).await;
     assert_eq!(taken, Outcome::Exists(None));
 }
 
-pub(super) async fn one_deleted_is_shown_so_then_gone(stage: &dyn Stage) {
-    let (uid, made) = done(&make_claim(stage, &claim(1, FLEET)).await);
-    let (deleted, revision) = done(&delete_claim(stage, 1).await);
+pub(super) async fn deleted_claim_terminates_then_disappears(stage: &dyn Stage) {
+    let (uid, created) = expect_done(&create_claim(stage, &claim(1, FLEET)).await);
+    let (deleted, revision) = expect_done(&delete_claim(stage, 1).await);
     assert_eq!(deleted, uid);
-    let view = with_claims(stage).await.claims[0].clone();
+    let view = list_with_claims(stage).await.claims[0].clone();
     assert_eq!((view.deleting, view.revision), (true, revision));
-    assert!(revision > made);
-    done(&delete_claim(stage, 1).await);
+    assert!(revision > created);
+    expect_done(&delete_claim(stage, 1).await);
     stage.let_claim_go(&claim_name(1)).await;
-    assert!(with_claims(stage).await.claims.is_empty());
+    assert!(list_with_claims(stage).await.claims.is_empty());
     assert_eq!(delete_claim(stage, 1).await, Outcome::Absent);
 }
 
-pub(super) async fn what_is_none_is_invalid(stage: &dyn Stage) {
+pub(super) async fn malformed_claim_is_invalid(stage: &dyn Stage) {
     let mut nameless = claim(1, FLEET);
     nameless["metadata"]["name"] = json!("No_Name");
     let mut modeless = claim(1, FLEET);
@@ -171,19 +171,19 @@ pub(super) async fn what_is_none_is_invalid(stage: &dyn Stage) {
         (sizeless, "spec.resources[storage]"),
         (unknown, "spec.storageClass"),
     ] {
-        match make_claim(stage, &manifest).await {
+        match create_claim(stage, &manifest).await {
             Outcome::Refused(Refusal::Invalid(message)) => {
                 assert!(message.contains(field), "{message}");
             }
             other => panic!("{field}: {other:?}"),
         }
     }
-    assert!(with_claims(stage).await.claims.is_empty());
+    assert!(list_with_claims(stage).await.claims.is_empty());
 }
 
-pub(super) async fn a_pod_says_which_it_was_given(stage: &dyn Stage) {
-    let mut watch = Watching::from_now(stage).await;
-    let mut pod = ours(1);
+pub(super) async fn pod_reports_its_assigned_claim(stage: &dyn Stage) {
+    let mut watch = Watch::from_now(stage).await;
+    let mut pod = fleet_pod(1);
     let volume = |name: &str, claim: &str| json!({"name": name, "persistentVolumeClaim": {"claimName": claim}});
     pod["spec"]["volumes"] = json!([
         volume("evenkeel-claim", &claim_name(1)),
@@ -191,8 +191,8 @@ pub(super) async fn a_pod_says_which_it_was_given(stage: &dyn Stage) {
         volume("shared", "data-set"),
         {"name": "scratch", "emptyDir": {}},
     ]);
-    done(&ask(stage, &pod).await);
-    let given = [claim_name(1).into()];
-    assert_eq!(watch.seen().await.claims, given);
-    assert_eq!(list(stage).await.pods[0].claims, given);
+    expect_done(&try_create(stage, &pod).await);
+    let expected = [claim_name(1).into()];
+    assert_eq!(watch.expect_seen().await.claims, expected);
+    assert_eq!(list(stage).await.pods[0].claims, expected);
 }

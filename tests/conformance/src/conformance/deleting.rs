@@ -1,78 +1,81 @@
 //! Deletes: their steps, their revisions and their preconditions (SEE-5, SHRINK-1, END-2).
 
-use super::{Stage, tools::*};
+use super::{Stage, helpers::*};
 use evenkeel::core::input::{Outcome, Phase};
 
-pub(super) async fn a_pod_on_no_node_goes_in_two_steps(stage: &dyn Stage) {
-    let (uid, _) = make(stage, 1).await;
-    let mut watch = Watching::from_now(stage).await;
-    let (answered, gone) = done(&delete(stage, 1, Some(&uid), None).await);
-    assert_eq!(answered, uid);
-    let terminating = watch.seen().await;
+pub(super) async fn unscheduled_pod_is_removed_in_two_steps(stage: &dyn Stage) {
+    let (uid, _) = create_pod(stage, 1).await;
+    let mut watch = Watch::from_now(stage).await;
+    let (deleted_uid, removed_at) = expect_done(&delete(stage, 1, Some(&uid), None).await);
+    assert_eq!(deleted_uid, uid);
+    let terminating = watch.expect_seen().await;
     assert_eq!(terminating.deleting, Some(0));
-    let left = watch.left().await;
+    let removed = watch.expect_left().await;
     assert_eq!(
-        (left.revision, left.deleting, left.uid),
-        (gone, Some(0), uid)
+        (removed.revision, removed.deleting, removed.uid),
+        (removed_at, Some(0), uid)
     );
-    assert!(terminating.revision < gone);
+    assert!(terminating.revision < removed_at);
     assert!(list(stage).await.pods.is_empty());
 }
 
-pub(super) async fn a_finished_pod_goes_at_once(stage: &dyn Stage) {
-    let (uid, _) = make(stage, 1).await;
+pub(super) async fn finished_pod_is_removed_immediately(stage: &dyn Stage) {
+    let (uid, _) = create_pod(stage, 1).await;
     stage.bind(&name(1), "node-a").await;
     stage.finish(&name(1), 0, "Completed").await;
-    let mut watch = Watching::from_now(stage).await;
-    let (_, gone) = done(&delete(stage, 1, Some(&uid), None).await);
-    assert_eq!(watch.seen().await.deleting, Some(0));
-    let left = watch.left().await;
-    assert_eq!((left.revision, left.phase), (gone, Phase::Succeeded));
+    let mut watch = Watch::from_now(stage).await;
+    let (_, removed_at) = expect_done(&delete(stage, 1, Some(&uid), None).await);
+    assert_eq!(watch.expect_seen().await.deleting, Some(0));
+    let removed = watch.expect_left().await;
+    assert_eq!(
+        (removed.revision, removed.phase),
+        (removed_at, Phase::Succeeded)
+    );
 }
 
-pub(super) async fn a_pod_on_a_node_gets_its_grace(stage: &dyn Stage) {
-    let (uid, _) = make(stage, 1).await;
+pub(super) async fn scheduled_pod_gets_its_grace_period(stage: &dyn Stage) {
+    let (uid, _) = create_pod(stage, 1).await;
     stage.bind(&name(1), "node-a").await;
     stage.run(&name(1)).await;
-    let mut watch = Watching::from_now(stage).await;
-    let (_, revision) = done(&delete(stage, 1, Some(&uid), None).await);
-    let terminating = watch.seen().await;
+    let mut watch = Watch::from_now(stage).await;
+    let (_, revision) = expect_done(&delete(stage, 1, Some(&uid), None).await);
+    let terminating = watch.expect_seen().await;
     assert_eq!(
         (terminating.revision, terminating.deleting),
         (revision, Some(30))
     );
     assert_eq!(terminating.node.as_deref(), Some("node-a"));
-    watch.nothing_until(stage, 2).await;
+    watch.assert_no_events(stage, 2).await;
 }
 
 pub(super) async fn a_second_delete_changes_nothing(stage: &dyn Stage) {
-    let (uid, _) = make(stage, 1).await;
+    let (uid, _) = create_pod(stage, 1).await;
     stage.bind(&name(1), "node-a").await;
-    let (_, first) = done(&delete(stage, 1, Some(&uid), None).await);
-    let mut watch = Watching::from_now(stage).await;
-    let (_, second) = done(&delete(stage, 1, Some(&uid), None).await);
+    let (_, first) = expect_done(&delete(stage, 1, Some(&uid), None).await);
+    let mut watch = Watch::from_now(stage).await;
+    let (_, second) = expect_done(&delete(stage, 1, Some(&uid), None).await);
     assert_eq!(second, first);
-    watch.nothing_until(stage, 2).await;
+    watch.assert_no_events(stage, 2).await;
 }
 
-pub(super) async fn a_shorter_grace_is_a_change(stage: &dyn Stage) {
-    make(stage, 1).await;
+pub(super) async fn shorter_grace_period_updates_the_pod(stage: &dyn Stage) {
+    create_pod(stage, 1).await;
     stage.bind(&name(1), "node-a").await;
-    done(&delete(stage, 1, None, None).await);
-    let mut watch = Watching::from_now(stage).await;
+    expect_done(&delete(stage, 1, None, None).await);
+    let mut watch = Watch::from_now(stage).await;
     let revision = stage.delete(&name(1), Some(20)).await;
-    let view = watch.seen().await;
+    let view = watch.expect_seen().await;
     assert_eq!((view.deleting, view.revision), (Some(20), revision));
 }
 
-pub(super) async fn a_deleted_pod_may_never_finish(stage: &dyn Stage) {
-    make(stage, 1).await;
+pub(super) async fn pod_can_be_removed_while_still_running(stage: &dyn Stage) {
+    create_pod(stage, 1).await;
     stage.bind(&name(1), "node-a").await;
     stage.run(&name(1)).await;
-    done(&delete(stage, 1, None, None).await);
-    let mut watch = Watching::from_now(stage).await;
+    expect_done(&delete(stage, 1, None, None).await);
+    let mut watch = Watch::from_now(stage).await;
     stage.let_go(&name(1)).await;
-    let left = loop {
+    let removed = loop {
         // The kubelet's own delete may show first.
         match watch.next().await {
             evenkeel::core::input::WatchEvent::Left(view) => break view,
@@ -80,21 +83,21 @@ pub(super) async fn a_deleted_pod_may_never_finish(stage: &dyn Stage) {
             other => panic!("{other:?}"),
         }
     };
-    assert_eq!(left.phase, Phase::Running);
-    assert!(left.deleting.is_some());
+    assert_eq!(removed.phase, Phase::Running);
+    assert!(removed.deleting.is_some());
 }
 
-pub(super) async fn a_wrong_uid_is_changed(stage: &dyn Stage) {
-    make(stage, 1).await;
+pub(super) async fn wrong_uid_returns_changed(stage: &dyn Stage) {
+    create_pod(stage, 1).await;
     assert_eq!(
-        delete(stage, 1, Some(&no_ones_uid()), None).await,
+        delete(stage, 1, Some(&unknown_uid()), None).await,
         Outcome::Changed
     );
     assert_eq!(list(stage).await.pods[0].deleting, None);
 }
 
-pub(super) async fn a_wrong_revision_is_changed(stage: &dyn Stage) {
-    let (uid, revision) = make(stage, 1).await;
+pub(super) async fn wrong_revision_returns_changed(stage: &dyn Stage) {
+    let (uid, revision) = create_pod(stage, 1).await;
     stage.bind(&name(1), "node-a").await;
     assert_eq!(
         delete(stage, 1, Some(&uid), Some(revision)).await,
@@ -103,45 +106,45 @@ pub(super) async fn a_wrong_revision_is_changed(stage: &dyn Stage) {
     assert_eq!(list(stage).await.pods[0].deleting, None);
 }
 
-pub(super) async fn both_preconditions_right_is_done(stage: &dyn Stage) {
-    make(stage, 1).await;
+pub(super) async fn matching_preconditions_succeed(stage: &dyn Stage) {
+    create_pod(stage, 1).await;
     stage.bind(&name(1), "node-a").await;
     let view = list(stage).await.pods.remove(0);
-    done(&delete(stage, 1, Some(&view.uid), Some(view.revision)).await);
+    expect_done(&delete(stage, 1, Some(&view.uid), Some(view.revision)).await);
     assert_eq!(list(stage).await.pods[0].deleting, Some(30));
 }
 
-pub(super) async fn nothing_there_is_absent(stage: &dyn Stage) {
+pub(super) async fn missing_pod_returns_absent(stage: &dyn Stage) {
     assert_eq!(delete(stage, 1, None, None).await, Outcome::Absent);
-    let (uid, _) = make(stage, 1).await;
-    done(&delete(stage, 1, Some(&uid), None).await);
+    let (uid, _) = create_pod(stage, 1).await;
+    expect_done(&delete(stage, 1, Some(&uid), None).await);
     assert_eq!(delete(stage, 1, Some(&uid), None).await, Outcome::Absent);
 }
 
-pub(super) async fn a_finalizer_holds_the_pod(stage: &dyn Stage) {
-    let (uid, _) = make(stage, 1).await;
+pub(super) async fn finalizer_blocks_removal(stage: &dyn Stage) {
+    let (uid, _) = create_pod(stage, 1).await;
     stage.finalizers(&name(1), &["example.org/hold"]).await;
-    let mut watch = Watching::from_now(stage).await;
-    let (_, revision) = done(&delete(stage, 1, Some(&uid), None).await);
-    let held = watch.seen().await;
+    let mut watch = Watch::from_now(stage).await;
+    let (_, revision) = expect_done(&delete(stage, 1, Some(&uid), None).await);
+    let held = watch.expect_seen().await;
     assert_eq!((held.deleting, held.revision), (Some(0), revision));
-    let answered = stage.finalizers(&name(1), &[]).await;
-    let left = watch.left().await;
+    let patched_at = stage.finalizers(&name(1), &[]).await;
+    let removed = watch.expect_left().await;
     assert!(
-        left.revision > answered,
-        "{} is not after {answered}",
-        left.revision
+        removed.revision > patched_at,
+        "{} is not after {patched_at}",
+        removed.revision
     );
 }
 
-pub(super) async fn a_name_used_again_is_another_pod(stage: &dyn Stage) {
-    let (first, _) = make(stage, 1).await;
-    let mut watch = Watching::from_now(stage).await;
-    done(&delete(stage, 1, Some(&first), None).await);
-    let (second, _) = make(stage, 1).await;
+pub(super) async fn reused_name_is_a_different_pod(stage: &dyn Stage) {
+    let (first, _) = create_pod(stage, 1).await;
+    let mut watch = Watch::from_now(stage).await;
+    expect_done(&delete(stage, 1, Some(&first), None).await);
+    let (second, _) = create_pod(stage, 1).await;
     assert_ne!(first, second);
-    assert_eq!(watch.seen().await.uid, first);
-    assert_eq!(watch.left().await.uid, first);
-    assert_eq!(watch.seen().await.uid, second);
+    assert_eq!(watch.expect_seen().await.uid, first);
+    assert_eq!(watch.expect_left().await.uid, first);
+    assert_eq!(watch.expect_seen().await.uid, second);
     assert_eq!(delete(stage, 1, Some(&first), None).await, Outcome::Changed);
 }

@@ -15,13 +15,13 @@ use evenkeel::{
 };
 use std::{collections::BTreeMap, path::Path, sync::Arc, time::Duration};
 
-type SeenBy = dyn Fn(&str) -> Arc<dyn Cluster> + Send + Sync;
+type ClusterFactory = dyn Fn(&str) -> Arc<dyn Cluster> + Send + Sync;
 
 /// A world of its own. Its time is tokio's, best paused.
 pub struct FakeStage {
     cluster: FakeCluster,
     /// How a fleet sees it.
-    seen_by: Box<SeenBy>,
+    cluster_for: Box<ClusterFactory>,
 }
 
 impl FakeStage {
@@ -34,7 +34,7 @@ impl FakeStage {
         let machine = ProcessCluster::cordoned(state, FLEET).expect("a folder");
         Self {
             cluster: machine.store().clone(),
-            seen_by: Box::new(move |fleet| Arc::new(machine.for_fleet(fleet))),
+            cluster_for: Box::new(move |fleet| Arc::new(machine.for_fleet(fleet))),
         }
     }
 }
@@ -47,19 +47,19 @@ impl Default for FakeStage {
             ..WorldConfig::default()
         };
         let cluster = FakeCluster::new(World::new(config), FLEET);
-        let seen = cluster.clone();
+        let shared = cluster.clone();
         Self {
             cluster,
-            seen_by: Box::new(move |fleet| Arc::new(seen.for_fleet(fleet))),
+            cluster_for: Box::new(move |fleet| Arc::new(shared.for_fleet(fleet))),
         }
     }
 }
 
 impl FakeStage {
     #[track_caller]
-    fn act(&self, who: &str, act: impl FnOnce(&mut Api<'_>) -> Answer<Arc<Pod>>) -> Revision {
-        let answer = self.cluster.world(|world| act(&mut world.api(who)));
-        let pod = answer.unwrap_or_else(|refused| panic!("{refused:?}"));
+    fn act(&self, client: &str, act: impl FnOnce(&mut Api<'_>) -> Answer<Arc<Pod>>) -> Revision {
+        let response = self.cluster.world(|world| act(&mut world.api(client)));
+        let pod = response.unwrap_or_else(|refused| panic!("{refused:?}"));
         pod.metadata.resource_version.parse().expect("a revision")
     }
 
@@ -90,11 +90,11 @@ impl FakeStage {
 #[async_trait]
 impl Stage for FakeStage {
     fn cluster(&self) -> Arc<dyn Cluster> {
-        (self.seen_by)(FLEET)
+        (self.cluster_for)(FLEET)
     }
 
     fn cluster_of(&self, fleet: &str) -> Arc<dyn Cluster> {
-        (self.seen_by)(fleet)
+        (self.cluster_for)(fleet)
     }
 
     async fn create(&self, manifest: &str) -> Revision {
@@ -119,7 +119,7 @@ impl Stage for FakeStage {
     }
 
     async fn finalizers(&self, pod: &str, finalizers: &[&str]) -> Revision {
-        let finalizers = Some(finalizers.iter().map(|it| (*it).to_owned()).collect());
+        let finalizers = Some(finalizers.iter().map(|item| (*item).to_owned()).collect());
         let patch = Patch {
             finalizers,
             ..Patch::default()
@@ -133,16 +133,16 @@ impl Stage for FakeStage {
 
     async fn condition(&self, pod: &str, [kind, status, reason, message]: [&str; 4]) -> Revision {
         self.act("scheduler", |api| {
-            let mut now = api.get(pod)?.status.clone();
-            now.conditions.retain(|it| it.kind != kind);
-            let said = |text: &str| (!text.is_empty()).then(|| text.to_owned());
-            now.conditions.push(Condition {
+            let mut updated = api.get(pod)?.status.clone();
+            updated.conditions.retain(|item| item.kind != kind);
+            let non_empty = |text: &str| (!text.is_empty()).then(|| text.to_owned());
+            updated.conditions.push(Condition {
                 kind: kind.into(),
                 status: status.into(),
-                reason: said(reason),
-                message: said(message),
+                reason: non_empty(reason),
+                message: non_empty(message),
             });
-            api.set_status(pod, now)
+            api.set_status(pod, updated)
         })
     }
 
@@ -210,10 +210,10 @@ impl Stage for FakeStage {
     }
 
     async fn create_claim(&self, manifest: &str) -> Revision {
-        let made = self
+        let created = self
             .cluster
             .world(|world| world.api("stranger").create_claim(manifest));
-        let claim = made.unwrap_or_else(|refused| panic!("{refused:?}"));
+        let claim = created.unwrap_or_else(|refused| panic!("{refused:?}"));
         claim.metadata.resource_version.parse().expect("a revision")
     }
 
@@ -238,7 +238,9 @@ impl Stage for FakeStage {
                     limits: memory.clone(),
                 });
             }
-            status.conditions.retain(|it| it.kind != "PodResizePending");
+            status
+                .conditions
+                .retain(|item| item.kind != "PodResizePending");
             status.conditions.extend(pending.map(|reason| Condition {
                 kind: "PodResizePending".into(),
                 status: "True".into(),

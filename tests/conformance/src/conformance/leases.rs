@@ -1,6 +1,6 @@
 //! The fleet's Lease: compare and swap (LIVE-1).
 
-use super::{Stage, tools::no_ones_uid};
+use super::{Stage, helpers::unknown_uid};
 use evenkeel::port::{Lease, LeaseError, LeaseRequest, LeaseSpec};
 use std::collections::BTreeMap;
 
@@ -15,12 +15,12 @@ fn spec(transitions: u32) -> LeaseSpec {
     }
 }
 
-async fn step(stage: &dyn Stage, request: LeaseRequest) -> Result<Option<Lease>, LeaseError> {
+async fn send(stage: &dyn Stage, request: LeaseRequest) -> Result<Option<Lease>, LeaseError> {
     stage.cluster().lease(request).await
 }
 
 async fn create(stage: &dyn Stage) -> Lease {
-    let lease = step(stage, LeaseRequest::Create(spec(1))).await;
+    let lease = send(stage, LeaseRequest::Create(spec(1))).await;
     lease.expect("created").expect("the lease")
 }
 
@@ -30,13 +30,13 @@ async fn replace(stage: &dyn Stage, lease: &Lease, spec: LeaseSpec) -> Result<Le
         revision: lease.revision,
         spec,
     };
-    step(stage, request)
+    send(stage, request)
         .await
         .map(|lease| lease.expect("the lease"))
 }
 
 async fn delete(stage: &dyn Stage, lease: &Lease) -> Result<Option<Lease>, LeaseError> {
-    step(
+    send(
         stage,
         LeaseRequest::Delete {
             uid: lease.uid.clone(),
@@ -46,23 +46,23 @@ async fn delete(stage: &dyn Stage, lease: &Lease) -> Result<Option<Lease>, Lease
     .await
 }
 
-pub(super) async fn what_is_written_is_read(stage: &dyn Stage) {
+pub(super) async fn created_lease_is_read_back(stage: &dyn Stage) {
     assert_eq!(
-        step(stage, LeaseRequest::Get).await,
+        send(stage, LeaseRequest::Get).await,
         Err(LeaseError::Absent)
     );
     let created = create(stage).await;
     assert_eq!(created.spec, spec(1));
-    assert_eq!(step(stage, LeaseRequest::Get).await, Ok(Some(created)));
+    assert_eq!(send(stage, LeaseRequest::Get).await, Ok(Some(created)));
 }
 
-pub(super) async fn there_is_only_one(stage: &dyn Stage) {
+pub(super) async fn second_create_conflicts(stage: &dyn Stage) {
     let first = create(stage).await;
     assert_eq!(
-        step(stage, LeaseRequest::Create(spec(9))).await,
+        send(stage, LeaseRequest::Create(spec(9))).await,
         Err(LeaseError::Conflict)
     );
-    assert_eq!(step(stage, LeaseRequest::Get).await, Ok(Some(first)));
+    assert_eq!(send(stage, LeaseRequest::Get).await, Ok(Some(first)));
 }
 
 pub(super) async fn a_replace_needs_the_newest_revision(stage: &dyn Stage) {
@@ -74,32 +74,32 @@ pub(super) async fn a_replace_needs_the_newest_revision(stage: &dyn Stage) {
         replace(stage, &first, spec(3)).await,
         Err(LeaseError::Conflict)
     );
-    assert_eq!(step(stage, LeaseRequest::Get).await, Ok(Some(second)));
+    assert_eq!(send(stage, LeaseRequest::Get).await, Ok(Some(second)));
 }
 
 pub(super) async fn a_replace_needs_the_uid(stage: &dyn Stage) {
     let mut lease = create(stage).await;
-    lease.uid = no_ones_uid();
+    lease.uid = unknown_uid();
     assert_eq!(
         replace(stage, &lease, spec(2)).await,
         Err(LeaseError::Conflict)
     );
 }
 
-pub(super) async fn one_given_up_has_no_holder(stage: &dyn Stage) {
+pub(super) async fn released_lease_has_no_holder(stage: &dyn Stage) {
     let lease = create(stage).await;
-    let given_up = LeaseSpec {
+    let released = LeaseSpec {
         holder: None,
         renewed: None,
         ..spec(1)
     };
-    let lease = replace(stage, &lease, given_up.clone())
+    let lease = replace(stage, &lease, released.clone())
         .await
         .expect("replaced");
-    assert_eq!(lease.spec, given_up);
+    assert_eq!(lease.spec, released);
 }
 
-pub(super) async fn annotations_are_replaced_whole(stage: &dyn Stage) {
+pub(super) async fn replace_overwrites_all_annotations(stage: &dyn Stage) {
     let lease = create(stage).await;
     let annotations = BTreeMap::from([("evenkeel.dev/halted".to_owned(), "true".to_owned())]);
     let other = LeaseSpec {
@@ -118,7 +118,7 @@ pub(super) async fn a_delete_needs_the_newest_revision(stage: &dyn Stage) {
     assert_eq!(delete(stage, &first).await, Err(LeaseError::Conflict));
     assert_eq!(delete(stage, &second).await, Ok(None));
     assert_eq!(
-        step(stage, LeaseRequest::Get).await,
+        send(stage, LeaseRequest::Get).await,
         Err(LeaseError::Absent)
     );
     assert_eq!(delete(stage, &second).await, Err(LeaseError::Absent));
@@ -130,17 +130,17 @@ pub(super) async fn a_delete_needs_the_newest_revision(stage: &dyn Stage) {
     );
 }
 
-pub(super) async fn each_fleet_has_its_own(stage: &dyn Stage) {
+pub(super) async fn each_fleet_has_its_own_lease(stage: &dyn Stage) {
     create(stage).await;
     let other = stage.cluster_of("other");
     assert_eq!(
         other.lease(LeaseRequest::Get).await,
         Err(LeaseError::Absent)
     );
-    let theirs = other
+    let other_lease = other
         .lease(LeaseRequest::Create(spec(5)))
         .await
         .expect("created")
         .expect("the lease");
-    assert_eq!(theirs.spec.transitions, 5);
+    assert_eq!(other_lease.spec.transitions, 5);
 }

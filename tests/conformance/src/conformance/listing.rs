@@ -1,6 +1,6 @@
 //! Listings: consistent, whole, and only of the fleet.
 
-use super::{FLEET, Stage, tools::*};
+use super::{FLEET, Stage, helpers::*};
 use evenkeel::api::labels;
 use evenkeel::core::input::Phase;
 use evenkeel::port::ListWish;
@@ -9,16 +9,16 @@ use serde_json::json;
 use std::time::Duration;
 use tokio::time::Instant;
 
-pub(super) async fn nothing_there_is_an_empty_listing(stage: &dyn Stage) {
+pub(super) async fn empty_cluster_returns_empty_list(stage: &dyn Stage) {
     let first = list(stage).await;
     assert!(first.pods.is_empty() && first.undecodable.is_empty());
     assert!(list(stage).await.revision >= first.revision);
 }
 
 pub(super) async fn only_the_fleets_own_pods_are_listed(stage: &dyn Stage) {
-    make(stage, 1).await;
-    stage.create(&stranger("somebody").to_string()).await;
-    let mut other = stranger("other-exec-1-1");
+    create_pod(stage, 1).await;
+    stage.create(&foreign_pod("somebody").to_string()).await;
+    let mut other = foreign_pod("other-exec-1-1");
     other["metadata"]["labels"] =
         json!({labels::FLEET: "other", labels::EXECUTOR: "1-1", labels::GROUP: "g"});
     stage.create(&other.to_string()).await;
@@ -45,9 +45,9 @@ pub(super) async fn only_the_fleets_own_pods_are_listed(stage: &dyn Stage) {
 }
 
 pub(super) async fn finished_pods_are_listed_only_with_all(stage: &dyn Stage) {
-    let (uid, _) = make(stage, 1).await;
-    make(stage, 2).await;
-    done(&mark(stage, 1, &uid).await);
+    let (uid, _) = create_pod(stage, 1).await;
+    create_pod(stage, 2).await;
+    expect_done(&mark_finished(stage, 1, &uid).await);
     assert_eq!(names(&list(stage).await), [name(2)]);
     let all = stage
         .cluster()
@@ -66,15 +66,15 @@ pub(super) async fn finished_pods_are_listed_only_with_all(stage: &dyn Stage) {
     assert!(marked.labels.finished);
 }
 
-pub(super) async fn a_listing_of_many_pages_is_one(stage: &dyn Stage) {
+pub(super) async fn paginated_list_is_a_consistent_snapshot(stage: &dyn Stage) {
     const PODS: u32 = 1_010;
-    let made = stream::iter(1..=PODS)
-        .map(|sequence| make(stage, sequence))
+    let created = stream::iter(1..=PODS)
+        .map(|sequence| create_pod(stage, sequence))
         .buffer_unordered(32);
-    let revisions: Vec<_> = made.map(|(_, revision)| revision).collect().await;
+    let revisions: Vec<_> = created.map(|(_, revision)| revision).collect().await;
     // Pods come and go while the pages are read: the listing is that of one moment all the same.
     let changes = stream::iter(1..=20).for_each(async |n| {
-        make(stage, PODS + n).await;
+        create_pod(stage, PODS + n).await;
         stage.delete(&name(n), None).await;
     });
     let (listing, ()) = tokio::join!(list(stage), changes);
@@ -89,17 +89,17 @@ pub(super) async fn a_listing_of_many_pages_is_one(stage: &dyn Stage) {
             .iter()
             .all(|pod| pod.revision <= listing.revision)
     );
-    let counted = names(&listing);
+    let listed = names(&listing);
     let untouched = (21..=PODS)
         .map(name)
-        .filter(|name| counted.binary_search(name).is_ok())
+        .filter(|name| listed.binary_search(name).is_ok())
         .count();
     assert_eq!(untouched, (PODS - 20) as usize);
     // Each step made one and removed one, in that order.
     assert!(
-        (PODS..=PODS + 1).contains(&u32::try_from(counted.len()).expect("few")),
+        (PODS..=PODS + 1).contains(&u32::try_from(listed.len()).expect("few")),
         "{}",
-        counted.len()
+        listed.len()
     );
     assert!(
         listing.pods.iter().all(|pod| pod.labels.executor.is_some()),
@@ -107,24 +107,24 @@ pub(super) async fn a_listing_of_many_pages_is_one(stage: &dyn Stage) {
     );
 }
 
-pub(super) async fn a_listing_is_not_older_than_an_answer(stage: &dyn Stage) {
+pub(super) async fn list_includes_all_completed_writes(stage: &dyn Stage) {
     for sequence in 1..=20 {
-        let (_, revision) = make(stage, sequence).await;
+        let (_, revision) = create_pod(stage, sequence).await;
         let listing = list(stage).await;
         assert!(listing.revision >= revision);
         assert_eq!(listing.pods.len(), sequence as usize);
     }
 }
 
-pub(super) async fn a_pod_is_as_old_as_the_server_says(stage: &dyn Stage) {
-    let began = Instant::now();
-    make(stage, 1).await;
-    assert_age(list(stage).await.pods[0].age_ms, 0, began);
+pub(super) async fn pod_age_follows_the_server_clock(stage: &dyn Stage) {
+    let start = Instant::now();
+    create_pod(stage, 1).await;
+    assert_age(list(stage).await.pods[0].age_ms, 0, start);
     stage.pass(Duration::from_secs(3)).await;
-    assert_age(list(stage).await.pods[0].age_ms, 2, began);
+    assert_age(list(stage).await.pods[0].age_ms, 2, start);
 
-    let mut watch = Watching::from_now(stage).await;
+    let mut watch = Watch::from_now(stage).await;
     stage.pass(Duration::from_secs(2)).await;
     stage.run(&name(1)).await;
-    assert_age(watch.seen().await.age_ms, 4, began);
+    assert_age(watch.expect_seen().await.age_ms, 4, start);
 }

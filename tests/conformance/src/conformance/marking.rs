@@ -1,35 +1,41 @@
 //! The label `evenkeel.dev/finished` (END-2).
 
-use super::{Stage, tools::*};
+use super::{Stage, helpers::*};
 use evenkeel::core::input::Outcome;
 
-pub(super) async fn a_marked_pod_leaves_without_a_deletion_timestamp(stage: &dyn Stage) {
-    let (uid, _) = make(stage, 1).await;
+pub(super) async fn marked_pod_leaves_watch_without_deletion(stage: &dyn Stage) {
+    let (uid, _) = create_pod(stage, 1).await;
     stage.bind(&name(1), "node-a").await;
     stage.finish(&name(1), 3, "Error").await;
-    let mut watch = Watching::from_now(stage).await;
-    let (marked, revision) = done(&mark(stage, 1, &uid).await);
-    let left = watch.left().await;
+    let mut watch = Watch::from_now(stage).await;
+    let (marked, revision) = expect_done(&mark_finished(stage, 1, &uid).await);
+    let removed = watch.expect_left().await;
     assert_eq!(
-        (left.uid, left.revision, left.deleting),
+        (removed.uid, removed.revision, removed.deleting),
         (marked, revision, None)
     );
     assert!(list(stage).await.pods.is_empty());
 }
 
-pub(super) async fn a_wrong_uid_is_changed(stage: &dyn Stage) {
-    make(stage, 1).await;
-    assert_eq!(mark(stage, 1, &no_ones_uid()).await, Outcome::Changed);
+pub(super) async fn wrong_uid_returns_changed(stage: &dyn Stage) {
+    create_pod(stage, 1).await;
+    assert_eq!(
+        mark_finished(stage, 1, &unknown_uid()).await,
+        Outcome::Changed
+    );
     assert!(!list(stage).await.pods[0].labels.finished);
 }
 
-pub(super) async fn nothing_there_is_absent(stage: &dyn Stage) {
-    assert_eq!(mark(stage, 1, &no_ones_uid()).await, Outcome::Absent);
+pub(super) async fn missing_pod_returns_absent(stage: &dyn Stage) {
+    assert_eq!(
+        mark_finished(stage, 1, &unknown_uid()).await,
+        Outcome::Absent
+    );
 }
 
-pub(super) async fn marking_twice_is_done_twice(stage: &dyn Stage) {
-    let (uid, _) = make(stage, 1).await;
-    let (_, first) = done(&mark(stage, 1, &uid).await);
-    let (_, second) = done(&mark(stage, 1, &uid).await);
+pub(super) async fn marking_is_idempotent(stage: &dyn Stage) {
+    let (uid, _) = create_pod(stage, 1).await;
+    let (_, first) = expect_done(&mark_finished(stage, 1, &uid).await);
+    let (_, second) = expect_done(&mark_finished(stage, 1, &uid).await);
     assert_eq!(first, second);
 }

@@ -1,6 +1,6 @@
 //! More memory for a pod where it runs (SIZE).
 
-use super::{Stage, tools::*};
+use super::{Stage, helpers::*};
 use evenkeel::{
     core::{
         Uid,
@@ -13,20 +13,20 @@ use serde_json::{Value, json};
 const GI: u64 = 1 << 30;
 
 /// What a pod of [`sized`] asks for.
-fn sizes() -> Value {
+fn default_resources() -> Value {
     json!({"requests": {"cpu": "100m", "memory": "1Gi"}, "limits": {"memory": "1Gi"}})
 }
 
 /// Makes executor `1-sequence` with these resources.
-async fn with(stage: &dyn Stage, sequence: u32, resources: Value) -> Uid {
-    let mut pod = ours(sequence);
+async fn create_with_resources(stage: &dyn Stage, sequence: u32, resources: Value) -> Uid {
+    let mut pod = fleet_pod(sequence);
     pod["spec"]["containers"][0]["resources"] = resources;
-    done(&ask(stage, &pod).await).0
+    expect_done(&try_create(stage, &pod).await).0
 }
 
 /// Makes executor 1-1, which runs on a node that is there, and says what it has.
-async fn running(stage: &dyn Stage) -> Uid {
-    let uid = with(stage, 1, sizes()).await;
+async fn create_running(stage: &dyn Stage) -> Uid {
+    let uid = create_with_resources(stage, 1, default_resources()).await;
     let node = stage.node().await;
     run_on(stage, &node).await;
     uid
@@ -50,7 +50,7 @@ async fn resize(stage: &dyn Stage, uid: &Uid, request: u64, limit: u64) -> Outco
     stage.cluster().execute(request).await
 }
 
-fn known(limit: u64, asked: u64, infeasible: bool) -> Option<MemoryView> {
+fn memory_view(limit: u64, asked: u64, infeasible: bool) -> Option<MemoryView> {
     Some(MemoryView {
         limit,
         asked,
@@ -59,104 +59,118 @@ fn known(limit: u64, asked: u64, infeasible: bool) -> Option<MemoryView> {
 }
 
 #[track_caller]
-fn invalid(outcome: &Outcome, says: &str) {
+fn assert_invalid(outcome: &Outcome, expected: &str) {
     match outcome {
-        Outcome::Refused(Refusal::Invalid(message)) => assert!(message.contains(says), "{message}"),
+        Outcome::Refused(Refusal::Invalid(message)) => {
+            assert!(message.contains(expected), "{message}")
+        }
         other => panic!("{other:?}"),
     }
 }
 
-pub(super) async fn what_is_asked_for_and_what_is_in_force_show(stage: &dyn Stage) {
-    let uid = running(stage).await;
-    let mut watch = Watching::from_now(stage).await;
-    let (answered, revision) = done(&resize(stage, &uid, 2 * GI, 2 * GI).await);
-    let view = watch.seen().await;
-    assert_eq!((&view.uid, view.revision), (&answered, revision));
-    assert_eq!((answered, view.memory), (uid, known(GI, 2 * GI, false)));
+pub(super) async fn requested_and_actual_memory_are_reported(stage: &dyn Stage) {
+    let uid = create_running(stage).await;
+    let mut watch = Watch::from_now(stage).await;
+    let (resized_uid, revision) = expect_done(&resize(stage, &uid, 2 * GI, 2 * GI).await);
+    let view = watch.expect_seen().await;
+    assert_eq!((&view.uid, view.revision), (&resized_uid, revision));
+    assert_eq!(
+        (resized_uid, view.memory),
+        (uid, memory_view(GI, 2 * GI, false))
+    );
     stage.has_memory(&name(1), 2 * GI, None).await;
-    assert_eq!(watch.seen().await.memory, known(2 * GI, 2 * GI, false));
+    assert_eq!(
+        watch.expect_seen().await.memory,
+        memory_view(2 * GI, 2 * GI, false)
+    );
 }
 
-pub(super) async fn what_the_node_can_not_give_shows(stage: &dyn Stage) {
-    let uid = running(stage).await;
-    done(&resize(stage, &uid, 2 * GI, 2 * GI).await);
-    let mut watch = Watching::from_now(stage).await;
+pub(super) async fn deferred_and_infeasible_are_reported(stage: &dyn Stage) {
+    let uid = create_running(stage).await;
+    expect_done(&resize(stage, &uid, 2 * GI, 2 * GI).await);
+    let mut watch = Watch::from_now(stage).await;
     stage.has_memory(&name(1), GI, Some("Deferred")).await;
-    assert_eq!(watch.seen().await.memory, known(GI, 2 * GI, false));
+    assert_eq!(
+        watch.expect_seen().await.memory,
+        memory_view(GI, 2 * GI, false)
+    );
     stage.has_memory(&name(1), GI, Some("Infeasible")).await;
-    assert_eq!(watch.seen().await.memory, known(GI, 2 * GI, true));
+    assert_eq!(
+        watch.expect_seen().await.memory,
+        memory_view(GI, 2 * GI, true)
+    );
 }
 
-pub(super) async fn a_node_that_does_not_say_what_it_has_can_not_resize(stage: &dyn Stage) {
-    let uid = with(stage, 1, sizes()).await;
+pub(super) async fn node_without_resize_support_is_invalid(stage: &dyn Stage) {
+    let uid = create_with_resources(stage, 1, default_resources()).await;
     let node = stage.node().await;
     stage.bind(&name(1), &node).await;
     stage.run(&name(1)).await;
     let refused = resize(stage, &uid, 2 * GI, 2 * GI).await;
-    invalid(&refused, "Pod running on node without support for resize");
-    assert_eq!(list(stage).await.pods[0].memory, known(GI, GI, false));
+    assert_invalid(&refused, "Pod running on node without support for resize");
+    assert_eq!(list(stage).await.pods[0].memory, memory_view(GI, GI, false));
 }
 
-pub(super) async fn without_a_request_or_a_limit_nothing_shows(stage: &dyn Stage) {
-    with(stage, 1, json!({})).await;
-    with(stage, 2, json!({"requests": {"memory": "1Gi"}})).await;
+pub(super) async fn memory_is_not_reported_without_a_limit(stage: &dyn Stage) {
+    create_with_resources(stage, 1, json!({})).await;
+    create_with_resources(stage, 2, json!({"requests": {"memory": "1Gi"}})).await;
     // The server makes the request as large.
-    with(stage, 3, json!({"limits": {"memory": "1Gi"}})).await;
+    create_with_resources(stage, 3, json!({"limits": {"memory": "1Gi"}})).await;
     let mut pods = list(stage).await.pods;
     pods.sort_by(|one, other| one.name.cmp(&other.name));
     let shown: Vec<_> = pods.into_iter().map(|pod| pod.memory).collect();
-    assert_eq!(shown, [None, None, known(GI, GI, false)]);
+    assert_eq!(shown, [None, None, memory_view(GI, GI, false)]);
 }
 
-pub(super) async fn twice_is_done_twice(stage: &dyn Stage) {
-    let uid = running(stage).await;
-    let (_, first) = done(&resize(stage, &uid, 2 * GI, 2 * GI).await);
-    let (_, second) = done(&resize(stage, &uid, 2 * GI, 2 * GI).await);
+pub(super) async fn resize_is_idempotent(stage: &dyn Stage) {
+    let uid = create_running(stage).await;
+    let (_, first) = expect_done(&resize(stage, &uid, 2 * GI, 2 * GI).await);
+    let (_, second) = expect_done(&resize(stage, &uid, 2 * GI, 2 * GI).await);
     assert_eq!(first, second);
 }
 
-pub(super) async fn a_wrong_uid_is_changed(stage: &dyn Stage) {
-    running(stage).await;
-    let changed = resize(stage, &no_ones_uid(), 2 * GI, 2 * GI).await;
+pub(super) async fn wrong_uid_returns_changed(stage: &dyn Stage) {
+    create_running(stage).await;
+    let changed = resize(stage, &unknown_uid(), 2 * GI, 2 * GI).await;
     assert_eq!(changed, Outcome::Changed);
-    assert_eq!(list(stage).await.pods[0].memory, known(GI, GI, false));
+    assert_eq!(list(stage).await.pods[0].memory, memory_view(GI, GI, false));
 }
 
-pub(super) async fn nothing_there_is_absent(stage: &dyn Stage) {
-    let absent = resize(stage, &no_ones_uid(), GI, GI).await;
+pub(super) async fn missing_pod_returns_absent(stage: &dyn Stage) {
+    let absent = resize(stage, &unknown_uid(), GI, GI).await;
     assert_eq!(absent, Outcome::Absent);
 }
 
-pub(super) async fn a_node_that_is_gone_is_no_matter_of_rights(stage: &dyn Stage) {
-    let uid = with(stage, 1, sizes()).await;
+pub(super) async fn missing_node_is_invalid_not_forbidden(stage: &dyn Stage) {
+    let uid = create_with_resources(stage, 1, default_resources()).await;
     run_on(stage, "no-such-node").await;
     let refused = resize(stage, &uid, 2 * GI, 2 * GI).await;
-    invalid(&refused, r#"node "no-such-node" not found"#);
+    assert_invalid(&refused, r#"node "no-such-node" not found"#);
 }
 
-pub(super) async fn more_than_the_node_has_is_no_matter_of_rights(stage: &dyn Stage) {
-    let uid = running(stage).await;
+pub(super) async fn exceeding_the_node_is_invalid_not_forbidden(stage: &dyn Stage) {
+    let uid = create_running(stage).await;
     let refused = resize(stage, &uid, 2048 * GI, 2048 * GI).await;
-    invalid(
+    assert_invalid(
         &refused,
         "node didn't have enough allocatable resources: memory",
     );
-    assert_eq!(list(stage).await.pods[0].memory, known(GI, GI, false));
+    assert_eq!(list(stage).await.pods[0].memory, memory_view(GI, GI, false));
 }
 
-pub(super) async fn a_quality_of_service_stays_what_it_was(stage: &dyn Stage) {
-    let apart =
+pub(super) async fn qos_class_cannot_change(stage: &dyn Stage) {
+    let burstable =
         json!({"requests": {"cpu": "1", "memory": "1Gi"}, "limits": {"cpu": "1", "memory": "2Gi"}});
-    let uid = with(stage, 1, apart).await;
+    let uid = create_with_resources(stage, 1, burstable).await;
     let node = stage.node().await;
     run_on(stage, &node).await;
-    let together = resize(stage, &uid, 3 * GI, 3 * GI).await;
-    invalid(&together, "Pod QOS Class may not change");
-    done(&resize(stage, &uid, 2 * GI, 3 * GI).await);
+    let guaranteed = resize(stage, &uid, 3 * GI, 3 * GI).await;
+    assert_invalid(&guaranteed, "Pod QOS Class may not change");
+    expect_done(&resize(stage, &uid, 2 * GI, 3 * GI).await);
 }
 
-pub(super) async fn a_container_that_is_not_there_is_invalid(stage: &dyn Stage) {
-    let uid = running(stage).await;
+pub(super) async fn unknown_container_is_invalid(stage: &dyn Stage) {
+    let uid = create_running(stage).await;
     let request = Request::Resize {
         name: name(1).into(),
         uid,
@@ -164,6 +178,6 @@ pub(super) async fn a_container_that_is_not_there_is_invalid(stage: &dyn Stage) 
         request: 2 * GI,
         limit: 2 * GI,
     };
-    invalid(&stage.cluster().execute(request).await, "spec");
-    assert_eq!(list(stage).await.pods[0].memory, known(GI, GI, false));
+    assert_invalid(&stage.cluster().execute(request).await, "spec");
+    assert_eq!(list(stage).await.pods[0].memory, memory_view(GI, GI, false));
 }

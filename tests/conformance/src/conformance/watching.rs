@@ -1,6 +1,6 @@
 //! Watches: complete, in order, resumable, and honest about their end (SEE-2, SEE-4).
 
-use super::{Stage, tools::*};
+use super::{Stage, helpers::*};
 use evenkeel::{
     api::labels,
     core::{
@@ -10,32 +10,32 @@ use evenkeel::{
 };
 use std::{collections::BTreeMap, time::Duration};
 
-pub(super) async fn from_a_listing_nothing_is_missed(stage: &dyn Stage) {
-    make(stage, 1).await;
+pub(super) async fn watch_from_list_revision_misses_nothing(stage: &dyn Stage) {
+    create_pod(stage, 1).await;
     let listing = list(stage).await;
     // What happens between the listing and the watch is shown by the watch.
-    let (_, second) = make(stage, 2).await;
-    done(&delete(stage, 1, None, None).await);
-    let mut watch = Watching::from(stage, listing.revision).await;
-    assert_eq!(watch.seen().await.revision, second);
-    assert_eq!(watch.seen().await.deleting, Some(0));
-    assert_eq!(*watch.left().await.name, *name(1));
-    watch.nothing_until(stage, 3).await;
+    let (_, second) = create_pod(stage, 2).await;
+    expect_done(&delete(stage, 1, None, None).await);
+    let mut watch = Watch::from(stage, listing.revision).await;
+    assert_eq!(watch.expect_seen().await.revision, second);
+    assert_eq!(watch.expect_seen().await.deleting, Some(0));
+    assert_eq!(*watch.expect_left().await.name, *name(1));
+    watch.assert_no_events(stage, 3).await;
 }
 
-pub(super) async fn only_what_came_after_is_shown(stage: &dyn Stage) {
-    make(stage, 1).await;
-    let (_, from) = make(stage, 2).await;
-    let mut watch = Watching::from(stage, from).await;
-    watch.nothing_until(stage, 3).await;
+pub(super) async fn earlier_events_are_not_replayed(stage: &dyn Stage) {
+    create_pod(stage, 1).await;
+    let (_, from) = create_pod(stage, 2).await;
+    let mut watch = Watch::from(stage, from).await;
+    watch.assert_no_events(stage, 3).await;
 }
 
 pub(super) async fn events_come_in_order_of_revision(stage: &dyn Stage) {
-    let mut watch = Watching::from_now(stage).await;
+    let mut watch = Watch::from_now(stage).await;
     let mut expected: BTreeMap<String, Vec<Revision>> = BTreeMap::new();
     for sequence in 1..=5 {
-        let (_, made) = make(stage, sequence).await;
-        expected.entry(name(sequence)).or_default().push(made);
+        let (_, created) = create_pod(stage, sequence).await;
+        expected.entry(name(sequence)).or_default().push(created);
     }
     for sequence in (1..=5).rev() {
         let revision = stage.label(&name(sequence), "step", Some("two")).await;
@@ -43,7 +43,7 @@ pub(super) async fn events_come_in_order_of_revision(stage: &dyn Stage) {
     }
     let (mut last, mut seen) = (0, BTreeMap::<String, Vec<Revision>>::new());
     for _ in 0..10 {
-        let view = watch.seen().await;
+        let view = watch.expect_seen().await;
         assert!(view.revision.get() > last, "{} after {last}", view.revision);
         last = view.revision.get();
         seen.entry(view.name.to_string())
@@ -53,24 +53,24 @@ pub(super) async fn events_come_in_order_of_revision(stage: &dyn Stage) {
     assert_eq!(seen, expected);
 }
 
-pub(super) async fn each_state_of_a_pod_is_shown(stage: &dyn Stage) {
-    let mut watch = Watching::from_now(stage).await;
+pub(super) async fn every_pod_state_is_reported(stage: &dyn Stage) {
+    let mut watch = Watch::from_now(stage).await;
     let pod = name(1);
-    make(stage, 1).await;
-    let view = watch.seen().await;
+    create_pod(stage, 1).await;
+    let view = watch.expect_seen().await;
     assert_eq!(
         (view.phase, view.node, view.main),
         (Phase::Pending, None, None)
     );
     stage.bind(&pod, "node-a").await;
-    let view = watch.seen().await;
+    let view = watch.expect_seen().await;
     assert_eq!(
         (view.phase, view.node.as_deref()),
         (Phase::Pending, Some("node-a"))
     );
 
     let waited = stage.wait(&pod, "ImagePullBackOff").await;
-    let view = watch.seen().await;
+    let view = watch.expect_seen().await;
     assert_eq!(view.revision, waited);
     assert_eq!(
         view.main,
@@ -78,7 +78,7 @@ pub(super) async fn each_state_of_a_pod_is_shown(stage: &dyn Stage) {
     );
 
     let ran = stage.run(&pod).await;
-    let view = watch.seen().await;
+    let view = watch.expect_seen().await;
     assert_eq!(
         (view.revision, view.phase, view.main),
         (ran, Phase::Running, Some(ContainerView::Running))
@@ -86,7 +86,7 @@ pub(super) async fn each_state_of_a_pod_is_shown(stage: &dyn Stage) {
     assert!(view.ready && view.ip.is_some());
 
     let ended = stage.finish(&pod, 3, "Error").await;
-    let view = watch.seen().await;
+    let view = watch.expect_seen().await;
     assert_eq!(
         (view.revision, view.phase, view.deleting),
         (ended, Phase::Failed, None)
@@ -100,94 +100,94 @@ pub(super) async fn each_state_of_a_pod_is_shown(stage: &dyn Stage) {
     );
 }
 
-pub(super) async fn an_oom_kill_is_told(stage: &dyn Stage) {
-    make(stage, 1).await;
+pub(super) async fn oom_kill_is_reported(stage: &dyn Stage) {
+    create_pod(stage, 1).await;
     stage.bind(&name(1), "node-a").await;
     stage.run(&name(1)).await;
-    let mut watch = Watching::from_now(stage).await;
+    let mut watch = Watch::from_now(stage).await;
     stage.finish(&name(1), 137, "OOMKilled").await;
     let killed = ContainerView::Terminated {
         exit_code: 137,
         reason: "OOMKilled".into(),
     };
-    assert_eq!(watch.seen().await.main, Some(killed));
+    assert_eq!(watch.expect_seen().await.main, Some(killed));
 }
 
-pub(super) async fn a_lost_label_shows_as_left(stage: &dyn Stage) {
-    let (uid, _) = make(stage, 1).await;
-    let mut watch = Watching::from_now(stage).await;
+pub(super) async fn removing_fleet_label_yields_left(stage: &dyn Stage) {
+    let (uid, _) = create_pod(stage, 1).await;
+    let mut watch = Watch::from_now(stage).await;
     let changed = stage.label(&name(1), labels::FLEET, None).await;
-    let left = watch.left().await;
+    let removed = watch.expect_left().await;
     assert_eq!(
-        (left.uid, left.revision, left.deleting),
+        (removed.uid, removed.revision, removed.deleting),
         (uid, changed, None)
     );
     assert!(list(stage).await.pods.is_empty());
 }
 
-pub(super) async fn a_label_put_back_shows_as_seen(stage: &dyn Stage) {
-    let (uid, _) = make(stage, 1).await;
+pub(super) async fn restoring_fleet_label_yields_seen(stage: &dyn Stage) {
+    let (uid, _) = create_pod(stage, 1).await;
     stage.label(&name(1), labels::FLEET, None).await;
-    let mut watch = Watching::from_now(stage).await;
+    let mut watch = Watch::from_now(stage).await;
     let changed = stage
         .label(&name(1), labels::FLEET, Some(super::FLEET))
         .await;
-    let seen = watch.seen().await;
+    let seen = watch.expect_seen().await;
     assert_eq!((seen.uid, seen.revision), (uid, changed));
 }
 
-pub(super) async fn a_strangers_pod_with_our_label_is_seen(stage: &dyn Stage) {
-    let mut watch = Watching::from_now(stage).await;
-    let revision = stage.create(&ours(9).to_string()).await;
-    let seen = watch.seen().await;
+pub(super) async fn foreign_pod_with_fleet_label_is_seen(stage: &dyn Stage) {
+    let mut watch = Watch::from_now(stage).await;
+    let revision = stage.create(&fleet_pod(9).to_string()).await;
+    let seen = watch.expect_seen().await;
     assert_eq!((&*seen.name, seen.revision), (&*name(9), revision));
 }
 
-pub(super) async fn an_eviction_shows_before_the_deletion(stage: &dyn Stage) {
-    make(stage, 1).await;
+pub(super) async fn eviction_is_reported_before_deletion(stage: &dyn Stage) {
+    create_pod(stage, 1).await;
     stage.bind(&name(1), "node-a").await;
     stage.run(&name(1)).await;
-    let mut watch = Watching::from_now(stage).await;
+    let mut watch = Watch::from_now(stage).await;
     stage.evict(&name(1)).await;
-    let told = watch.seen().await;
+    let disrupted = watch.expect_seen().await;
     assert_eq!(
-        (told.disruption.as_deref(), told.deleting),
+        (disrupted.disruption.as_deref(), disrupted.deleting),
         (Some("EvictionByEvictionAPI"), None)
     );
-    let terminating = watch.seen().await;
+    let terminating = watch.expect_seen().await;
     assert_eq!(
         (terminating.disruption, terminating.deleting),
-        (told.disruption, Some(30))
+        (disrupted.disruption, Some(30))
     );
-    assert!(terminating.revision > told.revision);
+    assert!(terminating.revision > disrupted.revision);
 }
 
-pub(super) async fn a_quiet_watch_brings_bookmarks_to_resume_from(stage: &dyn Stage) {
-    let (_, made) = make(stage, 1).await;
-    let mut watch = Watching::from_now(stage).await;
+pub(super) async fn idle_watch_gets_resumable_bookmarks(stage: &dyn Stage) {
+    let (_, created) = create_pod(stage, 1).await;
+    let mut watch = Watch::from_now(stage).await;
     // One a minute, give or take a second.
-    let bookmark = match watch.any(Duration::from_secs(65)).await {
+    let bookmark = match watch.next_within(Duration::from_secs(65)).await {
         Some(WatchEvent::Bookmark(revision)) => revision,
         other => panic!("{other:?}"),
     };
-    assert!(bookmark >= made);
-    let mut resumed = Watching::from(stage, bookmark).await;
-    resumed.nothing_until(stage, 2).await;
+    assert!(bookmark >= created);
+    let mut resumed = Watch::from(stage, bookmark).await;
+    resumed.assert_no_events(stage, 2).await;
 }
 
-pub(super) async fn a_revision_of_the_future_is_silent(stage: &dyn Stage) {
-    let (_, now) = make(stage, 1).await;
+pub(super) async fn watch_from_future_revision_is_silent(stage: &dyn Stage) {
+    let (_, now) = create_pod(stage, 1).await;
     // Far enough that what else happens in the cluster does not reach it.
     let future = Revision::new(now.get() + 1_000_000).expect("not 0");
-    let mut watch = Watching::from(stage, future).await;
-    make(stage, 2).await;
-    assert_eq!(watch.any(Duration::from_secs(2)).await, None);
+    let mut watch = Watch::from(stage, future).await;
+    create_pod(stage, 2).await;
+    assert_eq!(watch.next_within(Duration::from_secs(2)).await, None);
 }
 
-pub(super) async fn a_restart_forgets_the_past(stage: &dyn Stage) {
-    make(stage, 1).await;
+pub(super) async fn restart_expires_old_revisions(stage: &dyn Stage) {
+    create_pod(stage, 1).await;
     let before = list(stage).await.revision;
-    make(stage, 2).await;
+    create_pod(stage, 2).await;
     stage.restart().await;
     let end = match stage.cluster().watch(before).await {
         Err(end) => end,
@@ -201,6 +201,6 @@ pub(super) async fn a_restart_forgets_the_past(stage: &dyn Stage) {
     };
     assert_eq!(end, WatchEnd::Expired);
     // A new listing helps.
-    let mut watch = Watching::from_now(stage).await;
-    watch.nothing_until(stage, 3).await;
+    let mut watch = Watch::from_now(stage).await;
+    watch.assert_no_events(stage, 3).await;
 }

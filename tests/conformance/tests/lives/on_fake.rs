@@ -8,14 +8,14 @@ use evenkeel::{
         WorldConfig,
     },
 };
-use evenkeel_conformance::lives::{self, Life};
+use evenkeel_conformance::traces::{self, PodTrace};
 use serde_json::json;
 
 /// What is done to the pod of that name, which was just made.
-type Play = fn(&mut World, &str);
+type Script = fn(&mut World, &str);
 
 /// Those that the fake can't give, by reason.
-const OTHERS: [&str; 9] = [
+const UNSUPPORTED: [&str; 9] = [
     // It has no init containers, and no sidecars made of them.
     "init-fails",
     "init-image-missing",
@@ -32,35 +32,35 @@ const OTHERS: [&str; 9] = [
 ];
 
 /// The others.
-const PLAYS: &[(&str, Play)] = &[
+const SCRIPTS: &[(&str, Script)] = &[
     ("active-deadline", |world, pod| {
-        ends_as(world, pod, "deadline", 0);
+        run_then_terminate_as(world, pod, "deadline", 0);
     }),
     ("claim-missing", |_, _| {}),
     ("command-not-executable", |world, pod| {
-        starts_as(world, pod, "command_not_started");
+        fail_start_as(world, pod, "command_not_started");
     }),
     ("command-not-found", |world, pod| {
-        starts_as(world, pod, "command_not_started");
+        fail_start_as(world, pod, "command_not_started");
     }),
     ("config-map-missing", |world, pod| {
         world.set_start_trouble(Some(StartTrouble::ContainerConfig));
-        pass(world, 20);
+        advance(world, 20);
         world.heal_starts();
-        ends(world, pod, Exit::with_code(0));
+        run_then_exit(world, pod, Exit::with_code(0));
     }),
     ("container-restarts", |world, pod| {
-        pass(world, 20);
-        let again = world.restart_container(pod, &Exit::with_code(42), Span::seconds(1));
-        again.expect("it is there");
-        ends(world, pod, Exit::with_code(0));
+        advance(world, 20);
+        let restarted = world.restart_container(pod, &Exit::with_code(42), Span::seconds(1));
+        restarted.expect("it is there");
+        run_then_exit(world, pod, Exit::with_code(0));
     }),
     ("delete-and-fails", |world, pod| {
-        pass(world, 20);
+        advance(world, 20);
         delete(world, pod, None);
     }),
     ("delete-beyond-grace", |world, pod| {
-        pass(world, 20);
+        advance(world, 20);
         delete(world, pod, None);
     }),
     ("delete-unscheduled", |world, pod| {
@@ -69,37 +69,37 @@ const PLAYS: &[(&str, Play)] = &[
     }),
     ("delete-while-it-pulls", |world, pod| {
         world.set_start_trouble(Some(StartTrouble::ImagePull { tries: None }));
-        pass(world, 5);
+        advance(world, 5);
         delete(world, pod, None);
     }),
     ("delete-within-grace", |world, pod| {
-        pass(world, 20);
+        advance(world, 20);
         delete(world, pod, None);
     }),
     ("delete-without-grace", |world, pod| {
-        pass(world, 20);
+        advance(world, 20);
         delete(world, pod, Some(0));
     }),
     ("deleted-without-kubelet", |world, pod| {
-        pass(world, 20);
+        advance(world, 20);
         world.set_kubelet(false);
         delete(world, pod, None);
-        pass(world, 5);
+        advance(world, 5);
         world.set_kubelet(true);
     }),
     ("disk-pressure", |world, pod| {
-        pass(world, 20);
+        advance(world, 20);
         world.evict_by_kubelet(pod).expect("it is there");
     }),
     ("drained", |world, pod| {
         disrupt(world, pod, Disruption::Eviction)
     }),
     ("empty-dir-limit", |world, pod| {
-        ends_as(world, pod, "own_disk_limit", 2);
+        run_then_terminate_as(world, pod, "own_disk_limit", 2);
     }),
     ("ends-without-kubelet", |world, pod| {
-        pass(world, 20);
-        ends(world, pod, Exit::with_code(3));
+        advance(world, 20);
+        run_then_exit(world, pod, Exit::with_code(3));
     }),
     ("evicted-by-api", |world, pod| {
         disrupt(world, pod, Disruption::Eviction);
@@ -108,12 +108,12 @@ const PLAYS: &[(&str, Play)] = &[
         disrupt(world, pod, Disruption::Eviction);
     }),
     ("exit-code", |world, pod| {
-        ends(world, pod, Exit::with_code(3))
+        run_then_exit(world, pod, Exit::with_code(3))
     }),
     ("finalizer", |world, pod| {
-        pass(world, 20);
+        advance(world, 20);
         delete(world, pod, None);
-        pass(world, 60);
+        advance(world, 60);
         let none = Patch {
             finalizers: Some(Vec::new()),
             ..Patch::default()
@@ -121,16 +121,16 @@ const PLAYS: &[(&str, Play)] = &[
         world.api("test").patch(pod, &none).expect("it is there");
     }),
     ("gated", |world, pod| {
-        pass(world, 20);
+        advance(world, 20);
         assert!(world.lift_gates(pod));
-        ends(world, pod, Exit::with_code(0));
+        run_then_exit(world, pod, Exit::with_code(0));
     }),
     ("good-end", |world, pod| {
-        ends(world, pod, Exit::with_code(0))
+        run_then_exit(world, pod, Exit::with_code(0))
     }),
     ("image-missing", |world, pod| {
         world.set_start_trouble(Some(StartTrouble::ImagePull { tries: None }));
-        pass(world, 11);
+        advance(world, 11);
         delete(world, pod, None);
     }),
     ("image-name-invalid", |world, _| {
@@ -140,57 +140,57 @@ const PLAYS: &[(&str, Play)] = &[
         world.set_start_trouble(Some(StartTrouble::ContainerConfig));
     }),
     ("killed", |world, pod| {
-        ends(world, pod, Exit::with_code(137))
+        run_then_exit(world, pod, Exit::with_code(137))
     }),
     ("kubelet-restarted", |world, pod| {
-        pass(world, 20);
+        advance(world, 20);
         world.set_kubelet(false);
-        pass(world, 5);
+        advance(world, 5);
         world.set_kubelet(true);
         delete(world, pod, None);
     }),
     ("last-words-from-log", |world, pod| {
-        ends(world, pod, Exit::with_code(1));
+        run_then_exit(world, pod, Exit::with_code(1));
     }),
     ("liveness", |world, pod| {
-        ends(world, pod, Exit::with_code(137))
+        run_then_exit(world, pod, Exit::with_code(137))
     }),
     ("main-ends-before-sidecar", |world, pod| {
-        ends(world, pod, Exit::with_code(4));
+        run_then_exit(world, pod, Exit::with_code(4));
         delete(world, pod, None);
     }),
     ("memory-pressure", |world, pod| {
-        pass(world, 20);
+        advance(world, 20);
         world.evict_by_kubelet(pod).expect("it is there");
     }),
     ("never-ready", |world, _| world.set_never_ready(true)),
     ("no-longer-wanted", |world, pod| {
-        ends_as(world, pod, "taken_back", 0);
+        run_then_terminate_as(world, pod, "taken_back", 0);
     }),
     ("node-deleted", |world, pod| {
-        pass(world, 20);
+        advance(world, 20);
         let node = node_of(world, pod);
         world.lose_node(&node);
     }),
     ("node-lost", |world, pod| {
-        pass(world, 20);
+        advance(world, 20);
         let node = node_of(world, pod);
         world.silence_node(&node);
-        pass(world, 400);
+        advance(world, 400);
         world.lose_node(&node);
     }),
     ("node-rebooted", |world, pod| {
-        pass(world, 20);
+        advance(world, 20);
         let node = node_of(world, pod);
         world.silence_node(&node);
         world.reboot_node(&node);
     }),
     ("node-shut-down", |world, pod| {
-        ends_as(world, pod, "node_shut_down", 1);
+        run_then_terminate_as(world, pod, "node_shut_down", 1);
     }),
     ("oom-child-and-fails", |world, pod| {
         let exit_code = 5;
-        ends(
+        run_then_exit(
             world,
             pod,
             Exit {
@@ -201,7 +201,7 @@ const PLAYS: &[(&str, Play)] = &[
     }),
     ("oom-child-and-succeeds", |world, pod| {
         let exit_code = 0;
-        ends(
+        run_then_exit(
             world,
             pod,
             Exit {
@@ -211,32 +211,32 @@ const PLAYS: &[(&str, Play)] = &[
         );
     }),
     ("oom-main", |world, pod| {
-        ends(world, pod, Exit::out_of_memory())
+        run_then_exit(world, pod, Exit::out_of_memory())
     }),
     ("oom-sidecar", |world, pod| {
-        ends(world, pod, beside(Exit::out_of_memory()));
-        ends(world, pod, Exit::with_code(0));
+        run_then_exit(world, pod, in_sidecar(Exit::out_of_memory()));
+        run_then_exit(world, pod, Exit::with_code(0));
     }),
     ("post-start-fails", |world, pod| {
-        starts_as(world, pod, "killed_at_start");
+        fail_start_as(world, pod, "killed_at_start");
     }),
     ("pre-stop", |world, pod| {
-        pass(world, 20);
+        advance(world, 20);
         delete(world, pod, None);
     }),
     ("pre-stop-too-long", |world, pod| {
-        pass(world, 20);
+        advance(world, 20);
         delete(world, pod, None);
     }),
     ("preempted", |world, pod| {
         disrupt(world, pod, Disruption::Preemption);
     }),
     ("read-only-root", |world, pod| {
-        ends(world, pod, Exit::with_code(1));
+        run_then_exit(world, pod, Exit::with_code(1));
     }),
     ("registry-away", |world, _| {
         world.set_start_trouble(Some(StartTrouble::ImagePull { tries: None }));
-        pass(world, 5);
+        advance(world, 5);
     }),
     ("rejected-by-affinity", |world, pod| {
         world.set_rejection(Some(Rejection::NodeAffinity), None);
@@ -249,82 +249,82 @@ const PLAYS: &[(&str, Play)] = &[
         bound.expect("it is there");
     }),
     ("resize-deferred", |world, pod| {
-        pass(world, 20);
+        advance(world, 20);
         let resources = json!({"requests": {"memory": "40Gi"}});
         let container = json!({"name": "filler", "image": "busybox:1", "resources": resources});
         let spec = json!({"containers": [container], "restartPolicy": "Never"});
         let filler = json!({"metadata": {"name": "filler"}, "spec": spec});
-        let made = world.create_as_stranger(&filler.to_string());
-        made.expect("there is room");
-        pass(world, 20);
+        let created = world.create_as_stranger(&filler.to_string());
+        created.expect("there is room");
+        advance(world, 20);
         resize(world, pod, 40 << 30);
-        pass(world, 20);
+        advance(world, 20);
         delete(world, "filler", Some(0));
     }),
     ("resize-granted", |world, pod| {
-        pass(world, 20);
+        advance(world, 20);
         resize(world, pod, 48 << 20);
     }),
     ("root-refused", |world, _| {
         world.set_start_trouble(Some(StartTrouble::ContainerConfig));
     }),
     ("secret-missing", |world, pod| {
-        ends(world, pod, Exit::with_code(0));
+        run_then_exit(world, pod, Exit::with_code(0));
     }),
     ("sidecar-fails", |world, pod| {
-        ends(world, pod, beside(Exit::with_code(1)));
-        ends(world, pod, Exit::with_code(0));
+        run_then_exit(world, pod, in_sidecar(Exit::with_code(1)));
+        run_then_exit(world, pod, Exit::with_code(0));
     }),
     ("signal", |world, pod| {
-        ends(world, pod, Exit::with_code(139))
+        run_then_exit(world, pod, Exit::with_code(139))
     }),
     ("startup-probe", |world, pod| {
         world.set_never_ready(true);
-        ends(world, pod, Exit::with_code(137));
+        run_then_exit(world, pod, Exit::with_code(137));
     }),
     ("storage-limit", |world, pod| {
-        ends_as(world, pod, "own_disk_limit", 0);
+        run_then_terminate_as(world, pod, "own_disk_limit", 0);
     }),
     ("tainted", |world, pod| {
         disrupt(world, pod, Disruption::Taint)
     }),
 ];
 
-fn pass(world: &mut World, seconds: u64) {
+fn advance(world: &mut World, seconds: u64) {
     let now = world.now();
     world.advance(now.after(Span::seconds(seconds)));
 }
 
 /// It runs, and after a while a container ends.
-fn ends(world: &mut World, pod: &str, exit: Exit) {
-    pass(world, 20);
+fn run_then_exit(world: &mut World, pod: &str, exit: Exit) {
+    advance(world, 20);
     world.end_container(pod, &exit).expect("it is there");
 }
 
 /// It runs, and after a while ends as the nth example of that end.
-fn ends_as(world: &mut World, pod: &str, end: &str, nth: usize) {
-    pass(world, 20);
+fn run_then_terminate_as(world: &mut World, pod: &str, end: &str, nth: usize) {
+    advance(world, 20);
     let row = TABLE.iter().find(|row| row.name == end);
-    let shows = &row.expect("an end").examples[nth];
-    world.end_as(pod, shows).expect("it is there");
+    let example = &row.expect("an end").examples[nth];
+    world.end_as(pod, example).expect("it is there");
 }
 
 /// It ends so while its containers are made.
-fn starts_as(world: &mut World, pod: &str, end: &str) {
-    let made = |world: &World| {
+fn fail_start_as(world: &mut World, pod: &str, end: &str) {
+    let has_containers = |world: &World| {
         let pod = world.pod(pod).expect("it is there");
         !pod.status.container_statuses.is_empty()
     };
-    while !made(world) {
+    while !has_containers(world) {
         let now = world.now();
         world.advance(now.after(Span(10)));
     }
     let row = TABLE.iter().find(|row| row.name == end);
-    let shows = &row.expect("an end").examples[0];
-    world.end_as(pod, shows).expect("it is there");
+    let example = &row.expect("an end").examples[0];
+    world.end_as(pod, example).expect("it is there");
 }
 
-fn beside(exit: Exit) -> Exit {
+fn in_sidecar(exit: Exit) -> Exit {
     let container = Some("side".to_owned());
     Exit { container, ..exit }
 }
@@ -340,9 +340,9 @@ fn delete(world: &mut World, pod: &str, grace: Option<u32>) {
         .expect("it is there");
 }
 
-fn disrupt(world: &mut World, pod: &str, how: Disruption) {
-    pass(world, 20);
-    world.disrupt(pod, how).expect("it is there");
+fn disrupt(world: &mut World, pod: &str, disruption: Disruption) {
+    advance(world, 20);
+    world.disrupt(pod, disruption).expect("it is there");
 }
 
 fn node_of(world: &World, pod: &str) -> Name {
@@ -361,38 +361,39 @@ fn resize(world: &mut World, pod: &str, memory: u64) {
 }
 
 /// The exit code that the life's containers have once they are asked to end.
-fn stop_exit_code(life: &Life) -> i32 {
-    let last = life.steps.last().expect("steps");
+fn stop_exit_code(trace: &PodTrace) -> i32 {
+    let last = trace.steps.last().expect("steps");
     let statuses = last.status["containerStatuses"].as_array();
     let codes = statuses.into_iter().flatten();
     let code = codes
         .last()
-        .map(|it| &it["state"]["terminated"]["exitCode"]);
+        .map(|item| &item["state"]["terminated"]["exitCode"]);
     let code = code.and_then(serde_json::Value::as_i64).unwrap_or(0);
     i32::try_from(code).expect("a code")
 }
 
 /// A pod at one moment, as far as it is compared.
-fn how(pod: &Pod, gone: bool) -> String {
+fn describe(pod: &Pod, gone: bool) -> String {
     let status = &pod.status;
     let mut all = vec![status.phase.clone()];
     all.extend(status.reason.clone());
-    let told = ["DisruptionTarget", "PodResizePending"];
+    let relevant = ["DisruptionTarget", "PodResizePending"];
     let conditions = status.conditions.iter();
-    let told = conditions.filter(|it| told.contains(&&*it.kind));
-    all.extend(told.filter_map(|it| it.reason.clone()));
+    let relevant = conditions.filter(|item| relevant.contains(&&*item.kind));
+    all.extend(relevant.filter_map(|item| item.reason.clone()));
     if pod.metadata.deletion_timestamp.is_some() {
         all.push("deleting".to_owned());
     }
     for container in &status.container_statuses {
         let state = match &container.state {
             ContainerState {
-                terminated: Some(it),
+                terminated: Some(item),
                 ..
-            } => format!("{} {}", it.reason, it.exit_code),
+            } => format!("{} {}", item.reason, item.exit_code),
             ContainerState {
-                waiting: Some(it), ..
-            } => it.reason.clone(),
+                waiting: Some(item),
+                ..
+            } => item.reason.clone(),
             _ => "runs".to_owned(),
         };
         let ready = if container.ready { " ready" } else { "" };
@@ -405,42 +406,43 @@ fn how(pod: &Pod, gone: bool) -> String {
 }
 
 /// What a pod goes through, each thing once in a row.
-fn course(steps: impl Iterator<Item = String>) -> Vec<String> {
+fn dedup_states(steps: impl Iterator<Item = String>) -> Vec<String> {
     let mut all: Vec<String> = steps.collect();
     all.dedup();
     all
 }
 
 #[test]
-fn the_fake_gives_the_lives_that_were_recorded() {
-    let lives = lives::all();
-    for (name, _) in &lives {
-        let given = PLAYS.iter().any(|(it, _)| it == name);
+fn fake_reproduces_the_recorded_traces() {
+    let recorded = traces::all();
+    for (name, _) in &recorded {
+        let has_script = SCRIPTS.iter().any(|(item, _)| item == name);
         assert!(
-            given != OTHERS.contains(&&**name),
+            has_script != UNSUPPORTED.contains(&&**name),
             "{name} is in both lists, or in none"
         );
     }
-    let mut others = Vec::new();
-    for (name, play) in PLAYS {
-        let (_, life) = lives
+    let mut mismatches = Vec::new();
+    for (name, script) in SCRIPTS {
+        let (_, trace) = recorded
             .iter()
-            .find(|(it, _)| it == name)
+            .find(|(item, _)| item == name)
             .expect("it was recorded");
-        let real = course(
-            life.steps
+        let real = dedup_states(
+            trace
+                .steps
                 .iter()
-                .map(|step| how(&life.pod_at(name, step), step.gone)),
+                .map(|step| describe(&trace.pod_at(name, step), step.gone)),
         );
         let mut world = World::new(WorldConfig {
-            stop_exit_code: stop_exit_code(life),
+            stop_exit_code: stop_exit_code(trace),
             weather: Weather {
                 nodes: 1,
                 ..Weather::default()
             },
             ..WorldConfig::default()
         });
-        let mut pod = life.pod.clone();
+        let mut pod = trace.pod.clone();
         pod["metadata"]["name"] = (*name).into();
         let spec = pod["spec"].as_object_mut().expect("a spec");
         // Its node's name is another one here, and nodes have no labels of their own.
@@ -448,13 +450,13 @@ fn the_fake_gives_the_lives_that_were_recorded() {
         if spec.get("nodeSelector") == Some(&json!({"example.com/kind": "one"})) {
             spec.remove("nodeSelector");
         }
-        let made = world.create_as_stranger(&pod.to_string());
-        made.unwrap_or_else(|refused| panic!("{name}: {refused:?}"));
-        play(&mut world, name);
-        pass(&mut world, 120);
+        let created = world.create_as_stranger(&pod.to_string());
+        created.unwrap_or_else(|refused| panic!("{name}: {refused:?}"));
+        script(&mut world, name);
+        advance(&mut world, 120);
         let changes = world.changes_after(0);
-        let changes = changes.filter(|it| it.now.metadata.name == *name);
-        let mut fake = course(changes.map(|it| how(it.now, it.removed)));
+        let changes = changes.filter(|item| item.now.metadata.name == *name);
+        let mut fake = dedup_states(changes.map(|item| describe(item.now, item.removed)));
         if !["Succeeded", "Failed"]
             .iter()
             .any(|phase| real[real.len() - 1].starts_with(phase))
@@ -463,7 +465,7 @@ fn the_fake_gives_the_lives_that_were_recorded() {
             fake.truncate(real.len());
         }
         if fake != real {
-            others.push(format!(
+            mismatches.push(format!(
                 "{name}\n  real: {}\n  fake: {}",
                 real.join("\n        "),
                 fake.join("\n        ")
@@ -471,10 +473,10 @@ fn the_fake_gives_the_lives_that_were_recorded() {
         }
     }
     assert!(
-        others.is_empty(),
+        mismatches.is_empty(),
         "{} of {}\n{}",
-        others.len(),
-        PLAYS.len(),
-        others.join("\n")
+        mismatches.len(),
+        SCRIPTS.len(),
+        mismatches.join("\n")
     );
 }

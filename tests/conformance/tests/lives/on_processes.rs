@@ -4,14 +4,14 @@
 //! A process can live those whose pod has nothing that a process lacks, and in which nothing is done to its node but to end the
 //! kubelet: that is its driver.
 
-use super::told::{FLEET, id, outcome};
+use super::outcomes::{FLEET, id, outcome};
 use evenkeel::{
     PodTemplate,
     core::input::Outcome,
     port::{Cluster, ListWish, Request},
     process::ProcessCluster,
 };
-use evenkeel_conformance::lives::{self, Life, Step};
+use evenkeel_conformance::traces::{self, PodTrace, Step};
 use serde_json::{Value, json};
 use std::{
     fs,
@@ -23,7 +23,7 @@ use std::{
 use tokio::runtime::Runtime;
 
 /// Lives that are others for a process: what is seen after `pending`, and told.
-const OTHERS: [(&str, &str); 3] = [
+const EXCEPTIONS: [(&str, &str); 3] = [
     // Its name may be given again at once: it has a second, so that its process is gone by then.
     (
         "delete-without-grace",
@@ -37,28 +37,28 @@ const OUT_OF_MEMORY: &str =
     "running → failed: OOMKilled 137 | oom_killed (OOMKilled, exit 137) | out_of_memory";
 
 /// What is done in these lives.
-enum Does<'a> {
+enum ScriptCommand<'a> {
     Create,
     Until(&'a str),
     /// For so many seconds; here a tenth of that is enough.
     Sleep(u64),
     Delete,
     Kill,
-    DriverEnds,
-    DriverStarts,
+    StopDriver,
+    StartDriver,
 }
 
 /// None: that can't be done to a process.
-fn does(line: &str) -> Option<Does<'_>> {
+fn parse_command(line: &str) -> Option<ScriptCommand<'_>> {
     Some(match line {
-        "create" => Does::Create,
-        "kubectl delete pod $POD --wait=false" | WITHOUT_GRACE => Does::Delete,
-        "kill -9 $(processes $POD main -n $NAMESPACE)" => Does::Kill,
-        "nodectl stop-kubelet $NODE" => Does::DriverEnds,
-        "nodectl start-kubelet $NODE" => Does::DriverStarts,
+        "create" => ScriptCommand::Create,
+        "kubectl delete pod $POD --wait=false" | WITHOUT_GRACE => ScriptCommand::Delete,
+        "kill -9 $(processes $POD main -n $NAMESPACE)" => ScriptCommand::Kill,
+        "nodectl stop-kubelet $NODE" => ScriptCommand::StopDriver,
+        "nodectl start-kubelet $NODE" => ScriptCommand::StartDriver,
         _ => match line.split_once(' ')? {
-            ("until", word) => Does::Until(word),
-            ("sleep", seconds) => Does::Sleep(seconds.parse().ok()?),
+            ("until", state) => ScriptCommand::Until(state),
+            ("sleep", seconds) => ScriptCommand::Sleep(seconds.parse().ok()?),
             _ => return None,
         },
     })
@@ -67,45 +67,45 @@ fn does(line: &str) -> Option<Does<'_>> {
 const WITHOUT_GRACE: &str = "kubectl delete pod $POD --grace-period=0 --force --wait=false";
 
 /// The pod as it is asked for; None: no process can be all of that.
-fn pod(life: &Life) -> Option<Value> {
-    let mut pod = life.pod.clone();
-    if life.script.iter().any(|line| line == WITHOUT_GRACE) {
+fn pod(trace: &PodTrace) -> Option<Value> {
+    let mut pod = trace.pod.clone();
+    if trace.script.iter().any(|line| line == WITHOUT_GRACE) {
         // Executors are deleted with the grace of their pods.
         pod["spec"]["terminationGracePeriodSeconds"] = 0.into();
     }
-    let words = pod["spec"]["containers"][0]["command"].as_array_mut()?;
-    for word in words.iter_mut() {
+    let argv = pod["spec"]["containers"][0]["command"].as_array_mut()?;
+    for arg in argv.iter_mut() {
         // One that takes all the memory of the machine would take that of other tests.
         let bounded = "{ head -c 100000000 /dev/zero; sleep 1000; } | tail";
-        let text = word.as_str()?.replace("exec tail", "tail");
+        let text = arg.as_str()?.replace("exec tail", "tail");
         let text = text.replace("tail /dev/zero", bounded);
-        let sooner = ["3;", "6;"].into_iter().fold(text, |text, seconds| {
+        let shortened = ["3;", "6;"].into_iter().fold(text, |text, seconds| {
             text.replace(&format!("sleep {seconds}"), &format!("sleep 0.{seconds}"))
         });
-        *word = sooner.into();
+        *arg = shortened.into();
     }
-    if words[0] == "sleep" {
+    if argv[0] == "sleep" {
         // The first process of a container hears no signal that it does nothing about.
-        let deaf = json!(["sh", "-c", "trap '' TERM; exec \"$0\" \"$@\""]);
-        let deaf = deaf.as_array().into_iter().flatten();
-        words.splice(0..0, deaf.cloned());
+        let ignore_term = json!(["sh", "-c", "trap '' TERM; exec \"$0\" \"$@\""]);
+        let ignore_term = ignore_term.as_array().into_iter().flatten();
+        argv.splice(0..0, ignore_term.cloned());
     }
     let template = PodTemplate::from_value(pod.clone()).ok()?;
-    let is_whole = ProcessCluster::ignores(&template).is_empty();
-    let has_program = |it: &str| !it.starts_with("spec.");
-    let can = ProcessCluster::lacks(&template).is_none_or(|why| has_program(&why));
+    let fully_supported = ProcessCluster::ignores(&template).is_empty();
+    let has_program = |item: &str| !item.starts_with("spec.");
+    let runnable = ProcessCluster::lacks(&template).is_none_or(|reason| has_program(&reason));
     pod["metadata"]["name"] = json!(id().pod_name(FLEET));
-    (is_whole && can).then_some(pod)
+    (fully_supported && runnable).then_some(pod)
 }
 
 /// Waits until something is there.
-fn until<T>(what: &str, mut is_there: impl FnMut() -> Option<T>) -> T {
-    let end = Instant::now() + Duration::from_secs(60);
+fn wait_until<T>(what: &str, mut poll: impl FnMut() -> Option<T>) -> T {
+    let deadline = Instant::now() + Duration::from_secs(60);
     loop {
-        if let Some(found) = is_there() {
+        if let Some(found) = poll() {
             return found;
         }
-        assert!(Instant::now() < end, "{what}");
+        assert!(Instant::now() < deadline, "{what}");
         thread::sleep(Duration::from_millis(10));
     }
 }
@@ -120,7 +120,7 @@ struct Driver {
 impl Driver {
     fn start(state: &Path) -> Self {
         let runtime = Runtime::new().expect("a runtime");
-        let begins = async {
+        let startup = async {
             let cluster = ProcessCluster::open(state, FLEET).expect("a folder");
             // The last one may be about to go.
             while cluster.kept_by().is_some() {
@@ -129,7 +129,7 @@ impl Driver {
             let listing = cluster.list(ListWish::default()).await;
             (cluster, listing.expect("an answer").revision.0.get())
         };
-        let (cluster, since) = runtime.block_on(begins);
+        let (cluster, since) = runtime.block_on(startup);
         Self {
             runtime,
             cluster,
@@ -137,35 +137,38 @@ impl Driver {
         }
     }
 
-    fn asks(&self, request: Request) {
+    fn execute(&self, request: Request) {
         let outcome = self.runtime.block_on(self.cluster.execute(request));
         assert!(matches!(outcome, Outcome::Done { .. }), "{outcome:?}");
     }
 
-    fn is(&self, pod: &str, word: &str) -> bool {
+    fn is_in_state(&self, pod: &str, state: &str) -> bool {
         self.cluster.store().world(|world| {
             let pod = world.pod(pod);
-            match (word, pod.map(|pod| &pod.status)) {
+            match (state, pod.map(|pod| &pod.status)) {
                 ("gone", status) => status.is_none(),
                 ("ended", Some(status)) => ["Succeeded", "Failed"].contains(&&*status.phase),
-                (_, Some(status)) => json!(status).to_string().contains(word),
+                (_, Some(status)) => json!(status).to_string().contains(state),
                 (_, None) => false,
             }
         })
     }
 
     /// Ends, and leaves its processes. What it saw of them.
-    fn end(self) -> Vec<Step> {
+    fn stop(self) -> Vec<Step> {
         let steps = self.cluster.store().world(|world| {
             let all: Vec<_> = world.changes_after(0).collect();
-            let old = all.iter().filter(|it| it.revision <= self.since).count();
+            let old = all
+                .iter()
+                .filter(|item| item.revision <= self.since)
+                .count();
             let seen = all.into_iter().skip(old.saturating_sub(1));
-            let steps = seen.map(|it| Step {
-                gone: it.removed,
-                node: it.now.spec.node_name.clone(),
-                deleting: it.now.metadata.deletion_grace_period_seconds,
+            let steps = seen.map(|item| Step {
+                gone: item.removed,
+                node: item.now.spec.node_name.clone(),
+                deleting: item.now.metadata.deletion_grace_period_seconds,
                 asks: None,
-                status: json!(it.now.status),
+                status: json!(item.now.status),
             });
             steps.collect()
         });
@@ -179,18 +182,18 @@ impl Driver {
 fn program(state: &Path, pod: &str) -> Option<u32> {
     let process = fs::read_to_string(state.join("pods").join(pod).join("process")).ok()?;
     let process: Value = serde_json::from_str(&process).ok()?;
-    let overseer = process["pid"].to_string();
+    let supervisor = process["pid"].to_string();
     let mut all = fs::read_dir("/proc").ok()?.flatten();
     all.find_map(|entry| {
         let stat = fs::read_to_string(entry.path().join("stat")).ok()?;
         let (_, after_name) = stat.rsplit_once(") ")?;
-        let is_child = after_name.split(' ').nth(1) == Some(&overseer);
+        let is_child = after_name.split(' ').nth(1) == Some(&supervisor);
         is_child.then(|| entry.file_name().to_str()?.parse().ok())?
     })
 }
 
 /// Whether that process does something about SIGTERM, be it to ignore it: it is ready for its end.
-fn heeds_term(pid: u32) -> Option<()> {
+fn handles_sigterm(pid: u32) -> Option<()> {
     let status = fs::read_to_string(format!("/proc/{pid}/status")).ok()?;
     let mut masks = status.lines().filter_map(|line| {
         let mask = line
@@ -202,12 +205,18 @@ fn heeds_term(pid: u32) -> Option<()> {
 }
 
 /// The life of a process to which the same is done; None: no process can have it.
-fn lived(name: &str, life: &Life) -> Option<Life> {
-    let script: Option<Vec<_>> = life.script.iter().map(|line| does(line)).collect();
-    let (script, manifest) = (script?, pod(life)?);
+fn run_on_process(name: &str, trace: &PodTrace) -> Option<PodTrace> {
+    let script: Option<Vec<_>> = trace
+        .script
+        .iter()
+        .map(|line| parse_command(line))
+        .collect();
+    let (script, manifest) = (script?, pod(trace)?);
     // Without a driver there is nobody to ask.
-    let asks_nobody = |it: &[Does<'_>]| matches!(it, [Does::DriverEnds, Does::Delete]);
-    if script.windows(2).any(asks_nobody) {
+    let deletes_without_driver = |item: &[ScriptCommand<'_>]| {
+        matches!(item, [ScriptCommand::StopDriver, ScriptCommand::Delete])
+    };
+    if script.windows(2).any(deletes_without_driver) {
         return None;
     }
     let state = tempfile::tempdir().expect("a folder");
@@ -216,70 +225,75 @@ fn lived(name: &str, life: &Life) -> Option<Life> {
     let (mut driver, mut steps) = (Some(Driver::start(state)), Vec::new());
     for next in script {
         match (next, driver.as_ref()) {
-            (Does::Create, Some(driver)) => driver.asks(Request::Create {
+            (ScriptCommand::Create, Some(driver)) => driver.execute(Request::Create {
                 name: pod.clone(),
                 manifest: manifest.to_string(),
             }),
-            (Does::Until(word), Some(driver)) => {
-                until(&format!("{name}: {word}"), || {
-                    driver.is(&pod, word).then_some(())
+            (ScriptCommand::Until(state), Some(driver)) => {
+                wait_until(&format!("{name}: {state}"), || {
+                    driver.is_in_state(&pod, state).then_some(())
                 });
             }
-            (Does::Delete, Some(driver)) => {
-                until(name, || heeds_term(program(state, &pod)?));
-                driver.asks(Request::Delete {
+            (ScriptCommand::Delete, Some(driver)) => {
+                wait_until(name, || handles_sigterm(program(state, &pod)?));
+                driver.execute(Request::Delete {
                     name: pod.clone(),
                     uid: None,
                     revision: None,
                 });
             }
-            (Does::Kill, _) => {
-                let pid = until(name, || program(state, &pod)).to_string();
+            (ScriptCommand::Kill, _) => {
+                let pid = wait_until(name, || program(state, &pod)).to_string();
                 let killed = Command::new("kill").args(["-9", &pid]).status();
                 assert!(killed.expect("kill runs").success());
             }
-            (Does::Sleep(seconds), _) => thread::sleep(Duration::from_millis(100 * seconds)),
-            (Does::DriverEnds, _) => steps.extend(driver.take().into_iter().flat_map(Driver::end)),
-            (Does::DriverStarts, _) => driver = Some(Driver::start(state)),
+            (ScriptCommand::Sleep(seconds), _) => {
+                thread::sleep(Duration::from_millis(100 * seconds))
+            }
+            (ScriptCommand::StopDriver, _) => {
+                steps.extend(driver.take().into_iter().flat_map(Driver::stop))
+            }
+            (ScriptCommand::StartDriver, _) => driver = Some(Driver::start(state)),
             (_, None) => panic!("{name}: no driver is there"),
         }
     }
-    steps.extend(driver.into_iter().flat_map(Driver::end));
-    Some(Life {
+    steps.extend(driver.into_iter().flat_map(Driver::stop));
+    Some(PodTrace {
         steps,
-        ..life.clone()
+        ..trace.clone()
     })
 }
 
 /// What is seen of a life and told. While a process is pending there is less to say: no image is fetched, and one that can't be
 /// started has failed at once.
-fn course(life: &Life) -> String {
-    let (mut seen, told) = outcome(life);
-    seen.retain(|it| !it.starts_with("pending"));
-    format!("{} | {told}", seen.join(" → "))
+fn summarize(trace: &PodTrace) -> String {
+    let (mut seen, reported) = outcome(trace);
+    seen.retain(|item| !item.starts_with("pending"));
+    format!("{} | {reported}", seen.join(" → "))
 }
 
 #[test]
-fn processes_live_as_containers_do() {
-    let lives = lives::all();
-    let wrong: Vec<_> = thread::scope(|scope| {
-        let all = lives.iter().map(|(name, life)| {
-            let lived = scope.spawn(|| lived(name, life));
-            (name, life, lived)
+fn processes_reproduce_the_recorded_traces() {
+    let recorded = traces::all();
+    let mismatches: Vec<_> = thread::scope(|scope| {
+        let all = recorded.iter().map(|(name, trace)| {
+            let handle = scope.spawn(|| run_on_process(name, trace));
+            (name, trace, handle)
         });
         let all: Vec<_> = all.collect();
-        let played = all.into_iter().filter_map(|(name, life, lived)| {
-            let lived = course(&lived.join().expect("no panic")?);
-            let other = OTHERS.iter().find(|(it, _)| it == name);
-            let expected = other.map_or_else(|| course(life), |(_, course)| (*course).to_owned());
-            Some((name, expected, lived))
+        let results = all.into_iter().filter_map(|(name, trace, handle)| {
+            let actual = summarize(&handle.join().expect("no panic")?);
+            let other = EXCEPTIONS.iter().find(|(item, _)| item == name);
+            let expected =
+                other.map_or_else(|| summarize(trace), |(_, summary)| (*summary).to_owned());
+            Some((name, expected, actual))
         });
-        let played: Vec<_> = played.collect();
-        assert_eq!(played.len(), 16, "{played:#?}");
-        played
+        let results: Vec<_> = results.collect();
+        assert_eq!(results.len(), 16, "{results:#?}");
+        results
             .into_iter()
-            .filter(|(_, expected, lived)| expected != lived)
+            .filter(|(_, expected, actual)| expected != actual)
             .collect()
     });
-    assert!(wrong.is_empty(), "{wrong:#?}");
+    assert!(mismatches.is_empty(), "{mismatches:#?}");
 }

@@ -1,0 +1,83 @@
+//! What a controller was told, in short.
+
+use evenkeel::core::{
+    Input,
+    input::{LeaseNews, Outcome, PodView, WatchEvent},
+};
+use serde::Serialize;
+
+/// The snake-case word of a finding or an unmet reason, without its subject.
+pub fn variant_name(value: &impl Serialize) -> String {
+    match serde_json::to_value(value) {
+        Ok(serde_json::Value::String(text)) => text,
+        Ok(serde_json::Value::Object(map)) => map.keys().next().cloned().unwrap_or_default(),
+        _ => String::new(),
+    }
+}
+
+/// What the controller was told, in short.
+pub(super) fn describe_input(input: &Input) -> String {
+    match input {
+        Input::Wake => "time has passed".to_owned(),
+        Input::Relist => "a listing is wanted".to_owned(),
+        Input::Desired(_) => "the engine changes what it wants".to_owned(),
+        Input::Engine(report) => format!("engine: {report:?}"),
+        Input::Lease(event) => match event {
+            LeaseNews::Held { incarnation, .. } => {
+                format!("lease: held, incarnation {incarnation}")
+            }
+            event => format!("lease: {event:?}"),
+        },
+        Input::Listed {
+            outcome: Ok(listing),
+            ..
+        } => {
+            let names: Vec<&str> = listing.pods.iter().map(|pod| &*pod.name).collect();
+            format!("listed at {}: [{}]", listing.revision, names.join(", "))
+        }
+        Input::Listed {
+            outcome: Err(failure),
+            ..
+        } => format!("the listing failed: {failure:?}"),
+        Input::Watched { event, .. } => match event {
+            WatchEvent::Seen(view) => {
+                format!(
+                    "seen at {}: {} {}",
+                    view.revision,
+                    view.name,
+                    describe_pod(view)
+                )
+            }
+            WatchEvent::Left(view) => format!("left at {}: {}", view.revision, view.name),
+            event => format!("watch: {event:?}"),
+        },
+        Input::Answered { action, outcome } => {
+            format!(
+                "action {} answered: {}",
+                action.0,
+                describe_outcome(outcome)
+            )
+        }
+    }
+}
+
+fn describe_pod(view: &PodView) -> String {
+    let suffix = if view.deleting.is_some() {
+        ", going"
+    } else {
+        ""
+    };
+    format!("{:?}{suffix}", view.phase)
+}
+
+fn describe_outcome(outcome: &Outcome) -> String {
+    match outcome {
+        Outcome::Done { .. } => "done".to_owned(),
+        Outcome::Exists(Some(_)) => "there is one of that name".to_owned(),
+        Outcome::Exists(None) => "there was one of that name, and is no more".to_owned(),
+        Outcome::Absent => "not found".to_owned(),
+        Outcome::Changed => "conflict".to_owned(),
+        Outcome::Refused(refusal) => format!("refused, {refusal:?}"),
+        Outcome::Unclear(failure) => format!("unclear, {failure:?}"),
+    }
+}

@@ -1,0 +1,582 @@
+//! The controller of a story, and what stands in for its shell: every output is taken.
+
+mod describe;
+mod server;
+
+pub use self::{describe::variant_name, server::Replies};
+
+use self::describe::describe_input;
+use super::{
+    observed::{Observed, format_cause, format_id},
+    pods::{Cluster, PodRecord},
+};
+use crate::invariants::properties;
+use evenkeel::core::{
+    ActionId, Config, Controller, ExecutorId, Group, Input, Name, Output, RequestId, Revision,
+    Span, Time,
+    input::{LeaseNews, Listing, Memory, MemoryView, PodView, WatchEvent},
+    output::{Action, LeaseWish, Notice},
+};
+use serde::Serialize;
+use std::collections::{BTreeMap, VecDeque};
+
+/// More outputs than any story can lead to without time passing.
+const MAX_ITERATIONS: u32 = 3_000;
+/// More executors than a story can have.
+const MAX_EXECUTORS: u32 = 20_000;
+/// When the story begins by the cluster's clock: what it shows may be older.
+const START_TIME: Time = Time(1 << 48);
+/// When it begins by the controller's own.
+const LOCAL_START_TIME: Time = Time(1 << 40);
+
+/// A line of a story as it went.
+#[derive(Clone, Debug, Serialize)]
+pub struct TraceEntry {
+    /// When, in milliseconds of the story.
+    pub at_ms: u64,
+    /// The step, counted from 1; 0 before the first.
+    pub step: usize,
+    /// `in` for what the controller was told, `out` for what it did.
+    pub direction: &'static str,
+    /// What.
+    pub what: String,
+    /// The rule behind it, where the controller says so.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rule: Option<String>,
+}
+
+/// A story under way.
+pub struct Harness {
+    pub config: Config,
+    pub controller: Controller,
+    pub cluster: Cluster,
+    pub replies: Replies,
+    pub observed: Observed,
+    pub trace: Vec<TraceEntry>,
+    /// The story's clock.
+    pub now: Time,
+    pub step: usize,
+    /// When this controller began.
+    started: Time,
+    /// Answers that are due.
+    responses: VecDeque<Input>,
+    /// Effects that wait for an `answer` step.
+    pub withheld: BTreeMap<ActionId, Action>,
+    pending_list: Option<PendingList>,
+    watch: Option<RequestId>,
+    /// The watch is open, and says nothing more.
+    silent: bool,
+    /// What happened while no watch was open.
+    missed: Vec<WatchEvent>,
+    /// The next listing asked for is the file's own doing.
+    list_is_forced: bool,
+    /// A wish for the lease, where another one has it.
+    lease_request: Option<LeaseWish>,
+    lease_lost: bool,
+    pub finished: bool,
+    limits: BTreeMap<Group, Option<MemoryView>>,
+    templates: BTreeMap<Group, u64>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct PendingList {
+    request: RequestId,
+    at: Time,
+    claims: bool,
+}
+
+/// The story goes on for ever without time passing.
+#[derive(Debug)]
+pub struct Livelock;
+
+impl Harness {
+    pub fn new(
+        config: Config,
+        limits: BTreeMap<Group, Option<MemoryView>>,
+        templates: BTreeMap<Group, u64>,
+    ) -> Self {
+        let fleet: Name = "story".into();
+        Self {
+            controller: Controller::new(config.clone(), fleet.clone()),
+            config,
+            cluster: Cluster::new(fleet),
+            replies: Replies::default(),
+            observed: Observed::default(),
+            trace: Vec::new(),
+            now: START_TIME,
+            step: 0,
+            started: START_TIME,
+            responses: VecDeque::new(),
+            withheld: BTreeMap::new(),
+            pending_list: None,
+            watch: None,
+            silent: false,
+            missed: Vec::new(),
+            list_is_forced: false,
+            lease_request: None,
+            lease_lost: false,
+            finished: false,
+            limits,
+            templates,
+        }
+    }
+
+    /// The incarnation that runs.
+    pub fn incarnation(&self) -> u32 {
+        self.controller.snapshot().incarnation()
+    }
+
+    /// The controller's own clock. It does not begin at 0, so that a story may speak of listings asked for before that.
+    pub fn local_time(&self) -> Time {
+        LOCAL_START_TIME.after(self.now.since(self.started))
+    }
+
+    /// A pod that nobody asked for, or that was asked for before it was shown.
+    pub fn pod_record(&self, id: ExecutorId, group: &Group) -> PodRecord {
+        self.cluster
+            .pods
+            .get(&id)
+            .cloned()
+            .unwrap_or_else(|| PodRecord {
+                group: group.clone(),
+                template: self.templates.get(group).copied().unwrap_or(0),
+                created_at: self.now,
+                last_view: None,
+                create_response: None,
+                exists: true,
+                memory: self.limits.get(group).copied().flatten(),
+                claims: Vec::new(),
+            })
+    }
+
+    /// Takes the lease and makes the first listing, as every controller does first.
+    pub fn start(
+        &mut self,
+        incarnation: u32,
+        memory: Memory,
+        first: Vec<PodView>,
+    ) -> Result<(), Livelock> {
+        let (lists, watches) = (self.observed.list, self.observed.watch);
+        let until = Time::NEVER;
+        self.send(Input::Lease(LeaseNews::Held {
+            incarnation,
+            until,
+            memory,
+        }));
+        self.settle()?;
+        self.deliver_list(first, None, None)?;
+        // The first ones of a controller are not counted.
+        (self.observed.list, self.observed.watch) = (lists, watches);
+        Ok(())
+    }
+
+    /// The controller dies with all it knew; another one starts. What is to become of the lease's memory is the caller's.
+    pub fn crash(&mut self) -> Memory {
+        // What is remembered is as old as it is by now.
+        self.send(Input::Wake);
+        let memory = self.controller.memory();
+        self.responses.clear();
+        self.withheld.clear();
+        self.pending_list = None;
+        self.watch = None;
+        self.silent = false;
+        self.missed.clear();
+        self.lease_request = None;
+        self.list_is_forced = false;
+        self.lease_lost = false;
+        self.started = self.now;
+        self.controller = Controller::new(self.config.clone(), self.cluster.fleet.clone());
+        memory
+    }
+
+    /// Tells the controller something.
+    pub fn send(&mut self, input: Input) {
+        let at = self.local_time();
+        let description = describe_input(&input);
+        self.add_trace_entry("in", description, None);
+        self.handle(at, input);
+    }
+
+    fn handle(&mut self, at: Time, input: Input) {
+        let last = cfg!(debug_assertions).then(|| input.clone());
+        self.controller.handle(at, input);
+        if let Some(last) = last {
+            assert_eq!(
+                properties::check_all(&self.controller, &last),
+                Ok(()),
+                "{last:?}"
+            );
+        }
+    }
+
+    /// Its settings are these from now on, and those of the next one.
+    pub fn reconfigure(&mut self, config: Config) -> Result<(), Livelock> {
+        // The time until now has passed under the earlier ones.
+        self.send_and_settle(Input::Wake)?;
+        self.controller.reconfigure(config);
+        self.config = self.controller.config().clone();
+        self.send_and_settle(Input::Wake)
+    }
+
+    /// Tells it, and lets it come to rest.
+    pub fn send_and_settle(&mut self, input: Input) -> Result<(), Livelock> {
+        self.send(input);
+        self.settle()
+    }
+
+    /// Takes every output and gives every answer that is due, until there is nothing more.
+    pub fn settle(&mut self) -> Result<(), Livelock> {
+        let specs = self.controller.desired().groups.values();
+        let total_target = specs.map(|spec| spec.target).fold(0, u64::saturating_add);
+        // Each executor that is wanted has its answers.
+        let max_iterations = MAX_ITERATIONS
+            + u32::try_from(total_target)
+                .unwrap_or(u32::MAX)
+                .min(MAX_EXECUTORS)
+                * 4;
+        for _ in 0..max_iterations {
+            while let Some(output) = self.controller.poll() {
+                self.handle_output(output);
+            }
+            let Some(input) = self.responses.pop_front() else {
+                return Ok(());
+            };
+            self.send(input);
+        }
+        Err(Livelock)
+    }
+
+    /// Virtual time passes: every wake-up is delivered at its own moment.
+    pub fn advance(&mut self, span: Span) -> Result<(), Livelock> {
+        let end = self.now.after(span);
+        let mut iterations = 0;
+        while iterations < MAX_ITERATIONS {
+            let wake = self
+                .controller
+                .wake_at()
+                .map(|(at, _)| self.started.after(at.since(LOCAL_START_TIME)));
+            let Some(at) = wake.filter(|at| *at <= end) else {
+                self.now = end;
+                return Ok(());
+            };
+            iterations = if at > self.now { 0 } else { iterations + 1 };
+            self.now = at.max(self.now);
+            let at = self.local_time();
+            self.handle(at, Input::Wake);
+            self.settle()?;
+        }
+        Err(Livelock)
+    }
+
+    /// A watch event of that pod. Where no watch is open it comes with the next one, as a server would have it.
+    pub fn deliver_event(&mut self, deliver_event: WatchEvent) -> Result<(), Livelock> {
+        match self.watch {
+            Some(request) => self.send_and_settle(Input::Watched {
+                request,
+                event: deliver_event,
+            }),
+            None if self.silent => {
+                let description = "an event that nobody sees: the watch is silent";
+                self.add_trace_entry("in", description.to_owned(), None);
+                Ok(())
+            }
+            None => {
+                self.missed.push(deliver_event);
+                Ok(())
+            }
+        }
+    }
+
+    /// The watch ends.
+    pub fn end_watch(&mut self, end: evenkeel::core::input::WatchEnd) -> Result<(), Livelock> {
+        match self.watch.take() {
+            Some(request) => {
+                let event = WatchEvent::Ended(end);
+                self.send_and_settle(Input::Watched { request, event })
+            }
+            None => Ok(()),
+        }
+    }
+
+    /// The watch says nothing more.
+    pub fn silence_watch(&mut self) {
+        self.watch = None;
+        self.silent = true;
+    }
+
+    /// A whole listing, whether one was asked for or not.
+    pub fn deliver_list(
+        &mut self,
+        pods: Vec<PodView>,
+        started: Option<Time>,
+        revision: Option<Revision>,
+    ) -> Result<(), Livelock> {
+        if self.pending_list.is_none() {
+            self.list_is_forced = true;
+            self.send_and_settle(Input::Relist)?;
+            self.list_is_forced = false;
+        }
+        let Some(pending) = self.pending_list.take() else {
+            self.add_trace_entry("in", "a listing that nobody asked for".to_owned(), None);
+            return Ok(());
+        };
+        let revision = revision.unwrap_or_else(|| self.cluster.next_revision());
+        let claims = if pending.claims {
+            self.cluster.claim_views(self.now)
+        } else {
+            Vec::new()
+        };
+        self.send_and_settle(Input::Listed {
+            request: pending.request,
+            started: started.unwrap_or_else(|| pending.at.max(self.local_time())),
+            outcome: Ok(Listing {
+                revision,
+                pods,
+                claims,
+                undecodable: Vec::new(),
+            }),
+        })
+    }
+
+    /// Another one takes the lease.
+    pub fn lose_lease(&mut self) -> Result<(), Livelock> {
+        self.lease_lost = true;
+        self.send_and_settle(Input::Lease(LeaseNews::Lost))
+    }
+
+    /// The lease is ours again, as a new incarnation.
+    pub fn win_lease(&mut self) -> Result<(), Livelock> {
+        self.lease_lost = false;
+        self.lease_request = None;
+        let event = LeaseNews::Held {
+            incarnation: self.incarnation() + 1,
+            until: Time::NEVER,
+            memory: Memory::default(),
+        };
+        self.send_and_settle(Input::Lease(event))
+    }
+
+    fn add_trace_entry(&mut self, direction: &'static str, what: String, rule: Option<String>) {
+        self.trace.push(TraceEntry {
+            at_ms: self.now.since(START_TIME).0,
+            step: self.step,
+            direction,
+            what,
+            rule,
+        });
+    }
+
+    fn handle_output(&mut self, output: Output) {
+        match output {
+            Output::Execute {
+                id,
+                action,
+                why: reason,
+                ..
+            } => {
+                let text = self.describe_action(&action);
+                self.add_trace_entry("out", text, Some(reason.rule().to_owned()));
+                self.record_action(&action);
+                self.execute(id, action);
+            }
+            Output::List {
+                request, claims, ..
+            } => {
+                if !self.list_is_forced {
+                    self.observed.list += 1;
+                }
+                self.add_trace_entry("out", "list".to_owned(), None);
+                let at = self.local_time();
+                self.pending_list = Some(PendingList {
+                    request,
+                    at,
+                    claims,
+                });
+                if let Some(failure) = self.take_list_failure() {
+                    self.pending_list = None;
+                    self.responses.push_back(Input::Listed {
+                        request,
+                        started: at,
+                        outcome: Err(failure),
+                    });
+                }
+            }
+            Output::Watch { request, .. } => {
+                self.observed.watch += 1;
+                self.add_trace_entry("out", "watch".to_owned(), None);
+                self.watch = Some(request);
+                self.silent = false;
+                let missed = std::mem::take(&mut self.missed).into_iter();
+                let inputs = missed.map(|event| Input::Watched { request, event });
+                self.responses.extend(inputs);
+            }
+            Output::Close { request } => {
+                self.watch = self.watch.filter(|watch| *watch != request);
+                self.pending_list = self
+                    .pending_list
+                    .filter(|pending| pending.request != request);
+            }
+            Output::Lease(request) => self.handle_lease_request(request),
+            Output::Notice(notice) => self.handle_notice(&notice),
+            Output::Status(_) => {}
+            Output::Finished => {
+                self.add_trace_entry("out", "finished".to_owned(), None);
+                self.finished = true;
+            }
+        }
+    }
+
+    fn handle_lease_request(&mut self, request: LeaseWish) {
+        if self.lease_lost {
+            self.lease_request = Some(request);
+            return;
+        }
+        match request {
+            LeaseWish::Take => {}
+            LeaseWish::Renew { .. } => {
+                let until = Time::NEVER;
+                self.responses
+                    .push_back(Input::Lease(LeaseNews::Renewed { until }));
+            }
+            LeaseWish::GiveUp | LeaseWish::Remove => {
+                self.responses.push_back(Input::Lease(LeaseNews::Gone));
+            }
+        }
+    }
+
+    fn handle_notice(&mut self, notice: &Notice) {
+        let incarnation = self.incarnation();
+        let name = |id: &ExecutorId| format_id(*id, incarnation);
+        let (description, rule) = match notice {
+            Notice::Started { executor, .. } => (format!("started {}", name(executor)), None),
+            Notice::Drain {
+                executor,
+                why: reason,
+                deadline,
+            } => {
+                self.observed.drain.insert(*executor);
+                let remaining = deadline.since(self.local_time());
+                (
+                    format!("drain {}, within {} ms", name(executor), remaining.0),
+                    Some(reason.rule().to_owned()),
+                )
+            }
+            Notice::Refuse { executor } => {
+                self.observed.refuse.insert(*executor);
+                (
+                    format!("refuse {}", name(executor)),
+                    Some("SHRINK-3".to_owned()),
+                )
+            }
+            Notice::Lost {
+                executor, cause, ..
+            } => {
+                self.observed.lose.insert(*executor, cause.clone());
+                (
+                    format!("lost {}: {}", name(executor), format_cause(cause)),
+                    Some("END-1".to_owned()),
+                )
+            }
+            Notice::Raised(finding) => {
+                let finding_name = variant_name(finding);
+                let description = format!("finding {finding_name}");
+                self.observed.finding.insert(finding_name);
+                (description, None)
+            }
+            Notice::Cleared(finding) => (format!("over: finding {}", variant_name(finding)), None),
+            Notice::Halted => {
+                self.observed.halt = true;
+                ("halted".to_owned(), Some("FAIL-1".to_owned()))
+            }
+            Notice::Backoff { group, until } => {
+                let description = match until {
+                    Some(at) => {
+                        let remaining = at.since(self.local_time());
+                        format!("group {group} backs off, next probe in {} ms", remaining.0)
+                    }
+                    None => format!("group {group} backs off no more"),
+                };
+                (description, Some("FAIL-2".to_owned()))
+            }
+        };
+        self.add_trace_entry("out", description, rule);
+    }
+
+    fn describe_action(&self, action: &Action) -> String {
+        let name = |id: &ExecutorId| format_id(*id, self.incarnation());
+        match action {
+            Action::Create {
+                executor,
+                group,
+                claims,
+                ..
+            } => match claims.first() {
+                Some(claim) => format!("create {} ({group}) with claim {claim}", name(executor)),
+                None => format!("create {} ({group})", name(executor)),
+            },
+            Action::Delete { executor, .. } => format!("delete {}", name(executor)),
+            Action::MarkFinished { executor, .. } => format!("label {}", name(executor)),
+            Action::Resize {
+                executor, memory, ..
+            } => format!("resize {} to {memory} bytes", name(executor)),
+            Action::CreateClaim { name, group } => format!("create claim {name} ({group})"),
+            Action::DeleteClaim { name } => format!("delete claim {name}"),
+        }
+    }
+
+    /// Writes down what was asked for.
+    fn record_action(&mut self, action: &Action) {
+        let observed = &mut self.observed;
+        match action {
+            Action::Create {
+                executor,
+                group,
+                template,
+                claims,
+            } => {
+                let avoided_nodes = self.controller.snapshot().nodes_left_out();
+                observed
+                    .avoid
+                    .extend(avoided_nodes.map(|(node, _)| node.to_string()));
+                observed.create.insert(*executor, group.clone());
+                let fallbacks = &self.config.group(group).fallbacks;
+                let nth = fallbacks
+                    .iter()
+                    .position(|fallback| fallback.template == *template);
+                let nth = nth.map(|nth| (*executor, nth as u64 + 1));
+                observed.fallback.extend(nth);
+                let state = self.controller.snapshot().executor(*executor);
+                let grant = state.map(|state| state.grant()).unwrap_or_default();
+                observed
+                    .more_memory
+                    .extend(grant.memory.map(|memory| (*executor, memory)));
+                observed
+                    .more_disk
+                    .extend(grant.disk.map(|disk| (*executor, disk)));
+                let reused = claims
+                    .iter()
+                    .find(|claim| !observed.create_claim.contains(*claim));
+                if let Some(claim) = reused {
+                    observed.reuse_claim.insert(*executor, claim.clone());
+                }
+            }
+            Action::Delete { executor, .. } => {
+                observed.delete.insert(*executor);
+            }
+            Action::MarkFinished { executor, .. } => {
+                observed.label.insert(*executor);
+            }
+            Action::Resize {
+                executor, memory, ..
+            } => {
+                observed.resize.insert(*executor, *memory);
+            }
+            Action::CreateClaim { name, .. } => {
+                observed.create_claim.insert(name.clone());
+            }
+            Action::DeleteClaim { name } => {
+                observed.delete_claim.insert(name.clone());
+            }
+        }
+    }
+}

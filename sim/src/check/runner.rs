@@ -1,0 +1,705 @@
+//! Plays a scenario step by step.
+
+use super::{
+    file::{
+        ClaimStep, DisruptReason, EngineKeys, ExplicitKeys, LeaseStep, Pod, ScenarioFile,
+        StateKeys, Step, WatchStep,
+    },
+    harness::{Harness, Livelock, TraceEntry, variant_name},
+    observed::CompareOptions,
+    pods,
+    settings::{Settings, TEMPLATE},
+    values::{Id, Observations, PodPhase},
+};
+use evenkeel::{
+    core::{
+        ExecutorId, Group, Input, Name, Span,
+        input::{
+            ClaimView, DesiredChange, EngineReport, GroupWish, KillReason, Memory, MemoryView,
+            PodView, WatchEnd, WatchEvent,
+        },
+        output::{Action, Cause},
+        plan::Class,
+    },
+    file::{Document, FileError},
+    template::FieldPath,
+};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// How a scenario went.
+pub struct ScenarioResult {
+    /// Its sentence.
+    pub name: String,
+    /// Where it went otherwise than expected; None: nowhere.
+    pub failed: Option<StepFailure>,
+    /// The story as it went.
+    pub trace: Vec<TraceEntry>,
+}
+
+/// A step that did not hold.
+pub struct StepFailure {
+    /// Which, counted from 1.
+    pub step: usize,
+    /// Its key.
+    pub key: &'static str,
+    /// What is otherwise than expected.
+    pub mismatches: Vec<String>,
+}
+
+/// Plays the scenario in that document.
+pub fn run_scenario(document: &Document) -> Result<ScenarioResult, FileError> {
+    let file: ScenarioFile = document.decode()?;
+    let explicit_keys: ExplicitKeys = document.decode()?;
+    let settings = Settings::new(&file, &explicit_keys);
+    let limits = file.groups.iter().map(|(group, keys)| {
+        let limit = keys
+            .resources
+            .memory
+            .as_ref()
+            .and_then(|memory| memory.bytes().ok());
+        let view = limit.map(|limit| MemoryView {
+            limit,
+            asked: limit,
+            infeasible: false,
+        });
+        (group.clone(), view)
+    });
+    let templates = file.groups.keys().map(|group| (group.clone(), TEMPLATE));
+    let ends_watches = file.steps.iter().any(|step| matches!(step, Step::Watch(_)));
+    let counts_lists_and_watches = settings.has_timers() || ends_watches;
+    let mut runner = Runner {
+        document,
+        harness: Harness::new(settings.resolve(), limits.collect(), templates.collect()),
+        settings,
+        group_specs: BTreeMap::new(),
+        suspended: false,
+        groups: file.groups.keys().cloned().collect(),
+        counts_lists_and_watches,
+        revisions: Vec::new(),
+    };
+    for (group, keys) in &file.groups {
+        runner
+            .group_specs
+            .insert(group.clone(), keys.wish(TEMPLATE));
+    }
+    let failed = runner.run(&file)?;
+    Ok(ScenarioResult {
+        name: file.scenario.clone(),
+        failed,
+        trace: runner.harness.trace,
+    })
+}
+
+struct Runner<'a> {
+    document: &'a Document,
+    harness: Harness,
+    settings: Settings<'a>,
+    group_specs: BTreeMap<Group, GroupWish>,
+    suspended: bool,
+    groups: Vec<Group>,
+    counts_lists_and_watches: bool,
+    /// The newest revision at the beginning of each step.
+    revisions: Vec<evenkeel::core::Revision>,
+}
+
+/// Why a step can't be played.
+enum StepError {
+    Livelock,
+    File(Box<FileError>),
+}
+
+impl From<Livelock> for StepError {
+    fn from(_: Livelock) -> Self {
+        Self::Livelock
+    }
+}
+
+type StepResult = Result<Option<Vec<String>>, StepError>;
+
+impl<'a> Runner<'a> {
+    fn run(&mut self, file: &'a ScenarioFile) -> Result<Option<StepFailure>, FileError> {
+        let fail = |step: usize, key: &'static str, mismatches: Vec<String>| StepFailure {
+            step,
+            key,
+            mismatches,
+        };
+        let livelock_message = || {
+            vec!["the controller does not come to rest at this moment; a story can have some 20,000 executors, and no more".to_owned()]
+        };
+        let started = self.start(file.adopt.as_ref());
+        match started {
+            Ok(()) => {}
+            Err(StepError::Livelock) => return Ok(Some(fail(0, "start", livelock_message()))),
+            Err(StepError::File(error)) => return Err(*error),
+        }
+        for (index, step) in file.steps.iter().enumerate() {
+            self.harness.step = index + 1;
+            self.revisions.push(self.harness.cluster.revision());
+            match self.run_step(index, step) {
+                Ok(None) => {}
+                Ok(Some(mismatches)) => return Ok(Some(fail(index + 1, step.key(), mismatches))),
+                Err(StepError::Livelock) => {
+                    return Ok(Some(fail(index + 1, step.key(), livelock_message())));
+                }
+                Err(StepError::File(error)) => return Err(*error),
+            }
+        }
+        Ok(None)
+    }
+
+    fn start(&mut self, adopt: Option<&Observations>) -> Result<(), StepError> {
+        self.harness.send(self.full_desired_state());
+        let (incarnation, first) = match adopt {
+            None => (1, Vec::new()),
+            Some(observations) => (
+                2,
+                self.build_list(observations, 1, &FieldPath::default().then("adopt"))?,
+            ),
+        };
+        self.harness.start(incarnation, Memory::default(), first)?;
+        Ok(())
+    }
+
+    fn full_desired_state(&self) -> Input {
+        Input::Desired(DesiredChange {
+            whole: Some(self.group_specs.clone()),
+            suspend: self.suspended.then_some(true),
+            ..DesiredChange::default()
+        })
+    }
+
+    fn step_error(&self, index: usize, key: &str, message: &str) -> StepError {
+        let path = FieldPath::default().then("steps").then(index).then(key);
+        StepError::File(Box::new(self.document.error(path, message)))
+    }
+
+    fn run_step(&mut self, index: usize, run_step: &'a Step) -> StepResult {
+        let harness = &mut self.harness;
+        match run_step {
+            Step::Target(targets) => {
+                let mut change = DesiredChange::default();
+                for (group, target) in targets {
+                    let spec = self.group_specs.entry(group.clone()).or_insert(GroupWish {
+                        target: 0,
+                        maximum: None,
+                        template: TEMPLATE,
+                    });
+                    spec.target = *target;
+                    change.groups.insert(group.clone(), spec.clone());
+                }
+                harness.send_and_settle(Input::Desired(change))?;
+            }
+            Step::Config(keys) => {
+                self.settings.config = keys;
+                harness.reconfigure(self.settings.resolve())?;
+            }
+            Step::Groups(keys) => {
+                self.settings.groups = keys;
+                harness.reconfigure(self.settings.resolve())?;
+            }
+            Step::Pods(observations) => self.run_pods_step(index, observations)?,
+            Step::List(observations) => {
+                let path = FieldPath::default().then("steps").then(index).then("list");
+                let incarnation = self.harness.incarnation();
+                let views = self.build_list(observations, incarnation, &path)?;
+                let started = observations
+                    .started
+                    .map(|ago| self.harness.local_time().before(ago.0.0));
+                let revision = self.resolve_revision(index, observations, "list")?;
+                self.harness.deliver_list(views, started, revision)?;
+            }
+            Step::Watch(watch_step) => match watch_step {
+                WatchStep::Closed => harness.end_watch(WatchEnd::Closed)?,
+                WatchStep::Expired => harness.end_watch(WatchEnd::Expired)?,
+                WatchStep::Silent => harness.silence_watch(),
+            },
+            Step::Engine(keys) => self.run_engine_step(keys)?,
+            Step::Disrupt(reasons) => {
+                for (id, reason) in &reasons.0 {
+                    let reason = match reason {
+                        DisruptReason::Preempted => Cause::Preempted,
+                        DisruptReason::Evicted => Cause::Evicted,
+                        DisruptReason::NodeLost => Cause::NodeLost,
+                    };
+                    let executor = id.resolve(harness.incarnation());
+                    harness.send_and_settle(Input::Engine(EngineReport::Disrupted {
+                        executor,
+                        reason,
+                        deadline: None,
+                    }))?;
+                }
+            }
+            Step::Advance(span) => harness.advance(span.0)?,
+            Step::Replies(keys) => {
+                let replies = &mut harness.replies;
+                for (reply, new) in [
+                    (&mut replies.create, keys.create),
+                    (&mut replies.delete, keys.delete),
+                    (&mut replies.label, keys.label),
+                    (&mut replies.resize, keys.resize),
+                    (&mut replies.claim, keys.claim),
+                    (&mut replies.list, keys.list),
+                ] {
+                    *reply = new.unwrap_or(*reply);
+                }
+            }
+            Step::Answer(keys) => {
+                let kinds = [
+                    ("create", &keys.create),
+                    ("delete", &keys.delete),
+                    ("label", &keys.label),
+                    ("resize", &keys.resize),
+                ];
+                for (kind, answers) in kinds {
+                    for (id, reply) in &answers.0 {
+                        self.run_answer_step(index, kind, *id, *reply)?;
+                    }
+                }
+            }
+            Step::Claims(claims) => self.run_claims_step(index, claims)?,
+            Step::Suspend(on) => {
+                self.suspended = *on;
+                harness.send_and_settle(Input::Desired(DesiredChange {
+                    suspend: Some(*on),
+                    ..DesiredChange::default()
+                }))?;
+            }
+            Step::RemoveGroup(group) => {
+                self.group_specs.remove(group);
+                harness.send_and_settle(Input::Desired(DesiredChange {
+                    remove: BTreeSet::from([group.clone()]),
+                    ..DesiredChange::default()
+                }))?;
+            }
+            Step::Shutdown(shutdown) => {
+                harness.send_and_settle(Input::Desired(DesiredChange {
+                    shutdown: Some(*shutdown),
+                    ..DesiredChange::default()
+                }))?;
+            }
+            Step::Crash(keys) => {
+                let path = FieldPath::default()
+                    .then("steps")
+                    .then(index)
+                    .then("crash")
+                    .then("list");
+                let crashed_incarnation = self.harness.incarnation();
+                let views = self.build_list(&keys.list, crashed_incarnation, &path)?;
+                let memory = self.harness.crash();
+                let full_desired_state = self.full_desired_state();
+                self.harness.send(full_desired_state);
+                self.harness.start(crashed_incarnation + 1, memory, views)?;
+            }
+            Step::Lease(LeaseStep::Lost) => harness.lose_lease()?,
+            Step::Lease(LeaseStep::Won) => harness.win_lease()?,
+            Step::Expect(expect) | Step::ExpectWithin(expect) => {
+                let options = CompareOptions {
+                    incarnation: harness.incarnation(),
+                    ignore_unlisted: matches!(run_step, Step::ExpectWithin(_)),
+                    counts_lists_and_watches: self.counts_lists_and_watches,
+                };
+                let done = std::mem::take(&mut harness.observed);
+                let mismatches = done.mismatches(expect, options);
+                return Ok(Some(mismatches).filter(|wrong| !wrong.is_empty()));
+            }
+            Step::State(groups) => {
+                let mut mismatches = Vec::new();
+                for (group, keys) in groups {
+                    let status = self.harness.controller.status();
+                    if !self.groups.contains(group) && !status.groups.contains_key(group) {
+                        let message = format!("there is no group {group}; check its name");
+                        return Err(self.step_error(index, "state", &message));
+                    }
+                    self.compare_state(group, keys, &mut mismatches);
+                }
+                return Ok(Some(mismatches).filter(|wrong| !wrong.is_empty()));
+            }
+            Step::Finished(expected) => {
+                let got = harness.finished;
+                let message = format!("finished: expected {expected}, got {got}");
+                return Ok((got != *expected).then(|| vec![message]));
+            }
+            Step::Wake(expected) => {
+                let wake = harness.controller.plan_wake();
+                let got = wake.map(|(at, _)| at.since(harness.local_time()));
+                if expected.0 != got {
+                    let format_span = |span: Option<Span>| {
+                        span.map_or("never".to_owned(), |span| {
+                            evenkeel::file::Duration(span).to_string()
+                        })
+                    };
+                    let reason = wake
+                        .map(|(_, reason)| format!(" ({})", variant_name(&reason)))
+                        .unwrap_or_default();
+                    let message = format!(
+                        "wake: expected {}, got {}{reason}",
+                        format_span(expected.0),
+                        format_span(got)
+                    );
+                    return Ok(Some(vec![message]));
+                }
+            }
+        }
+        Ok(None)
+    }
+
+    /// The group that a pod belongs to where it does not say.
+    fn resolve_group(
+        &self,
+        id: ExecutorId,
+        pod: Option<&Group>,
+        path: &FieldPath,
+    ) -> Result<Group, StepError> {
+        if let Some(group) = pod {
+            return Ok(group.clone());
+        }
+        if let Some(known) = self.harness.cluster.pods.get(&id) {
+            return Ok(known.group.clone());
+        }
+        // Its create may have no answer yet.
+        let mut requested = self.harness.controller.snapshot().executors();
+        if let Some((_, executor)) = requested.find(|(other, _)| *other == id) {
+            return Ok(executor.group().clone());
+        }
+        match self.groups.as_slice() {
+            [only] => Ok(only.clone()),
+            _ => Err(StepError::File(Box::new(self.document.error(
+                path.clone(),
+                "the file has several groups, and this pod was not created before: write its group, as {running: {group: a}}",
+            )))),
+        }
+    }
+
+    fn resolve_revision(
+        &self,
+        index: usize,
+        observations: &Observations,
+        key: &str,
+    ) -> Result<Option<evenkeel::core::Revision>, StepError> {
+        let Some(before) = observations.revision else {
+            return Ok(None);
+        };
+        let known = self.revisions.get(before.0 - 1).copied();
+        let error = || {
+            self.step_error(
+                index,
+                key,
+                &format!(
+                    "revision: before {} is a step that is yet to come; name an earlier one",
+                    before.0
+                ),
+            )
+        };
+        known.map(Some).ok_or_else(error)
+    }
+
+    fn run_pods_step(
+        &mut self,
+        index: usize,
+        observations: &Observations,
+    ) -> Result<(), StepError> {
+        let fixed_revision = self.resolve_revision(index, observations, "pods")?;
+        let path = FieldPath::default().then("steps").then(index).then("pods");
+        for (id, pod) in &observations.pods {
+            let id = id.resolve(self.harness.incarnation());
+            let group = self.resolve_group(id, pod.keys.group.as_ref(), &path)?;
+            let event = self.observe(id, &group, pod, fixed_revision);
+            self.harness.deliver_event(event)?;
+        }
+        Ok(())
+    }
+
+    /// One observation of a pod, as a watch shows it.
+    fn observe(
+        &mut self,
+        id: ExecutorId,
+        group: &Group,
+        pod: &Pod,
+        fixed_revision: Option<evenkeel::core::Revision>,
+    ) -> WatchEvent {
+        let known = self.harness.pod_record(id, group);
+        let revision = fixed_revision.unwrap_or_else(|| self.harness.cluster.next_revision());
+        let view = self
+            .harness
+            .cluster
+            .view(id, &known, pod, self.harness.now, revision);
+        let leaves_fleet = pods::leaves_fleet(&pod.keys);
+        let gone = pod.phase == PodPhase::Gone;
+        if fixed_revision.is_none() {
+            self.record_observation(id, group, pod, &view, !gone && !leaves_fleet);
+        }
+        if gone || leaves_fleet {
+            WatchEvent::Left(view)
+        } else {
+            WatchEvent::Seen(view)
+        }
+    }
+
+    fn record_observation(
+        &mut self,
+        id: ExecutorId,
+        group: &Group,
+        pod: &Pod,
+        view: &PodView,
+        exists: bool,
+    ) {
+        // Another pod under the name says nothing of ours.
+        if pod.keys.uid.is_some() {
+            return;
+        }
+        let mut known = self.harness.pod_record(id, group);
+        if let Some(ago) = pod.keys.created {
+            known.created_at = self.harness.now.before(ago.0.0);
+        }
+        known.exists = exists;
+        known.last_view = Some(view.clone());
+        self.harness.cluster.pods.insert(id, known);
+    }
+
+    /// The pods of a whole listing; what is absent is gone.
+    fn build_list(
+        &mut self,
+        observations: &Observations,
+        incarnation: u32,
+        path: &FieldPath,
+    ) -> Result<Vec<PodView>, StepError> {
+        let index = self.revisions.len().saturating_sub(1);
+        let fixed_revision = self.resolve_revision(index, observations, "list")?;
+        let mut views = Vec::new();
+        let mut shown = BTreeSet::new();
+        for (id, pod) in &observations.pods {
+            let id = id.resolve(incarnation);
+            shown.insert(id);
+            let group = self.resolve_group(id, pod.keys.group.as_ref(), path)?;
+            if let WatchEvent::Seen(view) = self.observe(id, &group, pod, fixed_revision) {
+                views.push(view);
+            }
+        }
+        if fixed_revision.is_none() && observations.started.is_none() {
+            for (id, known) in &mut self.harness.cluster.pods {
+                known.exists &= shown.contains(id);
+            }
+        }
+        Ok(views)
+    }
+
+    fn run_engine_step(&mut self, keys: &EngineKeys) -> Result<(), StepError> {
+        let incarnation = self.harness.incarnation();
+        let of = |id: &Id| id.resolve(incarnation);
+        let mut inputs: Vec<Input> = Vec::new();
+        let report = |report| Input::Engine(report);
+        inputs.extend(
+            keys.registered
+                .iter()
+                .map(|id| report(EngineReport::Registered(of(id)))),
+        );
+        inputs.extend(keys.idle.iter().map(|id| {
+            report(EngineReport::Idle {
+                executor: of(id),
+                keep: 0,
+            })
+        }));
+        inputs.extend(
+            keys.busy
+                .iter()
+                .map(|id| report(EngineReport::Busy(of(id)))),
+        );
+        inputs.extend(
+            keys.drained
+                .iter()
+                .map(|id| report(EngineReport::Drained(of(id)))),
+        );
+        inputs.extend(keys.release.iter().map(|id| {
+            Input::Desired(DesiredChange {
+                release: BTreeSet::from([of(id)]),
+                ..DesiredChange::default()
+            })
+        }));
+        let kill = |id: ExecutorId, reason: KillReason| {
+            Input::Desired(DesiredChange {
+                kill: BTreeMap::from([(id, reason)]),
+                ..DesiredChange::default()
+            })
+        };
+        inputs.extend(keys.kill.iter().map(|id| kill(of(id), KillReason::Asked)));
+        inputs.extend(
+            keys.failed
+                .0
+                .iter()
+                .map(|(id, reason)| kill(of(id), KillReason::Unhealthy(reason.as_str().into()))),
+        );
+        if keys.resume {
+            inputs.push(Input::Desired(DesiredChange {
+                resume_after_halt: true,
+                ..DesiredChange::default()
+            }));
+        }
+        for (id, numbers) in &keys.metrics.0 {
+            inputs.extend(numbers.0.iter().map(|(name, value)| {
+                report(EngineReport::Metric {
+                    executor: of(id),
+                    name: name.as_str().into(),
+                    value: *value,
+                })
+            }));
+        }
+        for input in inputs {
+            self.harness.send_and_settle(input)?;
+        }
+        Ok(())
+    }
+
+    fn run_answer_step(
+        &mut self,
+        index: usize,
+        kind: &str,
+        id: Id,
+        reply: super::values::Reply,
+    ) -> Result<(), StepError> {
+        let id = id.resolve(self.harness.incarnation());
+        let is_match = |action: &Action| match (kind, action) {
+            ("create", Action::Create { executor, .. })
+            | ("delete", Action::Delete { executor, .. })
+            | ("label", Action::MarkFinished { executor, .. })
+            | ("resize", Action::Resize { executor, .. }) => *executor == id,
+            _ => false,
+        };
+        let held = self
+            .harness
+            .withheld
+            .iter()
+            .find(|(_, action)| is_match(action));
+        let Some((action, _)) = held else {
+            return Err(self.step_error(index, "answer", &format!(
+                "no {kind} of {id} waits for an answer; was it asked for after replies: {{{kind}: silence}}?"
+            )));
+        };
+        let action = *action;
+        if let Some(pending_action) = self.harness.withheld.remove(&action) {
+            self.harness.respond(action, &pending_action, reply);
+        }
+        self.harness.settle()?;
+        Ok(())
+    }
+
+    /// The claims, as a listing shows them that changes nothing about pods: it is older than any that nobody has seen.
+    fn run_claims_step(
+        &mut self,
+        index: usize,
+        run_claims_step: &BTreeMap<String, ClaimStep>,
+    ) -> Result<(), StepError> {
+        let now = self.harness.now;
+        let incarnation = self.harness.incarnation();
+        let named: BTreeSet<Name> = run_claims_step
+            .keys()
+            .map(|name| name.as_str().into())
+            .collect();
+        self.harness
+            .cluster
+            .claims
+            .retain(|name, _| named.contains(name));
+        for (name, claim) in run_claims_step {
+            let group = match (&claim.group, self.groups.as_slice()) {
+                (Some(group), _) => group.clone(),
+                (None, [only]) => only.clone(),
+                _ => {
+                    return Err(self.step_error(
+                        index,
+                        "claims",
+                        "the file has several groups; write the claim's group",
+                    ));
+                }
+            };
+            let name: Name = name.as_str().into();
+            let revision = self.harness.cluster.next_revision();
+            let view = ClaimView {
+                name: name.clone(),
+                revision,
+                group,
+                class: claim.class.as_deref().map(Into::into),
+                bytes: claim.size.0,
+                age_ms: 0,
+                deleting: false,
+            };
+            self.harness.cluster.claims.insert(name.clone(), view);
+            let created_at = claim.created.map_or(now, |ago| now.before(ago.0.0));
+            let creation_times = &mut self.harness.cluster.claim_creation_times;
+            if claim.created.is_some() {
+                creation_times.insert(name.clone(), created_at);
+            } else {
+                creation_times.entry(name.clone()).or_insert(created_at);
+            }
+            if let Some(holder) = claim.held_by
+                && let Some(known) = self
+                    .harness
+                    .cluster
+                    .pods
+                    .get_mut(&holder.resolve(incarnation))
+            {
+                if !known.claims.contains(&name) {
+                    known.claims.push(name.clone());
+                }
+                if let Some(shown) = &mut known.last_view {
+                    shown.claims.clone_from(&known.claims);
+                }
+            }
+        }
+        let unseen = self
+            .harness
+            .cluster
+            .pods
+            .values()
+            .filter(|known| known.exists && known.last_view.is_none());
+        let oldest = unseen.filter_map(|known| known.create_response).min();
+        let views: Vec<PodView> = self
+            .harness
+            .cluster
+            .pods
+            .values()
+            .filter(|known| known.exists)
+            .filter_map(|known| known.last_view.clone())
+            .collect();
+        let revision = oldest.map(|(revision, _)| pods::to_revision(revision.get() - 1));
+        let started = oldest.map(|(_, at)| at);
+        self.harness.deliver_list(views, started, revision)?;
+        Ok(())
+    }
+
+    fn compare_state(&self, group: &Group, keys: &StateKeys, mismatches: &mut Vec<String>) {
+        let status = self
+            .harness
+            .controller
+            .status()
+            .groups
+            .get(group)
+            .cloned()
+            .unwrap_or_default();
+        let class = |class: Class| status.by_class.get(&class).copied().unwrap_or(0);
+        let in_flight = self.harness.withheld.values().filter(
+            |action| matches!(action, Action::Create { group: other, .. } if other == group),
+        );
+        let harness = &self.harness;
+        let snapshot = harness.controller.snapshot();
+        let spent = snapshot.spent(&harness.config, harness.local_time());
+        let seconds = spent.get(group).map_or(0, |spent| spent.time.0 / 1000);
+        let numbers = [
+            ("executor_seconds", keys.executor_seconds, seconds),
+            ("target", keys.target, status.target),
+            ("counting", keys.counting, status.counting),
+            ("running", keys.running, class(Class::Running)),
+            ("pending", keys.pending, class(Class::Pending)),
+            ("in_flight", keys.in_flight, in_flight.count() as u64),
+        ];
+        for (key, expected, got) in numbers {
+            if let Some(expected) = expected.filter(|expected| *expected != got) {
+                mismatches.push(format!("{group}.{key}: expected {expected}, got {got}"));
+            }
+        }
+        if let Some(expected) = &keys.unmet {
+            let got: BTreeSet<String> = status.unmet.keys().map(variant_name).collect();
+            if *expected != got {
+                mismatches.push(format!("{group}.unmet: expected {expected:?}, got {got:?}"));
+            }
+        }
+    }
+}

@@ -1,0 +1,285 @@
+//! An engine like most: executors register a while after they run, and drain a while after they are asked to.
+
+use super::{Engine, EngineContext};
+use crate::test_case::EngineFault;
+use evenkeel::core::{
+    Config, ExecutorId, Group, Span, Status, Time,
+    config::{EngineMode, Shrink},
+    input::EngineReport,
+    output::Notice,
+};
+use serde::{Deserialize, Serialize};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
+
+/// How long a plain engine takes. What is drawn around a span is between half and one and a half of it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case", deny_unknown_fields)]
+pub struct EngineBehavior {
+    /// From an executor's start to its registration.
+    pub registers_after: Span,
+    /// From the request to drain to its end.
+    pub drains_after: Span,
+    /// Whether executors are reported as idle once they have registered.
+    pub idle: bool,
+    /// Whether it lets go what is more than it wants, as soon as it hears of it.
+    pub releases_excess: bool,
+}
+
+impl EngineBehavior {
+    /// Quick and obliging.
+    pub const PROMPT: Self = Self {
+        registers_after: Span(1000),
+        drains_after: Span(2000),
+        idle: false,
+        releases_excess: true,
+    };
+}
+
+/// A plain engine.
+#[derive(Clone, Debug)]
+pub struct BasicEngine {
+    behavior: EngineBehavior,
+    config: Config,
+    executors: BTreeMap<ExecutorId, ExecutorState>,
+    /// Which group an executor is of, as it says itself.
+    groups: BTreeMap<ExecutorId, Group>,
+    /// The newest status.
+    last_status: Option<Arc<Status>>,
+    registration_delay: Option<(Span, Time)>,
+    duplicate_until: Time,
+    skip_registration_until: Time,
+    ignore_drains_until: Time,
+    healed: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum ExecutorState {
+    /// It runs, and is about to register.
+    Starting,
+    Registered,
+    /// It runs, and does not register.
+    Unresponsive,
+    /// It was refused, and is not spoken to any more.
+    Refused,
+}
+
+/// How often it looks in calm whether there is more than it wants.
+const EXCESS_CHECK_INTERVAL: Span = Span::seconds(30);
+/// The timer for that.
+const EXCESS_CHECK_TOKEN: u64 = u64::MAX;
+
+const REGISTER: u64 = 0;
+const DRAINED: u64 = 1;
+
+impl BasicEngine {
+    /// An engine with these habits, of a fleet with that config.
+    #[must_use]
+    pub fn new(behavior: EngineBehavior, config: Config) -> Self {
+        Self {
+            behavior,
+            config,
+            executors: BTreeMap::new(),
+            groups: BTreeMap::new(),
+            last_status: None,
+            registration_delay: None,
+            duplicate_until: Time(0),
+            skip_registration_until: Time(0),
+            ignore_drains_until: Time(0),
+            healed: false,
+        }
+    }
+
+    fn register_later(&mut self, executor: ExecutorId, ctx: &mut EngineContext<'_>) {
+        let mut delay = jittered(self.behavior.registers_after, ctx);
+        if let Some((extra, until)) = self.registration_delay
+            && ctx.now < until
+        {
+            delay = Span(delay.0 + extra.0);
+        }
+        ctx.wake(delay, encode_token(REGISTER, executor));
+    }
+
+    fn register(&mut self, executor: ExecutorId, ctx: &mut EngineContext<'_>) {
+        self.report_registered(executor, Span(1), ctx);
+        if ctx.now < self.duplicate_until {
+            let duplicate_delay = Span(ctx.chance.u64(1..20_000));
+            ctx.report(duplicate_delay, EngineReport::Registered(executor));
+        }
+    }
+
+    /// It has registered, and has no work yet.
+    fn report_registered(&self, executor: ExecutorId, after: Span, ctx: &mut EngineContext<'_>) {
+        ctx.report(after, EngineReport::Registered(executor));
+        if self.behavior.idle {
+            ctx.report(Span(after.0 + 1), EngineReport::Idle { executor, keep: 0 });
+        }
+    }
+}
+
+impl BasicEngine {
+    /// What it knows of executors is its own to repeat.
+    fn repeat_registrations(&self, ctx: &mut EngineContext<'_>) {
+        let registered = self.executors.iter();
+        let registered: Vec<ExecutorId> = registered
+            .filter(|(_, state)| **state == ExecutorState::Registered)
+            .map(|(id, _)| *id)
+            .collect();
+        for executor in registered {
+            let delay = Span(ctx.chance.u64(1..1000));
+            self.report_registered(executor, delay, ctx);
+        }
+    }
+
+    /// The controller lets go those of a group that are more than wanted, since it hears who is idle (SHRINK-2).
+    fn controller_scales_down(&self, group: &Group) -> bool {
+        self.behavior.idle && matches!(self.config.group(group).shrink, Shrink::Idle { .. })
+    }
+
+    /// Lets go what is more than it wants, as far as it knows.
+    fn release_excess(&mut self, ctx: &mut EngineContext<'_>) {
+        let should_release = self.healed || self.behavior.releases_excess;
+        let Some(status) = self.last_status.as_ref().filter(|_| should_release) else {
+            return;
+        };
+        if self.config.engine == EngineMode::None {
+            return;
+        }
+        let mut release = BTreeSet::new();
+        for (group, status) in &status.groups {
+            let desired = status.target + status.rolling;
+            let excess = status.counting.saturating_sub(desired) as usize;
+            // That those of a group that is not wanted go is the controller's business (SHRINK-4).
+            if excess == 0 || !ctx.wanted.contains_key(group) || self.controller_scales_down(group)
+            {
+                continue;
+            }
+            let registered = self.executors.iter().rev().filter(|(id, state)| {
+                **state == ExecutorState::Registered && self.groups.get(*id) == Some(group)
+            });
+            release.extend(registered.map(|(id, _)| *id).take(excess));
+        }
+        if !release.is_empty() {
+            ctx.release(Span(1), release);
+        }
+    }
+}
+
+impl Engine for BasicEngine {
+    fn connected(&mut self, executor: ExecutorId, group: &Group, ctx: &mut EngineContext<'_>) {
+        if self.config.engine == EngineMode::None {
+            return;
+        }
+        self.groups.insert(executor, group.clone());
+        if ctx.now < self.skip_registration_until {
+            self.executors.insert(executor, ExecutorState::Unresponsive);
+            return;
+        }
+        self.executors.insert(executor, ExecutorState::Starting);
+        self.register_later(executor, ctx);
+    }
+
+    fn disconnected(&mut self, executor: ExecutorId, _ctx: &mut EngineContext<'_>) {
+        self.executors.remove(&executor);
+        self.groups.remove(&executor);
+    }
+
+    fn told(&mut self, notice: &Notice, ctx: &mut EngineContext<'_>) {
+        match notice {
+            Notice::Drain { executor, .. } if ctx.now >= self.ignore_drains_until => {
+                let delay = jittered(self.behavior.drains_after, ctx);
+                ctx.wake(delay, encode_token(DRAINED, *executor));
+            }
+            Notice::Refuse { executor } => {
+                self.executors.insert(*executor, ExecutorState::Refused);
+            }
+            // A later controller has it after all: so does the engine.
+            Notice::Started { executor, .. }
+                if self.executors.get(executor) == Some(&ExecutorState::Refused) =>
+            {
+                self.executors.insert(*executor, ExecutorState::Starting);
+                self.register_later(*executor, ctx);
+            }
+            _ => {}
+        }
+    }
+
+    fn status(&mut self, status: &Arc<Status>, ctx: &mut EngineContext<'_>) {
+        self.last_status = Some(Arc::clone(status));
+        self.release_excess(ctx);
+    }
+
+    fn timer(&mut self, token: u64, ctx: &mut EngineContext<'_>) {
+        if token == EXCESS_CHECK_TOKEN {
+            self.release_excess(ctx);
+            return ctx.wake(EXCESS_CHECK_INTERVAL, EXCESS_CHECK_TOKEN);
+        }
+        let (kind, executor) = decode_token(token);
+        match kind {
+            REGISTER if self.executors.get(&executor) == Some(&ExecutorState::Starting) => {
+                self.executors.insert(executor, ExecutorState::Registered);
+                self.register(executor, ctx);
+            }
+            DRAINED => ctx.report(Span(1), EngineReport::Drained(executor)),
+            _ => {}
+        }
+    }
+
+    fn restarted(&mut self, ctx: &mut EngineContext<'_>) {
+        self.repeat_registrations(ctx);
+    }
+
+    fn misbehave(&mut self, fault: EngineFault, ctx: &mut EngineContext<'_>) {
+        match fault {
+            EngineFault::Late {
+                by: delay,
+                lasts: duration,
+            } => self.registration_delay = Some((delay, ctx.now.after(duration))),
+            EngineFault::Twice(duration) => self.duplicate_until = ctx.now.after(duration),
+            EngineFault::Never(duration) => self.skip_registration_until = ctx.now.after(duration),
+            EngineFault::DeafDrain(duration) => self.ignore_drains_until = ctx.now.after(duration),
+        }
+    }
+
+    fn calm(&mut self, ctx: &mut EngineContext<'_>) {
+        self.healed = true;
+        self.registration_delay = None;
+        self.duplicate_until = Time(0);
+        self.skip_registration_until = Time(0);
+        self.ignore_drains_until = Time(0);
+        let unresponsive = self
+            .executors
+            .iter_mut()
+            .filter(|(_, state)| **state == ExecutorState::Unresponsive);
+        let mut starting = Vec::new();
+        for (executor, state) in unresponsive {
+            *state = ExecutorState::Starting;
+            starting.push(*executor);
+        }
+        for executor in starting {
+            self.register_later(executor, ctx);
+        }
+        self.repeat_registrations(ctx);
+        ctx.wake(EXCESS_CHECK_INTERVAL, EXCESS_CHECK_TOKEN);
+    }
+}
+
+fn jittered(mean: Span, ctx: &mut EngineContext<'_>) -> Span {
+    Span(
+        ctx.chance
+            .u64(mean.0 / 2..=mean.0.saturating_add(mean.0 / 2)),
+    )
+}
+
+/// What a timer is for: the kind in the lowest bit, the executor above.
+fn encode_token(kind: u64, executor: ExecutorId) -> u64 {
+    u64::from(executor) << 1 | kind
+}
+
+fn decode_token(token: u64) -> (u64, ExecutorId) {
+    let packed = token >> 1;
+    let executor = ExecutorId::new((packed >> 32) as u32, packed as u32);
+    (token & 1, executor)
+}

@@ -1,0 +1,304 @@
+//! Draws the knobs of a fleet: mostly sensible, often short, and beyond all reason where that is the fault.
+
+use super::{Generator, PROCESS_KINDS, Size, generate_claims};
+use crate::test_case::{Kind, TestCase};
+use evenkeel::{
+    core::{
+        Config, Group, Span,
+        config::{
+            AtRest, AvoidNodes, DeleteBudget, EngineMode, Fallback, GroupConfig, Minimum, More,
+            Ramp, Replace, Resize, RollPolicy, Shrink, TooMany,
+        },
+        input::Shutdown,
+    },
+    defaults,
+};
+
+pub(super) fn generate(
+    rng: &mut Generator,
+    size: Size,
+    groups: &[Group],
+    kinds: &[Kind],
+) -> Config {
+    let has = |kind: Kind| kinds.contains(&kind);
+    let mut config = defaults::config();
+    config.seed = rng.below(1 << 32);
+    config.jitter = rng.percent(70);
+    if rng.percent(25) {
+        config.engine = EngineMode::None;
+    }
+    generate_watch_config(rng, &mut config);
+    generate_scale_up_config(rng, size, &mut config);
+    generate_scale_down_config(rng, &mut config);
+    generate_termination_config(rng, &mut config);
+    generate_failure_config(rng, size, &mut config);
+    config.living.lease_duration =
+        rng.choose(&[Span::seconds(15), Span::seconds(60), Span::seconds(60)]);
+    if size == Size::Large {
+        // In three days, what is done each minute would be most of all that is done.
+        config.living.lease_duration = Span::seconds(300);
+        config.seeing.relist_every = Some(Span::seconds(300));
+    }
+    for name in groups {
+        let group = generate_group_config(rng, size);
+        config.groups.insert(name.clone(), group);
+    }
+    config.other_groups = generate_group_config(rng, size);
+    let rolls_often = |group: &GroupConfig| group.roll.every.is_some_and(|every| every.0 < 600_000);
+    if config.groups.values().any(rolls_often) {
+        // Else there would always be one on its way out.
+        config.shrinking.drain_timeout = config.shrinking.drain_timeout.min(Span::seconds(60));
+    }
+    if has(Kind::AbsurdConfig) {
+        set_extreme_values(rng, &mut config);
+    }
+    if has(Kind::Rejecting) || has(Kind::BrokenGroup) {
+        // Else all that is made fails at once, as fast as requests go, for minutes, or for days: most of the time of all
+        // stories would go into that.
+        config.failing.backoff_after = config.failing.backoff_after.min(100);
+        config.failing.backoff_first = config.failing.backoff_first.max(Span::seconds(1));
+        config.failing.backoff_window = config.failing.backoff_window.max(Span::seconds(60));
+    }
+    if has(Kind::BrokenGroup) {
+        // By FAIL-1 a group that can never start halts the others: mostly it is to be seen that they don't mind.
+        if rng.percent(80) {
+            config.failing.max_failures = Some(1 << 40);
+        }
+        config.failing.healthy_after = Span::seconds(10);
+        config.growing.max_pending = None;
+        config.growing.max_executors = None;
+        config.failing.backoff_after = config.failing.backoff_after.min(4);
+        config
+            .growing
+            .start_timeout
+            .get_or_insert(Span::seconds(120));
+        config
+            .growing
+            .image_pull_patience
+            .get_or_insert(Span::seconds(60));
+    }
+    config
+}
+
+/// The knobs that are drawn beside the others.
+pub(super) fn generate_secondary(rng: &mut Generator, config: &mut Config) {
+    let timeouts = [Some(Span::seconds(600)), Some(Span::seconds(3600)), None];
+    config.growing.image_pull_timeout = rng.choose(&timeouts);
+    config.growing.avoid_nodes = rng.percent(50).then(|| AvoidNodes {
+        after: 1 + rng.below(4) as u32,
+        within: rng.choose(&[Span::seconds(60), Span::seconds(600)]),
+        lasts: rng.choose(&[Span::seconds(60), Span::seconds(1800)]),
+        most: 1 + rng.below(3) as u32,
+    });
+    config.failing.short_life = rng.choose(&[Some(Span::seconds(60)), None]);
+}
+
+/// Knobs that came later. Each has a stream of its own: seeds draw all else as they did before.
+pub(super) fn generate_independent(seed: u64, config: &mut Config) {
+    if Generator::named_stream(seed, "on_max_failures").percent(20) {
+        config.failing.on_max_failures = TooMany::BackOff;
+    }
+}
+
+/// Groups that can go to other nodes, and some that need several executors.
+pub(super) fn generate_fallbacks_and_gangs(rng: &mut Generator, case: &mut TestCase) {
+    // One of them is no spot node.
+    case.cluster.nodes = case.cluster.nodes.max(2);
+    for (name, spec) in &mut case.groups {
+        let Some(group) = case.config.groups.get_mut(name) else {
+            continue;
+        };
+        if rng.percent(75) {
+            spec.spot = true;
+            group.fallbacks = vec![Fallback {
+                template: 0,
+                after: rng.choose(&[Span::seconds(20), Span::seconds(120)]),
+            }];
+            group.replace_fallbacks = rng.percent(50);
+        }
+        if rng.percent(40) {
+            group.minimum = Some(Minimum {
+                executors: 1 + rng.below(3),
+                within: rng.choose(&[Span::seconds(300), Span::seconds(900)]),
+            });
+            // Else it may never get there.
+            case.config.growing.max_executors = None;
+        }
+    }
+}
+
+/// The knobs that go with the newest kinds of faults, in stories that have these.
+pub(super) fn generate_for_rare_faults(rng: &mut Generator, config: &mut Config, kinds: &[Kind]) {
+    if kinds.contains(&Kind::Outgrown) {
+        for group in config.groups.values_mut() {
+            let mut increase = || More {
+                percent: rng.choose(&[110, 150, 200]),
+                max: rng.choose(&[2 << 30, 4 << 30]),
+            };
+            let (memory, disk) = (increase(), increase());
+            group.more_memory = Some(memory);
+            group.more_disk = Some(disk);
+        }
+    }
+    if kinds.contains(&Kind::Resting) {
+        let spans = [60, 300, 1800].map(Span::seconds);
+        config.costs.max_idle = Some(rng.choose(&spans));
+        // What is counted is written down again and again.
+        for group in config.groups.values_mut() {
+            group.price = rng.percent(50).then_some(250_000);
+        }
+        // Who ends the fleet removes the lease: no other process is to come after that.
+        let single_process = !kinds.iter().any(|kind| PROCESS_KINDS.contains(kind));
+        match rng.below(4) {
+            0 if single_process => {
+                let policy = rng.choose(&[Shutdown::Drain, Shutdown::Delete]);
+                config.costs.on_max_idle = AtRest::End(policy);
+            }
+            1 => {
+                // Else it would sleep before much is used up.
+                config.costs.max_idle = None;
+                let limit = rng.span(60_000, 360_000_000);
+                config.costs.max_time = rng.percent(60).then_some(limit);
+                config.costs.max_cost = rng.percent(60).then_some(limit.0 / 15);
+            }
+            _ => {}
+        }
+    }
+}
+
+fn generate_watch_config(rng: &mut Generator, config: &mut Config) {
+    let seeing = &mut config.seeing;
+    seeing.watch_silence = rng.choose(&[Span::seconds(90), Span::seconds(75)]);
+    seeing.relist_every =
+        Some(rng.choose(&[Span::seconds(60), Span::seconds(300), Span::seconds(300)]));
+    seeing.check_all_containers = rng.percent(30);
+}
+
+fn generate_scale_up_config(rng: &mut Generator, size: Size, config: &mut Config) {
+    let growing = &mut config.growing;
+    if rng.percent(25) {
+        growing.ramp = Ramp::Fixed {
+            size: 1 + rng.below(4) as u32,
+            every: rng.choose(&[Span::seconds(1), Span::seconds(5)]),
+        };
+    }
+    growing.max_in_flight = rng.choose(&[1, 2, 8, 128]);
+    growing.request_timeout = rng.choose(&[Span::seconds(5), Span::seconds(30)]);
+    if rng.percent(25) {
+        growing.max_pending = Some(1 + rng.below(size.executors()));
+    }
+    if rng.percent(20) {
+        growing.max_executors = Some(size.executors() + rng.below(size.executors() + 1));
+    }
+    growing.start_timeout = rng.choose(&[Some(Span::seconds(60)), Some(Span::seconds(600)), None]);
+    growing.register_timeout = Some(rng.choose(&[Span::seconds(60), Span::seconds(600)]));
+    growing.image_pull_patience = Some(rng.choose(&[Span::seconds(20), Span::seconds(120)]));
+}
+
+fn generate_scale_down_config(rng: &mut Generator, config: &mut Config) {
+    let shrinking = &mut config.shrinking;
+    shrinking.pending_protection = rng.choose(&[Span(0), Span::seconds(10), Span::seconds(60)]);
+    shrinking.drain_timeout =
+        rng.choose(&[Span::seconds(10), Span::seconds(60), Span::seconds(300)]);
+    if rng.percent(25) {
+        shrinking.max_deletes = Some(DeleteBudget {
+            size: 1 + rng.below(3) as u32,
+            every: rng.choose(&[Span::seconds(5), Span::seconds(60)]),
+        });
+    }
+    shrinking.suspicious_loss = rng.choose(&[None, Some(50), Some(50)]);
+}
+
+fn generate_termination_config(rng: &mut Generator, config: &mut Config) {
+    let ending = &mut config.ending;
+    ending.keep_finished = rng.percent(25);
+    ending.stuck_after = rng.choose(&[Span::seconds(60), Span::seconds(300)]);
+    ending.overdue_after = rng.choose(&[Span::seconds(5), Span::seconds(60)]);
+    ending.missing_tolerance = rng.choose(&[Span::seconds(5), Span::seconds(30)]);
+}
+
+fn generate_failure_config(rng: &mut Generator, size: Size, config: &mut Config) {
+    let failing = &mut config.failing;
+    failing.max_failures = rng.choose(&[None, Some(3), Some(20), Some(100_000), Some(100_000)]);
+    if size == Size::Large && failing.max_failures.is_some_and(|limit| limit < 100) {
+        failing.max_failures = Some(100);
+    }
+    failing.failure_window =
+        rng.choose(&[Some(Span::seconds(3600)), Some(Span::seconds(300)), None]);
+    failing.healthy_after = rng.choose(&[Span(0), Span::seconds(10)]);
+    failing.backoff_after = rng.choose(&[1, 2, 5, 1_000_000]);
+    failing.backoff_window = rng.choose(&[Span::seconds(60), Span::seconds(600)]);
+    failing.backoff_first = rng.choose(&[Span::seconds(5), Span::seconds(30)]);
+    failing.backoff_max = rng.choose(&[Span::seconds(60), Span::seconds(300)]);
+    failing.quota_retry = rng.choose(&[Span::seconds(2), Span::seconds(10)]);
+    failing.quota_retry_max = rng.choose(&[Span::seconds(30), Span::seconds(120)]);
+}
+
+fn generate_group_config(rng: &mut Generator, size: Size) -> GroupConfig {
+    let mut group = defaults::group();
+    if rng.percent(20) {
+        group.max_pending = Some(1 + rng.below(size.executors()));
+    }
+    if rng.percent(30) {
+        group.replace = Replace::AfterTermination;
+    }
+    if rng.percent(30) {
+        group.shrink = Shrink::Idle {
+            timeout: rng.choose(&[Span::seconds(5), Span::seconds(60)]),
+        };
+    }
+    group.before_loss = rng.percent(60);
+    group.roll.policy = match rng.below(4) {
+        0 => RollPolicy::LowestId,
+        1 => RollPolicy::Oldest,
+        2 => RollPolicy::Highest("gc".into()),
+        _ => RollPolicy::Outlier("gc".into()),
+    };
+    group.roll.at_once = 1 + rng.below(2) as u32;
+    group.roll.on_change = rng.percent(80);
+    if rng.percent(10) {
+        group.roll.every = Some(rng.choose(&[Span::seconds(200), Span::seconds(1800)]));
+        group.roll.min_tasks = rng.below(3) as i64;
+    }
+    if rng.percent(20) {
+        group.claims = Some(generate_claims(rng));
+    }
+    if rng.percent(25) {
+        group.resize = Some(Resize {
+            threshold: 90,
+            percent: 10,
+            max: rng.choose(&[None, Some(3 << 30)]),
+        });
+    }
+    group
+}
+
+/// Some knobs at zero, at one, or beyond all reason: as far as a fleet file may say so.
+fn set_extreme_values(rng: &mut Generator, config: &mut Config) {
+    const VERY_LONG: Span = Span(1 << 50);
+    for _ in 0..1 + rng.below(4) {
+        match rng.below(14) {
+            0 => config.growing.max_in_flight = rng.choose(&[1, u32::MAX]),
+            1 => config.growing.start_timeout = Some(rng.choose(&[Span(60_000), VERY_LONG])),
+            2 => config.growing.image_pull_patience = Some(Span(0)),
+            3 => config.shrinking.pending_protection = Span(0),
+            4 => config.shrinking.drain_timeout = Span(0),
+            5 => config.ending.overdue_after = Span(0),
+            6 => config.ending.missing_tolerance = Span(0),
+            7 => config.failing.failure_window = Some(rng.choose(&[Span(0), VERY_LONG])),
+            8 => config.failing.healthy_after = Span(0),
+            9 => config.failing.backoff_first = Span(0),
+            10 => config.failing.backoff_window = rng.choose(&[Span(0), VERY_LONG]),
+            11 => config.failing.quota_retry = Span(1000),
+            12 => config.shrinking.suspicious_loss = Some(rng.choose(&[1, 100])),
+            _ => {
+                for group in config.groups.values_mut() {
+                    group.roll.at_once = rng.choose(&[1, 1000]);
+                    if let Shrink::Idle { timeout } = &mut group.shrink {
+                        *timeout = Span(0);
+                    }
+                }
+            }
+        }
+    }
+}

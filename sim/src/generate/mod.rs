@@ -1,0 +1,378 @@
+//! Draws a story from a seed: a fleet, its world, what its engine wants, and a mix of faults.
+
+mod config;
+mod faults;
+mod pool;
+
+use crate::{
+    engine::EngineBehavior,
+    test_case::{Cluster, Event, ExecutorReport, GroupSpec, Happening, Kind, SpecChange, TestCase},
+};
+use evenkeel::core::{Group, Span, Time, config::Claims, input::Shutdown};
+use std::{collections::BTreeMap, str::FromStr};
+
+/// How large a fleet is, and how long it lives.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Size {
+    /// Up to 8 executors, 10 minutes.
+    Small,
+    /// Up to 50, 2 hours.
+    Middle,
+    /// Up to 200, 3 days.
+    Large,
+}
+
+impl Size {
+    /// All of them.
+    pub const ALL: [Size; 3] = [Self::Small, Self::Middle, Self::Large];
+
+    /// Its name.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Small => "small",
+            Self::Middle => "middle",
+            Self::Large => "large",
+        }
+    }
+
+    fn executors(self) -> u64 {
+        match self {
+            Self::Small => 8,
+            Self::Middle => 50,
+            Self::Large => 200,
+        }
+    }
+
+    fn duration(self) -> Span {
+        match self {
+            Self::Small => Span::seconds(600),
+            Self::Middle => Span::seconds(7200),
+            Self::Large => Span::seconds(3 * 86_400),
+        }
+    }
+
+    /// How many faults of one kind there are at most.
+    fn max_faults(self) -> u32 {
+        match self {
+            Self::Small => 6,
+            Self::Middle => 24,
+            Self::Large => 240,
+        }
+    }
+}
+
+impl FromStr for Size {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let found = Self::ALL.into_iter().find(|size| size.name() == text);
+        found.ok_or_else(|| format!("{text:?} is no size: small, middle or large"))
+    }
+}
+
+/// Which faults a story may have.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Mix {
+    /// Each story has some kinds, drawn anew.
+    Swarm,
+    /// Each story has these.
+    Only(Vec<Kind>),
+    /// Each story is of a pool, with the faults that matter there; its size is its own.
+    Pool,
+}
+
+/// The story of that seed. Without a size: nine in ten are small, most others middle, one in a hundred large.
+#[must_use]
+pub fn test_case(seed: u64, size: Option<Size>, mix: &Mix) -> TestCase {
+    if *mix == Mix::Pool {
+        return pool::test_case(seed);
+    }
+    let mut rng = Generator(fastrand::Rng::with_seed(seed));
+    let size = size.unwrap_or_else(|| match rng.below(100) {
+        0 => Size::Large,
+        1..=9 => Size::Middle,
+        _ => Size::Small,
+    });
+    let mut kinds = generate_kinds(&mut rng, mix);
+    let has = |kind: Kind| kinds.contains(&kind);
+    let has_process_faults = PROCESS_KINDS.into_iter().any(has) || has(Kind::LeaseRemoved);
+    // Without a lease nobody knows what an earlier process did.
+    let lease = rng.percent(85) || has_process_faults;
+    let groups = generate_groups(&mut rng, size, &kinds);
+    let names: Vec<Group> = groups.keys().cloned().collect();
+    let config = config::generate(&mut rng, size, &names, &kinds);
+    let duration = size.duration();
+    let mut case = TestCase {
+        seed: rng.0.u64(..),
+        lease,
+        owner: rng.percent(50) || has(Kind::OwnerGone),
+        cluster: generate_cluster(&mut rng, size),
+        engine: EngineBehavior {
+            registers_after: rng.choose(&[Span(10), Span(1000), Span(5000)]),
+            drains_after: rng.choose(&[Span(10), Span(2000), Span(60_000)]),
+            idle: rng.percent(60),
+            releases_excess: rng.percent(50),
+        },
+        groups,
+        config,
+        lasts: duration,
+        happenings: Vec::new(),
+        ends: None,
+        ends_at: None,
+        absurd: has(Kind::AbsurdConfig),
+    };
+    case.ends = match rng.below(8) {
+        0 => Some(Shutdown::Delete),
+        1 => Some(Shutdown::Drain),
+        2 => Some(Shutdown::Leave),
+        _ => None,
+    };
+    case.ends_at = (case.ends.is_some() && rng.percent(30)).then(|| Time(rng.below(duration.0)));
+    // From a stream of their own: the others are drawn as they were without these.
+    let mut secondary_rng = Generator(fastrand::Rng::with_seed(seed ^ SECONDARY_SEED_MASK));
+    if *mix == Mix::Swarm {
+        kinds.extend(
+            SECONDARY_KINDS
+                .into_iter()
+                .filter(|_| secondary_rng.percent(8)),
+        );
+    }
+    config::generate_secondary(&mut secondary_rng, &mut case.config);
+    config::generate_independent(seed, &mut case.config);
+    let mut spot_rng = Generator::named_stream(seed, SPOT_STREAM);
+    let mut rare_rng = Generator(fastrand::Rng::with_seed(seed ^ RARE_SEED_MASK));
+    if *mix == Mix::Swarm {
+        kinds.extend(SPOT_KINDS.into_iter().filter(|_| spot_rng.percent(8)));
+        kinds.extend(RARE_KINDS.into_iter().filter(|_| rare_rng.percent(4)));
+    }
+    if kinds.iter().any(|kind| SPOT_KINDS.contains(kind)) {
+        config::generate_fallbacks_and_gangs(&mut spot_rng, &mut case);
+    }
+    config::generate_for_rare_faults(&mut rare_rng, &mut case.config, &kinds);
+    let mut queue_rng = Generator::named_stream(seed, QUEUE_STREAM);
+    if *mix == Mix::Swarm && queue_rng.percent(4) {
+        kinds.push(Kind::Queue);
+    }
+    if kinds.contains(&Kind::Queue) {
+        for group in case.config.groups.values_mut() {
+            group.fallbacks_when_queued = queue_rng.percent(30);
+        }
+    }
+    case.engine.idle |= kinds.contains(&Kind::Resting);
+    let mut happenings = generate_engine_events(&mut rng, size, &names);
+    for kind in &kinds {
+        let rng = match kind {
+            kind if SPOT_KINDS.contains(kind) => &mut spot_rng,
+            kind if RARE_KINDS.contains(kind) => &mut rare_rng,
+            Kind::Queue => &mut queue_rng,
+            kind if SECONDARY_KINDS.contains(kind) => &mut secondary_rng,
+            _ => &mut rng,
+        };
+        happenings.extend(faults::generate_faults(rng, *kind, size, &case));
+    }
+    if kinds.contains(&Kind::Ends) {
+        // Some ends take another container.
+        for spec in case.groups.values_mut() {
+            spec.sidecar |= secondary_rng.percent(50);
+        }
+    }
+    happenings.retain(|happening| happening.at.0 < duration.0);
+    happenings.sort_by_key(|happening| happening.at);
+    case.happenings = happenings;
+    case
+}
+
+const SECONDARY_SEED_MASK: u64 = 0x6265_7369_6465;
+
+/// Kinds that are drawn beside the others.
+const SECONDARY_KINDS: [Kind; 3] = [Kind::FullCluster, Kind::Gated, Kind::ShortLives];
+
+/// Kinds that befall groups which can go to other nodes, or need several executors.
+const SPOT_KINDS: [Kind; 2] = [Kind::SoldOut, Kind::SpotWave];
+
+/// The stream that these are drawn from. It gives none to the seeds in tests/mutants.json.
+const SPOT_STREAM: &str = "other and node types";
+/// What these are drawn from: a stream of their own again. With this one the seeds in `tests/mutants.json` draw none of them.
+const RARE_SEED_MASK: u64 = 0x000b_6d6f_7265;
+
+/// Kinds that few stories have, with knobs that only those have: the others are as they were without these.
+const RARE_KINDS: [Kind; 2] = [Kind::Outgrown, Kind::Resting];
+
+/// The stream that a queue is drawn from. It gives none to the seeds in tests/mutants.json.
+const QUEUE_STREAM: &str = "a quota that shrinks";
+
+/// What befalls processes.
+const PROCESS_KINDS: [Kind; 7] = [
+    Kind::LateEngine,
+    Kind::Crash,
+    Kind::CrashAtEffect,
+    Kind::SecondController,
+    Kind::OwnerGone,
+    Kind::LeaseTaken,
+    Kind::Pause,
+];
+
+fn generate_kinds(rng: &mut Generator, mix: &Mix) -> Vec<Kind> {
+    match mix {
+        Mix::Only(kinds) => kinds.clone(),
+        Mix::Swarm | Mix::Pool => {
+            // Few kinds often, many now and then: some faults hide others.
+            let share = rng.choose(&[2u8, 5, 10, 20, 40]);
+            let own_stream_kinds = [
+                &SECONDARY_KINDS[..],
+                &SPOT_KINDS,
+                &RARE_KINDS,
+                &[Kind::Queue],
+            ]
+            .concat();
+            let uses_main_stream = |kind: &&Kind| !own_stream_kinds.contains(kind);
+            let kinds = Kind::ALL.iter().filter(uses_main_stream);
+            let mut kinds: Vec<Kind> = kinds.filter(|_| rng.percent(share)).copied().collect();
+            // Who removes the lease takes away what the next process has to know: then the one there is must live on.
+            if kinds.iter().any(|kind| PROCESS_KINDS.contains(kind)) {
+                kinds.retain(|kind| *kind != Kind::LeaseRemoved);
+            }
+            kinds
+        }
+    }
+}
+
+fn generate_groups(rng: &mut Generator, size: Size, kinds: &[Kind]) -> BTreeMap<Group, GroupSpec> {
+    let needs_two_groups = kinds.contains(&Kind::BrokenGroup);
+    let count = if needs_two_groups {
+        2
+    } else {
+        1 + rng.below(3)
+    };
+    let mut remaining = 1 + rng.below(size.executors());
+    let sidecar = kinds.contains(&Kind::Sidecar);
+    (0..count)
+        .map(|index| {
+            let name: Group = ["a", "b", "c"][index as usize].into();
+            let last = index + 1 == count;
+            let target = if last {
+                remaining
+            } else {
+                rng.below(remaining + 1)
+            };
+            remaining -= target;
+            let sidecar = sidecar && rng.percent(70);
+            let spot = false;
+            (
+                name,
+                GroupSpec {
+                    target,
+                    sidecar,
+                    spot,
+                },
+            )
+        })
+        .collect()
+}
+
+fn generate_cluster(rng: &mut Generator, size: Size) -> Cluster {
+    let defaults = Cluster::default();
+    Cluster {
+        nodes: match size {
+            Size::Small => 1 + rng.below(4) as u32,
+            Size::Middle => 3 + rng.below(6) as u32,
+            Size::Large => 10,
+        },
+        latency: rng.choose(&[Span(2), Span(5), Span(50), Span(400)]),
+        schedule: rng.choose(&[Span(1), Span(16), Span(200)]),
+        start: rng.choose(&[Span(100), Span(2000), Span(8000)]),
+        stop: rng.choose(&[Span(50), Span(1000), Span(10_000)]),
+        grace: rng.choose(&[0, 5, 30]),
+        ..defaults
+    }
+}
+
+/// What engines do in any case: targets change now and then, executors are idle or busy, and have numbers of their own.
+fn generate_engine_events(rng: &mut Generator, size: Size, groups: &[Group]) -> Vec<Happening> {
+    let mut happenings = Vec::new();
+    let duration = size.duration();
+    for _ in 0..rng.below(u64::from(size.max_faults()) + 1) {
+        let group = rng.choose(groups);
+        let max_target = size.executors() / groups.len() as u64 + 1;
+        let target = rng.below(max_target + 1);
+        let at = Time(rng.below(duration.0));
+        happenings.push(Happening {
+            at,
+            what: Event::Wish(SpecChange::Target { group, target }),
+        });
+    }
+    for _ in 0..rng.below(u64::from(size.max_faults()) * 2 + 1) {
+        let report = match rng.below(5) {
+            0 => ExecutorReport::Busy,
+            1 => ExecutorReport::Metric {
+                name: "memory".to_owned(),
+                value: rng.choose(&[1 << 28, 1 << 30, 5 << 30]),
+            },
+            2 => ExecutorReport::Metric {
+                name: rng.choose(&["tasks", "gc"]).to_owned(),
+                value: rng.below(1000) as i64,
+            },
+            _ => ExecutorReport::Idle(rng.below(3) as i32 - 1),
+        };
+        happenings.push(Happening {
+            at: Time(rng.below(duration.0)),
+            what: Event::Report {
+                pod: rng.below(256) as u32,
+                report,
+            },
+        });
+    }
+    happenings
+}
+
+/// Where all of a story is drawn from.
+struct Generator(fastrand::Rng);
+
+impl Generator {
+    /// That knob's own stream.
+    fn named_stream(seed: u64, name: &str) -> Self {
+        let mix = |sum: u64, byte| sum.rotate_left(8) ^ u64::from(byte);
+        Self(fastrand::Rng::with_seed(name.bytes().fold(seed, mix)))
+    }
+
+    /// One of 0 … `bound` - 1.
+    fn below(&mut self, bound: u64) -> u64 {
+        self.0.u64(0..bound.max(1))
+    }
+
+    fn percent(&mut self, percent: u8) -> bool {
+        self.0.u8(0..100) < percent
+    }
+
+    fn choose<T: Clone>(&mut self, items: &[T]) -> T {
+        items[self.0.usize(0..items.len())].clone()
+    }
+
+    /// A span of `low` to `high`, of any order of magnitude.
+    fn span(&mut self, low: u64, high: u64) -> Span {
+        let (mut from, mut to) = (low.max(1), high.max(1));
+        while from < to && self.percent(50) {
+            if self.percent(50) {
+                from = (from * 2).min(to);
+            } else {
+                to = (to / 2).max(from);
+            }
+        }
+        Span(self.0.u64(from..=to))
+    }
+}
+
+/// The claims that a group may use.
+fn generate_claims(rng: &mut Generator) -> Claims {
+    Claims {
+        bytes: 1 << 30,
+        class: None,
+        reuse: rng.percent(70),
+        wait: rng.percent(40),
+    }
+}
+
+// Earlier names, for programs that were written against them.
+#[doc(hidden)]
+pub use self::test_case as story;

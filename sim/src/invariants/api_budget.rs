@@ -1,0 +1,156 @@
+//! S6: the API budget is kept: no write is repeated before its wait is over, none that was answered done is repeated at
+//! all, and a fleet at rest writes nothing.
+
+use super::{
+    ConvergedFleet, Fact, FactKind, GroundTruth, Invariant, Result,
+    executor::{uid_of, verb},
+    violated,
+};
+use evenkeel::core::{Output, output::Action};
+use std::collections::BTreeMap;
+
+/// The shortest wait after a failure, in milliseconds: the first is a second.
+const MIN_BACKOFF_MS: u64 = 1000;
+/// The longest.
+const MAX_BACKOFF_MS: u64 = 60_000;
+/// How many listings a fleet at rest may ask for beyond those that are due.
+const EXTRA_REQUESTS: u64 = 3;
+
+/// The checker.
+#[derive(Clone, Debug, Default)]
+pub struct ApiBudget {
+    lists: u64,
+    watches: u64,
+    writes: BTreeMap<&'static str, u64>,
+}
+
+impl Invariant for ApiBudget {
+    fn name(&self) -> &'static str {
+        "S6"
+    }
+
+    fn fact_kinds(&self) -> &'static [FactKind] {
+        &[FactKind::Output, FactKind::ProcessDied]
+    }
+
+    fn is_stateful(&self) -> bool {
+        true
+    }
+
+    fn check(&mut self, fact: &Fact<'_>, ground_truth: &GroundTruth) -> Result {
+        let Fact::Output {
+            process, output, ..
+        } = fact
+        else {
+            return Ok(());
+        };
+        match output {
+            Output::Execute {
+                action, why: rule, ..
+            } => {
+                let name = verb(action);
+                *self.writes.entry(name).or_default() += 1;
+                let Some(executor) = action.executor() else {
+                    return Ok(());
+                };
+                let Some(record) = ground_truth.executor_record(*process, executor) else {
+                    return Ok(());
+                };
+                if let Some(failed) = record
+                    .failed_write
+                    .as_ref()
+                    .filter(|failed| failed.matches(action, *rule))
+                {
+                    let (at, now) = (failed.at, ground_truth.now);
+                    let too_soon = match name {
+                        // Creates wait with their group, since the first of them failed: they may follow closely, once.
+                        "create" => {
+                            u64::from(failed.count)
+                                > 2 + now.since(failed.first_failed_at).0 / MIN_BACKOFF_MS
+                        }
+                        _ => now.since(at).0 + 1 < backoff_ms(failed.count),
+                    };
+                    if too_soon {
+                        return violated(format!(
+                            "{name} of {executor} is repeated after {} ms, having failed {} times",
+                            now.since(at).0,
+                            failed.count
+                        ));
+                    }
+                }
+                if let Action::Resize { memory, .. } = action
+                    && record.resized == Some(*memory)
+                {
+                    return violated(format!(
+                        "{executor} is given the same memory again, though that was answered done"
+                    ));
+                }
+                if record.completed_writes.contains(&(name, uid_of(action)))
+                    && matches!(name, "create" | "delete" | "mark")
+                    && !record.is_out_of_view(action)
+                {
+                    return violated(format!(
+                        "{name} of {executor} is repeated, though it was answered done"
+                    ));
+                }
+                Ok(())
+            }
+            Output::List { .. } => {
+                self.lists += 1;
+                Ok(())
+            }
+            Output::Watch { .. } => {
+                self.watches += 1;
+                Ok(())
+            }
+            _ => Ok(()),
+        }
+    }
+
+    fn on_converged(&mut self) {
+        *self = Self::default();
+    }
+
+    fn check_converged(
+        &mut self,
+        ground_truth: &GroundTruth,
+        converged: &ConvergedFleet<'_>,
+    ) -> Result {
+        if converged.stable_for.0 == 0 {
+            // It never came to rest: that is another's business.
+            return Ok(());
+        }
+        let minutes = converged.stable_for.0 / 60_000;
+        if converged.is_quiet && !self.writes.is_empty() {
+            return violated(format!(
+                "at rest for {minutes} minutes, it wrote: {:?}",
+                self.writes
+            ));
+        }
+        let interval = ground_truth.config.seeing.relist_every;
+        let expected = interval.map_or(0, |interval| converged.stable_for.0 / interval.0.max(1));
+        if self.lists > expected + EXTRA_REQUESTS {
+            return violated(format!(
+                "at rest for {minutes} minutes, it listed {} times, where {expected} were due",
+                self.lists
+            ));
+        }
+        // A server closes a watch after 5 to 10 minutes.
+        let max_watches = minutes / 4 + EXTRA_REQUESTS;
+        if self.watches > max_watches {
+            return violated(format!(
+                "at rest for {minutes} minutes, it opened {} watches",
+                self.watches
+            ));
+        }
+        Ok(())
+    }
+}
+
+/// How long to wait after so many failures in a row, in milliseconds.
+fn backoff_ms(failures: u32) -> u64 {
+    let doubled = 1u64
+        .checked_shl(failures.saturating_sub(1))
+        .unwrap_or(u64::MAX);
+    MIN_BACKOFF_MS.saturating_mul(doubled).min(MAX_BACKOFF_MS)
+}

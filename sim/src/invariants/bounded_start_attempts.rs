@@ -1,0 +1,112 @@
+//! L4: where pods can never start, a bounded number is tried, and the status says why there are none.
+
+use super::{ConvergedFleet, Fact, FactKind, GroundTruth, Invariant, Result, violated};
+use evenkeel::core::{Group, Input, Output, Time, output::Action, plan::Unmet};
+use std::collections::BTreeMap;
+
+/// The checker.
+#[derive(Clone, Debug, Default)]
+pub struct BoundedStartAttempts {
+    healed_at: Option<Time>,
+    /// How often the engine has lifted a halt since, or would have.
+    resumes: u64,
+    attempts: BTreeMap<Group, u64>,
+}
+
+impl Invariant for BoundedStartAttempts {
+    fn name(&self) -> &'static str {
+        "L4"
+    }
+
+    fn fact_kinds(&self) -> &'static [FactKind] {
+        &[FactKind::Input, FactKind::Output, FactKind::Healed]
+    }
+
+    fn is_stateful(&self) -> bool {
+        true
+    }
+
+    fn check(&mut self, fact: &Fact<'_>, ground_truth: &GroundTruth) -> Result {
+        match fact {
+            Fact::Healed => self.healed_at = Some(ground_truth.now),
+            Fact::Input {
+                input: Input::Desired(change),
+                ..
+            } if self.healed_at.is_some() => self.resumes += u64::from(change.resume_after_halt),
+            Fact::Output {
+                output:
+                    Output::Execute {
+                        action: Action::Create { group, .. },
+                        ..
+                    },
+                ..
+            } if self.healed_at.is_some() => *self.attempts.entry(group.clone()).or_default() += 1,
+            _ => {}
+        }
+        Ok(())
+    }
+
+    fn check_converged(
+        &mut self,
+        ground_truth: &GroundTruth,
+        converged: &ConvergedFleet<'_>,
+    ) -> Result {
+        let Some(healed_at) = self.healed_at else {
+            return Ok(());
+        };
+        let model = ground_truth.processes.get(&converged.process);
+        for group in converged.broken_groups {
+            let target = model.and_then(|model| model.groups.get(group));
+            let target = target.map_or(0, |spec| spec.target);
+            let failing = &ground_truth.config.failing;
+            // Without a wait between them, or with failures forgotten at once, there is no bound.
+            let unbounded = failing.backoff_first.0 < 1000 || failing.backoff_window.0 < 60_000;
+            if target == 0 || unbounded {
+                continue;
+            }
+            let attempts = self.attempts.get(group).copied().unwrap_or(0);
+            let elapsed = ground_truth.now.since(healed_at).0;
+            // What may go out before the backoff, and the probes of that time; twice, for what calm itself started.
+            let probes = elapsed / failing.backoff_first.0.max(1000) + 1;
+            let before_backoff =
+                target.saturating_mul(2) + u64::from(failing.backoff_after.min(1000));
+            // A whole budget of failures, and those under way when it ran out; that again after each halt that is lifted.
+            let budget = failing.max_failures.filter(|_| {
+                let window = failing.failure_window;
+                window.is_none_or(|window| window.0 >= elapsed)
+            });
+            let per_resume = |max_failures: u64| max_failures.saturating_add(2 * target + 4);
+            let within_budget = budget.is_none_or(|max_failures| {
+                attempts <= per_resume(max_failures).saturating_mul(1 + self.resumes)
+            });
+            if attempts > 2 * (probes + before_backoff) + 4 || !within_budget {
+                return violated(format!(
+                    "group {group} can never start, and was tried {attempts} times in {} s",
+                    elapsed / 1000
+                ));
+            }
+            let status = converged
+                .controller
+                .status()
+                .groups
+                .get(group)
+                .cloned()
+                .unwrap_or_default();
+            let reasons = [
+                Unmet::Suspended,
+                Unmet::BackingOff,
+                Unmet::Halted,
+                Unmet::Starting,
+                Unmet::WaitingForAnswer,
+                Unmet::WaitingForSchedule,
+            ];
+            if !reasons.iter().any(|reason| status.short_for(*reason) > 0) {
+                return violated(format!(
+                    "group {group} can never start, and the status says only {:?}",
+                    status.unmet
+                ));
+            }
+        }
+        Ok(())
+    }
+}

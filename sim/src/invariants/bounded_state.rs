@@ -1,0 +1,49 @@
+//! S11: what a controller remembers is bounded by what lives and what died lately.
+
+use super::{ConvergedFleet, Fact, FactKind, GroundTruth, Invariant, Result, violated};
+use std::collections::BTreeSet;
+
+/// The checker.
+#[derive(Clone, Debug, Default)]
+pub struct BoundedState;
+
+impl Invariant for BoundedState {
+    fn name(&self) -> &'static str {
+        "S11"
+    }
+
+    fn fact_kinds(&self) -> &'static [FactKind] {
+        &[]
+    }
+
+    fn check(&mut self, _fact: &Fact<'_>, _ground_truth: &GroundTruth) -> Result {
+        Ok(())
+    }
+
+    fn check_converged(
+        &mut self,
+        ground_truth: &GroundTruth,
+        converged: &ConvergedFleet<'_>,
+    ) -> Result {
+        if !converged.is_quiet {
+            // One that was replaced for its age may have gone just now.
+            return Ok(());
+        }
+        let existing: BTreeSet<_> = ground_truth
+            .pods
+            .values()
+            .filter_map(|pod| pod.executor)
+            .collect();
+        let records = converged.controller.snapshot().executors();
+        let leaked: Vec<String> = records
+            .filter(|(id, record)| {
+                !existing.contains(id) && !converged.broken_groups.contains(record.group())
+            })
+            .map(|(id, _)| id.to_string())
+            .collect();
+        if !leaked.is_empty() {
+            return violated(format!("at rest it still remembers {}", leaked.join(", ")));
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,150 @@
+//! L1: when faults stop and what is wanted stays, what lives is what is wanted, and stays so.
+//!
+//! Each pod of a group runs and is registered, as many as its target says, and the controller says so too. Where a group
+//! can never start, the others must not mind (L3), as long as its failures do not halt them all (FAIL-1).
+
+use super::{ConvergedFleet, Fact, FactKind, GroundTruth, Invariant, Result, violated};
+use evenkeel::core::{Group, config::EngineMode, plan::Unmet};
+use std::collections::BTreeMap;
+
+/// The checker.
+#[derive(Clone, Debug, Default)]
+pub struct Convergence;
+
+/// What is not as it should be at rest; None where all is.
+#[must_use]
+pub fn unconverged_reason(
+    ground_truth: &GroundTruth,
+    converged: &ConvergedFleet<'_>,
+) -> Option<String> {
+    let model = ground_truth.processes.get(&converged.process)?;
+    if !model.has_desired_state {
+        return Some("the engine has not said what it wants".to_owned());
+    }
+    let mut live: BTreeMap<&Group, u64> = BTreeMap::new();
+    let mut pending_upgrade = None;
+    for pod in ground_truth.pods.values() {
+        let view = &pod.view;
+        let group = ground_truth.group_of(pod, model.incarnation);
+        let group = group.filter(|group| !converged.broken_groups.contains(*group));
+        let Some((id, group)) = pod.executor.zip(group) else {
+            continue;
+        };
+        let record = model.executors.get(&id);
+        // Where more is wanted than there may be, one on its way out can be in the place of one that is short.
+        if record.is_some_and(|record| record.draining.is_some()) {
+            return Some(format!("{} is being drained", view.name));
+        }
+        let registered = ground_truth.config.engine == EngineMode::None
+            || record.is_some_and(|record| record.registered);
+        if !pod.is_running() || !registered {
+            return Some(format!(
+                "{} is {:?}{}{}",
+                view.name,
+                view.phase,
+                if pod.is_alive() {
+                    ""
+                } else {
+                    ", ended or terminating"
+                },
+                if registered { "" } else { ", not registered" },
+            ));
+        }
+        let group_config = ground_truth.config.group(group);
+        let mut fallbacks = group_config.fallbacks.iter();
+        if group_config.replace_fallbacks
+            && fallbacks.any(|fallback| view.labels.template == Some(fallback.template))
+        {
+            pending_upgrade = Some(format!("{} is to be replaced by a better one", view.name));
+        }
+        *live.entry(group).or_default() += 1;
+    }
+    let status = converged.controller.status();
+    // COST: where nobody had work, nobody is to be there.
+    let mut groups = status.groups.values();
+    let suspended = groups.any(|group| group.unmet.contains_key(&Unmet::Suspended));
+    if ground_truth.config.costs.max_idle.is_some() && suspended && !model.suspended {
+        let first_live = live.into_iter().next();
+        return first_live
+            .map(|(group, live)| format!("it is asleep, and group {group} has {live}"));
+    }
+    let desired = model
+        .groups
+        .iter()
+        .filter(|(group, _)| !converged.broken_groups.contains(*group));
+    // Where more is wanted than there may be, somebody is short.
+    let total_target: u64 = model.groups.values().map(|spec| spec.target).sum();
+    let live_total: u64 = live.values().sum();
+    let limit = match converged.is_budget_exhausted(ground_truth) {
+        true => live_total,
+        false => ground_truth
+            .config
+            .growing
+            .max_executors
+            .unwrap_or(u64::MAX),
+    };
+    // ROLL: the new one comes first, where there is room for it. FAIL-1: a fleet that has halted with everybody there makes none.
+    let mut groups = status.groups.values();
+    let can_create = !groups.any(|group| group.unmet.contains_key(&Unmet::Halted));
+    if pending_upgrade.is_some() && total_target < limit && can_create {
+        return pending_upgrade;
+    }
+    // More than that may be there where a late copy of a dead controller's create came: none is let go for it.
+    if total_target > limit && live_total < limit {
+        return Some(format!(
+            "there are {live_total}, of {total_target} wanted and at most {limit}"
+        ));
+    }
+    for (group, spec) in desired {
+        let live = live.remove(group).unwrap_or(0);
+        let group_status = status.groups.get(group);
+        let is_halted =
+            group_status.is_some_and(|group_status| group_status.short_for(Unmet::Halted) > 0);
+        let excused_by_halt = is_halted && !converged.broken_groups.is_empty();
+        if live > spec.target || (live < spec.target && total_target <= limit && !excused_by_halt) {
+            return Some(format!("group {group} has {live} of {}", spec.target));
+        }
+        if group_status.is_some_and(|group_status| {
+            group_status.rolling > 0 && total_target + group_status.rolling <= limit
+        }) {
+            return Some(format!("group {group} is being rolled"));
+        }
+    }
+    if let Some((group, live)) = live.into_iter().next() {
+        return Some(format!("group {group} is not wanted, and has {live}"));
+    }
+    let rolling: u64 = status.groups.values().map(|group| group.rolling).sum();
+    if converged.broken_groups.is_empty() && total_target + rolling <= limit && !status.at_target {
+        let open = converged.controller.snapshot().executors();
+        let open: Vec<String> = open
+            .filter(|(_, record)| record.has_open_write())
+            .map(|(id, _)| id.to_string())
+            .collect();
+        return Some(format!(
+            "all is as wanted, and the status says it is not; writes are open of {open:?}"
+        ));
+    }
+    None
+}
+
+impl Invariant for Convergence {
+    fn name(&self) -> &'static str {
+        "L1"
+    }
+
+    fn fact_kinds(&self) -> &'static [FactKind] {
+        &[]
+    }
+
+    fn check(&mut self, _fact: &Fact<'_>, _ground_truth: &GroundTruth) -> Result {
+        Ok(())
+    }
+
+    fn check_converged(
+        &mut self,
+        ground_truth: &GroundTruth,
+        converged: &ConvergedFleet<'_>,
+    ) -> Result {
+        unconverged_reason(ground_truth, converged).map_or(Ok(()), violated)
+    }
+}

@@ -1,0 +1,191 @@
+//! S15: what executors use up is counted as it truly is: executors are made until then, and no longer; and when that will be
+//! is told before (COST).
+
+use super::{
+    ConvergedFleet, Fact, FactKind, GroundTruth, Invariant, Result, ground_truth::is_finished,
+    violated,
+};
+use evenkeel::core::{Group, Input, Output, Time, Uid, config::Costs, output::Action};
+use std::collections::BTreeMap;
+
+/// A pod's time is not sure by more than this: views come late, and what a controller counted last dies with it.
+const TOLERANCE_MS: u64 = 1_800_000;
+/// Prices are for so many milliseconds.
+const HOUR_MS: u128 = 3_600_000;
+
+/// What executors have used up.
+#[derive(Clone, Copy, Debug, Default)]
+struct Usage {
+    /// In milliseconds.
+    time: u64,
+    /// In millionths, for each millisecond of an [`HOUR`].
+    cost: u128,
+}
+
+impl Usage {
+    fn add(&mut self, ground_truth: &GroundTruth, group: &Group, time: u64) {
+        let price = ground_truth.config.group(group).price.unwrap_or(0);
+        self.time += time;
+        self.cost += u128::from(time) * u128::from(price);
+    }
+
+    /// Whether that is all there may be.
+    fn exhausts(&self, costs: &Costs) -> bool {
+        costs.max_time.is_some_and(|limit| self.time >= limit.0)
+            || (costs.max_cost).is_some_and(|limit| self.cost >= u128::from(limit) * HOUR_MS)
+    }
+}
+
+/// The checker.
+#[derive(Clone, Debug, Default)]
+pub struct CostBudget {
+    /// The pods that hold a place on a node, and since when.
+    scheduled: BTreeMap<Uid, (Group, Time)>,
+    /// What others have used up: surely, and at most.
+    finished_usage: [Usage; 2],
+    /// When all will be used up, as each process had it last.
+    predicted: BTreeMap<u32, Time>,
+}
+
+impl CostBudget {
+    /// What has been used up until now: surely, and at most.
+    fn usage(&self, ground_truth: &GroundTruth) -> [Usage; 2] {
+        let mut usage = self.finished_usage;
+        for (group, since) in self.scheduled.values() {
+            add_to_bounds(
+                &mut usage,
+                ground_truth,
+                group,
+                ground_truth.now.since(*since).0,
+            );
+        }
+        usage
+    }
+}
+
+fn add_to_bounds(
+    [lower, upper]: &mut [Usage; 2],
+    ground_truth: &GroundTruth,
+    group: &Group,
+    time: u64,
+) {
+    lower.add(ground_truth, group, time.saturating_sub(TOLERANCE_MS));
+    upper.add(ground_truth, group, time + TOLERANCE_MS);
+}
+
+fn is_limited(costs: &Costs) -> bool {
+    costs.max_time.is_some() || costs.max_cost.is_some()
+}
+
+impl Invariant for CostBudget {
+    fn name(&self) -> &'static str {
+        "S15"
+    }
+
+    fn fact_kinds(&self) -> &'static [FactKind] {
+        &[
+            FactKind::Input,
+            FactKind::Output,
+            FactKind::InputHandled,
+            FactKind::PodChanged,
+        ]
+    }
+
+    fn is_stateful(&self) -> bool {
+        true
+    }
+
+    fn check(&mut self, fact: &Fact<'_>, ground_truth: &GroundTruth) -> Result {
+        let config = &ground_truth.config;
+        if !is_limited(&config.costs) {
+            return Ok(());
+        }
+        match fact {
+            Fact::PodChanged {
+                executor: Some(executor),
+                view,
+                gone,
+            } => {
+                let is_ours = ground_truth.ids.contains_key(executor);
+                let is_active = !gone && !is_finished(view, config.seeing.check_all_containers);
+                match &view.labels.group {
+                    Some(group) if is_ours && is_active && view.node.is_some() => {
+                        let since = || (group.clone(), ground_truth.now);
+                        self.scheduled.entry(view.uid.clone()).or_insert_with(since);
+                    }
+                    _ => {
+                        if let Some((group, since)) = self.scheduled.remove(&view.uid) {
+                            add_to_bounds(
+                                &mut self.finished_usage,
+                                ground_truth,
+                                &group,
+                                ground_truth.now.since(since).0,
+                            );
+                        }
+                    }
+                }
+            }
+            // What was used up under an earlier controller is counted when that is heard of.
+            Fact::Input {
+                process,
+                input: Input::Lease(_) | Input::Listed { .. } | Input::Watched { .. },
+                ..
+            } => drop(self.predicted.remove(process)),
+            Fact::InputHandled {
+                process,
+                controller,
+            } => {
+                let (snapshot, now) = (controller.snapshot(), controller.snapshot().now());
+                let at = snapshot.spent_out_at(config);
+                let predicted = self.predicted.remove(process);
+                if let (Some(at), Some(predicted)) = (at, predicted)
+                    && (at <= now) != (predicted <= now)
+                {
+                    return violated(format!(
+                        "all was to be used up at {} ms, and is so at {} ms",
+                        predicted.0, at.0
+                    ));
+                }
+                self.predicted.extend(at.map(|at| (*process, at)));
+            }
+            Fact::Output {
+                process,
+                output:
+                    Output::Execute {
+                        action: Action::Create { executor, .. },
+                        ..
+                    },
+                ..
+            } => {
+                let record = ground_truth.executor_record(*process, *executor);
+                let is_retry = record.is_some_and(|record| record.creates > 0);
+                let [lower, _] = self.usage(ground_truth);
+                if !is_retry && lower.exhausts(&config.costs) {
+                    return violated(format!(
+                        "{executor} is made, though all is used up: {lower:?}"
+                    ));
+                }
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+
+    fn check_converged(
+        &mut self,
+        ground_truth: &GroundTruth,
+        converged: &ConvergedFleet<'_>,
+    ) -> Result {
+        let costs = &ground_truth.config.costs;
+        let [_, upper] = self.usage(ground_truth);
+        if is_limited(costs)
+            && converged.is_budget_exhausted(ground_truth)
+            && !upper.exhausts(costs)
+        {
+            return violated(format!(
+                "no more are made, though that much is left: {upper:?}"
+            ));
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,184 @@
+//! S1: live pods and creates under way are never more than what is wanted and the surge that a roll may take.
+//!
+//! Looked at when a create is asked for: what a controller could not know of (a late copy of a dead controller's
+//! create, a stranger's pod) is not its fault. And nobody begins an effect while another one holds the lease, or decides on one
+//! so late that it can't begin any more.
+
+use super::{
+    Fact, FactKind, GroundTruth, Invariant, Result,
+    controller_model::ControllerModel,
+    ground_truth::{ActualPod, End},
+    violated,
+};
+use evenkeel::core::{Group, Output, output::Action};
+
+/// The checker.
+#[derive(Clone, Debug, Default)]
+pub struct ExecutorLimit;
+
+impl Invariant for ExecutorLimit {
+    fn name(&self) -> &'static str {
+        "S1"
+    }
+
+    fn fact_kinds(&self) -> &'static [FactKind] {
+        &[FactKind::Output, FactKind::RequestSent]
+    }
+
+    fn check(&mut self, fact: &Fact<'_>, ground_truth: &GroundTruth) -> Result {
+        match fact {
+            Fact::Output {
+                at,
+                output:
+                    Output::Execute {
+                        not_after, action, ..
+                    },
+                ..
+            } if at > not_after => violated(format!(
+                "{action:?} is decided at {at:?}, and is not to begin after {not_after:?}"
+            )),
+            Fact::Output {
+                process,
+                output:
+                    Output::Execute {
+                        action:
+                            Action::Create {
+                                executor, group, ..
+                            },
+                        ..
+                    },
+                ..
+            } => {
+                let Some(model) = ground_truth.processes.get(process) else {
+                    return Ok(());
+                };
+                let is_retry = model
+                    .executors
+                    .get(executor)
+                    .is_some_and(|record| record.creates > 0);
+                if is_retry {
+                    return Ok(());
+                }
+                check_group_limit(ground_truth, model, group)?;
+                check_fleet_limit(ground_truth, model)
+            }
+            Fact::RequestSent {
+                process,
+                at,
+                action,
+            } => check_lease_held(ground_truth, *process, *at, *action),
+            _ => Ok(()),
+        }
+    }
+}
+
+fn check_group_limit(ground_truth: &GroundTruth, model: &ControllerModel, group: &Group) -> Result {
+    let target = model.groups.get(group).map_or(0, |spec| spec.target);
+    if ground_truth.group_upper_bound(model, group) < target {
+        return Ok(());
+    }
+    let mut live = 0;
+    let mut outdated = false;
+    for pod in ground_truth.counted_pods(model) {
+        if pod.view.labels.group.as_ref() != Some(group) {
+            continue;
+        }
+        live += 1;
+        outdated |= model.groups.get(group).is_some_and(|spec| {
+            pod.view
+                .labels
+                .template
+                .is_some_and(|template| template != spec.template)
+        });
+    }
+    let in_flight = ground_truth.counted_creates_in_flight(model);
+    let in_flight = in_flight
+        .filter(|create_group| *create_group == group)
+        .count() as u64;
+    let group_config = ground_truth.config.group(group);
+    let roll = &group_config.roll;
+    let replaces = roll.on_change || group_config.replace_fallbacks;
+    let surge = match roll.every.is_some() || (replaces && outdated) {
+        true => u64::from(roll.at_once),
+        false => 0,
+    };
+    if live + in_flight + 1 > target.saturating_add(surge) {
+        return violated(format!(
+            "group {group}: one more is asked for, with {live} alive and {in_flight} under way of {target} wanted"
+        ));
+    }
+    Ok(())
+}
+
+fn check_fleet_limit(ground_truth: &GroundTruth, model: &ControllerModel) -> Result {
+    let Some(limit) = ground_truth.config.growing.max_executors else {
+        return Ok(());
+    };
+    if ground_truth.fleet_upper_bound(model) < limit {
+        return Ok(());
+    }
+    // Nor is one that goes and never had a node.
+    let never_runs = |pod: &ActualPod| pod.view.deleting.is_some() && pod.view.node.is_none();
+    // One that was shown finished, or gone, is not in the way, though it may be back since; nor is a ghost, nor one that
+    // was told as lost after a listing had lacked it, as missing, or as refused and was never shown (GROW-3).
+    let existing = ground_truth.responsible_pods(model).filter(|pod| {
+        let record = pod.executor.and_then(|id| model.executors.get(&id));
+        let is_finished = record.is_some_and(|record| {
+            let omitted = pod.was_out_of_view && record.lost.is_some();
+            record.gone
+                || record.ghost_or_unlabeled
+                || omitted
+                || record.rejected && record.observed_revision.is_none()
+                || record.is_missing()
+                || record
+                    .end
+                    .as_ref()
+                    .is_some_and(|end| *end != End::Voluntary)
+        });
+        !pod.finished && !is_finished && !never_runs(pod)
+    });
+    let existing = existing.count() as u64;
+    let in_flight = ground_truth.creates_in_flight(model).count() as u64;
+    if existing + in_flight + 1 > limit {
+        return violated(format!(
+            "one more is asked for, with {existing} in the cluster and {in_flight} under way of at most {limit}"
+        ));
+    }
+    Ok(())
+}
+
+fn check_lease_held(
+    ground_truth: &GroundTruth,
+    process: u32,
+    at: evenkeel::core::Time,
+    action: evenkeel::core::ActionId,
+) -> Result {
+    let Some(model) = ground_truth.processes.get(&process) else {
+        return Ok(());
+    };
+    let request = model
+        .open_actions
+        .get(&action)
+        .map(|request| &request.action);
+    let holds_lease = model.held_until.is_some_and(|until| at <= until);
+    if !holds_lease {
+        return violated(format!("{request:?} is begun without the lease"));
+    }
+    let others = ground_truth
+        .processes
+        .iter()
+        .filter(|(other, _)| **other != process);
+    for (other, other_model) in others {
+        let other_now = ground_truth.now.since(other_model.started);
+        let other_holds_lease = other_model
+            .held_until
+            .is_some_and(|until| other_now.0 <= until.0);
+        if other_holds_lease && other_model.incarnation > model.incarnation {
+            return violated(format!(
+                "{request:?} is begun while process {other} holds the lease, as incarnation {}",
+                other_model.incarnation
+            ));
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,141 @@
+//! The laws of the core: what is true of a controller after each input, whatever came in. Scenarios hold it to them at each
+//! step, S12 now and then.
+
+use super::{Result, violated};
+use evenkeel::{
+    core::{
+        Change, Controller, ExecutorId, Input, Revision, Snapshot, Span, Time,
+        config::Ending,
+        input::{PodView, WatchEvent},
+        output::Notice,
+        reconcile,
+    },
+    defaults,
+};
+use std::collections::BTreeSet;
+
+/// So many executors and more take too long: they are looked at one by one.
+const MAX_EXECUTORS: usize = 200;
+
+/// Whether they hold of a controller that was given this last.
+///
+/// # Errors
+/// How one is broken, in words.
+pub fn check_all(controller: &Controller, last_input: &Input) -> Result {
+    let snapshot = controller.snapshot();
+    if snapshot.executors().nth(MAX_EXECUTORS).is_some() {
+        return Ok(());
+    }
+    check_settled(controller, snapshot)?;
+    snapshot.check_indices(controller.config())?;
+    check_stable_until_wake(controller)?;
+    check_idempotent(controller, last_input)
+}
+
+/// There is nothing left to decide, and nothing to tell.
+fn check_settled(controller: &Controller, snapshot: &Snapshot) -> Result {
+    let plan = reconcile(snapshot, controller.desired(), controller.config());
+    if plan.is_settled() {
+        return Ok(());
+    }
+    violated(format!("at {:?} there is more: {plan:?}", snapshot.now()))
+}
+
+fn snapshot_after(controller: &Controller, at: Time, input: &Input) -> Snapshot {
+    let mut after = controller.snapshot().clone();
+    after.apply(controller.config(), at, Change::Input(input));
+    after
+}
+
+/// Before the moment at which it is to look again, and as long as the lease is its own, nothing changes by itself.
+fn check_stable_until_wake(controller: &Controller) -> Result {
+    let snapshot = controller.snapshot();
+    let now = snapshot.now();
+    let wake = controller.plan_wake().map_or(Time::NEVER, |(at, _)| at);
+    let last = wake.min(now.after(Span(1 << 40))).before(Span(1));
+    for at in [now.after(Span(1)), Time(now.0 / 2 + last.0 / 2), last] {
+        let later = snapshot_after(controller, at.max(now), &Input::Wake);
+        if at <= last && later.is_acting() == snapshot.is_acting() {
+            check_settled(controller, &later)?;
+        }
+    }
+    Ok(())
+}
+
+/// Whether its name is that of its executor: of others, each view is a finding.
+fn has_executor_name(view: &PodView) -> bool {
+    let id = view.labels.executor.as_deref().map(str::parse);
+    matches!(id, Some(Ok::<ExecutorId, _>(id)) if view.name.ends_with(&*id.pod_name("")))
+}
+
+/// What was just seen, and what is older than that, changes nothing.
+fn check_idempotent(controller: &Controller, last_input: &Input) -> Result {
+    let snapshot = controller.snapshot();
+    match last_input {
+        Input::Watched {
+            request,
+            event: event @ (WatchEvent::Seen(view) | WatchEvent::Left(view)),
+        } if has_executor_name(view) => {
+            let older = Revision::new(view.revision.get() - 1).map(|revision| {
+                let view = view.clone();
+                WatchEvent::Seen(PodView { revision, ..view })
+            });
+            // What is due at this very moment is done by now.
+            let mut before = controller.clone();
+            before.handle(snapshot.now(), Input::Wake);
+            let mut replayed = before.clone();
+            for event in [event.clone()].into_iter().chain(older) {
+                let request = *request;
+                replayed.handle(snapshot.now(), Input::Watched { request, event });
+            }
+            if replayed.snapshot() != before.snapshot() {
+                let [old_text, new_text] =
+                    [&before, &replayed].map(|controller| format!("{:#?}", controller.snapshot()));
+                let old_lines: BTreeSet<&str> = old_text.lines().collect();
+                let changed_lines: Vec<&str> = new_text
+                    .lines()
+                    .filter(|line| !old_lines.contains(line))
+                    .collect();
+                return violated(format!(
+                    "once more, {last_input:?} leads to {changed_lines:?}"
+                ));
+            }
+        }
+        Input::Listed {
+            outcome: Ok(listing),
+            ..
+        } if snapshot.listed_to() == Some(listing.revision) => {
+            let replayed = snapshot_after(controller, snapshot.now(), last_input);
+            let mut plan = reconcile(&replayed, controller.desired(), controller.config());
+            // Findings without a subject last until a listing.
+            plan.notices
+                .retain(|notice| !matches!(notice, Notice::Cleared(_)));
+            if !plan.is_settled() {
+                return violated(format!("the same listing once more leads to {plan:?}"));
+            }
+        }
+        _ => {}
+    }
+    Ok(())
+}
+
+/// Whether other knobs hold at once for all that is derived.
+///
+/// # Errors
+/// As [`hold`].
+pub fn check_reconfigure(controller: &Controller) -> Result {
+    let (mut copy, mut config, soon) = (controller.clone(), defaults::config(), Span(1));
+    config.growing.register_timeout = Some(soon);
+    config.growing.start_timeout = Some(soon);
+    config.shrinking.drain_timeout = soon;
+    config.ending = Ending {
+        keep_finished: !controller.config().ending.keep_finished,
+        stuck_after: soon,
+        overdue_after: soon,
+        missing_tolerance: soon,
+    };
+    copy.reconfigure(config);
+    copy.snapshot().check_indices(copy.config())?;
+    copy.handle(copy.snapshot().now(), Input::Wake);
+    copy.snapshot().check_indices(copy.config())
+}

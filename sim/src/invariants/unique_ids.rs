@@ -1,0 +1,88 @@
+//! S3: an id is given to one executor, once, for the life of the fleet, over all incarnations.
+//!
+//! A create may be repeated only while nobody knows whether it took effect, and only by the one who asked first.
+
+use super::{Fact, FactKind, GroundTruth, Invariant, Result, ground_truth::ActualPod, violated};
+use evenkeel::core::{
+    Output,
+    output::{Action, Notice},
+};
+
+/// The checker.
+#[derive(Clone, Debug, Default)]
+pub struct UniqueIds;
+
+impl Invariant for UniqueIds {
+    fn name(&self) -> &'static str {
+        "S3"
+    }
+
+    fn fact_kinds(&self) -> &'static [FactKind] {
+        &[FactKind::Output]
+    }
+
+    fn check(&mut self, fact: &Fact<'_>, ground_truth: &GroundTruth) -> Result {
+        let Fact::Output {
+            process, output, ..
+        } = fact
+        else {
+            return Ok(());
+        };
+        match output {
+            Output::Execute {
+                action: Action::Create { executor, .. },
+                ..
+            } => {
+                match ground_truth.ids.get(executor) {
+                    None => {}
+                    Some(first) if first != process => {
+                        return violated(format!(
+                            "{executor} is asked for by process {process}, and was by process {first}"
+                        ));
+                    }
+                    Some(_) => {
+                        let record = ground_truth.executor_record(*process, *executor);
+                        if record.is_some_and(|record| record.create_confirmed) {
+                            return violated(format!(
+                                "{executor} is asked for again, though it is known to be made"
+                            ));
+                        }
+                        if record.is_some_and(|record| record.lost.is_some()) {
+                            return violated(format!(
+                                "{executor} is asked for again, though it has ended"
+                            ));
+                        }
+                    }
+                }
+                Ok(())
+            }
+            Output::Notice(Notice::Started { executor, .. }) => {
+                let record = ground_truth.executor_record(*process, *executor);
+                if record.is_some_and(|record| record.started || record.lost.is_some()) {
+                    return violated(format!(
+                        "{executor} is told started, and was told started or lost before"
+                    ));
+                }
+                let never_observed =
+                    record.is_some_and(|record| record.observed_revision.is_none());
+                let pod = ground_truth
+                    .pods
+                    .get(&executor.pod_name(&ground_truth.fleet));
+                // It may have lost our label since its create was answered with it (GROW-3).
+                let has_created_uid = |pod: &ActualPod| {
+                    record.is_some_and(|record| record.uid.as_ref() == Some(&pod.view.uid))
+                };
+                let is_foreign = |pod: &ActualPod| {
+                    pod.executor.is_none() || !pod.is_in_view() && !has_created_uid(pod)
+                };
+                if never_observed && pod.is_some_and(is_foreign) {
+                    return violated(format!(
+                        "{executor} is told started, and the pod of that name is a stranger's"
+                    ));
+                }
+                Ok(())
+            }
+            _ => Ok(()),
+        }
+    }
+}

@@ -1,0 +1,389 @@
+//! The end of all faults: everything is made well, and the engine does as it should.
+
+use super::{Simulation, inject::permission_for, network::ScheduledEvent};
+use crate::{
+    coverage::Coverage,
+    invariants::{ConvergedFleet, Fact, Violation, unconverged_reason},
+    test_case::Verb,
+};
+use evenkeel::{
+    api::labels,
+    core::{
+        Controller, Group, Input, Name, Span, Time,
+        input::{DesiredChange, KillReason, Shutdown},
+        plan::Unmet,
+    },
+};
+use std::collections::BTreeMap;
+
+/// How often it is looked whether the fleet has come to rest.
+const POLL_INTERVAL: Span = Span::seconds(5);
+/// Where executors are replaced for their age, it rests at least once in such a time.
+const MAX_ROLLOUT_TIME: Span = Span::seconds(3600);
+/// What happened before may only show after so long: a lost node's pods are collected after a minute.
+const SETTLE_TIME: Span = Span::seconds(70);
+/// Halts that old failures still lead to are lifted so long after faults end.
+const RESUME_WINDOW: Span = Span::seconds(900);
+
+impl Simulation {
+    /// Faults are over: what they left is healed, but for groups that can never start.
+    pub fn calm(&mut self) {
+        if let Some(recorder) = &mut self.recorder {
+            recorder.record_heal(self.world.now());
+        }
+        self.observe(&Fact::Healed);
+        self.heal_network();
+        self.heal_world();
+        self.heal_processes();
+        self.change_desired_state(DesiredChange {
+            suspend: Some(false),
+            resume_after_halt: true,
+            ..DesiredChange::default()
+        });
+        self.retract_false_registrations();
+        let status = self
+            .controller()
+            .map(|controller| controller.status().clone());
+        self.call_engine(|engine, ctx| {
+            engine.calm(ctx);
+            if let Some(status) = &status {
+                engine.status(status, ctx);
+            }
+        });
+        self.sync_pod_changes();
+    }
+
+    fn heal_network(&mut self) {
+        let pods = self.network.driver_pods;
+        self.network = super::Network {
+            driver_pods: pods,
+            ..super::Network::default()
+        };
+        self.crash_trigger = None;
+        self.short_lifetime = None;
+        self.required_memory = None;
+    }
+
+    fn heal_world(&mut self) {
+        let keys: Vec<(Time, u64)> = self
+            .event_queue
+            .iter()
+            .filter(|(_, event)| matches!(event, ScheduledEvent::FaultTimer(_)))
+            .map(|(at, _)| *at)
+            .collect();
+        for at in keys {
+            if let Some(ScheduledEvent::FaultTimer(timer)) = self.event_queue.remove(&at) {
+                self.on_fault_timer(timer);
+            }
+        }
+        self.remove_unlabeled_pods();
+        self.world.set_scheduler(true);
+        self.world.set_quota(None);
+        self.world.heal();
+        let baseline = self.setup.world.weather.clone();
+        self.world.set_weather(baseline);
+        for verb in [
+            Verb::Create,
+            Verb::Delete,
+            Verb::Patch,
+            Verb::Claim,
+            Verb::List,
+            Verb::Watch,
+            Verb::Lease,
+        ] {
+            if let Some((kind, api_verb)) = permission_for(verb) {
+                self.world.permit(kind, api_verb);
+            }
+        }
+    }
+
+    /// Pods that somebody took our label off are gone: nobody of ours can know of them.
+    fn remove_unlabeled_pods(&mut self) {
+        let prefix = format!("{}-exec-", self.setup.fleet);
+        let unlabeled: Vec<Name> = self
+            .world
+            .pods()
+            .filter(|pod| {
+                pod.metadata.name.starts_with(&prefix)
+                    && !pod.metadata.labels.contains_key(labels::FLEET)
+            })
+            .map(|pod| (*pod.metadata.name).into())
+            .collect();
+        for name in unlabeled {
+            self.force_delete(&name);
+        }
+    }
+
+    /// What never was as the engine said is taken back.
+    fn retract_false_registrations(&mut self) {
+        let registrations = std::mem::take(&mut self.false_registrations);
+        let kill = registrations
+            .into_iter()
+            .filter(|id| !self.running.contains(id));
+        let kill = kill.map(|id| (id, KillReason::Unhealthy("never there".into())));
+        self.change_desired_state(DesiredChange {
+            kill: kill.collect(),
+            ..DesiredChange::default()
+        });
+    }
+
+    /// One process is left, the newest.
+    fn heal_processes(&mut self) {
+        while self.processes.len() > 1 {
+            let old = self.processes.remove(0);
+            self.clean_up_process(&old);
+        }
+        self.event_queue
+            .retain(|_, event| !matches!(event, ScheduledEvent::Start { .. }));
+        if self.processes.is_empty() {
+            self.start_process(true);
+        }
+        if let Some(process) = self.processes.last_mut() {
+            process.wall_offset_ms = 0;
+            if process.paused_until.is_some() {
+                process.paused_until = Some(self.world.now());
+                let serial = process.serial;
+                self.resume(serial);
+            }
+        }
+    }
+
+    /// Waits for the fleet to come to rest, for at most `bound`, and then whether it stays so for `stay`. What is wrong,
+    /// the judge has.
+    pub fn come_to_rest(&mut self, timeout: Span, observe_for: Span) {
+        let start = self.world.now();
+        let end = start.after(timeout);
+        self.run(SETTLE_TIME);
+        loop {
+            self.run(POLL_INTERVAL);
+            if self.is_over() {
+                return;
+            }
+            if self.is_converged() {
+                // What only a listing shows is to be seen before it counts as rest.
+                if let Some(serial) = self.processes.last().map(|process| process.serial) {
+                    self.handle(serial, Input::Relist);
+                }
+                self.run(POLL_INTERVAL);
+                if self.is_over() {
+                    return;
+                }
+                if self.is_converged() {
+                    break;
+                }
+            }
+            if self.world.now() >= end {
+                return self.check_converged(Span(0), false);
+            }
+            self.resume_if_halted(start);
+        }
+        if let Some(checker) = &mut self.checker {
+            checker.on_converged();
+        }
+        let since = self.world.now();
+        let until = since.after(observe_for);
+        let quiet = self.is_quiet();
+        while self.world.now() < until {
+            self.run(POLL_INTERVAL);
+            if self.is_over() {
+                return;
+            }
+            if quiet && !self.is_converged() {
+                break;
+            }
+        }
+        // Where executors are replaced for their age, it rests in between.
+        let last = self.world.now().after(MAX_ROLLOUT_TIME);
+        while !quiet && !self.is_converged() && self.world.now() < last {
+            self.run(POLL_INTERVAL);
+            if self.is_over() {
+                return;
+            }
+        }
+        let stable_for = self.world.now().since(since);
+        self.check_converged(stable_for, quiet);
+    }
+
+    /// Nothing is replaced for its age alone, and nobody let go for having nothing to do.
+    fn is_quiet(&self) -> bool {
+        let groups = self.setup.config.every_group();
+        let mut roll_intervals = groups.map(|group| group.roll.every);
+        let no_idle_limit = self.setup.config.costs.max_idle.is_none();
+        no_idle_limit
+            && self.broken_groups.is_empty()
+            && roll_intervals.all(|every| every.is_none())
+    }
+
+    fn resume_if_halted(&mut self, start: Time) {
+        let halted = self.controller().is_some_and(|controller| {
+            let mut groups = controller.status().groups.values();
+            groups.any(|group| group.short_for(Unmet::Halted) > 0)
+        });
+        if halted && self.world.now() < start.after(RESUME_WINDOW) {
+            self.change_desired_state(DesiredChange {
+                resume_after_halt: true,
+                ..DesiredChange::default()
+            });
+        }
+    }
+
+    /// All is as it should be, and nothing is under way.
+    fn is_converged(&self) -> bool {
+        let writes_in_flight = self
+            .event_queue
+            .values()
+            .any(|event| matches!(event, ScheduledEvent::Write(_)));
+        // One that waits for a dead one's lease has yet to begin.
+        let is_leader = |controller: &Controller| controller.snapshot().is_acting();
+        if writes_in_flight
+            || !self.controller().is_some_and(is_leader)
+            || self.engine.waits_for().is_some()
+        {
+            return false;
+        }
+        let Some((checker, converged)) = self
+            .checker
+            .as_ref()
+            .zip(self.converged_fleet(Span(0), false))
+        else {
+            return self
+                .controller()
+                .is_some_and(|controller| controller.status().at_target);
+        };
+        // What took effect, and whose answer is on its way, leads to the next.
+        let model = checker.ground_truth().processes.get(&converged.process);
+        let answered = model.is_none_or(|model| model.open_actions.is_empty());
+        answered && unconverged_reason(checker.ground_truth(), &converged).is_none()
+    }
+
+    fn converged_fleet(&self, stable_for: Span, is_quiet: bool) -> Option<ConvergedFleet<'_>> {
+        let process = self.processes.last()?;
+        Some(ConvergedFleet {
+            process: process.serial,
+            controller: &process.controller,
+            broken_groups: &self.broken_groups,
+            stable_for,
+            is_quiet,
+        })
+    }
+
+    fn check_converged(&mut self, stable_for: Span, is_quiet: bool) {
+        self.report_engine_violation(self.engine.waits_for());
+        let now = self.world.now();
+        let Some(mut checker) = self.checker.take() else {
+            return;
+        };
+        if let Some(converged) = self.converged_fleet(stable_for, is_quiet) {
+            checker.check_converged(now, &converged);
+        }
+        self.checker = Some(checker);
+    }
+
+    /// The fleet was shut down, and should have ended by now: what is left of it, the judge has.
+    pub fn judge_end(&mut self, shutdown: Shutdown) {
+        if self.violation().is_some() {
+            return;
+        }
+        // A claim goes a moment after the last pod that used it.
+        let now = self.world.now().after(Span::seconds(60));
+        self.world.advance(now);
+        self.sync_pod_changes();
+        let leftover = self.find_leftover();
+        // One that does not have the lease ends at once, and leaves the fleet to whom it is.
+        let mut models = self
+            .checker
+            .iter()
+            .flat_map(|checker| checker.ground_truth().processes.values());
+        let lease_removed = models.any(|model| model.removed_lease);
+        let finished = self.report.finished;
+        let Some(checker) = &mut self.checker else {
+            return;
+        };
+        if !finished {
+            checker.report_violation(
+                now,
+                "L1",
+                format!("the shutdown ({shutdown:?}) does not come to its end"),
+            );
+        } else if let Some(leftover) =
+            leftover.filter(|_| shutdown != Shutdown::Leave && lease_removed)
+        {
+            checker.report_violation(now, "S2", format!("after the shutdown {leftover} is left"));
+        }
+    }
+
+    /// Something of the fleet's that is there.
+    fn find_leftover(&self) -> Option<String> {
+        let ground_truth = self.checker.as_ref()?.ground_truth();
+        let pod = ground_truth.pods.values().find(|pod| {
+            let is_ours = pod
+                .executor
+                .is_some_and(|id| ground_truth.ids.contains_key(&id));
+            let name_matches = pod
+                .executor
+                .is_some_and(|id| id.pod_name(&ground_truth.fleet) == pod.view.name);
+            // What was without our label for a while may be back since.
+            let in_view = pod.view.labels.executor.is_some() && !pod.was_out_of_view;
+            let late = ground_truth.late_pods.contains(&pod.view.name);
+            is_ours && name_matches && in_view && !late && pod.view.labels.group.is_some()
+        });
+        if let Some(pod) = pod {
+            return Some(pod.view.name.to_string());
+        }
+        let mut claims = self.world.claims();
+        let claim = claims.find(|claim| {
+            let late = ground_truth.late_claims.contains(&*claim.metadata.name);
+            let exists = claim.metadata.deletion_timestamp.is_none() && !late;
+            claim.is_of(&self.setup.fleet) && exists
+        })?;
+        Some(format!("the claim {}", claim.metadata.name))
+    }
+
+    /// The first invariant that was broken.
+    #[must_use]
+    pub fn violation(&self) -> Option<&Violation> {
+        self.checker.as_ref()?.violation()
+    }
+
+    /// Where the fleet is now: what lives, and what that took.
+    #[must_use]
+    pub fn rested(&self) -> FleetSummary {
+        let mut summary = FleetSummary {
+            effects: self.report.effects.values().sum(),
+            ..FleetSummary::default()
+        };
+        let Some(checker) = &self.checker else {
+            return summary;
+        };
+        let ground_truth = checker.ground_truth();
+        summary.ended = ground_truth.ends.len() as u64;
+        let models = ground_truth.processes.values();
+        let incarnation = models.map(|model| model.incarnation).max().unwrap_or(0);
+        summary.wanted = self.desired.groups.values().map(|spec| spec.target).sum();
+        for pod in ground_truth.pods.values().filter(|pod| pod.is_alive()) {
+            if let Some(group) = ground_truth.group_of(pod, incarnation) {
+                *summary.live.entry(group.clone()).or_default() += 1;
+            }
+        }
+        summary
+    }
+
+    /// What met what, at the end.
+    #[must_use]
+    pub fn into_tally(self) -> Option<Coverage> {
+        self.coverage
+    }
+}
+
+/// Where a fleet came to rest.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct FleetSummary {
+    /// Live executors by group.
+    pub live: BTreeMap<Group, u64>,
+    /// Executors that the engine wants, over all groups.
+    pub wanted: u64,
+    /// Effects up to there.
+    pub effects: u64,
+    /// Pods that ended up to there.
+    pub ended: u64,
+}

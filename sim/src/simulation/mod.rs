@@ -1,0 +1,657 @@
+//! One fleet's life: a discrete-event loop of controllers, an engine and the world, with nothing but virtual time.
+//!
+//! The rooms: `process` is one controller's process, `wire` what is under way between it and the cluster, `sight` what it
+//! is shown, `strike` makes things happen, `calm` makes all well again.
+
+mod heal;
+mod inject;
+mod network;
+mod process;
+mod watches;
+
+use crate::{
+    Report,
+    engine::{Engine, EngineContext},
+    invariants::{Checker, Fact},
+    recorder::{Recorder, Step},
+    test_case::Event,
+};
+use evenkeel::{
+    api::{
+        pod::{OwnerReference, Pod},
+        view::view,
+    },
+    core::{
+        Config, Controller, ExecutorId, Group, Input, Name, Output, Span, Time,
+        input::{ContainerView, DesiredChange, GroupWish, Phase, PodView, Shutdown},
+        output::Notice,
+    },
+    fake::{World, WorldConfig},
+    shell::RequestMaker,
+    template::Templates,
+};
+pub use heal::FleetSummary;
+pub(crate) use inject::ON_DEMAND;
+use network::{Network, ScheduledEvent};
+use process::Process;
+use siphasher::sip128::{Hasher128, SipHasher13};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    hash::Hash,
+    sync::Arc,
+};
+
+/// What a life begins with.
+#[derive(Clone, Debug)]
+pub struct Setup {
+    /// The fleet's name.
+    pub fleet: Name,
+    /// The knobs.
+    pub config: Config,
+    /// What the engine wants at first.
+    pub wishes: BTreeMap<Group, GroupWish>,
+    /// What the pods are made from.
+    pub templates: Templates,
+    /// The hashes of the versions of each group's template, the first one first.
+    pub versions: BTreeMap<Group, Vec<u64>>,
+    /// Whether the lease is taken (LIVE-1).
+    pub lease: bool,
+    /// Whether the pods have an owner (LIVE-3).
+    pub owner: bool,
+    /// The world, its weather and its seed.
+    pub world: WorldConfig,
+}
+
+/// So many inputs at one moment are none that a fleet can need.
+const MAX_INPUTS_PER_INSTANT: u64 = 100_000;
+
+/// A life under way.
+pub struct Simulation {
+    setup: Setup,
+    requests: RequestMaker,
+    world: World,
+    /// Those that live; the last one is the one that the engine talks to.
+    processes: Vec<Process>,
+    process_count: u32,
+    engine: Box<dyn Engine>,
+    rng: fastrand::Rng,
+    /// What is under way, in order of time, then of issue.
+    event_queue: BTreeMap<(Time, u64), ScheduledEvent>,
+    next_sequence: u64,
+    network: Network,
+    desired: DesiredState,
+    seen_signals: u64,
+    /// The revision up to which changes of pods were told.
+    dispatched_revision: u64,
+    /// The executors whose main container runs.
+    running: BTreeSet<ExecutorId>,
+    /// Those of whom the engine said that they registered, whether they did or not.
+    false_registrations: BTreeSet<ExecutorId>,
+    owners: u32,
+    spare_nodes: u32,
+    broken_groups: BTreeSet<Group>,
+    /// How long executors work that begin before that moment; None: until they are told to end.
+    short_lifetime: Option<(Span, Time)>,
+    /// How much memory executors need that begin before that moment.
+    required_memory: Option<(u64, Time)>,
+    /// The process dies at one of its effects.
+    crash_trigger: Option<inject::CrashTrigger>,
+    /// The moment of the last input, and how many came at it.
+    inputs_at_instant: (Time, u64),
+    checker: Option<Checker>,
+    coverage: Option<crate::coverage::Coverage>,
+    recorder: Option<Recorder>,
+    hasher: SipHasher13,
+    report: Report,
+}
+
+/// What the engine wants, as it would say it to a new controller.
+#[derive(Clone, Debug, Default)]
+struct DesiredState {
+    groups: BTreeMap<Group, GroupWish>,
+    suspended: bool,
+    shutdown: Option<Shutdown>,
+}
+
+impl Simulation {
+    /// A life at its first moment; the engine has said what it wants.
+    #[must_use]
+    pub fn new(setup: Setup, engine: impl Engine + 'static) -> Self {
+        Self::watched(setup, Box::new(engine), None, None, None)
+    }
+
+    /// A life that a judge looks at, that keeps a tally of what met what, and a recorder of all that goes in and comes out.
+    #[must_use]
+    pub fn watched(
+        setup: Setup,
+        engine: Box<dyn Engine>,
+        checker: Option<Checker>,
+        coverage: Option<crate::coverage::Coverage>,
+        recorder: Option<Recorder>,
+    ) -> Self {
+        let world = World::new(setup.world.clone());
+        let mut simulation = Self {
+            requests: RequestMaker {
+                fleet: setup.fleet.clone(),
+                config: setup.config.clone(),
+                templates: setup.templates.clone(),
+                claim_paths: BTreeMap::new(),
+                owner: None,
+                url: None,
+            },
+            desired: DesiredState {
+                groups: setup.wishes.clone(),
+                ..DesiredState::default()
+            },
+            rng: fastrand::Rng::with_seed(setup.world.weather.seed),
+            network: Network::default(),
+            dispatched_revision: world.revision(),
+            world,
+            processes: Vec::new(),
+            process_count: 0,
+            engine,
+            event_queue: BTreeMap::new(),
+            next_sequence: 0,
+            seen_signals: 0,
+            running: BTreeSet::new(),
+            false_registrations: BTreeSet::new(),
+            owners: 0,
+            spare_nodes: 0,
+            broken_groups: BTreeSet::new(),
+            short_lifetime: None,
+            required_memory: None,
+            crash_trigger: None,
+            inputs_at_instant: (Time(0), 0),
+            checker,
+            coverage,
+            recorder,
+            hasher: SipHasher13::new(),
+            report: Report::default(),
+            setup,
+        };
+        if simulation.setup.owner {
+            simulation.new_owner();
+        }
+        simulation.start_process(false);
+        simulation
+    }
+
+    /// Remembers what watches showed, for [`Event::WatchReplay`].
+    pub fn remember_shown(&mut self) {
+        self.network.keep_watch_history = true;
+    }
+
+    /// What was kept.
+    #[must_use]
+    pub fn recorder(&self) -> Option<&Recorder> {
+        self.recorder.as_ref()
+    }
+
+    /// The world, to look at and to make things happen in.
+    pub fn world(&mut self) -> &mut World {
+        &mut self.world
+    }
+
+    /// The controller that the engine talks to; none between the death of one and the start of the next.
+    #[must_use]
+    pub fn controller(&self) -> Option<&Controller> {
+        self.processes.last().map(|process| &process.controller)
+    }
+
+    /// Who looks at it.
+    #[must_use]
+    pub fn judge(&self) -> Option<&Checker> {
+        self.checker.as_ref()
+    }
+
+    /// What met what so far.
+    #[must_use]
+    pub fn tally(&self) -> Option<&crate::coverage::Coverage> {
+        self.coverage.as_ref()
+    }
+
+    /// The engine changes what it wants.
+    pub fn update(&mut self, change: DesiredChange) {
+        self.change_desired_state(change);
+    }
+
+    /// The engine wants the fleet to end.
+    pub fn shut_down(&mut self, policy: Shutdown) {
+        self.change_desired_state(DesiredChange {
+            shutdown: Some(policy),
+            ..DesiredChange::default()
+        });
+    }
+
+    /// The controller dies with all it knew, and another one starts in its place.
+    pub fn crash(&mut self) {
+        self.kill_newest();
+        self.start_process(false);
+    }
+
+    /// Lives on until that moment of the world's clock, as [`Life::run`] does.
+    pub fn run_to(&mut self, at: Time) {
+        let now = self.world.now();
+        self.run(at.since(now));
+    }
+
+    /// Lives on for `span`, or until the controller has finished, or an invariant is broken.
+    pub fn run(&mut self, span: Span) {
+        let end = self.world.now().after(span);
+        while !self.is_over() {
+            self.poll_watches();
+            let Some(next) = self.next_event_time().filter(|next| *next <= end) else {
+                self.world.advance(end);
+                self.sync_pod_changes();
+                return;
+            };
+            self.world.advance(next);
+            self.sync_pod_changes();
+            self.run_due_events(next);
+        }
+    }
+
+    /// There is nothing more to live for: the controller has finished, or something is wrong.
+    #[must_use]
+    pub fn is_over(&self) -> bool {
+        self.report.finished
+            || self
+                .checker
+                .as_ref()
+                .is_some_and(|checker| checker.violation().is_some())
+    }
+
+    /// What it came to so far.
+    #[must_use]
+    pub fn report(&self) -> Report {
+        let prefix = format!("{}-exec-", self.setup.fleet);
+        let pods = self.world.pods();
+        let pods = pods
+            .filter(|pod| pod.metadata.name.starts_with(&prefix))
+            .count();
+        let claims = self.world.claims();
+        let claims = claims
+            .filter(|claim| claim.is_of(&self.setup.fleet))
+            .count();
+        let status = self
+            .controller()
+            .map(|controller| (**controller.status()).clone());
+        Report {
+            digest: self.digest(),
+            virtual_ms: self.world.now().0,
+            pods: pods as u64,
+            claims: claims as u64,
+            status: status.unwrap_or_default(),
+            ..self.report.clone()
+        }
+    }
+
+    /// Over every input and output of every controller, and the state of the world now.
+    fn digest(&self) -> String {
+        let mut hasher = self.hasher;
+        self.world.now().hash(&mut hasher);
+        for pod in self.world.pods() {
+            if let Ok(view) = view(pod, &self.setup.fleet, self.world.wall_second()) {
+                view.hash(&mut hasher);
+            }
+        }
+        for claim in self.world.claims() {
+            claim.metadata.name.hash(&mut hasher);
+            claim.metadata.uid.hash(&mut hasher);
+        }
+        format!("{:032x}", hasher.finish128().as_u128())
+    }
+
+    fn next_event_time(&self) -> Option<Time> {
+        let wakes = self.processes.iter().filter_map(Process::wakes_at);
+        let next_event = self.event_queue.keys().next().map(|(at, _)| *at);
+        wakes
+            .chain(next_event)
+            .chain(self.world.next_due())
+            .min()
+            .map(|at| at.max(self.world.now()))
+    }
+
+    fn run_due_events(&mut self, now: Time) {
+        while let Some(entry) = self
+            .event_queue
+            .first_entry()
+            .filter(|entry| entry.key().0 <= now)
+        {
+            let event = entry.remove();
+            self.dispatch_event(event);
+            if self.is_over() {
+                return;
+            }
+        }
+        let due_processes = self.processes.iter();
+        let due_processes =
+            due_processes.filter(|process| process.wakes_at().is_some_and(|at| at <= now));
+        let due_processes: Vec<u32> = due_processes.map(|process| process.serial).collect();
+        for serial in due_processes {
+            if !self.is_over() {
+                self.handle(serial, Input::Wake);
+            }
+        }
+    }
+
+    /// What changed of pods since it was told last: to the judge, and to the executors' processes.
+    fn sync_pod_changes(&mut self) {
+        while self.dispatched_revision != self.world.revision() {
+            self.dispatch_pod_changes();
+        }
+    }
+
+    fn dispatch_pod_changes(&mut self) {
+        let fleet = self.setup.fleet.clone();
+        let changes = self.world.changes_after(self.dispatched_revision);
+        let changes = changes.map(|change| (Arc::clone(change.now), change.removed));
+        let changes: Vec<(Arc<Pod>, bool)> = changes.collect();
+        self.dispatched_revision = self.world.revision();
+        for (pod, gone) in changes {
+            let Ok(view) = self.world.view(&pod, &fleet) else {
+                continue;
+            };
+            let executor = executor_of(&fleet, &view);
+            self.observe(&Fact::PodChanged {
+                executor,
+                view: &view,
+                gone,
+            });
+            let is_running = !gone
+                && view.phase == Phase::Running
+                && matches!(view.main, Some(ContainerView::Running));
+            let is_broken = view
+                .labels
+                .group
+                .as_ref()
+                .is_some_and(|group| self.broken_groups.contains(group));
+            if is_running && is_broken {
+                self.try_world(|world| world.kill_container(&view.name, 1, None));
+            } else if let Some(executor) = executor {
+                let is_starting = is_running && !self.running.contains(&executor);
+                let now = self.world.now();
+                if let Some((lifetime, _)) = self
+                    .short_lifetime
+                    .filter(|(_, until)| is_starting && now < *until)
+                {
+                    let timer = inject::FaultTimer::ExecutorCompletes(view.name.clone());
+                    self.schedule(now.after(lifetime), ScheduledEvent::FaultTimer(timer));
+                }
+                let limit = view.memory.map_or(u64::MAX, |memory| memory.limit);
+                let required_memory = self
+                    .required_memory
+                    .filter(|(_, until)| is_starting && now < *until);
+                if required_memory.is_some_and(|(required, _)| limit < required) {
+                    let timer = inject::FaultTimer::ExecutorOom(view.name.clone());
+                    self.schedule(
+                        now.after(inject::OOM_DELAY),
+                        ScheduledEvent::FaultTimer(timer),
+                    );
+                }
+                let group = view.labels.group.clone();
+                self.update_connection(executor, group, is_running);
+            }
+        }
+    }
+
+    /// An executor's process began or ended.
+    fn update_connection(&mut self, executor: ExecutorId, group: Option<Group>, is_running: bool) {
+        if let (true, Some(group)) = (is_running, group) {
+            if self.running.insert(executor) {
+                self.call_engine(|engine, ctx| engine.connected(executor, &group, ctx));
+            }
+        } else if !is_running && self.running.remove(&executor) {
+            self.call_engine(|engine, ctx| engine.disconnected(executor, ctx));
+        }
+    }
+
+    /// Lets the engine act, and puts on its way what it says.
+    fn call_engine(&mut self, act: impl FnOnce(&mut dyn Engine, &mut EngineContext<'_>)) {
+        let (mut inputs, mut timers, mut violation) = (Vec::new(), Vec::new(), None);
+        let (now, driver) = (self.world.now(), self.processes.last());
+        act(
+            &mut *self.engine,
+            &mut EngineContext {
+                now,
+                chance: &mut self.rng,
+                wanted: &self.desired.groups,
+                driver: driver.map(|process| process.serial),
+                leads: driver.is_some_and(|process| process.controller.snapshot().is_acting()),
+                violation: &mut violation,
+                inputs: &mut inputs,
+                timers: &mut timers,
+            },
+        );
+        self.report_engine_violation(violation);
+        for (after, input) in inputs {
+            self.schedule(
+                now.after(after),
+                ScheduledEvent::EngineInput(Box::new(input)),
+            );
+        }
+        for (after, token) in timers {
+            self.schedule(now.after(after), ScheduledEvent::Timer(token));
+        }
+    }
+
+    /// The engine finds a law of its own broken.
+    fn report_engine_violation(&mut self, violation: Option<(&'static str, String)>) {
+        if let (Some(checker), Some((invariant, message))) = (&mut self.checker, violation) {
+            checker.report_violation(self.world.now(), invariant, message);
+        }
+    }
+
+    fn observe(&mut self, fact: &Fact<'_>) {
+        if let Some(checker) = &mut self.checker {
+            checker.observe(self.world.now(), fact);
+        }
+    }
+
+    fn process_index(&self, serial: u32) -> Option<usize> {
+        self.processes
+            .iter()
+            .position(|process| process.serial == serial)
+    }
+
+    /// Gives a controller an input; one that stands still gets it later.
+    fn handle(&mut self, serial: u32, input: Input) {
+        let Some(index) = self.process_index(serial) else {
+            return;
+        };
+        let now = self.world.now();
+        let process = &mut self.processes[index];
+        if process.paused_until.is_some() {
+            process.buffered_inputs.push(input);
+            return;
+        }
+        let at = process.local_time(now);
+        let wake_due = process.wakes_at().is_some_and(|wake| wake <= now);
+        self.report.inputs += 1;
+        self.detect_livelock(now);
+        let process = &mut self.processes[index];
+        if let Some(checker) = &mut self.checker {
+            checker.before_input(serial, &process.controller, at, &input);
+            checker.observe(
+                now,
+                &Fact::Input {
+                    process: serial,
+                    at,
+                    input: &input,
+                    wake_due,
+                },
+            );
+        }
+        if let Some(coverage) = &mut self.coverage {
+            let is_stale = self
+                .checker
+                .as_ref()
+                .is_some_and(|checker| checker.is_stale(serial, &input));
+            coverage.on_input(now, &input, is_stale);
+        }
+        (serial, at).hash(&mut self.hasher);
+        input.hash(&mut self.hasher);
+        let recorded_input = self.recorder.is_some().then(|| input.clone());
+        process.handle(at, input);
+        let mut outputs = Vec::new();
+        while let Some(output) = process.controller.poll() {
+            output.hash(&mut self.hasher);
+            outputs.push(output);
+        }
+        if let (Some(recorder), Some(input)) = (&mut self.recorder, recorded_input) {
+            recorder.record_step(Step {
+                process: serial,
+                world: now,
+                step: evenkeel::core::flight::Step {
+                    at,
+                    input,
+                    outputs: outputs.clone(),
+                },
+            });
+        }
+        let exits = outputs.contains(&Output::Finished);
+        for output in outputs {
+            self.dispatch_output(serial, at, output);
+        }
+        let index = self.process_index(serial);
+        if let (Some(checker), Some(index)) = (&mut self.checker, index) {
+            checker.observe(
+                now,
+                &Fact::InputHandled {
+                    process: serial,
+                    controller: &self.processes[index].controller,
+                },
+            );
+        }
+        if exits && !self.is_newest(serial) {
+            self.exit(serial);
+        }
+    }
+
+    /// Ends a life that does not get on: time would stand still in it for ever.
+    fn detect_livelock(&mut self, now: Time) {
+        if self.inputs_at_instant.0 == now {
+            self.inputs_at_instant.1 += 1;
+        } else {
+            self.inputs_at_instant = (now, 0);
+        }
+        if self.inputs_at_instant.1 > MAX_INPUTS_PER_INSTANT
+            && let Some(checker) = &mut self.checker
+        {
+            let message =
+                format!("{MAX_INPUTS_PER_INSTANT} inputs at one moment: it turns in circles");
+            checker.report_violation(now, "S6", message);
+        }
+    }
+
+    fn dispatch_output(&mut self, serial: u32, at: Time, output: Output) {
+        self.observe(&Fact::Output {
+            process: serial,
+            at,
+            output: &output,
+        });
+        let now = self.world.now();
+        if let Some(coverage) = &mut self.coverage {
+            coverage.on_output(now, &output);
+        }
+        match output {
+            Output::Execute {
+                id,
+                not_after,
+                action,
+                why: rule,
+            } => self.send_write(serial, at, id, not_after, action, rule),
+            Output::List {
+                request,
+                all,
+                claims,
+            } => self.begin_list(serial, at, request, all, claims),
+            Output::Watch { request, from } => self.begin_watch(serial, request, from),
+            Output::Close { request } => self.close_request(serial, request),
+            Output::Lease(request) => self.begin_lease(serial, request),
+            Output::Notice(notice) => self.notice(serial, &notice),
+            Output::Status(status) => {
+                if self.is_newest(serial) {
+                    self.call_engine(|engine, ctx| engine.status(&status, ctx));
+                }
+            }
+            Output::Finished => self.report.finished |= self.is_newest(serial),
+        }
+    }
+
+    fn is_newest(&self, serial: u32) -> bool {
+        self.processes
+            .last()
+            .is_some_and(|process| process.serial == serial)
+    }
+
+    fn notice(&mut self, serial: u32, notice: &Notice) {
+        if let Notice::Lost { cause, .. } = notice {
+            *self.report.lost.entry(cause.name()).or_default() += 1;
+        }
+        if self.is_newest(serial) {
+            self.call_engine(|engine, ctx| engine.told(notice, ctx));
+        } else {
+            self.call_engine(|engine, ctx| engine.overheard(serial, notice, ctx));
+        }
+    }
+
+    /// The engine changes what it wants, and says so to the controller that it talks to.
+    fn change_desired_state(&mut self, change: DesiredChange) {
+        let desired = &mut self.desired;
+        if let Some(whole) = &change.whole {
+            desired.groups.clone_from(whole);
+        }
+        for (group, spec) in &change.groups {
+            desired.groups.insert(group.clone(), spec.clone());
+        }
+        for group in &change.remove {
+            desired.groups.remove(group);
+        }
+        desired.suspended = change.suspend.unwrap_or(desired.suspended);
+        desired.shutdown = desired.shutdown.max(change.shutdown);
+        if let Some(serial) = self.processes.last().map(|process| process.serial) {
+            self.handle(serial, Input::Desired(change));
+        }
+    }
+
+    /// The owner that pods have from now on.
+    fn new_owner(&mut self) {
+        self.owners += 1;
+        let uid = format!("driver-{}", self.owners);
+        self.world.add_owner(&uid);
+        self.requests.owner = Some(OwnerReference {
+            api_version: "v1".into(),
+            kind: "Pod".into(),
+            name: "driver".into(),
+            uid,
+        });
+    }
+
+    /// Something goes wrong, as a story says.
+    pub fn strike(&mut self, event: &Event) {
+        let now = self.world.now();
+        if let (Some(coverage), Some(kind)) = (&mut self.coverage, event.kind()) {
+            coverage.record_fault(now, kind, event.lasts());
+        }
+        if let Some(recorder) = &mut self.recorder {
+            recorder.record_event(now, event);
+        }
+        self.apply_event(event);
+        self.sync_pod_changes();
+    }
+
+    fn schedule(&mut self, at: Time, event: ScheduledEvent) {
+        self.next_sequence += 1;
+        self.event_queue.insert((at, self.next_sequence), event);
+    }
+}
+
+/// The executor whose pod this is: by its label, else by its name.
+fn executor_of(fleet: &str, view: &PodView) -> Option<ExecutorId> {
+    if let Some(label) = &view.labels.executor {
+        return label.parse().ok();
+    }
+    let id = view.name.strip_prefix(fleet)?.strip_prefix("-exec-")?;
+    id.parse().ok()
+}

@@ -1,0 +1,527 @@
+//! What is under way between a controller's process and the cluster, and how it goes wrong there.
+
+use super::{Simulation, inject::CrashPoint};
+use crate::{
+    invariants::Fact,
+    test_case::{RequestFault, Verb},
+};
+use evenkeel::{
+    core::{
+        ActionId, Input, RequestId, Revision, Span, Time,
+        input::{Failure, Outcome, Refusal},
+        output::{Action, LeaseWish, Why},
+    },
+    port::{Lease, LeaseError, LeaseRequest, ListWish, Request},
+    shell::{LeaseStep, always_ours},
+};
+use std::collections::VecDeque;
+
+/// How the network is at present.
+#[derive(Debug, Default)]
+pub(super) struct Network {
+    /// Requests that will go wrong, in order.
+    pub queued_faults: VecDeque<(Verb, RequestFault)>,
+    /// So many percent of all requests fail, until then.
+    pub storm: Option<(u8, Time)>,
+    pub watch_slow: Option<(Span, Time)>,
+    pub watch_shuffle: Option<(Span, Time)>,
+    pub watch_coalesce: Option<Time>,
+    pub lag: Option<(Span, Time)>,
+    pub namespace_terminating_until: Option<Time>,
+    /// Admission refuses creates until then.
+    pub rejects_until: Time,
+    /// A controller that is started before then is told what is wanted so long after.
+    pub engine_delay: Option<(Span, Time)>,
+    /// No connection until then.
+    pub outage_until: Option<Time>,
+    /// The next listing is read from a replica that is so many revisions behind.
+    pub list_stale: Option<u32>,
+    /// The next listing lacks so many percent of its pods.
+    pub list_partial: Option<u8>,
+    /// Some event may have to be shown again.
+    pub keep_watch_history: bool,
+    /// The pods that drivers ran in so far.
+    pub driver_pods: u32,
+}
+
+/// What happens at a moment.
+pub(super) enum ScheduledEvent {
+    /// An effect reaches the API server.
+    Write(Box<InFlightWrite>),
+    /// A listing is read.
+    List {
+        process: u32,
+        request: RequestId,
+        options: ListWish,
+        requested_at: Time,
+        fault: Option<RequestFault>,
+    },
+    /// A watch is opened.
+    Watch {
+        process: u32,
+        request: RequestId,
+        from: Revision,
+        fault: Option<RequestFault>,
+    },
+    /// A step with the lease reaches the API server.
+    Lease {
+        process: u32,
+        request: LeaseRequest,
+        fault: Option<RequestFault>,
+    },
+    /// Its answer reaches the process.
+    LeaseResponse {
+        process: u32,
+        response: Result<Option<Lease>, LeaseError>,
+    },
+    /// A controller is told.
+    Input { process: u32, input: Box<Input> },
+    /// The engine says something, to whom it talks to by then.
+    EngineInput(Box<Input>),
+    /// A timer of the engine's runs out.
+    Timer(u64),
+    /// A process that stood still goes on.
+    Resume(u32),
+    /// A process is started.
+    Start { in_new_pod: bool },
+    /// Something that a story began is over.
+    FaultTimer(super::inject::FaultTimer),
+}
+
+/// An effect under way.
+pub(super) struct InFlightWrite {
+    pub process: u32,
+    pub id: ActionId,
+    pub action: Action,
+    pub rule: Why,
+    pub request: Request,
+    pub fault: Option<RequestFault>,
+    /// It was answered already: nobody waits for it.
+    pub timed_out: bool,
+    /// It landed before.
+    pub is_duplicate: bool,
+    /// The UID of the owner that the object is to have.
+    pub owner: Option<String>,
+}
+
+impl ScheduledEvent {
+    /// Whether it happens though that process is dead.
+    pub fn outlives(&self, dead: u32) -> bool {
+        match self {
+            // What was sent, was sent.
+            Self::Write(_)
+            | Self::EngineInput(_)
+            | Self::Timer(_)
+            | Self::Start { .. }
+            | Self::FaultTimer(_) => true,
+            Self::Lease {
+                process, request, ..
+            } => *process != dead || !matches!(request, LeaseRequest::Get),
+            Self::List { process, .. }
+            | Self::Watch { process, .. }
+            | Self::LeaseResponse { process, .. }
+            | Self::Input { process, .. }
+            | Self::Resume(process) => *process != dead,
+        }
+    }
+}
+
+impl Simulation {
+    /// How the next request of that verb goes wrong, if it does.
+    pub(super) fn next_fault(&mut self, verb: Verb) -> Option<RequestFault> {
+        let queued_faults = &mut self.network.queued_faults;
+        if let Some(index) = queued_faults
+            .iter()
+            .position(|(queued_verb, _)| *queued_verb == verb)
+        {
+            return queued_faults.remove(index).map(|(_, fault)| fault);
+        }
+        if verb == Verb::Create && self.world.now() < self.network.rejects_until {
+            return Some(RequestFault::Forbidden);
+        }
+        let (percent, until) = self.network.storm?;
+        if self.world.now() >= until || self.rng.u8(0..100) >= percent {
+            return None;
+        }
+        Some(match self.rng.u8(0..8) {
+            0 => RequestFault::ReplyLost,
+            1 => RequestFault::RequestLost,
+            2 => RequestFault::ServerError(500),
+            3 => RequestFault::ServerErrorAfter(504),
+            4 => RequestFault::Throttled(Some(1000)),
+            5 => RequestFault::NotSent,
+            6 => RequestFault::Slow(Span(self.rng.u64(100..20_000))),
+            _ => RequestFault::ServerError(503),
+        })
+    }
+
+    /// How long a request is under way, before it lands and after.
+    pub(super) fn delays(&mut self, fault: Option<RequestFault>) -> (Span, Span) {
+        let (request_delay, response_delay) = self.world.latency();
+        match fault {
+            Some(RequestFault::LandsLate(extra) | RequestFault::Slow(extra)) => {
+                (Span(request_delay.0 + extra.0), response_delay)
+            }
+            _ => (request_delay, response_delay),
+        }
+    }
+
+    /// The answer is on its way.
+    pub(super) fn reply(&mut self, process: u32, input: Input) {
+        let (_, response_delay) = self.world.latency();
+        let at = self.world.now().after(response_delay);
+        let input = Box::new(input);
+        self.schedule(at, ScheduledEvent::Input { process, input });
+    }
+
+    /// The shell begins an effect.
+    pub(super) fn send_write(
+        &mut self,
+        process: u32,
+        at: Time,
+        id: ActionId,
+        not_after: Time,
+        action: Action,
+        rule: Why,
+    ) {
+        let now = self.world.now();
+        let mut processes = self.processes.iter().rev();
+        let sender = processes.find(|candidate| candidate.serial == process);
+        let request = match sender {
+            Some(process) => self.requests.decided(&action, &process.controller),
+            None => self.requests.request(&action),
+        };
+        let request = match request {
+            Ok(_) if at > not_after => Err(Refusal::TooLate),
+            request => request,
+        };
+        let request = match request {
+            Ok(request) => request,
+            Err(refusal) => {
+                let outcome = Outcome::Refused(refusal);
+                return self.reply(
+                    process,
+                    Input::Answered {
+                        action: id,
+                        outcome,
+                    },
+                );
+            }
+        };
+        self.observe(&Fact::RequestSent {
+            process,
+            at,
+            action: id,
+        });
+        let fault = self.next_fault(match action {
+            Action::Create { .. } => Verb::Create,
+            Action::Delete { .. } => Verb::Delete,
+            Action::MarkFinished { .. } | Action::Resize { .. } => Verb::Patch,
+            Action::CreateClaim { .. } | Action::DeleteClaim { .. } => Verb::Claim,
+        });
+        if fault == Some(RequestFault::NotSent) || self.is_network_down() {
+            let outcome = Outcome::Refused(Refusal::NotSent(Failure::Unreachable));
+            return self.reply(
+                process,
+                Input::Answered {
+                    action: id,
+                    outcome,
+                },
+            );
+        }
+        let (request_delay, _) = self.delays(fault);
+        // The shell gives an answer in time, if only "unclear".
+        let timeout = self.setup.config.growing.request_timeout;
+        let timed_out = request_delay >= timeout;
+        if timed_out {
+            let input = Box::new(Input::Answered {
+                action: id,
+                outcome: Outcome::Unclear(Failure::TimedOut),
+            });
+            self.schedule(now.after(timeout), ScheduledEvent::Input { process, input });
+        }
+        let write = InFlightWrite {
+            process,
+            id,
+            action,
+            rule,
+            request,
+            fault,
+            timed_out,
+            is_duplicate: false,
+            owner: self.requests.owner.as_ref().map(|owner| owner.uid.clone()),
+        };
+        self.schedule(
+            now.after(request_delay),
+            ScheduledEvent::Write(Box::new(write)),
+        );
+    }
+
+    pub(super) fn is_network_down(&self) -> bool {
+        self.network
+            .outage_until
+            .is_some_and(|until| self.world.now() < until)
+    }
+
+    /// An effect reaches the API server.
+    fn deliver_write(&mut self, write: InFlightWrite) {
+        let crash = self.crash_point(&write);
+        if crash == Some(CrashPoint::Before) {
+            return self.crash_on_write();
+        }
+        let outcome = self.apply_with_fault(&write);
+        if crash.is_some() {
+            return self.crash_on_write();
+        }
+        if !write.timed_out {
+            let input = Input::Answered {
+                action: write.id,
+                outcome,
+            };
+            self.reply(write.process, input);
+        }
+    }
+
+    /// What comes of an effect, as its sender is told.
+    fn apply_with_fault(&mut self, write: &InFlightWrite) -> Outcome {
+        let refused = |refusal| Outcome::Refused(refusal);
+        let is_create = matches!(
+            write.action,
+            Action::Create { .. } | Action::CreateClaim { .. }
+        );
+        if is_create
+            && self
+                .network
+                .namespace_terminating_until
+                .is_some_and(|until| self.world.now() < until)
+        {
+            return refused(Refusal::NamespaceGone);
+        }
+        match write.fault {
+            Some(RequestFault::RequestLost) => Outcome::Unclear(Failure::Unreachable),
+            Some(RequestFault::ServerError(code)) => Outcome::Unclear(Failure::Server(code)),
+            Some(RequestFault::Throttled(retry_after_ms)) => {
+                refused(Refusal::Throttled { retry_after_ms })
+            }
+            Some(RequestFault::Invalid) => refused(Refusal::Invalid("the story says so".into())),
+            Some(RequestFault::Forbidden) => {
+                refused(Refusal::Forbidden("the story says so".into()))
+            }
+            Some(RequestFault::QuotaRace) => refused(Refusal::QuotaRace),
+            Some(RequestFault::Unauthorized) => refused(Refusal::Unauthorized),
+            Some(RequestFault::ReplyLost) => {
+                self.apply_write(write);
+                Outcome::Unclear(Failure::Unreachable)
+            }
+            Some(RequestFault::ServerErrorAfter(code)) => {
+                self.apply_write(write);
+                Outcome::Unclear(Failure::Server(code))
+            }
+            Some(RequestFault::Twice(delay)) if !write.is_duplicate => {
+                let duplicate = InFlightWrite {
+                    process: write.process,
+                    id: write.id,
+                    action: write.action.clone(),
+                    rule: write.rule,
+                    request: write.request.clone(),
+                    fault: None,
+                    timed_out: true,
+                    is_duplicate: true,
+                    owner: write.owner.clone(),
+                };
+                let at = self.world.now().after(delay);
+                self.schedule(at, ScheduledEvent::Write(Box::new(duplicate)));
+                self.apply_write(write)
+            }
+            _ => self.apply_write(write),
+        }
+    }
+
+    /// It takes effect.
+    fn apply_write(&mut self, write: &InFlightWrite) -> Outcome {
+        let fleet = self.setup.fleet.clone();
+        let outcome = self.world.execute(&fleet, &write.request);
+        if matches!(outcome, Outcome::Done { .. }) {
+            *self
+                .report
+                .effects
+                .entry(crate::invariants::executor::verb(&write.action))
+                .or_default() += 1;
+            self.observe_created(write);
+        }
+        self.observe(&Fact::RequestArrived {
+            process: write.process,
+            action: &write.action,
+            rule: write.rule,
+            outcome: &outcome,
+            late: write.is_duplicate || write.timed_out,
+        });
+        self.sync_pod_changes();
+        outcome
+    }
+
+    /// What a create has made, to be looked at.
+    fn observe_created(&mut self, write: &InFlightWrite) {
+        let Request::Create { name, manifest: _ } = &write.request else {
+            return;
+        };
+        if let (Some(checker), Some(pod)) = (&mut self.checker, self.world.pod(name)) {
+            checker.observe(
+                self.world.now(),
+                &Fact::ObjectCreated {
+                    action: &write.action,
+                    metadata: &pod.metadata,
+                    owner: write.owner.as_deref(),
+                },
+            );
+        }
+    }
+
+    pub(super) fn begin_lease(&mut self, serial: u32, request: LeaseWish) {
+        let Some(index) = self.process_index(serial) else {
+            return;
+        };
+        if !self.setup.lease {
+            return self.reply(serial, Input::Lease(always_ours(&request)));
+        }
+        let now = self.world.now();
+        let process = &mut self.processes[index];
+        let (local, wall) = (process.local_time(now), process.wall_time(now));
+        let step = process.keeper.begin(local, wall, request);
+        self.lease_step(serial, step);
+    }
+
+    fn lease_step(&mut self, process: u32, step: LeaseStep) {
+        match step {
+            LeaseStep::Say(update) => self.reply(process, Input::Lease(update)),
+            LeaseStep::Ask(request) => {
+                let fault = self.next_fault(Verb::Lease);
+                let (request_delay, _) = self.delays(fault);
+                let at = self.world.now().after(request_delay);
+                self.schedule(
+                    at,
+                    ScheduledEvent::Lease {
+                        process,
+                        request,
+                        fault,
+                    },
+                );
+            }
+        }
+    }
+
+    fn deliver_lease_request(
+        &mut self,
+        process: u32,
+        request: &LeaseRequest,
+        fault: Option<RequestFault>,
+    ) {
+        let fleet = self.setup.fleet.clone();
+        let is_applied = !matches!(
+            fault,
+            Some(
+                RequestFault::RequestLost
+                    | RequestFault::NotSent
+                    | RequestFault::ServerError(_)
+                    | RequestFault::Throttled(_)
+                    | RequestFault::Unauthorized
+                    | RequestFault::Forbidden
+            )
+        );
+        let is_down = self.is_network_down();
+        let actual = (is_applied && !is_down).then(|| self.world.lease(&fleet, request));
+        let response = match (failure_for(fault), actual) {
+            (None, Some(response)) => response,
+            (failed, _) => Err(LeaseError::Failed(failed.unwrap_or(Failure::Unreachable))),
+        };
+        let (_, response_delay) = self.world.latency();
+        let at = self.world.now().after(response_delay);
+        self.schedule(at, ScheduledEvent::LeaseResponse { process, response });
+    }
+
+    pub(super) fn on_lease_response(
+        &mut self,
+        serial: u32,
+        response: Result<Option<Lease>, LeaseError>,
+    ) {
+        let now = self.world.now();
+        let Some(index) = self.process_index(serial) else {
+            return;
+        };
+        let process = &mut self.processes[index];
+        if process.paused_until.is_some() {
+            process.buffered_lease_response = Some(response);
+            return;
+        }
+        let (local, wall) = (process.local_time(now), process.wall_time(now));
+        let step = process.keeper.answered(local, wall, response);
+        self.lease_step(serial, step);
+    }
+
+    pub(super) fn dispatch_event(&mut self, event: ScheduledEvent) {
+        match event {
+            ScheduledEvent::Input { process, input } => self.handle(process, *input),
+            ScheduledEvent::EngineInput(input) => self.deliver_engine_input(*input),
+            ScheduledEvent::Timer(token) => {
+                self.call_engine(|engine, ctx| engine.timer(token, ctx))
+            }
+            ScheduledEvent::Write(write) => self.deliver_write(*write),
+            ScheduledEvent::List {
+                process,
+                request,
+                options,
+                requested_at,
+                fault,
+            } => self.serve_list(process, request, options, requested_at, fault),
+            ScheduledEvent::Watch {
+                process,
+                request,
+                from,
+                fault,
+            } => self.open_watch(process, request, from, fault),
+            ScheduledEvent::Lease {
+                process,
+                request,
+                fault,
+            } => self.deliver_lease_request(process, &request, fault),
+            ScheduledEvent::LeaseResponse { process, response } => {
+                self.on_lease_response(process, response)
+            }
+            ScheduledEvent::Resume(process) => self.resume(process),
+            ScheduledEvent::Start { in_new_pod } => self.restart_process(in_new_pod),
+            ScheduledEvent::FaultTimer(timer) => self.on_fault_timer(timer),
+        }
+    }
+
+    /// What the engine says reaches the controller that it talks to; while there is none, nobody.
+    fn deliver_engine_input(&mut self, input: Input) {
+        match input {
+            Input::Desired(change) => self.change_desired_state(change),
+            input => {
+                if let Some(serial) = self.processes.last().map(|process| process.serial) {
+                    self.handle(serial, input);
+                }
+            }
+        }
+    }
+}
+
+/// What a request that can't be answered is answered with; None where it is answered after all.
+pub(super) fn failure_for(fault: Option<RequestFault>) -> Option<Failure> {
+    Some(match fault? {
+        RequestFault::ReplyLost | RequestFault::RequestLost | RequestFault::NotSent => {
+            Failure::Unreachable
+        }
+        RequestFault::ServerError(code) | RequestFault::ServerErrorAfter(code) => {
+            Failure::Server(code)
+        }
+        RequestFault::Throttled(_) => Failure::Throttled,
+        RequestFault::Unauthorized => Failure::Unauthorized,
+        RequestFault::Forbidden => Failure::Forbidden,
+        RequestFault::LandsLate(_) => Failure::TimedOut,
+        RequestFault::Slow(_)
+        | RequestFault::Twice(_)
+        | RequestFault::Invalid
+        | RequestFault::QuotaRace => return None,
+    })
+}

@@ -1,0 +1,72 @@
+//! A way in which a pod ends, by the core's table of ends: written `own_disk_limit/1`.
+
+use evenkeel::core::ends::{self, End, Example};
+use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error as _};
+use std::fmt;
+
+/// One of the examples of a row.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Termination {
+    row_name: &'static str,
+    /// Which of the row's examples, from 1.
+    example_number: usize,
+}
+
+impl Termination {
+    /// All there are.
+    #[must_use]
+    pub fn all() -> Vec<Self> {
+        let rows = ends::TABLE.iter();
+        let terminations = rows.flat_map(|end| {
+            let numbers = 1..=end.examples.len();
+            numbers.map(|example_number| Self {
+                row_name: end.name,
+                example_number,
+            })
+        });
+        terminations.collect()
+    }
+
+    /// Whether it is of that row.
+    #[must_use]
+    pub fn belongs_to(self, end: &End) -> bool {
+        self.row_name == end.name
+    }
+
+    /// Whether a queue ends pods so: there is one where a story says so.
+    #[must_use]
+    pub fn is_caused_by_queue(self) -> bool {
+        let reason = self.example().disruption.map(|(reason, _)| reason);
+        reason.is_some_and(ends::is_by_queue)
+    }
+
+    /// What such pods show.
+    #[must_use]
+    pub fn example(self) -> &'static Example {
+        let end = ends::TABLE.iter().find(|end| end.name == self.row_name);
+        let example = end.and_then(|end| end.examples.get(self.example_number - 1));
+        example.expect("it is of the table")
+    }
+}
+
+impl fmt::Display for Termination {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}/{}", self.row_name, self.example_number)
+    }
+}
+
+impl Serialize for Termination {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_str(self)
+    }
+}
+
+impl<'de> Deserialize<'de> for Termination {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let text = String::deserialize(deserializer)?;
+        let termination = Self::all()
+            .into_iter()
+            .find(|termination| termination.to_string() == text);
+        termination.ok_or_else(|| D::Error::custom(format!("{text:?} is no end of docs/causes.md")))
+    }
+}

@@ -1,0 +1,68 @@
+//! The search tries each knob of the core: what no story sets breaks nothing.
+
+use evenkeel_sim::generate::{self, Mix, Size};
+use serde_json::{Map, Value};
+use std::collections::{BTreeMap, HashSet};
+
+/// Those that the core does not decide by.
+const SHELL_ONLY_OPTIONS: [&str; 1] = ["shrinking.protect_busy"];
+
+/// What stories set each knob to, by family.
+#[derive(Default)]
+struct Section {
+    count: usize,
+    options: BTreeMap<String, (usize, HashSet<String>)>,
+}
+
+impl Section {
+    fn add(&mut self, options: &Map<String, Value>) {
+        self.count += 1;
+        for (option, value) in options {
+            let (count, values) = self.options.entry(option.clone()).or_default();
+            *count += 1;
+            values.insert(value.to_string());
+        }
+    }
+
+    /// Those that have one value in all stories. Some are written down only where they are set.
+    fn never_varied(&self) -> impl Iterator<Item = &str> {
+        let is_constant =
+            |(count, values): &(usize, HashSet<String>)| *count == self.count && values.len() < 2;
+        let options = self.options.iter().filter(move |(_, set)| is_constant(set));
+        options.map(|(option, _)| option.as_str())
+    }
+}
+
+#[test]
+fn generated_cases_vary_every_config_option() {
+    let mut sections = BTreeMap::<String, Section>::new();
+    for seed in 0..300 {
+        let case = generate::test_case(seed, Some(Size::Small), &Mix::Swarm);
+        let config = serde_json::to_value(&case.config).expect("plain data");
+        for (name, options) in config.as_object().expect("families") {
+            let Some(options) = options.as_object() else {
+                continue;
+            };
+            let section = sections.entry(name.clone()).or_default();
+            if name == "groups" {
+                let groups = options.values().filter_map(Value::as_object);
+                groups.for_each(|options| section.add(options));
+            } else {
+                section.add(options);
+            }
+        }
+    }
+    let total: usize = sections.values().map(|section| section.options.len()).sum();
+    assert!(total > 30, "{total} knobs");
+    let unvaried = sections.iter().flat_map(|(name, section)| {
+        let options = section.never_varied();
+        options.map(move |option| format!("{name}.{option}"))
+    });
+    let unvaried: Vec<_> = unvaried
+        .filter(|option| !SHELL_ONLY_OPTIONS.contains(&option.as_str()))
+        .collect();
+    assert!(
+        unvaried.is_empty(),
+        "no story sets {unvaried:?}: draw them in sim/src/generate/config.rs"
+    );
+}

@@ -1,0 +1,112 @@
+//! A configuration that leads nowhere: one line that says so, and a status that says whose fault it is.
+
+use evenkeel_tests::end_to_end::{Command, Fleet, Line, TestEnv};
+use rustix::process::Signal;
+use serde_json::{Value, json};
+use std::{net::TcpListener, path::Path, time::Duration};
+
+/// How soon it is to be said.
+const ERROR_TIMEOUT: Duration = Duration::from_secs(10);
+
+async fn assert_fails_with(fleet: &Fleet, kubeconfig: &Path, code: i32, fragments: &[&str]) {
+    let file = fleet.file(1, "delete", json!({}));
+    let output = fleet
+        .run_with_kubeconfig(&file, kubeconfig)
+        .run(ERROR_TIMEOUT)
+        .await;
+    let errors = output.errors();
+    assert_eq!(output.code(), Some(code), "{errors}");
+    // A server that takes its time is waited for with a word.
+    let waiting_message = "waiting for the cluster to answer; Ctrl-C ends this";
+    let errors = errors.trim_start_matches(waiting_message).trim_start();
+    assert_eq!(errors.trim_end().lines().count(), 1, "one line: {errors}");
+    assert!(errors.starts_with("error: "), "{errors}");
+    for fragment in fragments {
+        assert!(errors.contains(fragment), "{fragment} is not in: {errors}");
+    }
+    assert!(
+        !errors.contains("fleet-controller"),
+        "a token is told: {errors}"
+    );
+    assert_eq!(output.text(), "", "nothing was begun");
+}
+
+pub async fn bad_kubeconfigs(env: &mut TestEnv) {
+    let fleet = env.fleet("nowhere").await;
+    let good: Value = {
+        let text = std::fs::read_to_string(env.kubeconfig()).expect("a kubeconfig");
+        serde_json::from_str(&text).expect("JSON")
+    };
+    let with = |name: &str, key: &str, value: Value| {
+        let mut config = good.clone();
+        *config.pointer_mut(key).expect("it is there") = value;
+        fleet.write(name, &config.to_string())
+    };
+    let server = "/clusters/0/cluster/server";
+
+    let listener = TcpListener::bind(("127.0.0.1", 0)).expect("a port");
+    let port = listener.local_addr().expect("its address").port();
+    let black_hole = with(
+        "black-hole",
+        server,
+        json!(format!("https://127.0.0.1:{port}")),
+    );
+    assert_fails_with(&fleet, &black_hole, 3, &[&format!("127.0.0.1:{port}")]).await;
+    drop(listener);
+    assert_fails_with(
+        &fleet,
+        &black_hole,
+        3,
+        &[&format!("127.0.0.1:{port}"), "refused"],
+    )
+    .await;
+
+    // Another authority than the server's.
+    let other =
+        rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).expect("a certificate");
+    let other = fleet.write("other.crt", &other.cert.pem());
+    let kubeconfig = with(
+        "certificate",
+        "/clusters/0/cluster/certificate-authority",
+        json!(other),
+    );
+    assert_fails_with(&fleet, &kubeconfig, 3, &["certificate"]).await;
+
+    let kubeconfig = with("token", "/users/0/user", json!({"token": "wrong"}));
+    assert_fails_with(&fleet, &kubeconfig, 3, &["401", "credentials"]).await;
+    let kubeconfig = with("name", server, json!("https://nowhere.invalid"));
+    assert_fails_with(&fleet, &kubeconfig, 3, &["nowhere.invalid"]).await;
+
+    assert_fails_with(
+        &fleet,
+        &fleet.path("absent"),
+        2,
+        &["absent", "No such file"],
+    )
+    .await;
+    let kubeconfig = fleet.write("no-yaml", "clusters: [\nusers: }");
+    assert_fails_with(&fleet, &kubeconfig, 2, &["no-yaml"]).await;
+    let kubeconfig = with("context", "/current-context", json!("elsewhere"));
+    assert_fails_with(&fleet, &kubeconfig, 2, &["elsewhere"]).await;
+
+    let file = fleet.file(1, "delete", json!({}));
+    let run = || {
+        let run = Command::new().arg("run").arg(&file);
+        let run = run.args(["--namespace", "missing", "--kubeconfig"]);
+        run.arg(env.kubeconfig())
+    };
+    let output = run().args(["--for", "3s"]).run(ERROR_TIMEOUT).await;
+    let text = output.text();
+    assert_eq!(output.code(), Some(1), "{text}");
+    assert!(text.contains("its namespace does not exist"), "{text}");
+    assert!(
+        text.contains("the time is over: the fleet was not kept"),
+        "{text}"
+    );
+    let mut run = run().start();
+    let missing = |line: &Line| line.text.contains("its namespace does not exist");
+    run.wait_for_line("it says why", crate::TIMEOUT, missing)
+        .await;
+    run.signal(Signal::INT);
+    assert!(run.wait_with_output(ERROR_TIMEOUT).await.code().is_some());
+}

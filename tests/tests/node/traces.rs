@@ -1,0 +1,146 @@
+//! The lives of single pods (tests/lives): recorded anew, and held against what was recorded.
+//!
+//! `cargo test -p evenkeel-tests --test node -- --ignored record` records all; `LIVES=oom,node-lost` only those whose names have one of these.
+
+use evenkeel_conformance::traces::{self, PodTrace};
+use evenkeel_tests::node::{Cluster, Location, record as play};
+use futures::{FutureExt, StreamExt, stream};
+use serde_json::Value;
+use std::panic::AssertUnwindSafe;
+
+/// The namespace of all.
+const NAMESPACE: &str = "lives";
+/// The node that most are on.
+const SHARED: &str = "node1";
+
+/// What came of a life: how it was now, or why it did not go as its script says.
+type RunResult = (String, PodTrace, Result<PodTrace, String>);
+
+/// Plays those lives, so many at a time.
+async fn run_all(
+    cluster: &Cluster,
+    namespace: &str,
+    all: Vec<(String, PodTrace)>,
+    concurrency: usize,
+) -> Vec<RunResult> {
+    let runs = all
+        .into_iter()
+        .enumerate()
+        .map(async |(nth, (name, trace))| {
+            let location = Location {
+                namespace: namespace.to_owned(),
+                node: match trace.own_node {
+                    true => format!("node{}", nth + 2),
+                    false => SHARED.to_owned(),
+                },
+            };
+            let result = AssertUnwindSafe(run_at(cluster, &location, &name, &trace));
+            let result = result.catch_unwind().await.map_err(|panic| {
+                let reason = panic.downcast_ref::<String>().cloned();
+                reason.unwrap_or_else(|| "it panicked".to_owned())
+            });
+            (name, trace, result)
+        });
+    let runs = stream::iter(runs).buffer_unordered(concurrency);
+    runs.collect().await
+}
+
+async fn run_at(cluster: &Cluster, location: &Location, name: &str, trace: &PodTrace) -> PodTrace {
+    if !trace.own_node {
+        return play(cluster, location, name, trace).await;
+    }
+    let node = &location.node;
+    let boot = format!(
+        "nodectl boot {node} --register-with-taints=own=true:NoSchedule
+        until kubectl get node {node} 2> /dev/null | grep -q ' Ready'; do sleep 0.2; done"
+    );
+    cluster.shell(NAMESPACE, &boot).await;
+    let result = play(cluster, location, name, trace).await;
+    let teardown =
+        format!("nodectl halt {node} || true; kubectl delete node {node} --ignore-not-found");
+    cluster.shell(NAMESPACE, &teardown).await;
+    result
+}
+
+/// Records all lives anew.
+pub async fn record(cluster: &Cluster) {
+    cluster.create_namespace(NAMESPACE).await;
+    let filter = std::env::var("LIVES").unwrap_or_default();
+    let mut all = traces::all();
+    all.retain(|(name, _)| filter.split(',').any(|part| name.contains(part)));
+    let (own, shared): (Vec<_>, Vec<_>) = all.into_iter().partition(|(_, trace)| trace.own_node);
+    let mut failed = Vec::new();
+    // What says how many nodes there are comes before there are more.
+    for (batch, concurrency) in [(shared, 12), (own, 3)] {
+        for (name, _, result) in run_all(cluster, NAMESPACE, batch, concurrency).await {
+            match result {
+                Ok(trace) => traces::save(&name, &trace),
+                Err(reason) => failed.push(format!("{name}: {reason}")),
+            }
+        }
+    }
+    assert!(failed.is_empty(), "{}", failed.join("\n"));
+}
+
+/// What a pod came to: its phase, its reason, and what its main container waits for or ended with. Nothing else, since a
+/// kubelet on a busy machine may have lost sight of a container by the time that it tells of its end.
+fn outcome(status: &Value) -> [&Value; 4] {
+    let main = &status["containerStatuses"][0]["state"];
+    let (waiting, ended) = (&main["waiting"]["reason"], &main["terminated"]["exitCode"]);
+    [&status["phase"], &status["reason"], waiting, ended]
+}
+
+/// Whether that is how it was recorded. One that its node ended for a reason of its own may have lost its exit code on the way.
+fn matches_recorded(now: [&Value; 4], recorded: [&Value; 4]) -> bool {
+    now == recorded || (now[..3] == recorded[..3] && now[3].is_null() && !now[1].is_null())
+}
+
+/// Plays those lives, and gives what came out otherwise than it was recorded.
+async fn find_mismatches(
+    cluster: &Cluster,
+    namespace: &str,
+    all: Vec<(String, PodTrace)>,
+    concurrency: usize,
+) -> Vec<(String, PodTrace, String)> {
+    cluster.create_namespace(namespace).await;
+    let mut mismatches = Vec::new();
+    for (name, recorded, result) in run_all(cluster, namespace, all, concurrency).await {
+        let last = outcome(&recorded.steps.last().expect("it was recorded").status);
+        let reason = match result {
+            // One that does not end may be on its way to the next try.
+            Ok(item)
+                if item
+                    .steps
+                    .iter()
+                    .any(|item| matches_recorded(outcome(&item.status), last)) =>
+            {
+                continue;
+            }
+            Ok(result) => {
+                let now = result.steps.last().map(|item| outcome(&item.status));
+                format!("{name}: {now:?}, was recorded as {last:?}")
+            }
+            Err(reason) => format!("{name}: {reason}"),
+        };
+        mismatches.push((name, recorded, reason));
+    }
+    mismatches
+}
+
+/// The lives that need no node of their own come to what they were last when they were recorded. What came out otherwise among
+/// many, on a machine that has much to do, is played once more by itself.
+pub async fn match_recordings(cluster: &Cluster) {
+    let mut all = traces::all();
+    all.retain(|(_, trace)| !trace.own_node);
+    let first = find_mismatches(cluster, NAMESPACE, all, 12).await;
+    let again = first.into_iter().map(|(name, trace, reason)| {
+        eprintln!("{reason}");
+        (name, trace)
+    });
+    let mismatches = find_mismatches(cluster, "again", again.collect(), 1).await;
+    let mismatches: Vec<_> = mismatches
+        .into_iter()
+        .map(|(_, _, reason)| reason)
+        .collect();
+    assert!(mismatches.is_empty(), "{}", mismatches.join("\n"));
+}

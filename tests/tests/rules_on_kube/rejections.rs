@@ -1,0 +1,253 @@
+//! FAIL-3: what the server refuses, and what follows.
+
+use crate::{TIMEOUT, config, fleet_builder, pod, pod_name, template};
+use evenkeel::core::{
+    ExecutorId,
+    input::{Failure, Shutdown},
+    output::{Cause, Notice},
+    plan::{Finding, Unmet},
+};
+use evenkeel_tests::{
+    end_to_end::{TestEnv, creates, permissions, wait_until},
+    engine::Engine,
+};
+use serde_json::json;
+use std::time::Duration;
+
+/// A quota holds its group, keeps the ids, and is no failure; freed, the same ids come.
+pub async fn quota_full_and_freed(env: &mut TestEnv) {
+    let fleet = env.fleet("quota").await;
+    let path = "/api/v1/namespaces/quota/resourcequotas";
+    let quota = json!({"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "few"},
+        "spec": {"hard": {"pods": "3"}}});
+    env.admin.post(path, &quota).await.expect("made");
+    wait_until("the quota is counted", TIMEOUT, async || {
+        let quota = env.admin.get(&format!("{path}/few")).await;
+        quota.is_ok_and(|quota| quota["status"]["used"]["pods"] == "0")
+    })
+    .await;
+
+    let builder = fleet_builder(&fleet, config()).group("workers", 5, template(pod()));
+    let engine = Engine::start(builder, fleet.cluster(env.kubeconfig()).await);
+    engine
+        .wait_until("two wait for the quota", TIMEOUT, |engine| {
+            engine.unmet("workers", Unmet::Quota) == 2
+                && engine.status().groups["workers"].serving == 3
+        })
+        .await;
+    let refused = || {
+        let mut attempts = creates(&env.plane.audit(), "quota");
+        attempts.retain(|item| item.code != 201);
+        attempts
+    };
+    wait_until("it has tried again and again", TIMEOUT, async || {
+        let attempts = refused();
+        let lasted = attempts.first().zip(attempts.last());
+        lasted
+            .is_some_and(|(first, last)| last.requested > first.requested + Duration::from_secs(6))
+    })
+    .await;
+    // Held for 1, 2, 2, 2 s: at most two tries each.
+    let attempts = refused();
+    let end = attempts[0].requested + Duration::from_secs(6);
+    let early = attempts.iter().filter(|item| item.requested <= end).count();
+    assert!(attempts.len() >= 3 && early <= 14, "{attempts:?}");
+    fleet.observer.assert_live_and_peak(3).await;
+
+    let more = json!({"spec": {"hard": {"pods": "10"}}});
+    let raised = env.admin.merge(&format!("{path}/few"), &more).await;
+    raised.expect("raised");
+    engine.wait_for_target(TIMEOUT).await;
+    let mut pods = fleet.pods().await;
+    pods.sort();
+    let ids: Vec<_> = (1..=5).map(|sequence| pod_name(&fleet, sequence)).collect();
+    assert_eq!(pods, ids, "no id is lost to a refusal");
+    assert_eq!(engine.lost(), []);
+    assert_eq!(engine.status().groups["workers"].failures, 0);
+    engine.shutdown(Shutdown::Delete, TIMEOUT).await;
+    assert_eq!(fleet.leftovers().await, Vec::<String>::new());
+}
+
+/// What no waiting mends is a failure with the server's words; its group backs off, and no other is held up.
+pub async fn limit_range(env: &mut TestEnv) {
+    let fleet = env.fleet("limits").await;
+    let path = "/api/v1/namespaces/limits/limitranges";
+    let range = json!({"apiVersion": "v1", "kind": "LimitRange", "metadata": {"name": "small"},
+        "spec": {"limits": [{"type": "Container", "max": {"cpu": "1"}}]}});
+    env.admin.post(path, &range).await.expect("made");
+    let mut large = pod();
+    large["spec"]["containers"][0]["resources"] = json!({"requests": {"cpu": "2", "memory": "16Mi"}, "limits": {"cpu": "2", "memory": "16Mi"}});
+    // The server's own view of its limits lags a little.
+    wait_until("it is enforced", TIMEOUT, async || {
+        let mut probe = large.clone();
+        probe["metadata"] = json!({"name": "probe"});
+        let created = env.admin.post(&fleet.pods_path(), &probe).await;
+        let probe = format!("{}/probe", fleet.pods_path());
+        let _ = env
+            .admin
+            .delete(&probe, &json!({"gracePeriodSeconds": 0}))
+            .await;
+        created.is_err()
+    })
+    .await;
+
+    let builder = fleet_builder(&fleet, config())
+        .group("large", 2, template(large))
+        .group("small", 2, template(pod()));
+    let engine = Engine::start(builder, fleet.cluster(env.kubeconfig()).await);
+    engine
+        .wait_until("the one backs off, the other runs", TIMEOUT, |engine| {
+            let status = engine.status();
+            let backs_off = status.groups.get("large").and_then(|large| {
+                let unmet = large.unmet.get(&Unmet::BackingOff)?;
+                unmet.until
+            });
+            backs_off.is_some() && status.groups["small"].serving == 2
+        })
+        .await;
+    engine
+        .wait_until("a probe was tried", TIMEOUT, |engine| {
+            engine.lost().len() >= 3
+        })
+        .await;
+    let rejected = Cause::CreateRejected {
+        reason: "forbidden".into(),
+    };
+    assert!(engine.lost().iter().all(|(_, cause)| *cause == rejected));
+    let message = engine
+        .notices()
+        .into_iter()
+        .find_map(|notice| match notice {
+            Notice::Lost { evidence, .. } => evidence.message.clone(),
+            _ => None,
+        });
+    let message = message.expect("evidence");
+    assert!(
+        message.contains("maximum cpu usage per Container is 1"),
+        "{message}"
+    );
+    assert!(engine.status().groups["large"].failures >= 3);
+
+    let removed = env.admin.delete(&format!("{path}/small"), &json!({})).await;
+    removed.expect("removed");
+    engine.wait_for_target(TIMEOUT).await;
+    let backoff_ended = |notice: &Notice| matches!(notice, Notice::Backoff { until: None, .. });
+    assert!(
+        engine.notices().iter().any(backoff_ended),
+        "it is told that it is over"
+    );
+    engine.shutdown(Shutdown::Delete, TIMEOUT).await;
+}
+
+/// Without the right to create, a fleet waits, says so, and charges nobody.
+pub async fn create_forbidden(env: &mut TestEnv) {
+    let fleet = env.fleet("no-create").await;
+    let mut rules = permissions();
+    rules[0]["verbs"] = json!(["list", "watch", "get", "delete", "patch"]);
+    let kubeconfig = env.user("no-create", rules).await;
+    let builder = fleet_builder(&fleet, config()).group("workers", 3, template(pod()));
+    let engine = Engine::start(builder, fleet.cluster(&kubeconfig).await);
+    let refused = Finding::Refused {
+        verb: "create".into(),
+        why: Failure::Forbidden,
+    };
+    engine
+        .wait_until("it is not permitted", TIMEOUT, |engine| {
+            engine.unmet("workers", Unmet::NotPermitted) == 3
+                && engine.status().findings.contains(&refused)
+        })
+        .await;
+    env.user("no-create", permissions()).await;
+    engine.wait_for_target(TIMEOUT).await;
+    assert_eq!(engine.status().findings.len(), 0);
+    assert_eq!(engine.lost(), []);
+    let ids: Vec<_> = (1..=3).map(|sequence| pod_name(&fleet, sequence)).collect();
+    let mut pods = fleet.pods().await;
+    pods.sort();
+    assert_eq!(pods, ids);
+    engine.shutdown(Shutdown::Delete, TIMEOUT).await;
+}
+
+/// Without the right to delete, what is to go stays, is replaced all the same, and goes when the right comes.
+pub async fn delete_forbidden(env: &mut TestEnv) {
+    let fleet = env.fleet("no-delete").await;
+    let mut rules = permissions();
+    rules[0]["verbs"] = json!(["list", "watch", "create", "get", "patch"]);
+    let kubeconfig = env.user("no-delete", rules).await;
+    let builder = fleet_builder(&fleet, config()).group("workers", 2, template(pod()));
+    let engine = Engine::start(builder, fleet.cluster(&kubeconfig).await);
+    engine.wait_for_target(TIMEOUT).await;
+    engine
+        .handle
+        .kill([ExecutorId::new(1, 1)])
+        .expect("it runs");
+    let refused = Finding::Refused {
+        verb: "delete".into(),
+        why: Failure::Forbidden,
+    };
+    engine
+        .wait_until("it is refused, and replaced", TIMEOUT, |engine| {
+            let status = engine.status();
+            status.findings.contains(&refused) && status.groups["workers"].serving == 2
+        })
+        .await;
+    assert_eq!(fleet.pods().await.len(), 3);
+    assert_eq!(engine.lost(), [], "it is not gone");
+    env.user("no-delete", permissions()).await;
+    engine.wait_for_target(TIMEOUT).await;
+    assert_eq!(engine.lost(), [(ExecutorId::new(1, 1), Cause::Killed)]);
+    assert_eq!(
+        (engine.status().findings.len(), fleet.pods().await.len()),
+        (0, 2)
+    );
+    engine.shutdown(Shutdown::Delete, TIMEOUT).await;
+}
+
+/// Pods that carry the fleet's label and make no sense are found, left alone, and cost nobody his place (SEE-1).
+pub async fn malformed_pods(env: &mut TestEnv) {
+    let fleet = env.fleet("nonsense").await;
+    let labelled = |name: &str, executor: &str, group: &str| {
+        let mut pod = pod();
+        pod["metadata"] = json!({"name": name, "labels": {
+            "evenkeel.dev/fleet": fleet.name, "evenkeel.dev/executor": executor, "evenkeel.dev/group": group}});
+        pod
+    };
+    let mut huge_pod = labelled("nonsense-exec-1-7000000000", "1-7000000000", "workers");
+    let container = huge_pod["spec"]["containers"][0].clone();
+    let many = (0..1000).map(|nth| {
+        let mut container = container.clone();
+        container["name"] = json!(format!("c-{nth}"));
+        container
+    });
+    huge_pod["spec"]["containers"] = many.collect();
+    huge_pod["metadata"]["annotations"] = json!({"note": "x".repeat(200 << 10)});
+    let malformed = [
+        huge_pod,
+        labelled("no-id", "", "workers"),
+        labelled("words", "first", "workers"),
+        labelled("another-name", "1-1", "workers"),
+        labelled("nonsense-exec-0-0", "0-0", "workers"),
+    ];
+    for pod in &malformed {
+        let created = env.admin.post(&fleet.pods_path(), pod).await;
+        created.unwrap_or_else(|refused| panic!("{}: {refused:?}", pod["metadata"]["name"]));
+    }
+    let builder = fleet_builder(&fleet, config()).group("workers", 3, template(pod()));
+    let engine = Engine::start(builder, fleet.cluster(env.kubeconfig()).await);
+    engine.wait_for_target(TIMEOUT).await;
+    let findings = engine.status().findings.clone();
+    for pod in &malformed {
+        let name = pod["metadata"]["name"].as_str().expect("a name");
+        assert!(
+            findings.contains(&Finding::MalformedPod(name.into())),
+            "{name}: {findings:?}"
+        );
+    }
+    assert_eq!(engine.lost(), []);
+    engine.shutdown(Shutdown::Delete, TIMEOUT).await;
+    assert_eq!(
+        fleet.pods().await.len(),
+        malformed.len(),
+        "they are nobody's"
+    );
+}
