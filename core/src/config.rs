@@ -1,7 +1,7 @@
-//! The settings of a fleet, one struct per family of rules.
+//! Fleet configuration, with one struct per family of rules.
 //!
-//! Plain and complete, without `Default`: defaults live where fleet files are read (`evenkeel::defaults`), and
-//! docs/config.md has each key with its default. A [`Span`] counts milliseconds.
+//! [`Config`] deliberately does not implement `Default`: the defaults are in `evenkeel::defaults`,
+//! and docs/config.md lists each key with its default. A [`Span`] is a duration in milliseconds.
 
 use crate::{
     input::Shutdown,
@@ -10,50 +10,51 @@ use crate::{
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// All settings of a fleet.
+/// The complete configuration of a fleet.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Config {
-    /// The seed of the random part of retry delays.
+    /// Seed for the jitter of retry delays.
     pub seed: u64,
-    /// Whether retry delays have a random part, so that many fleets do not retry at the same moment.
+    /// Whether retry delays are randomized, so that many fleets do not retry at the same time.
     pub jitter: bool,
     /// Whether executors register with an engine.
     pub engine: EngineMode,
-    /// How the cluster is watched (SEE).
+    /// List and watch config (SEE).
     pub seeing: Seeing,
-    /// How fast executors are created (GROW).
+    /// Scale-up config: limits and timeouts for creating executors (GROW).
     pub growing: Growing,
-    /// How executors are let go (SHRINK).
+    /// Scale-down config (SHRINK).
     pub shrinking: Shrinking,
-    /// What happens to finished, stuck and missing pods (END).
+    /// Handling of finished, stuck and missing pods (END).
     pub ending: Ending,
-    /// What failures lead to (FAIL).
+    /// Failure budget and backoff config (FAIL).
     pub failing: Failing,
-    /// The fleet's Lease (LIVE).
+    /// Lease config (LIVE).
     pub living: Living,
     /// Limits on idle time and cost (COST).
     #[serde(default, skip_serializing_if = "Costs::are_free")]
     pub costs: Costs,
-    /// The settings of each group.
+    /// Per-group config, by group name.
     pub groups: BTreeMap<Group, GroupConfig>,
-    /// The settings of all other groups: those added later, and removed ones that still have executors.
+    /// Config for groups that are not in `groups`: groups added later, and removed groups that
+    /// still have executors.
     pub other_groups: GroupConfig,
 }
 
 impl Config {
-    /// The settings of a group.
+    /// Returns the config of `group`, or `other_groups` if it has none of its own.
     #[must_use]
     pub fn group(&self, group: &str) -> &GroupConfig {
         self.groups.get(group).unwrap_or(&self.other_groups)
     }
 
-    /// The settings of each group in `groups`, and then `other_groups`.
+    /// Iterates over the configs in `groups`, followed by `other_groups`.
     pub fn every_group(&self) -> impl Iterator<Item = &GroupConfig> {
         self.groups.values().chain([&self.other_groups])
     }
 
-    /// This config, with the settings that can't change at run time taken from `running`: what a running controller knows was
-    /// read by them.
+    /// Returns this config with the settings that cannot change at run time copied from `running`.
+    /// A running controller's state was built with those settings, so they must stay the same.
     #[must_use]
     pub fn for_running(mut self, running: &Self) -> Self {
         (self.seed, self.jitter, self.engine) = (running.seed, running.jitter, running.engine);
@@ -74,164 +75,178 @@ impl Config {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum EngineMode {
-    /// Executors register with the engine, which reports that.
+    /// Executors register with the engine, which reports each registration to the controller.
     Registering,
     /// There is no engine: a running executor counts as registered, and a drain is a delete.
     None,
 }
 
-/// How the cluster is watched (SEE).
+/// List and watch config (SEE).
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Seeing {
-    /// SEE-4: a watch that says nothing for this long is replaced.
+    /// A watch that delivers no event for this long is replaced (SEE-4).
     pub watch_silence: Span,
-    /// SEE-4: a listing is made this often in any case; None: never.
+    /// Interval between periodic relists (SEE-4). `None` disables them.
     pub relist_every: Option<Span>,
-    /// SEE-1: a sidecar that ended with an exit code other than 0 makes its pod *failed*.
+    /// Whether a sidecar that exits with a non-zero code marks its pod as *failed* (SEE-1).
     pub check_all_containers: bool,
 }
 
-/// How fast executors are created (GROW).
+/// Scale-up config: limits and timeouts for creating executors (GROW).
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Growing {
     /// How creates are limited (GROW-4).
     pub ramp: Ramp,
-    /// GROW-4: the most creates under way; other effects have as many of their own.
+    /// Maximum number of concurrent creates (GROW-4). All other actions share a separate limit of
+    /// the same size.
     pub max_in_flight: u32,
-    /// GROW-4: within this time the shell owes each effect an answer.
+    /// Time within which the shell must report the outcome of each action (GROW-4).
     pub request_timeout: Span,
-    /// GROW-2: the most executors of the fleet that are requested, created or pending; None: no bound.
+    /// Maximum number of requested, created or pending executors in the fleet (GROW-2). `None`
+    /// means no limit.
     pub max_pending: Option<u64>,
-    /// GROW-2: the most executors of the fleet, those that leave included; None: no bound.
+    /// Maximum number of executors in the fleet, including those being removed (GROW-2). `None`
+    /// means no limit.
     pub max_executors: Option<u64>,
-    /// GROW-6: a pod that has a node, and has not run there for so long, is given up; None: never.
+    /// A scheduled pod that is not running after this long is deleted (GROW-6). `None` disables the
+    /// timeout.
     pub start_timeout: Option<Span>,
-    /// GROW-6: the same while its image is pulled, where this is longer; None: a pull may go on for ever.
+    /// Replaces `start_timeout`, if longer, while the pod's image is being pulled (GROW-6). `None`
+    /// lets a pull take any time.
     pub image_pull_timeout: Option<Span>,
-    /// GROW-6: an executor that has run for so long without registering is given up; None: never.
+    /// An executor that runs for this long without registering is deleted (GROW-6). `None` disables
+    /// the timeout.
     pub register_timeout: Option<Span>,
-    /// GROW-6: a pod whose containers could not be made for so long is given up; None: never.
+    /// A pod whose containers cannot be created for this long, for example because of image pull
+    /// errors, is deleted (GROW-6). `None` disables the timeout. The fleet file key is
+    /// `container_error_timeout`.
     pub image_pull_patience: Option<Span>,
-    /// GROW-7: when new executors are made for other nodes than one; None: never.
+    /// When to exclude a failing node for new executors (GROW-7). `None` never excludes nodes.
     pub avoid_nodes: Option<AvoidNodes>,
 }
 
-/// When a node gets no new executors (GROW-7).
+/// When to exclude a node for new executors (GROW-7).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AvoidNodes {
-    /// So many executors have failed there, or were refused…
+    /// Number of executors that must fail on the node, or be rejected by it, within the window.
+    /// Most other nodes must have fewer than half as many failures.
     pub after: u32,
-    /// …within this time, and on most other nodes fewer than half as many.
+    /// The window in which failures are counted.
     pub within: Span,
-    /// It is left out for so long.
+    /// How long the node stays excluded.
     pub lasts: Span,
-    /// At most so many nodes are, at a time.
+    /// Maximum number of nodes that are excluded at the same time.
     pub most: u32,
 }
 
-/// GROW-4: what bounds creates.
+/// How the rate of creates is limited (GROW-4).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Ramp {
-    /// A window that grows with each success and halves on trouble.
+    /// An adaptive concurrency limit that grows with each success and halves on throttling, server
+    /// errors and timeouts.
     Governed,
-    /// A fixed number per interval and group.
+    /// A fixed number of creates per interval for each group.
     Fixed {
-        /// At most so many creates…
+        /// Maximum number of creates per interval.
         size: u32,
-        /// …in each such interval.
+        /// The length of the interval.
         every: Span,
     },
 }
 
-/// How executors are let go (SHRINK).
+/// Scale-down config (SHRINK).
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Shrinking {
-    /// SHRINK-1: younger ones are no victims.
+    /// Pending executors younger than this are not deleted by a scale-down (SHRINK-1).
     pub pending_protection: Span,
-    /// SPOT: busy executors carry the marks by which cluster autoscalers leave their nodes alone. The shell sees to it.
+    /// Whether busy executors get the annotations that stop cluster autoscalers from removing their
+    /// nodes (SPOT). The shell sets the annotations.
     #[serde(default)]
     pub protect_busy: bool,
-    /// SHRINK-2: a drain lasts no longer.
+    /// Maximum duration of a drain (SHRINK-2).
     pub drain_timeout: Span,
-    /// SHRINK-5: what an excess may take; None: no bound.
+    /// Rate limit for deleting excess executors (SHRINK-5). `None` means no limit.
     pub max_deletes: Option<DeleteBudget>,
-    /// SHRINK-5: a listing that lacks so many percent of the counting executors, or more, is not believed at once; None:
-    /// every one is.
+    /// If a list result is missing at least this percentage of the current executors, a second list
+    /// must confirm it (SHRINK-5). `None` trusts every list result.
     pub suspicious_loss: Option<u32>,
 }
 
-/// How fast a lower target deletes executors (SHRINK-5).
+/// Rate limit for deletes caused by a lower target (SHRINK-5).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DeleteBudget {
-    /// At most so many…
+    /// Maximum number of deletes within the window.
     pub size: u32,
-    /// …in any span of this length.
+    /// The length of the sliding window.
     pub every: Span,
 }
 
-/// What happens to finished, stuck and missing pods (END).
+/// Handling of finished, stuck and missing pods (END).
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Ending {
-    /// END-2: finished pods are labelled and left, not deleted.
+    /// Whether finished pods are labeled and kept instead of deleted (END-2).
     pub keep_finished: bool,
-    /// SEE-5: nothing waits on an open write for longer.
+    /// Maximum time to wait for the result of a write to become visible (SEE-5).
     pub stuck_after: Span,
-    /// END-1: a pod that outlives its grace by this is overdue.
+    /// A pod that is still terminating this long after its grace period is overdue (END-1).
     pub overdue_after: Span,
-    /// END-3: how long after its registration an executor may be absent from listings.
+    /// How long after its registration an executor may be absent from list results (END-3).
     pub missing_tolerance: Span,
 }
 
-/// What failures lead to (FAIL).
+/// Failure budget and backoff config (FAIL).
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Failing {
-    /// FAIL-1: more than so many within the window are too many; None: max(3, 2 × the sum of the groups' maxima).
+    /// Maximum number of failures tolerated within `failure_window` (FAIL-1). `None` means max(3, 2
+    /// × the sum of the groups' maximums).
     pub max_failures: Option<u64>,
-    /// FAIL-1: what becomes of a fleet with too many.
+    /// The policy that applies when `max_failures` is exceeded (FAIL-1).
     #[serde(default)]
     pub on_max_failures: TooMany,
-    /// FAIL-1: failures as old as this are forgotten; None: never.
+    /// Failures stop counting at this age (FAIL-1). `None` counts them forever.
     pub failure_window: Option<Span>,
-    /// FAIL-2: with no engine, an executor that has run for this long has started well.
+    /// Without an engine, an executor has started successfully once it has run for this long
+    /// (FAIL-2).
     pub healthy_after: Span,
-    /// FAIL-2: so many startup failures…
+    /// Number of startup failures within `backoff_window` that put a group in backoff (FAIL-2).
     pub backoff_after: u32,
-    /// FAIL-2: …within this time put their group in backoff.
+    /// The window in which startup failures are counted (FAIL-2).
     pub backoff_window: Span,
-    /// FAIL-2: how long until the first probe, doubling from probe to probe…
+    /// Delay before the first probe. The delay doubles with each probe (FAIL-2).
     pub backoff_first: Span,
-    /// FAIL-2: …up to this.
+    /// Maximum delay between probes (FAIL-2).
     pub backoff_max: Span,
-    /// FAIL-2: executors that end well, and sooner than this, again and again, are replaced more and more slowly; None: at
-    /// once.
+    /// If executors repeatedly exit successfully within this time, their replacements are delayed
+    /// with an increasing backoff (FAIL-2). `None` always replaces them immediately.
     pub short_life: Option<Span>,
-    /// FAIL-3: how long a full quota holds the group, at first…
+    /// Initial delay before a group retries after exceeding a quota (FAIL-3).
     pub quota_retry: Span,
-    /// FAIL-3: …and at most.
+    /// Maximum delay before a group retries after exceeding a quota (FAIL-3).
     pub quota_retry_max: Span,
 }
 
-/// What too many failures lead to (FAIL-1).
+/// The policy for a fleet that exceeds its failure budget (FAIL-1).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum TooMany {
-    /// The fleet is halted, until the engine resumes it.
+    /// Halt the fleet until the engine resumes it.
     #[default]
     Halt,
-    /// The group that fails backs off, as after startup failures (FAIL-2): it goes on by itself.
+    /// Put the failing group in backoff, as after startup failures (FAIL-2). The group recovers
+    /// without intervention.
     BackOff,
 }
 
-/// The fleet's Lease (LIVE).
+/// Lease config (LIVE).
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Living {
-    /// LIVE-1: a lease that was not renewed for this long is free.
+    /// The lease expires if it is not renewed for this long (LIVE-1).
     pub lease_duration: Span,
 }
 
 impl Living {
-    /// LIVE-1: no effect begins later than this before the lease's end.
+    /// Safety margin: no action starts within this time of the lease's expiry (LIVE-1).
     pub const MARGIN: Span = Span::seconds(2);
 }
 
@@ -239,13 +254,13 @@ impl Living {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Costs {
-    /// A fleet in which nobody has had work for so long rests; None: it goes on.
+    /// `on_max_idle` applies once no executor has had work for this long. `None` means no limit.
     pub max_idle: Option<Span>,
-    /// What becomes of it then.
+    /// The policy that applies when `max_idle` is reached.
     pub on_max_idle: AtRest,
-    /// For how long its executors may hold a place on a node, all together; None: for ever.
+    /// Maximum total time that the fleet's executors may spend on nodes. `None` means no limit.
     pub max_time: Option<Span>,
-    /// What that may cost, in millionths; None: any amount.
+    /// Maximum total cost, in millionths of a currency unit. `None` means no limit.
     pub max_cost: Option<u64>,
 }
 
@@ -255,63 +270,72 @@ impl Costs {
     }
 }
 
-/// What happens to a fleet whose executors have had no work for `max_idle` (COST).
+/// The policy for a fleet whose executors have had no work for `max_idle` (COST).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum AtRest {
-    /// It is suspended, until somebody is wanted again.
+    /// Suspend the fleet until a target changes to another value above 0.
     #[default]
     Suspend,
-    /// It ends so.
+    /// Shut the fleet down in the given mode.
     End(Shutdown),
 }
 
-/// The settings of one group.
+/// The configuration of one group.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct GroupConfig {
-    /// GROW-2: the most of its executors that are requested, created or pending; None: no bound.
+    /// Maximum number of requested, created or pending executors in the group (GROW-2). `None`
+    /// means no limit.
     pub max_pending: Option<u64>,
-    /// When a leaving executor is replaced (GROW-1).
+    /// When an executor that is being removed gets its replacement (GROW-1).
     pub replace: Replace,
     /// Whether a lower target removes running executors (SHRINK-2).
     pub shrink: Shrink,
-    /// SPOT: an executor that will soon be lost is replaced before it is; else only after.
+    /// Whether a disrupted executor is replaced as soon as the disruption is announced, instead of
+    /// after it is gone (SPOT).
     pub before_loss: bool,
     /// When running executors are replaced by newer ones (ROLL).
     pub roll: Roll,
-    /// CLAIM; None: its executors use no claims.
+    /// The persistent volume claim of each executor (CLAIM). `None` if executors use no claims.
     pub claims: Option<Claims>,
-    /// SIZE; None: executors stay as they are.
+    /// In-place memory resizing (SIZE). `None` disables it.
     pub resize: Option<Resize>,
-    /// NEXT: what new executors are made from where their group's own template finds no place, in order.
+    /// Templates to try, in order, when pods from the group's own template cannot be scheduled
+    /// (NEXT).
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub fallbacks: Vec<Fallback>,
-    /// NEXT: executors made from a fallback are replaced (ROLL) once a better template is to be had again.
+    /// Whether executors created from a fallback are replaced (ROLL) once a preferred template is
+    /// usable again (NEXT).
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub replace_fallbacks: bool,
-    /// NEXT: what a queue does to executors leads to a fallback, too: that it holds them, or takes them back.
+    /// Whether a fallback is also used when a queue holds or evicts executors (NEXT).
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub fallbacks_when_queued: bool,
-    /// GANG: with fewer executors than this it is of no use; None: each is of use.
+    /// The minimum number of executors that the group needs to be useful (GANG). `None` means no
+    /// minimum.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub minimum: Option<Minimum>,
-    /// MORE: after one has run out of memory; None: the next have what their template says.
+    /// Memory increase for new executors after one runs out of memory (MORE). `None` keeps the
+    /// template's limit.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub more_memory: Option<More>,
-    /// MORE: the same after one has filled a disk limit of its own.
+    /// Disk increase for new executors after one exceeds its own disk limit (MORE). `None` keeps
+    /// the template's limits.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub more_disk: Option<More>,
-    /// COST: what an executor costs for an hour, in millionths; None: nobody says.
+    /// Cost of one executor per hour, in millionths of a currency unit (COST). `None` if no price
+    /// is set.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub price: Option<u64>,
-    /// POOL: its executors wait until a program hires them. How a hired one ends is that program's matter.
+    /// Whether the group is a pool, whose executors wait until a client hires them (POOL). The exit
+    /// of a hired executor never counts as a failure.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub pool: bool,
 }
 
 impl GroupConfig {
-    /// NEXT: how long an executor made from that template may be without a node before another template is tried; None: for
-    /// ever, since there is no other.
+    /// Returns how long an executor created from `template` may stay unscheduled before another
+    /// template is tried (NEXT), or `None` if the group has no fallbacks.
     pub(crate) fn scheduling_timeout(&self, template: u64) -> Option<Span> {
         let mut fallbacks = self.fallbacks.iter();
         let index = fallbacks.position(|fallback| fallback.template == template);
@@ -321,36 +345,39 @@ impl GroupConfig {
     }
 }
 
-/// Another template for a group's executors, where its own finds no node (NEXT).
+/// An alternative template for when a group's own pods cannot be scheduled (NEXT).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Fallback {
-    /// Its hash.
+    /// The hash of the template.
     pub template: u64,
-    /// It is used once an executor of the template before it has had no node for so long.
+    /// This fallback is used once an executor from the previous template has been unscheduled for
+    /// this long.
     pub after: Span,
 }
 
-/// How many executors a group needs to be of use (GANG).
+/// The gang size: how many executors a group needs to be useful (GANG).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Minimum {
-    /// So many; its target, where that is less.
+    /// The minimum number of ready executors. The group's target applies instead if it is lower.
     pub executors: u64,
-    /// With fewer for so long, it lets all go, and tries again later.
+    /// If the group stays below the minimum for this long, it releases all executors and retries
+    /// later.
     pub within: Span,
 }
 
 /// When running executors are replaced by newer ones (ROLL).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Roll {
-    /// Some are replaced this often; None: never for their age.
+    /// Interval between periodic replacements. `None` disables them.
     pub every: Option<Span>,
-    /// At most so many at a time.
+    /// Maximum number of executors being replaced at the same time.
     pub at_once: u32,
-    /// Which.
+    /// How the executors to replace are chosen.
     pub policy: RollPolicy,
-    /// Only those that have done at least so many tasks (metric `tasks`).
+    /// Only executors that have completed at least this many tasks (metric `tasks`) are eligible.
     pub min_tasks: i64,
-    /// Those made from another template than the group's are replaced first, and at once.
+    /// Whether executors with an outdated template are replaced first, without waiting for the
+    /// interval.
     pub on_change: bool,
 }
 
@@ -358,68 +385,70 @@ pub struct Roll {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum RollPolicy {
-    /// The lowest id.
+    /// The executor with the lowest id.
     LowestId,
-    /// The one that was made first.
+    /// The oldest executor.
     Oldest,
-    /// The one with the highest value of this metric.
+    /// The executor with the highest value of this metric.
     Highest(Name),
-    /// One with a value of this metric of over two population standard deviations above the mean; else the highest.
+    /// An executor whose value of this metric is more than two population standard deviations above
+    /// the mean; otherwise the one with the highest value.
     Outlier(Name),
 }
 
 /// The persistent volume claim that each executor of a group uses (CLAIM).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Claims {
-    /// How large, in bytes.
+    /// The requested size, in bytes.
     pub bytes: u64,
-    /// Of which storage class; None: the cluster's default.
+    /// The storage class. `None` uses the cluster's default.
     pub class: Option<Name>,
-    /// One that is free is used again; else it is deleted.
+    /// Whether a free claim is reused instead of deleted.
     pub reuse: bool,
-    /// No claim is made beyond the group's target: an executor waits for one to come free.
+    /// If true, no claims are created beyond the group's target; a new executor waits for a claim
+    /// to become free.
     pub wait: bool,
 }
 
 /// When a running executor's memory limit is raised (SIZE).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Resize {
-    /// When it uses more than so many percent of its limit…
+    /// Memory usage, as a percentage of the limit, above which the executor is resized.
     pub threshold: u32,
-    /// …it is given so many percent more…
+    /// Percentage by which each resize raises the limit.
     pub percent: u32,
-    /// …up to so many bytes; None: no bound.
+    /// Maximum memory limit, in bytes. `None` means no maximum.
     pub max: Option<u64>,
 }
 
 /// How much more memory or disk new executors get after one ran out of it (MORE).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct More {
-    /// So many percent of what that one had: over 100…
+    /// The new limit as a percentage of the exceeded limit. Must be above 100.
     pub percent: u32,
-    /// …up to so many bytes.
+    /// Maximum for the new limit, in bytes.
     pub max: u64,
 }
 
-/// GROW-1: when the place of a leaving executor is free.
+/// When an executor that is being removed gets its replacement (GROW-1).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Replace {
-    /// As soon as it leaves.
+    /// As soon as its removal begins.
     AtOnce,
-    /// When it is finished or gone.
+    /// Once its pod has finished or is gone.
     AfterTermination,
 }
 
-/// SHRINK-2: who lets running executors go.
+/// How running executors are removed on scale-down (SHRINK-2).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Shrink {
-    /// The engine, one by one: `scale_down: manual` in a fleet file.
+    /// Only when the engine releases them: `scale_down: manual` in a fleet file.
     Asked,
-    /// A smaller target does, among those that are idle: `scale_down: idle`.
+    /// A lower target removes idle executors: `scale_down: idle`.
     Idle {
-        /// For at least this long.
+        /// How long an executor must be idle before it can be removed.
         timeout: Span,
     },
 }

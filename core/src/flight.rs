@@ -1,7 +1,8 @@
-//! Flight records: what went in and came out, to be played again.
+//! Flight records: a controller's inputs and outputs, recorded for replay.
 //!
-//! The first line is a [`Head`], each further one a [`Step`]; the format of the lines is the writer's (the library
-//! writes JSON). Templates are not in the core, so no secret is in a record.
+//! The first line is a [`Head`], and each further line is a [`Step`]. The writer chooses the
+//! encoding (the `evenkeel` crate writes JSON). The core never sees pod templates, so a record
+//! contains no secrets.
 
 use crate::{
     config::{Config, GroupConfig},
@@ -16,23 +17,23 @@ use std::collections::BTreeMap;
 /// The format that this version writes and reads.
 pub const FORMAT: u32 = 2;
 
-/// How a record begins.
+/// The header of a flight record.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Head {
-    /// [`FORMAT`] of the version that wrote it.
+    /// The [`FORMAT`] that the record was written in.
     pub format: u32,
-    /// The version of this crate that wrote it.
+    /// The version of this crate that wrote the record.
     pub version: String,
-    /// The fleet.
+    /// The fleet's name.
     pub fleet: Name,
-    /// Its knobs, the seed among them.
+    /// The fleet's config, including the seed.
     pub config: Config,
-    /// What was known when the record began; None: nothing, the controller had just started.
+    /// The controller's state when recording began, or `None` if the controller had just started.
     pub start: Option<Box<Controller>>,
 }
 
 impl Head {
-    /// The head of a record that begins with the controller's start.
+    /// Creates the header for a record that begins when the controller starts.
     #[must_use]
     pub fn new(config: Config, fleet: Name) -> Self {
         let version = env!("CARGO_PKG_VERSION").to_owned();
@@ -46,44 +47,44 @@ impl Head {
     }
 }
 
-/// One input, and everything that came out on it.
+/// One input and all outputs that it produced.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Step {
-    /// When.
+    /// The time of the input.
     pub at: Time,
-    /// What came in.
+    /// The input that the controller handled.
     pub input: Input,
-    /// What went out.
+    /// The outputs that the controller produced.
     pub outputs: Vec<Output>,
 }
 
-/// Plays a record again.
+/// Replays a flight record.
 #[derive(Clone, Debug)]
 pub struct Replay {
     controller: Controller,
     steps: u64,
 }
 
-/// The first place where a replay differs from its record.
+/// The first difference between a replay and its record.
 #[derive(Clone, Debug, PartialEq, thiserror::Error)]
 #[error("step {step} at {at} ms: output {output} differs")]
 pub struct Difference {
-    /// Which step, from 1.
+    /// The step number, starting at 1.
     pub step: u64,
-    /// When it was, in milliseconds.
+    /// The time of the step, in milliseconds.
     pub at: u64,
-    /// Which output of that step, from 1.
+    /// The position of the output within the step, starting at 1.
     pub output: usize,
-    /// What came in.
+    /// The step's input.
     pub input: Box<Input>,
-    /// What the record says came out; None: nothing more.
+    /// The recorded output, or `None` if the record has fewer outputs.
     pub recorded: Option<Box<Output>>,
-    /// What comes out now; None: nothing more.
+    /// The replayed output, or `None` if the replay produced fewer outputs.
     pub replayed: Option<Box<Output>>,
 }
 
 impl Replay {
-    /// Begins where the record begins.
+    /// Creates a replay in the record's initial state.
     #[must_use]
     pub fn new(head: Head) -> Self {
         let controller = match head.start {
@@ -96,10 +97,10 @@ impl Replay {
         }
     }
 
-    /// Plays one step, and compares what comes out.
+    /// Replays one step and compares its outputs with the recorded ones.
     ///
     /// # Errors
-    /// Something else comes out than the record says.
+    /// Returns the first [`Difference`] if the outputs do not match the record.
     pub fn step(&mut self, step: &Step) -> Result<(), Difference> {
         self.steps += 1;
         self.controller.handle(step.at, step.input.clone());
@@ -119,23 +120,23 @@ impl Replay {
         })
     }
 
-    /// Gives groups the knobs that they got before the next step.
+    /// Applies a change of group configs that was recorded before the next step.
     pub fn configure(&mut self, groups: &BTreeMap<Group, GroupConfig>) {
         self.controller.configure(groups);
     }
 
-    /// Gives the fleet the knobs that it got before the next step.
+    /// Applies a change of the fleet's config that was recorded before the next step.
     pub fn reconfigure(&mut self, config: Config) {
         self.controller.reconfigure(config);
     }
 
-    /// How many steps were played.
+    /// Returns the number of steps replayed so far.
     #[must_use]
     pub fn steps(&self) -> u64 {
         self.steps
     }
 
-    /// The controller as it stands.
+    /// Returns the controller in its current state.
     #[must_use]
     pub fn controller(&self) -> &Controller {
         &self.controller

@@ -1,4 +1,5 @@
-//! The inputs of a controller: time, the engine's requests and reports, the lease, and what the cluster shows and answers.
+//! Controller inputs: timer wakeups, the engine's requests and reports, lease results, and events
+//! and responses from the cluster.
 
 use crate::{
     output::Cause,
@@ -17,69 +18,74 @@ use std::{
     reason = "most inputs are the large one, a pod seen: boxing it would cost each an allocation"
 )]
 pub enum Input {
-    /// Time has passed. One more than the controller asked for does no harm.
+    /// Time has passed. Spurious wakeups are harmless.
     Wake,
-    /// List all pods now, whatever the timers say.
+    /// List all pods now, regardless of the timers.
     Relist,
-    /// The engine changes what it wants: a lower target and the executors to release are one change.
+    /// The engine changes the desired state. A lower target and the executors to release can be one
+    /// atomic change.
     Desired(DesiredChange),
     /// The engine reports something about one executor.
     Engine(EngineReport),
     /// The result of a request for the fleet's Lease (LIVE-1).
     Lease(LeaseNews),
-    /// The result of a listing: all its pages, or the error.
+    /// The result of a list request: all its pages, or the error.
     Listed {
-        /// The request that this answers.
+        /// The id of the list request.
         request: RequestId,
-        /// When the first page was asked for.
+        /// When the first page was requested.
         started: Time,
-        /// The listing, or why there is none.
+        /// The listed objects, or the error.
         outcome: Result<Listing, Failure>,
     },
     /// One event of a watch.
     Watched {
-        /// The request whose watch it is.
+        /// The id of the watch request.
         request: RequestId,
         /// The event.
         event: WatchEvent,
     },
-    /// The answer to an action: exactly one for each.
+    /// The outcome of an action. Each action gets exactly one.
     Answered {
-        /// The effect.
+        /// The id of the action.
         action: ActionId,
-        /// What is known of it.
+        /// Whether and how the action took effect.
         outcome: Outcome,
     },
 }
 
-/// One atomic change of what the engine wants. Empty fields change nothing.
+/// One atomic change of the desired state. Empty fields change nothing.
 #[derive(Clone, Debug, Default, PartialEq, Hash, Serialize, Deserialize)]
 #[serde(default)]
 pub struct DesiredChange {
-    /// All groups that are wanted: others are removed. A controller decides nothing until it has had such a change (LIVE-1).
+    /// The complete set of desired groups; all others are removed. A controller makes no decisions
+    /// until it has received this once (LIVE-1).
     pub whole: Option<BTreeMap<Group, GroupWish>>,
     /// Groups to add or change.
     pub groups: BTreeMap<Group, GroupWish>,
     /// Groups to remove (SHRINK-4).
     pub remove: BTreeSet<Group>,
-    /// Executors to drain, then delete (SHRINK-2). Changes no target.
+    /// Executors to drain, then delete (SHRINK-2). Does not change any target.
     pub release: BTreeSet<ExecutorId>,
-    /// Executors to delete now, with the pod's own grace (SHRINK-2). Changes no target.
+    /// Executors to delete now, with the pod's own grace period (SHRINK-2). Does not change any
+    /// target.
     pub kill: BTreeMap<ExecutorId, KillReason>,
-    /// Suspend the whole fleet, or undo that (SHRINK-4).
+    /// Suspends (`true`) or unsuspends (`false`) the whole fleet (SHRINK-4).
     pub suspend: Option<bool>,
-    /// End the fleet (LIVE-4). Can't be undone; a later one may be harsher.
+    /// Shuts the fleet down (LIVE-4). This cannot be undone, but a later request may escalate the
+    /// mode.
     pub shutdown: Option<Shutdown>,
-    /// Lift a halt, and forget the failures that led to it (FAIL-1).
+    /// Resumes a halted fleet and clears the failures that caused the halt (FAIL-1).
     pub resume_after_halt: bool,
 }
 
-/// The target of one group, and the template of its pods.
+/// The desired state of one group: its target and its pod template.
 #[derive(Clone, Debug, PartialEq, Hash, Serialize, Deserialize)]
 pub struct GroupWish {
-    /// How many executors.
+    /// The desired number of executors.
     pub target: u64,
-    /// The most that will be asked for; the largest target so far where it is not given (FAIL-1).
+    /// The highest target that will be requested, used for the failure budget (FAIL-1). Defaults to
+    /// the highest target so far.
     pub maximum: Option<u64>,
     /// The hash of the pod template; the shell holds the template itself.
     pub template: u64,
@@ -88,128 +94,135 @@ pub struct GroupWish {
 /// Why the engine kills an executor.
 #[derive(Clone, Debug, PartialEq, Hash, Serialize, Deserialize)]
 pub enum KillReason {
-    /// The engine does not want the executor any more.
+    /// The engine no longer needs the executor.
     Asked,
-    /// The executor does not work as it should, for this reason. Counts as a failure, unlike `Asked`.
+    /// The executor is unhealthy, for the given reason. Unlike `Asked`, this counts as a failure.
     Unhealthy(Name),
 }
 
-/// How a fleet ends (LIVE-4).
+/// The shutdown mode, which determines how the fleet's executors are handled (LIVE-4).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Shutdown {
-    /// Executors run on, for the next incarnation.
+    /// Leave the executors running, for the next incarnation to adopt.
     Leave,
     /// Drain each executor, then delete it.
     Drain,
-    /// Delete all.
+    /// Delete all executors without draining them.
     Delete,
 }
 
-/// A report of the engine about one executor.
+/// A report from the engine about one executor.
 #[derive(Clone, Debug, PartialEq, Hash, Serialize, Deserialize)]
 pub enum EngineReport {
     /// The executor has registered with the engine.
     Registered(ExecutorId),
     /// The executor has no work.
     Idle {
-        /// Which.
+        /// The executor's id.
         executor: ExecutorId,
-        /// Higher stays longer (it holds shuffle data, say).
+        /// Priority for keeping the executor: higher values are removed later (for example, if it
+        /// holds shuffle data).
         keep: i32,
     },
     /// The executor has work again.
     Busy(ExecutorId),
     /// The executor was asked to drain, and has finished its work.
     Drained(ExecutorId),
-    /// The executor will soon be lost for a reason outside it, such as a reclaimed spot node (SPOT).
+    /// The executor will soon be lost for an external reason, such as a reclaimed spot node (SPOT).
     Disrupted {
-        /// Which.
+        /// The executor's id.
         executor: ExecutorId,
         /// `Preempted`, `Evicted` or `NodeLost`; anything else counts as `Preempted`.
         reason: Cause,
-        /// When it will be gone, where that is known.
+        /// When the executor will be lost, if known.
         deadline: Option<Time>,
     },
-    /// A metric of the executor: `memory` in bytes (SIZE), `tasks` done so far, or any that a policy looks at (ROLL). Names that begin with
-    /// [`CLUSTER`](Self::CLUSTER) are for what the cluster shows: an engine's own metrics never have one.
+    /// A metric of the executor: `memory` in bytes (SIZE), `tasks` completed so far, or any metric
+    /// that a rollout policy uses (ROLL). Names that start with [`CLUSTER`](Self::CLUSTER) are
+    /// reserved for values observed in the cluster; an engine's own metrics never use that prefix.
     Metric {
-        /// Which.
+        /// The executor's id.
         executor: ExecutorId,
         /// The metric's name.
         name: Name,
-        /// Its newest value.
+        /// The metric's latest value.
         value: i64,
     },
 }
 
 impl EngineReport {
-    /// How the names of metrics begin that the shell reports of the cluster.
+    /// Name prefix of the metrics that the shell derives from the cluster.
     pub const CLUSTER: &str = "cluster/";
-    /// The same number for all executors in one zone (SHRINK-2).
+    /// Metric that identifies the executor's zone: executors in the same zone have the same value
+    /// (SHRINK-2).
     pub const ZONE: &str = "cluster/zone";
-    /// Not 0 while the image of an executor is pulled, where its pod's status does not say so (GROW-6).
+    /// Metric that is non-zero while the executor's image is being pulled, for pods whose status
+    /// does not show the pull (GROW-6).
     pub const PULLING: &str = "cluster/pulling";
-    /// The disk limit of its own that an executor has gone over, in bytes (MORE).
+    /// Metric with the pod's own disk limit that the executor exceeded, in bytes (MORE).
     pub const DISK_LIMIT: &str = "cluster/disk_limit";
 }
 
 /// The result of a request for the fleet's Lease.
 #[derive(Clone, Debug, PartialEq, Hash, Serialize, Deserialize)]
 pub enum LeaseNews {
-    /// This controller has taken the Lease: a new incarnation begins.
+    /// This controller has acquired the Lease, which starts a new incarnation.
     Held {
-        /// Its number of transitions after we took it.
+        /// The Lease's transition count after it was acquired.
         incarnation: u32,
-        /// It is ours until then, by our own clock.
+        /// When the Lease expires, by this controller's clock.
         until: Time,
-        /// What the last holder wrote down (LIVE-2).
+        /// The checkpoint that the previous holder saved (LIVE-2).
         memory: Memory,
     },
     /// This controller has renewed the Lease.
     Renewed {
-        /// It is ours until then, by our own clock.
+        /// When the Lease expires, by this controller's clock.
         until: Time,
     },
     /// Another controller holds the Lease.
     HeldByOther,
     /// Another controller has taken the Lease from this one.
     Lost,
-    /// The Lease was given up or removed, as requested.
+    /// The Lease was released or deleted, as requested.
     Gone,
-    /// The request failed; whether it took effect is not known. By [`Failure::Server`] with 404 the namespace is missing.
+    /// The request failed, and may or may not have taken effect. [`Failure::Server`] with 404 means
+    /// that the namespace is missing.
     Failed(Failure),
 }
 
-/// What one incarnation passes on to the next, in annotations of the Lease (LIVE-2). To build one by hand, begin with
-/// [`Default`]: new versions add fields.
+/// The checkpoint that one incarnation saves for the next, in annotations of the Lease (LIVE-2). To
+/// construct one, start from [`Default`], because new versions add fields.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Memory {
-    /// The failures of the window, oldest first: their group, and how many milliseconds ago each was.
+    /// The failures within the window, oldest first, as (group, age in milliseconds).
     pub failures: Vec<(Group, u64)>,
-    /// The fleet is halted (FAIL-1).
+    /// Whether the fleet is halted (FAIL-1).
     pub halted: bool,
-    /// The startup failures that may still put a group in backoff, oldest first, as `failures` (FAIL-2).
+    /// The startup failures that may still put a group in backoff, in the same form as `failures`
+    /// (FAIL-2).
     pub startup_failures: Vec<(Group, u64)>,
     /// The groups in backoff (FAIL-2).
     pub backoffs: BTreeMap<Group, BackoffMemory>,
-    /// What else groups have come to.
+    /// Other saved state of each group.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub groups: BTreeMap<Group, GroupMemory>,
-    /// The fleet sleeps, since nobody had work (COST): these are the targets above 0 that it has.
+    /// Set while the fleet is suspended for being idle (COST). Holds its non-zero targets.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub asleep: Option<BTreeMap<Group, u64>>,
-    /// COST: what executors of groups have used up that are not among `groups`.
+    /// The usage of groups that are not in `groups` (COST).
     #[serde(skip_serializing_if = "Usage::is_none")]
     pub past: Usage,
-    /// How many milliseconds ago it was counted what executors have used up; None: nobody has.
+    /// How many milliseconds ago usage was last updated, or `None` if it never was.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub counted: Option<u64>,
 }
 
 impl Memory {
-    /// The same but for how long ago all that was, which is more each time that it is read.
+    /// Returns a copy with all ages cleared. Ages grow on every read, so they must be ignored when
+    /// comparing checkpoints.
     pub(crate) fn without_ages(&self) -> Self {
         let mut memory = self.clone();
         let failures = memory.failures.iter_mut();
@@ -231,7 +244,7 @@ impl Hash for Memory {
     fn hash<H: Hasher>(&self, state: &mut H) {
         let first_fields = (&self.failures, self.halted);
         (first_fields, &self.startup_failures, &self.backoffs).hash(state);
-        // Where there is nothing of it, the hash is that of versions that had none.
+        // Skip empty fields, so that the hash matches that of versions without these fields.
         if !self.groups.is_empty() {
             self.groups.hash(state);
         }
@@ -244,26 +257,27 @@ impl Hash for Memory {
     }
 }
 
-/// The part of [`Memory`] about one group. To build one by hand, begin with [`Default`].
+/// The per-group part of [`Memory`]. To construct one, start from [`Default`].
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct GroupMemory {
-    /// MORE: executors that are made from the template of this hash…
+    /// The hash of the template that `grant` applies to (MORE).
     #[serde(skip_serializing_if = "is_zero")]
     pub template: u64,
-    /// …get this beyond what it says.
+    /// The raised limits for executors created from `template` (MORE).
     #[serde(flatten)]
     pub grant: Grant,
-    /// FAIL-1: the largest target that it had, while its failures count.
+    /// The group's highest target so far, saved while its failures still count (FAIL-1).
     #[serde(skip_serializing_if = "is_zero")]
     pub largest: u64,
-    /// COST: what its executors have used up.
+    /// The usage of the group's executors (COST).
     #[serde(flatten)]
     pub usage: Usage,
-    /// GANG: for how many milliseconds it has had too few executors…
+    /// For how many milliseconds the group has been below its minimum (GANG).
     #[serde(skip_serializing_if = "is_zero")]
     pub lacks: u64,
-    /// …and in how many it is tried again, where all were let go for that.
+    /// Milliseconds until the group retries, if it released all executors for being below its
+    /// minimum (GANG).
     #[serde(skip_serializing_if = "is_zero")]
     pub rests: u64,
 }
@@ -272,7 +286,7 @@ impl Hash for GroupMemory {
     fn hash<H: Hasher>(&self, state: &mut H) {
         (self.template, self.grant, self.usage).hash(state);
         (self.lacks, self.rests).hash(state);
-        // As for `Memory`.
+        // Skip an empty field to keep the hash stable, as for `Memory`.
         if self.largest > 0 {
             self.largest.hash(state);
         }
@@ -283,16 +297,16 @@ impl Hash for GroupMemory {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Usage {
-    /// For how many milliseconds they have held a place on a node, all together.
+    /// Total time that the executors have spent on nodes, in milliseconds.
     #[serde(skip_serializing_if = "is_zero")]
     pub used: u64,
-    /// What that has cost, in millionths, by the prices of the time.
+    /// The cost of that time in millionths of a currency unit, at the prices that applied then.
     #[serde(skip_serializing_if = "is_zero")]
     pub cost: u64,
 }
 
 impl Usage {
-    /// Whether nothing was used.
+    /// Returns `true` if both time and cost are zero.
     #[must_use]
     pub fn is_none(&self) -> bool {
         *self == Self::default()
@@ -309,10 +323,10 @@ impl Usage {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Grant {
-    /// The memory limit of its main container, in bytes; None: its template's.
+    /// The main container's memory limit, in bytes. `None` keeps the template's limit.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub memory: Option<u64>,
-    /// Its disk limits, in percent of its template's; None: its template's.
+    /// The disk limits, as a percentage of the template's. `None` keeps the template's limits.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub disk: Option<u32>,
 }
@@ -328,44 +342,46 @@ fn is_zero(number: &u64) -> bool {
 /// The state of a group's backoff (FAIL-2).
 #[derive(Clone, Debug, Default, PartialEq, Hash, Serialize, Deserialize)]
 pub struct BackoffMemory {
-    /// How many milliseconds ago the last probe was asked for, or the backoff entered.
+    /// Milliseconds since the last probe was requested or, before the first probe, since the
+    /// backoff began.
     pub since: u64,
-    /// How many probes there were.
+    /// The number of probes so far.
     pub probes: u32,
-    /// The last probe, where its fate is not known yet.
+    /// The last probe, if its result is not known yet.
     pub probe: Option<ExecutorId>,
 }
 
 /// All pods of the fleet, read at one revision.
 #[derive(Clone, Debug, PartialEq, Hash, Serialize, Deserialize)]
 pub struct Listing {
-    /// The revision of the whole.
+    /// The revision at which the list was read.
     pub revision: Revision,
-    /// The pods with the fleet's label that are not labelled finished (unless that was asked for).
+    /// The pods with the fleet's label. Pods labeled as finished are included only on request.
     pub pods: Vec<PodView>,
-    /// The fleet's claims, read after the pods, where that was asked for (CLAIM).
+    /// The fleet's claims, if requested. They are read after the pods (CLAIM).
     #[serde(default)]
     pub claims: Vec<ClaimView>,
-    /// Names of those that did not decode.
+    /// Names of the objects that could not be decoded.
     pub undecodable: Vec<Name>,
 }
 
 /// The parts of a persistent volume claim that decisions use (CLAIM).
 #[derive(Clone, Debug, PartialEq, Hash, Serialize, Deserialize)]
 pub struct ClaimView {
-    /// Its name.
+    /// The claim's name.
     pub name: Name,
-    /// Its revision.
+    /// The claim's revision.
     pub revision: Revision,
-    /// `evenkeel.dev/group`.
+    /// The label `evenkeel.dev/group`.
     pub group: Group,
-    /// `spec.storageClassName`; None: the cluster's default.
+    /// `spec.storageClassName`, or `None` for the cluster's default.
     pub class: Option<Name>,
-    /// `spec.resources.requests.storage`; 0 where the claim's volume is gone for good (phase Lost).
+    /// `spec.resources.requests.storage`, or 0 if the claim's volume is permanently gone (phase
+    /// Lost).
     pub bytes: u64,
-    /// Age in milliseconds when this was seen, as [`PodView::age_ms`].
+    /// The claim's age in milliseconds when it was observed; see [`PodView::age_ms`].
     pub age_ms: u64,
-    /// It has a deletion timestamp.
+    /// Whether the claim has a deletion timestamp.
     pub deleting: bool,
 }
 
@@ -374,18 +390,19 @@ pub struct ClaimView {
 pub enum WatchEvent {
     /// A pod was added or changed.
     Seen(PodView),
-    /// The object left the watch, at this view's revision. `PodView::deleting` is None where it only lost our label.
+    /// The pod was removed from the watch (a `DELETED` event), at this view's revision.
+    /// `PodView::deleting` is `None` if the pod only lost the fleet's label.
     Left(PodView),
     /// Nothing changed up to this revision.
     Bookmark(Revision),
-    /// An object that did not decode.
+    /// The name of an object that could not be decoded.
     Undecodable(Name),
-    /// The watch is over.
+    /// The watch has ended.
     Ended(WatchEnd),
 }
 
 impl WatchEvent {
-    /// The revision that it shows; None where it says of none.
+    /// Returns the event's revision, if it has one.
     #[must_use]
     pub fn revision(&self) -> Option<Revision> {
         match self {
@@ -399,71 +416,78 @@ impl WatchEvent {
 /// Why a watch ended.
 #[derive(Clone, Debug, PartialEq, Hash, Serialize, Deserialize)]
 pub enum WatchEnd {
-    /// The server closed it, as it does now and then.
+    /// The server closed the watch, as it does periodically.
     Closed,
-    /// 410: the history from that revision is forgotten.
+    /// 410 Gone: the requested revision is too old.
     Expired,
-    /// It could not be opened, or broke.
+    /// The watch could not be opened, or its connection failed.
     Failed(Failure),
 }
 
 /// The parts of a pod that decisions use. An adapter fills it in.
 #[derive(Clone, Debug, PartialEq, Hash, Serialize, Deserialize)]
 pub struct PodView {
-    /// Its name.
+    /// The pod's name.
     pub name: Name,
-    /// Its labels, as far as they are ours; all absent on a pod that is not of this fleet.
+    /// The pod's Evenkeel labels. All are absent if the pod does not belong to this fleet.
     pub labels: Labels,
-    /// Its UID.
+    /// The pod's UID.
     pub uid: Uid,
     /// The revision of this view.
     pub revision: Revision,
-    /// Age in milliseconds when this was seen, by the server's own clock on both ends (`Date` header minus
-    /// `creationTimestamp`).
+    /// The pod's age in milliseconds when it was observed. Both timestamps come from the server's
+    /// clock (`Date` header minus `creationTimestamp`).
     pub age_ms: u64,
-    /// Set when it has a deletion timestamp: its grace in seconds.
+    /// The grace period in seconds, if the pod has a deletion timestamp.
     pub deleting: Option<u32>,
-    /// Its phase.
+    /// The pod's phase.
     pub phase: Phase,
-    /// The node that it is bound to.
+    /// The node that the pod is bound to.
     pub node: Option<Name>,
-    /// The address of the pod, once it has one.
+    /// The pod's IP address, once it has one.
     pub ip: Option<Name>,
     /// `status.reason`.
     pub reason: Option<Name>,
-    /// The reason of a condition `DisruptionTarget` that is true, or else of `TerminationTarget`, which is Kueue's.
+    /// The reason of the `DisruptionTarget` condition if it is true, otherwise that of Kueue's
+    /// `TerminationTarget`.
     pub disruption: Option<Name>,
-    /// Its condition `Ready` is true.
+    /// Whether the `Ready` condition is true.
     pub ready: bool,
-    /// Its main container, once there is a status of it.
+    /// The state of the main container, once it has a status.
     pub main: Option<ContainerView>,
-    /// Another container ended with an exit code other than 0.
+    /// Whether another container exited with a non-zero code.
     pub sidecar_failed: bool,
-    /// Why containers and init containers wait, each reason once, the main container's first (GROW-6); and
-    /// beside these [`Self::PULLING`], [`Self::VOLUME_ELSEWHERE`], [`Self::NODES_LEFT_OUT`] and [`Self::QUEUED`].
+    /// The distinct waiting reasons of containers and init containers, the main container's first
+    /// (GROW-6). May also contain [`Self::PULLING`], [`Self::VOLUME_ELSEWHERE`],
+    /// [`Self::NODES_LEFT_OUT`] and [`Self::QUEUED`].
     #[serde(default)]
     pub waiting: Vec<Name>,
-    /// The main container's memory in bytes; None where it has not both a request and a limit (SIZE).
+    /// The main container's memory limits, or `None` unless it has both a request and a limit
+    /// (SIZE).
     pub memory: Option<MemoryView>,
-    /// The claims that it was given (CLAIM); not those that its template names for itself.
+    /// The claims that the controller assigned to the pod (CLAIM). Excludes claims that the
+    /// template itself references.
     #[serde(default)]
     pub claims: Vec<Name>,
-    /// `status.message`, or what the main container left as its termination message.
+    /// `status.message`, or the main container's termination message.
     pub message: Option<Name>,
 }
 
 impl PodView {
-    /// Among [`waiting`](Self::waiting): an image is pulled, and all else that its container needs is there (GROW-6).
+    /// A [`waiting`](Self::waiting) reason: an image is being pulled, and the container needs
+    /// nothing else (GROW-6).
     pub const PULLING: &str = "Pulling";
-    /// Among [`waiting`](Self::waiting): there are nodes with room for it, and the volume of its claim can't come to them
-    /// (CLAIM).
+    /// A [`waiting`](Self::waiting) reason: some nodes have capacity for the pod, but its claim's
+    /// volume cannot be attached to them (CLAIM).
     pub const VOLUME_ELSEWHERE: &str = "VolumeElsewhere";
-    /// Among [`waiting`](Self::waiting): it has no node, and was made so that some are left out (GROW-7).
+    /// A [`waiting`](Self::waiting) reason: the pod is unscheduled, and was created with an
+    /// affinity that excludes failing nodes (GROW-7).
     pub const NODES_LEFT_OUT: &str = "NodesLeftOut";
-    /// Among [`waiting`](Self::waiting): a scheduling gate holds it until its turn comes, as in a queue of Kueue's (GROW-6).
+    /// A [`waiting`](Self::waiting) reason: a scheduling gate holds the pod until it is admitted,
+    /// as in a Kueue queue (GROW-6).
     pub const QUEUED: &str = "Queued";
 
-    /// A pod that the server has just created: pending, without a node.
+    /// Returns the view of a pod that the server has just created: pending and unscheduled.
     #[must_use]
     pub fn accepted(name: Name, labels: Labels, uid: Uid, revision: Revision) -> Self {
         Self {
@@ -492,15 +516,17 @@ impl PodView {
 /// The memory of a main container that has a request and a limit (SIZE).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct MemoryView {
-    /// The limit in force, in bytes: the container's status, where that says so, else the spec.
+    /// The effective limit, in bytes: from the container's status if present, otherwise from the
+    /// spec.
     pub limit: u64,
-    /// The limit that the spec asks for, in bytes: higher while a resize is under way.
+    /// The limit in the spec, in bytes. Higher than `limit` while a resize is in progress.
     pub asked: u64,
-    /// The node can't grant what is asked for (condition `PodResizePending`, reason `Infeasible`).
+    /// Whether the node cannot satisfy the resize (condition `PodResizePending`, reason
+    /// `Infeasible`).
     pub infeasible: bool,
 }
 
-/// Evenkeel's own labels of a pod.
+/// The labels that Evenkeel sets on a pod.
 #[derive(Clone, Debug, Default, PartialEq, Hash, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Labels {
@@ -508,109 +534,118 @@ pub struct Labels {
     pub executor: Option<Name>,
     /// `evenkeel.dev/group`.
     pub group: Option<Name>,
-    /// `evenkeel.dev/finished=true`: ended and kept (END-2).
+    /// `evenkeel.dev/finished=true`: the pod has finished and is being kept (END-2).
     pub finished: bool,
-    /// `evenkeel.dev/template`: the hash of the template that it was made from.
+    /// `evenkeel.dev/template`: the hash of the template that the pod was created from.
     pub template: Option<u64>,
 }
 
-/// A pod's phase, as Kubernetes gives it.
+/// A pod's phase, as reported by Kubernetes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Phase {
-    /// Accepted; a container has yet to start.
+    /// The pod was accepted, but a container has not started yet.
     Pending,
-    /// A container runs, or did, and will again.
+    /// At least one container is running or restarting.
     Running,
-    /// All containers ended with 0.
+    /// All containers exited with code 0.
     Succeeded,
-    /// All containers ended, one of them otherwise.
+    /// All containers exited, at least one with a non-zero code.
     Failed,
-    /// The node can't be asked.
+    /// The pod's node is unreachable.
     Unknown,
 }
 
 /// The state of the main container.
 #[derive(Clone, Debug, PartialEq, Hash, Serialize, Deserialize)]
 pub enum ContainerView {
-    /// It waits, with this reason.
+    /// The container is waiting, for the given reason.
     Waiting(Name),
-    /// It runs.
+    /// The container is running.
     Running,
-    /// It ended.
+    /// The container has exited.
     Terminated {
-        /// Its exit code.
+        /// The exit code.
         exit_code: i32,
-        /// The reason given, as `OOMKilled`.
+        /// The reported reason, such as `OOMKilled`.
         reason: Name,
     },
 }
 
-/// The answer to an action: what is known of its effect.
+/// The result of an action: whether it took effect, as far as is known.
 #[derive(Clone, Debug, PartialEq, Hash, Serialize, Deserialize)]
 pub enum Outcome {
-    /// It took effect.
+    /// The action took effect.
     Done {
-        /// The one that the effect has in the watch. A delete that removed the object at once answers with the
-        /// revision of its going; removing the last finalizer does not.
+        /// The revision at which the change appears in the watch. A delete that removes the object
+        /// immediately returns the revision of the removal; removing the last finalizer does not.
         revision: Option<Revision>,
         /// The object's UID.
         uid: Option<Uid>,
     },
-    /// 409 AlreadyExists, and what one GET of the name then showed (None: nothing there, or for a claim: nothing that is
-    /// ours to use). If the GET itself fails, the answer is `Unclear`.
+    /// 409 AlreadyExists, with the pod that a follow-up GET returned. `None` if the GET found
+    /// nothing or, for a claim, nothing that this fleet may use. If the GET itself fails, the
+    /// outcome is `Unclear` instead.
     Exists(Option<Box<PodView>>),
-    /// 404: the object is not there. Deletes are decided by the store, so this counts as seeing it gone.
+    /// 404: the object does not exist. Deletes go to the store, not to a cache, so this counts as
+    /// observing the removal.
     Absent,
-    /// 409 Conflict: the object is not what the precondition says. No effect.
+    /// 409 Conflict: the precondition failed, and the action had no effect.
     Changed,
-    /// Certainly no effect.
+    /// The action definitely had no effect.
     Refused(Refusal),
-    /// May or may not have taken effect: 500, 502, 503, 504, time-out, connection lost after the first byte was sent.
+    /// The action may or may not have taken effect: 500, 502, 503, 504, a timeout, or a connection
+    /// lost after the first byte was sent.
     Unclear(Failure),
 }
 
-/// Why an action certainly had no effect.
+/// Why an action definitely had no effect.
 #[derive(Clone, Debug, PartialEq, Hash, Serialize, Deserialize)]
 pub enum Refusal {
-    /// The request never left: connection refused, TLS, DNS.
+    /// The request was never sent: connection refused, or a TLS or DNS error.
     NotSent(Failure),
-    /// `not_after` had passed.
+    /// The action's `not_after` deadline had passed.
     TooLate,
     /// 429, or 503 with `Retry-After`.
     Throttled {
         /// The `Retry-After` header.
         retry_after_ms: Option<u64>,
     },
-    /// A quota is full; the server's message.
+    /// A resource quota is exceeded. Holds the server's message.
     Quota(Name),
-    /// Two servers settled a quota at once, or a PATCH met other writes: worth a repeat.
+    /// A quota update or a PATCH conflicted with a concurrent write. The request can be retried.
     QuotaRace,
-    /// Nobody lets us create, now; the server's message. By RBAC (403): a server that has just started says so to all but
-    /// administrators until it has read its roles. Or the server is in trouble itself ([`Self::IN_TROUBLE`]), or a webhook that
-    /// has a say in it can't be asked, or puts us off.
+    /// Creating is not permitted at the moment. Holds the server's message. The possible causes
+    /// are:
+    ///
+    /// - RBAC (403). A server that has just started denies everyone but administrators until it has
+    ///   loaded its roles.
+    /// - A problem in the server itself ([`Self::IN_TROUBLE`]).
+    /// - An admission webhook that is unreachable or returns a temporary error.
     NotPermitted(Name),
-    /// Any other 403; the server's message.
+    /// Any other 403. Holds the server's message.
     Forbidden(Name),
-    /// 400, 413, 422; the server's message.
+    /// 400, 413 or 422. Holds the server's message.
     Invalid(Name),
-    /// The namespace is ending or missing, or its service account is not there yet.
+    /// The namespace is terminating or missing, or its service account does not exist yet.
     NamespaceGone,
-    /// 401: the token is no longer good.
+    /// 401: the token is invalid or has expired.
     Unauthorized,
 }
 
 impl Refusal {
-    /// The end of the reason that the shell gives when the executors' owner is gone.
+    /// Suffix of the message that the shell reports when the executors' owner no longer exists.
     pub const NO_OWNER: &str = "any more to own new executors";
 
-    /// Messages of a server that refuses a request for its own trouble: it has just started, or can't read its rules.
+    /// Message fragments that show a problem in the server itself: it has just started, or cannot
+    /// read its admission rules.
     pub const IN_TROUBLE: [&str; 3] = [
         "not yet ready to handle request",
         "error looking up service account",
         "error enforcing limit ranges",
     ];
 
-    /// Whether it is for want of rights, which somebody can grant.
+    /// Returns `true` if the refusal is due to missing permissions, which an administrator can
+    /// grant.
     pub(crate) fn is_permission_error(&self) -> bool {
         match self {
             Self::NotPermitted(message) => {
@@ -626,7 +661,7 @@ impl Refusal {
         }
     }
 
-    /// Whether a failing webhook caused the refusal, and not missing rights.
+    /// Returns `true` if a failing webhook, rather than missing permissions, caused the refusal.
     #[must_use]
     pub fn is_by_failing_webhook(&self) -> bool {
         matches!(self, Self::NotPermitted(message) if message.contains("webhook \""))
@@ -636,22 +671,22 @@ impl Refusal {
 /// Why a request failed.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Failure {
-    /// No connection, or one that broke.
+    /// The connection could not be established, or was lost.
     Unreachable,
-    /// No answer in time.
+    /// No response arrived in time.
     TimedOut,
-    /// The server's own trouble, with its status code.
+    /// The server returned an error with this status code.
     Server(u16),
-    /// 403.
+    /// 403 Forbidden.
     Forbidden,
-    /// 401.
+    /// 401 Unauthorized.
     Unauthorized,
-    /// 429.
+    /// 429 Too Many Requests.
     Throttled,
-    /// The answer made no sense.
+    /// The response could not be decoded.
     Undecodable,
-    /// The server's view is older than the revision asked for (504, cause ResourceVersionTooLarge).
+    /// The server's cache is behind the requested revision (504, cause ResourceVersionTooLarge).
     RevisionTooNew,
-    /// 410: what was asked for is forgotten.
+    /// 410 Gone: the requested revision or continue token has expired.
     Expired,
 }

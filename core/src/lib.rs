@@ -1,11 +1,14 @@
-//! The side-effect-free heart of Evenkeel: (snapshot, desired state, config) in, actions out.
+//! The side-effect-free core of Evenkeel: it computes actions from a snapshot, the desired state
+//! and the config.
 //!
-//! No I/O, clock, randomness, async, thread or logging is in this crate; a test holds it to that.
+//! This crate uses no I/O, clock, randomness, async, threads or logging. A test enforces this.
 //!
-//! - [`reconcile`] is the whole of the decision.
-//! - [`Snapshot`] is everything known at one moment; [`Snapshot::apply`] is the only way it changes.
-//! - [`Controller`] drives both without I/O: inputs in, outputs out. Production, simulator and stories all run exactly this.
-//! - [`flight`] writes down what went in and came out, and plays it again.
+//! - [`reconcile`] makes all decisions.
+//! - [`Snapshot`] is the known state at one point in time. It changes only through
+//!   [`Snapshot::apply`].
+//! - [`Controller`] is the state machine that drives both, turning inputs into outputs. Production,
+//!   the simulator and the tests all run this same code.
+//! - [`flight`] records inputs and outputs, and replays them.
 #![forbid(unsafe_code)]
 
 pub mod config;

@@ -8,112 +8,118 @@ use crate::{
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
-/// An output of a [`Controller`](crate::Controller): a request to the cluster, or news for the engine.
+/// An output of a [`Controller`](crate::Controller): a request to the cluster, or a notification
+/// for the engine.
 #[derive(Clone, Debug, PartialEq, Hash, Serialize, Deserialize)]
 pub enum Output {
-    /// Carry out an action, and answer it exactly once.
+    /// Execute an action, and report its outcome exactly once.
     Execute {
-        /// Its number.
+        /// The action's id.
         id: ActionId,
-        /// Not begun after this moment (the lease's end less a margin): then the answer is `Refused(TooLate)`.
+        /// Deadline for starting the action (the lease's expiry minus a margin). After it, the
+        /// outcome must be `Refused(TooLate)`.
         not_after: Time,
-        /// What to do.
+        /// The action to execute.
         action: Action,
-        /// The rule behind it.
+        /// The rule that caused the action.
         why: Why,
     },
     /// List the fleet's pods, all pages at one revision.
     List {
-        /// Its number.
+        /// The request's id.
         request: RequestId,
-        /// With those labelled finished (END-2), which are otherwise out of view: asked for at shutdown (LIVE-4).
+        /// Whether to include pods labeled as finished (END-2), which are normally filtered out.
+        /// Set during shutdown (LIVE-4).
         all: bool,
-        /// With the fleet's claims, read after the pods (CLAIM).
+        /// Whether to also list the fleet's claims, after the pods (CLAIM).
         #[serde(default)]
         claims: bool,
     },
     /// Open a watch.
     Watch {
-        /// Its number.
+        /// The request's id.
         request: RequestId,
-        /// Show what changed after this revision.
+        /// Watch for changes after this revision.
         from: Revision,
     },
-    /// Close a listing or watch: its result is not needed any more.
+    /// Cancel a list or watch whose result is no longer needed.
     Close {
-        /// Its number.
+        /// The id of the request to cancel.
         request: RequestId,
     },
-    /// Take, renew or give up the fleet's Lease.
+    /// Acquire, renew or release the fleet's Lease.
     Lease(LeaseWish),
-    /// News for the engine.
+    /// A notification for the engine.
     Notice(Notice),
-    /// The newest status, whenever it differs from the last one, or others are [queued](crate::Snapshot::queued).
+    /// The latest status. Emitted whenever the status or the set of
+    /// [queued](crate::Snapshot::queued) executors changes.
     Status(Arc<Status>),
-    /// After a shutdown: nothing more will come.
+    /// The shutdown is complete; no further outputs follow.
     Finished,
 }
 
 /// A change that the controller makes to the cluster.
 #[derive(Clone, Debug, PartialEq, Hash, Serialize, Deserialize)]
 pub enum Action {
-    /// Make the executor's pod.
+    /// Create the executor's pod.
     Create {
-        /// Which; its pod's name derives from it.
+        /// The executor's id, from which the pod's name is derived.
         executor: ExecutorId,
-        /// The group that it belongs to.
+        /// The executor's group.
         group: Group,
-        /// The hash of the template to make it from.
+        /// The hash of the template to create the pod from.
         template: u64,
-        /// The claims that it is to use (CLAIM).
+        /// The claims that the pod should mount (CLAIM).
         #[serde(default)]
         claims: Vec<Name>,
     },
-    /// Delete the executor's pod, with its own grace.
+    /// Delete the executor's pod, with the pod's own grace period.
     Delete {
-        /// Which.
+        /// The executor's id.
         executor: ExecutorId,
-        /// Only the object with this UID; None where ours was never seen (GROW-3).
+        /// UID precondition, or `None` if the executor's pod was never observed (GROW-3).
         uid: Option<Uid>,
-        /// Only at this revision (SHRINK-1).
+        /// Revision precondition (SHRINK-1).
         revision: Option<Revision>,
     },
     /// Label the finished pod `evenkeel.dev/finished=true` (END-2).
     MarkFinished {
-        /// Which.
+        /// The executor's id.
         executor: ExecutorId,
-        /// Only the object with this UID.
+        /// UID precondition.
         uid: Uid,
     },
-    /// Give the pod's main container more memory, request and limit, where it runs (Kubernetes: subresource `resize`).
+    /// Raise the main container's memory request and limit in place (in Kubernetes, through the
+    /// `resize` subresource).
     Resize {
-        /// Which.
+        /// The executor's id.
         executor: ExecutorId,
-        /// The group that it belongs to.
+        /// The executor's group.
         group: Group,
-        /// Only the object with this UID.
+        /// UID precondition.
         uid: Uid,
-        /// How much, in bytes.
+        /// The new memory limit, in bytes.
         memory: u64,
     },
-    /// Make a persistent volume claim, as the group's config says (CLAIM). One of that name that is the fleet's own is
-    /// an earlier try: `Done`. Where it is a stranger's, or on its way out, the answer is `Exists(None)`: the name is
-    /// given up, and the next one has the next number.
+    /// Create a persistent volume claim from the group's config (CLAIM). If the fleet already has a
+    /// claim of that name, an earlier attempt created it, and the outcome is `Done`. If the
+    /// existing claim is foreign or being deleted, the outcome is `Exists(None)`, and the
+    /// controller moves on to the name with the next number.
     CreateClaim {
-        /// Its name.
+        /// The claim's name.
         name: Name,
-        /// The group that it is for.
+        /// The group that the claim is for.
         group: Group,
     },
-    /// Delete a claim of the fleet's.
+    /// Delete one of the fleet's claims.
     DeleteClaim {
-        /// Its name.
+        /// The claim's name.
         name: Name,
     },
 }
 
 impl Action {
-    /// The executor that the action is about; None for claims.
+    /// Returns the executor that the action applies to, or `None` for actions on claims.
     #[must_use]
     pub const fn executor(&self) -> Option<ExecutorId> {
         match self {
@@ -129,121 +135,126 @@ impl Action {
 /// A request for the fleet's Lease (LIVE-1).
 #[derive(Clone, Debug, PartialEq, Hash, Serialize, Deserialize)]
 pub enum LeaseWish {
-    /// Take the Lease, if it is free or has expired.
+    /// Acquire the Lease if it is free or has expired.
     Take,
-    /// Renew the Lease, and write this into it.
+    /// Renew the Lease and store these values in it.
     Renew {
-        /// The incarnation: higher than what was taken where a pod of a later one was listed.
+        /// The current incarnation. Higher than the acquired one if a pod of a later incarnation
+        /// was listed.
         incarnation: u32,
-        /// What the next one must know (LIVE-2), where that has changed.
+        /// The checkpoint for the next incarnation (LIVE-2), if it has changed.
         memory: Option<Memory>,
     },
-    /// Give up the Lease, so that the next controller can take it at once.
+    /// Release the Lease, so that the next controller can acquire it immediately.
     GiveUp,
     /// Delete the Lease.
     Remove,
 }
 
-/// News for the engine.
+/// A notification for the engine.
 #[derive(Clone, Debug, PartialEq, Hash, Serialize, Deserialize)]
 pub enum Notice {
-    /// An executor runs.
+    /// An executor is running.
     Started {
-        /// Which.
+        /// The executor's id.
         executor: ExecutorId,
-        /// Its group.
+        /// The executor's group.
         group: Group,
-        /// Where it runs.
+        /// The node that the executor runs on.
         node: Option<Name>,
-        /// The address of its pod.
+        /// The pod's IP address.
         ip: Option<Name>,
-        /// It was made by an earlier incarnation.
+        /// Whether an earlier incarnation created the executor.
         adopted: bool,
     },
-    /// Give the executor no more work, and report it drained when it has finished. It is deleted then, or at the deadline.
+    /// Give the executor no more work, and report it as drained when it has finished. It is deleted
+    /// after that report, or at the deadline.
     Drain {
-        /// Which.
+        /// The executor's id.
         executor: ExecutorId,
-        /// The rule behind it.
+        /// The rule that caused the drain.
         why: Why,
-        /// Until then.
+        /// When the executor is deleted even if it has not drained.
         deadline: Time,
     },
     /// The executor registered too late: its pod is being deleted. Give it no work.
     Refuse {
-        /// Which.
+        /// The executor's id.
         executor: ExecutorId,
     },
-    /// The executor has ended. Reported once for each (END-1).
+    /// The executor has terminated. Reported exactly once per executor (END-1).
     Lost {
-        /// Which.
+        /// The executor's id.
         executor: ExecutorId,
-        /// The one cause.
+        /// Why the executor terminated.
         cause: Cause,
-        /// What was seen.
+        /// The details that the cluster reported.
         evidence: Arc<Evidence>,
     },
-    /// A problem was found.
+    /// A problem was detected.
     Raised(Finding),
-    /// A problem is over.
+    /// A problem was resolved.
     Cleared(Finding),
-    /// The failure budget is spent: nothing more is created until the engine resumes (FAIL-1).
+    /// The failure budget is exhausted: no executors are created until the engine resumes the fleet
+    /// (FAIL-1).
     Halted,
-    /// Executors of a group keep failing at their start: from now on one at a time is tried (FAIL-2).
+    /// A group entered or left backoff. During backoff, after repeated startup failures, executors
+    /// are tried one at a time (FAIL-2).
     Backoff {
-        /// Which group.
+        /// The group's name.
         group: Group,
-        /// When the next probe is due; None: the backoff is over.
+        /// When the next probe is due, or `None` if the backoff has ended.
         until: Option<Time>,
     },
 }
 
-/// Why an executor ended: exactly one each (END-1). [`ends::of`](crate::ends::of) has a finer meaning beside it.
+/// Why an executor terminated. Each executor has exactly one cause (END-1);
+/// [`ends::of`](crate::ends::of) gives a more specific classification.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Cause {
-    /// Its main container exited with 0, or it reached its template's `activeDeadlineSeconds`.
+    /// The main container exited with code 0, or the pod reached its `activeDeadlineSeconds`.
     Completed,
-    /// Its main container exited with another code than 0, or exceeded its own disk limit.
+    /// The main container exited with a non-zero code, or the pod exceeded its own disk limit.
     AppFailed {
-        /// The exit code, where there is one.
+        /// The exit code, if known.
         exit_code: Option<i32>,
     },
-    /// Its main container exceeded its memory limit.
+    /// The main container exceeded its memory limit.
     OomKilled,
-    /// Its node or the eviction API evicted it, or its node rejected it.
+    /// The node or the eviction API evicted the pod, or the node rejected it.
     Evicted,
-    /// The scheduler preempted it for another pod.
+    /// The scheduler preempted the pod for another one.
     Preempted,
-    /// Its node is gone, or shut down.
+    /// The pod's node was removed or shut down.
     NodeLost,
-    /// Another client deleted its pod.
+    /// Another client deleted the pod.
     DeletedByOther,
-    /// Its pod was created, but gone before it was seen (GROW-5).
+    /// The pod was created, but disappeared before it was observed (GROW-5).
     Vanished,
-    /// It registered, but no listing shows it (END-3).
+    /// The executor registered, but its pod is not in any list result (END-3).
     Missing,
-    /// It stayed pending for too long (GROW-6).
+    /// The pod stayed pending for too long (GROW-6).
     StartTimeout,
-    /// No container of it ever started.
+    /// The pod's containers failed to start.
     StartFailed {
-        /// Kubernetes' word for it.
+        /// The reason that Kubernetes reported.
         reason: Name,
     },
-    /// The API server rejected its pod.
+    /// The API server rejected the pod.
     CreateRejected {
         /// `forbidden`, `invalid` or `name_taken`.
         reason: Name,
     },
-    /// The engine released it.
+    /// The engine released the executor.
     Released,
-    /// The engine, or a shutdown, killed it.
+    /// The engine or a shutdown killed the executor.
     Killed,
-    /// Its group had more than its target.
+    /// The group had more executors than its target.
     Shrunk,
-    /// It was replaced by a newer one.
+    /// A rollout replaced the executor with a newer one.
     Rolled,
-    /// The engine reported it as failed.
+    /// The engine reported the executor as failed.
     Unhealthy {
         /// The engine's reason.
         reason: Name,
@@ -251,7 +262,7 @@ pub enum Cause {
 }
 
 impl Cause {
-    /// Whether this end is a failure, counted and budgeted (END-4, FAIL-1).
+    /// Returns `true` if this cause counts as a failure against the failure budget (END-4, FAIL-1).
     #[must_use]
     pub fn is_failure(&self) -> bool {
         matches!(
@@ -266,7 +277,8 @@ impl Cause {
         )
     }
 
-    /// Its name as findings, summaries and scenario files write it, without details.
+    /// Returns the cause's name without its details, as used in findings, summaries and scenario
+    /// files.
     #[must_use]
     pub fn name(&self) -> &'static str {
         match self {
@@ -291,7 +303,7 @@ impl Cause {
     }
 }
 
-/// What the cluster says about an executor's end.
+/// The details that the cluster reported about an executor's termination.
 #[derive(Clone, Debug, Default, PartialEq, Hash, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Evidence {
@@ -299,60 +311,60 @@ pub struct Evidence {
     pub phase: Option<Phase>,
     /// The pod's reason, or its main container's.
     pub reason: Option<Name>,
-    /// The pod's message, its last log lines, or the server's answer.
+    /// The pod's message, its last log lines, or the server's response.
     pub message: Option<Name>,
-    /// The reason of its condition `DisruptionTarget`, or `TerminationTarget`.
+    /// The reason of the pod's `DisruptionTarget` or `TerminationTarget` condition.
     pub disruption: Option<Name>,
     /// The main container's exit code.
     pub exit_code: Option<i32>,
 }
 
-/// The rule behind a decision.
+/// The rule that caused a decision.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Why {
-    /// A shortfall is made up.
+    /// The group is below its target.
     #[serde(alias = "GROW-1")]
     Grow1,
-    /// It did not start, or did not register, in time.
+    /// The executor did not start or register in time.
     #[serde(alias = "GROW-6")]
     Grow6,
-    /// An excess is taken from those not yet running.
+    /// The group is above its target, and the executor is not running yet.
     #[serde(alias = "SHRINK-1")]
     Shrink1,
-    /// The engine asked.
+    /// The engine requested the removal.
     #[serde(alias = "SHRINK-2")]
     Shrink2,
-    /// Its group is gone, or the fleet is suspended.
+    /// The group was removed, or the fleet is suspended.
     #[serde(alias = "SHRINK-4")]
     Shrink4,
-    /// Its pod is seen terminating, and nobody had asked the engine to drain it.
+    /// The pod is terminating, and the engine has not been asked to drain the executor yet.
     #[serde(alias = "END-1")]
     End1,
-    /// Its pod has finished.
+    /// The pod has finished.
     #[serde(alias = "END-2")]
     End2,
-    /// The fleet is shut down.
+    /// The fleet is shutting down.
     #[serde(alias = "LIVE-4")]
     Live4,
-    /// It belongs to no executor.
+    /// The pod does not belong to any executor.
     #[serde(alias = "SEE-3")]
     See3,
-    /// It is replaced by a newer one.
+    /// A rollout replaces the executor with a newer one.
     #[serde(alias = "ROLL")]
     Roll,
-    /// An executor needs a claim, or nobody does any more.
+    /// An executor needs a claim, or a claim is no longer needed.
     #[serde(alias = "CLAIM")]
     Claim,
-    /// It needs more memory.
+    /// The executor needs more memory.
     #[serde(alias = "SIZE")]
     Size,
-    /// It will soon be lost.
+    /// The executor is about to be disrupted.
     #[serde(alias = "SPOT")]
     Spot,
 }
 
 impl Why {
-    /// The rule's name.
+    /// Returns the rule's name, such as `GROW-1`.
     #[must_use]
     pub fn rule(self) -> &'static str {
         match self {

@@ -9,33 +9,39 @@ use im::OrdSet;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// What to do now about the difference between what is there and what is wanted.
+/// The steps to take now to move the observed state toward the desired state.
 #[derive(Clone, Debug, Default, PartialEq, Hash, Serialize, Deserialize)]
 pub struct Plan {
-    /// For the engine. In this order: lost, refuse, drain, others; within each by executor id.
+    /// Notices for the engine, ordered by kind (lost, refuse, drain, others), then by executor id.
     pub notices: Vec<Notice>,
-    /// Effects: deletes, then marks, then creates; within each by group name, then executor id.
+    /// Actions, ordered by kind (deletes, labels, creates), then by group name, then by executor
+    /// id.
     pub decisions: Vec<Decision>,
-    /// Requests given up before any pod was made, so without a notice; their numbers stay used (END-4).
+    /// Executors canceled before their pod was created. They get no notice, and their ids are not
+    /// reused (END-4).
     pub withdrawn: Vec<ExecutorId>,
-    /// Running executors to be let go for an excess, as by `release` (SHRINK-2, `shrink: idle`).
+    /// Running executors to release because their group is above its target (SHRINK-2,
+    /// `scale_down: idle`).
     pub released: Vec<ExecutorId>,
-    /// Executors that are to be replaced, by group; a group without any has none that may be, and its turn is over (ROLL).
+    /// Executors to start replacing, by group. An empty list means that none is eligible, and ends
+    /// the group's turn (ROLL).
     pub rolls: BTreeMap<Group, Vec<ExecutorId>>,
-    /// Executors whose replacement has started well, and their group: let go (ROLL).
+    /// Executors to release because their replacement has started successfully, each with its group
+    /// (ROLL).
     pub rolled: Vec<(ExecutorId, Group)>,
-    /// The group that was dealt the last of the new executors: the next round begins after it (GROW-2).
+    /// The round-robin cursor: the last group that was allocated a new executor. The next round
+    /// starts after it (GROW-2).
     pub dealt: Option<Group>,
-    /// How each group stands.
+    /// The status of each group.
     pub groups: BTreeMap<Group, GroupStatus>,
-    /// What is not as it should be.
+    /// The currently detected problems.
     pub findings: OrdSet<Finding>,
-    /// The earliest moment at which this plan could differ with no further input.
+    /// The earliest time at which the plan could change without further input.
     pub wake: Option<(Time, WakeReason)>,
 }
 
 impl Plan {
-    /// Whether there is nothing to do and nothing to tell.
+    /// Returns `true` if the plan has nothing to execute and no notices to emit.
     #[must_use]
     pub fn is_settled(&self) -> bool {
         self.notices.is_empty()
@@ -47,52 +53,54 @@ impl Plan {
     }
 }
 
-/// An action, and the rule behind it.
+/// An action and the rule that caused it.
 #[derive(Clone, Debug, PartialEq, Hash, Serialize, Deserialize)]
 pub struct Decision {
-    /// What to do.
+    /// The action to execute.
     pub action: Action,
-    /// The rule behind it.
+    /// The rule that caused the action.
     pub why: Why,
 }
 
-/// How the fleet stands.
+/// The status of a fleet.
 #[derive(Clone, Debug, Default, PartialEq, Hash, Serialize, Deserialize)]
 pub struct Status {
-    /// Each group that is wanted, or has executors.
+    /// The status of each group that is desired or still has executors.
     pub groups: BTreeMap<Group, GroupStatus>,
-    /// What is not as it should be.
+    /// The currently detected problems.
     pub findings: OrdSet<Finding>,
-    /// Every group counts what its target says, all of them registered (`engine: none`: running for
-    /// `healthy_after`), none leaving or in excess, no write open.
+    /// Whether the fleet has converged: every group is at its target, all executors are registered
+    /// (with `engine: none`, have run for `healthy_after`), none is being removed or in excess, and
+    /// no write is outstanding.
     pub at_target: bool,
 }
 
-/// How a group stands.
+/// The status of a group.
 #[derive(Clone, Debug, Default, PartialEq, Hash, Serialize, Deserialize)]
 pub struct GroupStatus {
-    /// How many executors are wanted: `desired`, where people and JSON are told.
+    /// The desired number of executors. Shown as `desired` in output and JSON.
     pub target: u64,
-    /// How many count towards that (GROW-1): `current` there.
+    /// The number of executors that count toward the target (GROW-1). Shown as `current`.
     pub counting: u64,
-    /// How many of those are of use to the engine: registered (`engine: none`: running). `ready` there.
+    /// The number of current executors that are registered (with `engine: none`, running). Shown as
+    /// `ready`.
     pub serving: u64,
-    /// All executors that are not gone, by class.
+    /// The number of executors in each class, excluding those that are gone.
     pub by_class: BTreeMap<Class, u64>,
-    /// Failures within the window (FAIL-1).
+    /// The number of failures within the failure window (FAIL-1).
     pub failures: u64,
-    /// How many of those that count were made from another template than the group's (ROLL).
+    /// The number of current executors that were created from an outdated template (ROLL).
     #[serde(default)]
     pub outdated: u64,
-    /// How many are being replaced by newer ones (ROLL).
+    /// The number of executors being replaced by a rollout (ROLL).
     #[serde(default)]
     pub rolling: u64,
-    /// Why it is not at rest, or would not be changed.
+    /// The reasons why the group has not converged, or why it would not replace an executor.
     pub unmet: BTreeMap<Unmet, Unfilled>,
 }
 
 impl GroupStatus {
-    /// How many executors are short for that reason.
+    /// Returns the number of executors that are short of the target for the given reason.
     #[must_use]
     pub fn short_for(&self, reason: Unmet) -> u64 {
         self.unmet
@@ -101,128 +109,136 @@ impl GroupStatus {
     }
 }
 
-/// How many executors are short for one reason, and when that may change by time alone.
+/// The shortfall that one [`Unmet`] reason causes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Unfilled {
-    /// How many executors; 0: nobody is short yet, but whoever ended would not be replaced.
+    /// The number of executors affected. 0 means that none is missing yet, but a terminated
+    /// executor would not be replaced.
     pub executors: u64,
-    /// When it may change by time alone.
+    /// When the reason may clear without further input.
     pub until: Option<Time>,
 }
 
-/// Why a group is not at rest: a closed list.
+/// A reason why a group has not converged. The list is exhaustive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Unmet {
-    /// The engine has not yet said what it wants (LIVE-1).
+    /// The engine has not sent its desired state yet (LIVE-1).
     NoDesired,
-    /// The lease is not ours (LIVE-1).
+    /// This controller does not hold the lease (LIVE-1).
     NoLease,
-    /// The first listing is not there (LIVE-1).
+    /// The initial list of pods has not completed (LIVE-1).
     NotSynced,
     /// The engine suspended the fleet (SHRINK-4).
     Suspended,
-    /// The failure budget is spent (FAIL-1).
+    /// The failure budget is exhausted (FAIL-1).
     Halted,
-    /// The namespace is ending or missing, or its service account is not there yet (FAIL-3).
+    /// The namespace is terminating or missing, or its service account does not exist yet (FAIL-3).
     NamespaceGone,
-    /// Too many startup failures (FAIL-2).
+    /// The group is in backoff after too many startup failures (FAIL-2).
     BackingOff,
-    /// A quota is full (FAIL-3).
+    /// A resource quota is exceeded (FAIL-3).
     Quota,
-    /// RBAC does not let us create, or a webhook can't be asked (FAIL-3).
+    /// RBAC forbids creating pods, or an admission webhook is unreachable (FAIL-3).
     NotPermitted,
-    /// The server asked for a pause, or fails (GROW-4).
+    /// The server is throttling requests or returning errors (GROW-4).
     Throttled,
-    /// The server can't be reached (FAIL-3).
+    /// The server is unreachable (FAIL-3).
     Unreachable,
-    /// As many creates as allowed are under way (GROW-4).
+    /// The limit on concurrent creates is reached (GROW-4).
     Ramp,
-    /// The group's `max_pending` (GROW-2).
+    /// The group's `max_pending` is reached (GROW-2).
     PendingCap,
-    /// The fleet's `max_pending` (GROW-2).
+    /// The fleet's `max_pending` is reached (GROW-2).
     FleetPendingCap,
-    /// The fleet's `max_executors` (GROW-2).
+    /// The fleet's `max_executors` is reached (GROW-2).
     MaxExecutors,
-    /// A leaving executor holds the place (GROW-1, `replace: after_termination`).
+    /// The replacement waits until the old executor has terminated (GROW-1,
+    /// `replace: after_termination`).
     WaitingForTermination,
     /// All claims are in use (CLAIM).
     WaitingForClaim,
-    /// A create is under way.
+    /// A create request is in flight.
     WaitingForAnswer,
-    /// Created, and not on a node.
+    /// The pod was created, but is not scheduled yet.
     WaitingForSchedule,
-    /// On a node, and not running.
+    /// The pod is scheduled, but not running yet.
     Starting,
-    /// Running, and not registered (`engine: none`: not yet for `healthy_after`).
+    /// The executor is running, but has not registered (with `engine: none`, has not run for
+    /// `healthy_after` yet).
     WaitingForRegistration,
-    /// More than wanted.
+    /// The group has more executors than its target.
     Excess,
 }
 
-/// What is not as it should be: told once when it arises and once when it clears. A closed list.
+/// A detected problem, reported once when it is raised and once when it clears. The list is
+/// exhaustive.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Finding {
-    /// A pod with our labels and nonsense in them; never touched (SEE-1).
+    /// A pod has the fleet's label, but invalid Evenkeel labels. It is never modified (SEE-1).
     MalformedPod(Name),
-    /// A late copy of an executor that has ended, or a second pod under its name (SEE-3).
+    /// A pod appeared after its executor had terminated, or a second pod has the executor's name
+    /// (SEE-3).
     GhostPod(Name),
-    /// An executor's pod that lost our label (SEE-4).
+    /// An executor's pod lost the fleet's label (SEE-4).
     StrayedPod(Name),
-    /// Executors of a group that is not wanted (LIVE-1).
+    /// Executors belong to a group that is not in the desired state (LIVE-1).
     UnknownGroup(Group),
-    /// An id that was never issued (SEE-3, SHRINK-3).
+    /// A pod or the engine used an executor id that was never issued (SEE-3, SHRINK-3).
     UnknownExecutor(ExecutorId),
-    /// A stranger's pod has the name of ours (GROW-3).
+    /// A foreign pod has the name that an executor's pod needs (GROW-3).
     NameTaken(Name),
-    /// A pod that came back from its end.
+    /// A finished pod returned to an unfinished state.
     IllegalState(Name),
-    /// A target beyond what ids can number.
+    /// A target exceeds the range of executor ids.
     TargetTooLarge(Group),
-    /// A write that does not show, or a pod that outlives its grace (SEE-5, END-1).
+    /// A write never became visible, or a pod is still terminating after its grace period (SEE-5,
+    /// END-1).
     Stuck(ExecutorId),
-    /// A listing lacks too many at once (SHRINK-5).
+    /// A list result is missing too many executors at once (SHRINK-5).
     SuspiciousLoss,
-    /// The cluster has gone back to an older state (SEE-2).
+    /// The cluster has reverted to an older revision (SEE-2).
     RevisionWentBack,
-    /// An object that does not decode (SEE-4).
+    /// An object could not be decoded (SEE-4).
     Undecodable(Name),
-    /// A verb was answered forbidden.
+    /// The server denied a request.
     Refused {
-        /// Kubernetes' verb.
+        /// The Kubernetes verb of the request.
         verb: Name,
-        /// What the server said.
+        /// The error that the server returned.
         why: Failure,
     },
-    /// An answer to an effect that has none open.
+    /// An outcome was reported for an action that is not outstanding.
     StrayAnswer,
-    /// A later incarnation acts for this fleet (SEE-3).
+    /// A later incarnation is managing this fleet (SEE-3).
     Superseded,
 }
 
-/// Which fallback a group's new executors are made from (NEXT), and why not what comes before it.
+/// The fallback that a group's new executors are created from, and why the previous template is
+/// skipped (NEXT).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct InUse {
-    /// Which: 1 for the first fallback.
+    /// The fallback's position, starting at 1.
     pub fallback: usize,
-    /// Since when the template before it is passed over.
+    /// Since when the previous template has been skipped.
     pub since: Time,
-    /// Why it is.
+    /// Why the previous template is skipped.
     pub why: Lack,
 }
 
-/// Why a template is passed over (NEXT).
+/// Why a template is skipped in favor of a fallback (NEXT).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum Lack {
-    /// An executor made from it had no node for too long.
+    /// An executor created from the template stayed unscheduled for too long.
     NoNode,
-    /// Its executors were taken back, and so were their replacements.
+    /// The template's executors were preempted, evicted or lost with their nodes, and so were their
+    /// replacements.
     TakenBack,
-    /// An earlier controller passed it over.
+    /// An earlier incarnation had already skipped the template.
     Earlier,
 }
 
@@ -230,64 +246,64 @@ pub enum Lack {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum WakeReason {
-    /// When an effect is due again.
+    /// An action is due for a retry.
     Retry,
-    /// When a victim is old enough (SHRINK-1).
+    /// A pending executor's `pending_protection` ends (SHRINK-1).
     Protection,
-    /// When an executor was idle for long enough (SHRINK-2).
+    /// An executor reaches its idle timeout (SHRINK-2).
     Idle,
-    /// When a drain is over (SHRINK-2).
+    /// A drain times out (SHRINK-2).
     DrainTimeout,
-    /// When an executor has run for `healthy_after`.
+    /// An executor has run for `healthy_after`.
     Healthy,
-    /// When a pod was pending for too long (GROW-6).
+    /// A pending pod reaches its start timeout (GROW-6).
     StartTimeout,
-    /// When a running executor should have registered (GROW-6).
+    /// A running executor reaches its registration timeout (GROW-6).
     RegisterTimeout,
-    /// When an image was waited for long enough (GROW-6).
+    /// A pod reaches the timeout for image pull and container errors (GROW-6).
     ImagePatience,
-    /// When a group in backoff is tried again (FAIL-2).
+    /// A group in backoff is due for its next probe (FAIL-2).
     Probe,
-    /// When more may be deleted (SHRINK-5).
+    /// The delete rate limit allows more deletes (SHRINK-5).
     DeleteBudget,
-    /// When a group's next executor is replaced (ROLL).
+    /// A group's next replacement is due (ROLL).
     Roll,
-    /// When a held group may create again (FAIL-3).
+    /// A held group may create again (FAIL-3).
     Quota,
-    /// When the next batch or effect may go out (GROW-4).
+    /// The next batch or action may be sent (GROW-4).
     Ramp,
-    /// When a registered executor may be called missing (END-3).
+    /// A registered executor may be declared missing (END-3).
     Missing,
-    /// When a terminating pod is overdue (END-1).
+    /// A terminating pod becomes overdue (END-1).
     Overdue,
-    /// When a listing is due (SEE-4, SEE-5).
+    /// A relist is due (SEE-4, SEE-5).
     Relist,
-    /// When a silent watch is given up (SEE-4).
+    /// An idle watch times out (SEE-4).
     WatchSilence,
-    /// When an ended watch is resumed (SEE-4).
+    /// A watch that ended is due to be resumed (SEE-4).
     WatchResume,
-    /// When the lease is renewed or tried for again (LIVE-1).
+    /// The lease is due for renewal, or for another attempt to acquire it (LIVE-1).
     LeaseRenew,
 }
 
-/// An executor's class (SEE-1), and before its pod is seen, how far its create has come.
+/// An executor's class (SEE-1) or, until its pod is observed, the progress of its create.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Class {
-    /// Its create is under way, or to be repeated.
+    /// The create is in flight or waiting for a retry.
     Requested,
-    /// Its create was answered, and its pod not yet seen.
+    /// The create succeeded, but the pod has not been observed yet.
     Created,
     /// Phase Pending.
     Pending,
-    /// Phase Running, and the main container has not ended.
+    /// Phase Running, and the main container has not exited.
     Running,
     /// Phase Unknown.
     Unknown,
-    /// A deletion timestamp is set, and its containers have not finished.
+    /// The pod has a deletion timestamp, and its containers have not finished.
     Terminating,
-    /// It ended, and not well.
+    /// The pod finished with an error.
     Failed,
-    /// It ended well.
+    /// The pod finished successfully.
     Succeeded,
 }

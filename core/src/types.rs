@@ -9,44 +9,44 @@ use std::{
     sync::Arc,
 };
 
-/// A group's name: a named pool of like executors with one pod template and one target.
+/// The name of a group: a set of identical executors with one pod template and one target.
 pub type Group = Arc<str>;
 
-/// Any other name: of a pod, a node, a reason that the cluster gave.
+/// Any other name, such as that of a pod or a node, or a reason that the cluster reported.
 pub type Name = Arc<str>;
 
-/// A time: milliseconds since this controller started, by a monotonic clock.
+/// A point in time: milliseconds since this controller started, on a monotonic clock.
 ///
-/// Every deadline is in it, so a step of the wall clock changes nothing.
+/// All deadlines use this type, so wall clock changes have no effect.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
 pub struct Time(pub u64);
 
 impl Time {
-    /// The moment that never comes.
+    /// A time that is never reached.
     pub const NEVER: Time = Time(u64::MAX);
 
-    /// This time plus `span`; at most [`Time::NEVER`].
+    /// Returns this time plus `span`, saturating at [`Time::NEVER`].
     #[must_use]
     pub const fn after(self, span: Span) -> Time {
         Time(self.0.saturating_add(span.0))
     }
 
-    /// This time minus `span`; at least 0.
+    /// Returns this time minus `span`, saturating at 0.
     #[must_use]
     pub const fn before(self, span: Span) -> Time {
         Time(self.0.saturating_sub(span.0))
     }
 
-    /// The time from `earlier` to this; 0 if it is not earlier.
+    /// Returns the time elapsed since `earlier`, or 0 if `earlier` is later.
     #[must_use]
     pub const fn since(self, earlier: Time) -> Span {
         Span(self.0.saturating_sub(earlier.0))
     }
 }
 
-/// A moment in a record that exists once per executor: an option of it takes no more room than itself.
+/// A compact [`Time`] for per-executor records: wrapping it in an `Option` takes no extra space.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(from = "Time", into = "Time")]
 pub(crate) struct Stamp(NonZeroU64);
@@ -66,35 +66,36 @@ impl From<Stamp> for Time {
     }
 }
 
-/// A moment of the shell's clock that may be before this controller's start: what an earlier incarnation left has an age.
+/// A signed time on the shell's clock. It is negative for objects that were created before this
+/// controller started.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
 pub(crate) struct Moment(i64);
 
 impl Moment {
-    /// Before all others.
+    /// The earliest representable time.
     pub const FIRST: Moment = Moment(i64::MIN);
-    /// After all others.
+    /// The latest representable time.
     pub const LAST: Moment = Moment(i64::MAX);
 
-    /// So long before this one.
+    /// Returns this time minus `span`.
     pub fn before(self, span: Span) -> Self {
         Self(self.0.saturating_sub(signed(span)))
     }
 
-    /// So long after this one; this controller's start, where that is before it.
+    /// Returns this time plus `span`, clamped to this controller's start if the result is earlier.
     pub fn after(self, span: Span) -> Time {
         Time(u64::try_from(self.0.saturating_add(signed(span))).unwrap_or(0))
     }
 
-    /// How long it is from this moment to `now`; nothing where it is not earlier.
+    /// Returns the time elapsed from this time until `now`, or 0 if `now` is earlier.
     pub fn age(self, now: Time) -> Span {
         let now = Self::from(now).0;
         Span(u64::try_from(now.saturating_sub(self.0)).unwrap_or(0))
     }
 
-    /// The next one after it.
+    /// Returns the time one millisecond later.
     pub fn next(self) -> Self {
         Self(self.0.saturating_add(1))
     }
@@ -118,13 +119,14 @@ fn signed(span: Span) -> i64 {
 pub struct Span(pub u64);
 
 impl Span {
-    /// `n` seconds.
+    /// Returns a duration of `n` seconds.
     #[must_use]
     pub const fn seconds(n: u64) -> Span {
         Span(n.saturating_mul(1000))
     }
 
-    /// The wait before try number `tries` + 1 of something that starts at `self` and doubles up to `most`.
+    /// Returns the exponential backoff delay after `tries` attempts: `self` doubled `tries` times,
+    /// capped at `max`.
     #[must_use]
     pub fn doubled(self, tries: u8, max: Span) -> Span {
         let factor = 1u64.checked_shl(u32::from(tries)).unwrap_or(u64::MAX);
@@ -132,7 +134,7 @@ impl Span {
     }
 }
 
-/// A number that looks like chance, and is the same for the same input (splitmix64's finisher).
+/// Returns a deterministic pseudo-random number derived from `seed` (the splitmix64 finalizer).
 pub(crate) fn mix(seed: u64) -> u64 {
     let mut z = seed.wrapping_add(0x9e37_79b9_7f4a_7c15);
     z = (z ^ (z >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
@@ -140,14 +142,15 @@ pub(crate) fn mix(seed: u64) -> u64 {
     z ^ (z >> 31)
 }
 
-/// The largest incarnation and sequence that a pod's label may give (SEE-1).
+/// The largest incarnation or sequence number allowed in a pod's label (SEE-1).
 pub const ID_PART_MAX: u32 = 1 << 30;
 
 /// An executor's id: the incarnation that created it, and its number in that incarnation.
 ///
-/// Written `2-17`; ordered by incarnation, then sequence; never used twice in a fleet's life.
-/// `u64::from` packs it; a number that fits 31 bits is in the environment of each executor.
-// Laid out as the number that it is compared by.
+/// An id is written as `2-17`, is ordered by incarnation and then sequence, and is never reused
+/// within a fleet. `u64::from` packs it into one integer. Each executor also gets a 31-bit number
+/// in its environment.
+// The field order matches the packed `u64` that comparisons use.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(C)]
 pub struct ExecutorId {
@@ -158,7 +161,7 @@ pub struct ExecutorId {
 }
 
 impl ExecutorId {
-    /// The executor `incarnation-sequence`.
+    /// Creates the id `incarnation-sequence`.
     #[must_use]
     pub const fn new(incarnation: u32, sequence: u32) -> Self {
         Self {
@@ -167,7 +170,8 @@ impl ExecutorId {
         }
     }
 
-    /// The name of this executor's pod in the fleet of that name (GROW-3): derived, so that a create is safe to repeat.
+    /// Returns the name of this executor's pod in `fleet`. The name is deterministic, so a create
+    /// is safe to retry (GROW-3).
     #[must_use]
     pub fn pod_name(self, fleet: &str) -> Name {
         format!("{fleet}-exec-{self}").into()
@@ -175,7 +179,8 @@ impl ExecutorId {
 }
 
 impl Hash for ExecutorId {
-    /// By incarnation first: hashes of what happened are compared between versions.
+    /// Hashes the incarnation first. The order must not change, because trace hashes are compared
+    /// across versions.
     fn hash<H: Hasher>(&self, state: &mut H) {
         (self.incarnation, self.sequence).hash(state);
     }
@@ -184,7 +189,7 @@ impl Hash for ExecutorId {
 impl Ord for ExecutorId {
     #[inline]
     fn cmp(&self, other: &Self) -> std::cmp::Ordering {
-        // As one number: all that is looked up is compared by it, many times over.
+        // Compare as a single integer: this is a hot path, used by every lookup.
         u64::from(*self).cmp(&u64::from(*other))
     }
 }
@@ -209,7 +214,7 @@ impl fmt::Display for ExecutorId {
     }
 }
 
-/// The text is no executor id.
+/// The error returned when a string is not a valid executor id.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0:?} is no executor id: an id is incarnation-sequence, both from 1 to 2^30, as in 2-17")]
 pub struct NoExecutorId(String);
@@ -218,7 +223,7 @@ impl FromStr for ExecutorId {
     type Err = NoExecutorId;
 
     fn from_str(text: &str) -> Result<Self, NoExecutorId> {
-        // Each event of a watch has one to be read.
+        // This is a hot path: every watch event has an id to parse.
         let dash = text.bytes().position(|byte| byte == b'-');
         let id = dash.and_then(|dash| {
             Some(Self::new(
@@ -231,7 +236,7 @@ impl FromStr for ExecutorId {
 }
 
 fn id_part(text: &str) -> Option<u32> {
-    // Neither a sign nor zeros before it.
+    // Reject a sign or leading zeros.
     let is_canonical = matches!(text.as_bytes().first(), Some(b'1'..=b'9'));
     let number = text.parse().ok().filter(|_| is_canonical)?;
     (1..=ID_PART_MAX).contains(&number).then_some(number)
@@ -245,7 +250,8 @@ impl Serialize for ExecutorId {
 
 impl<'de> Deserialize<'de> for ExecutorId {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        // Whatever was written is read again, nonsense of an engine's too: a flight record has it as it came.
+        // Unlike `from_str`, accept out-of-range ids: a flight record stores an engine's invalid
+        // ids unchanged, and must still load.
         let text = std::borrow::Cow::<str>::deserialize(deserializer)?;
         let parts = text.split_once('-').and_then(|(incarnation, sequence)| {
             Some(Self::new(incarnation.parse().ok()?, sequence.parse().ok()?))
@@ -261,13 +267,13 @@ impl<'de> Deserialize<'de> for ExecutorId {
 pub struct Revision(pub NonZeroU64);
 
 impl Revision {
-    /// Revision `n`, where that is one: revisions start at 1.
+    /// Returns revision `n`, or `None` if `n` is 0. Revisions start at 1.
     #[must_use]
     pub fn new(n: u64) -> Option<Self> {
         NonZeroU64::new(n).map(Self)
     }
 
-    /// Its number.
+    /// Returns the revision as an integer.
     #[must_use]
     pub fn get(self) -> u64 {
         self.0.get()
@@ -288,12 +294,12 @@ impl fmt::Display for Revision {
     }
 }
 
-/// The unique id of a cluster's object (Kubernetes: `metadata.uid`).
+/// The unique id of an object in the cluster (in Kubernetes, `metadata.uid`).
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Uid {
-    /// A UUID in its usual form, as API servers give: kept as a number.
+    /// A UUID in the canonical form that API servers use, stored as an integer.
     Uuid(u128),
-    /// Any other text.
+    /// Any other string.
     Other(Arc<str>),
 }
 
@@ -337,15 +343,16 @@ impl<'de> Deserialize<'de> for Uid {
     }
 }
 
-/// The number of an action, in the order in which a controller issues them: 1, 2, 3…
+/// The id of an action. A controller numbers its actions 1, 2, 3… in the order in which it issues
+/// them.
 ///
-/// Each gets exactly one answer. A repeat of the same effect is a new action.
+/// Each action gets exactly one outcome. A retry is a new action with a new id.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
 pub struct ActionId(pub u64);
 
-/// The number of a listing or watch. Results for a closed one are ignored.
+/// The id of a list or watch request. Results for a canceled request are ignored.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]

@@ -1,4 +1,4 @@
-//! COST: what is counted, and what is remembered of it.
+//! COST: tests of usage accounting and its checkpoints.
 
 use crate::harness::{FIRST_EXECUTOR, Harness, lease_held_with, pod};
 use evenkeel_core::{
@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 
 const HOUR: Span = Span::seconds(3600);
 
-/// One executor runs and is idle, in a fleet with this `max_idle`.
+/// Returns a fleet with the given `max_idle` and one running, idle executor.
 fn idle_fleet(max_idle: Option<Span>) -> Harness {
     let mut harness =
         Harness::with_config(|config| config.costs.max_idle = max_idle, 1, Vec::new());
@@ -26,7 +26,8 @@ fn is_suspended(harness: &Harness) -> bool {
     status.groups["a"].unmet.contains_key(&Unmet::Suspended)
 }
 
-/// COST, LIVE-2: another driver has led since, and left it awake, or asleep with those targets.
+/// COST, LIVE-2: after another driver was leader, the fleet is suspended only if that driver left
+/// it suspended with the current targets.
 #[test]
 fn idle_suspension_is_restored_from_checkpoint() {
     let mut harness = idle_fleet(Some(Span::seconds(60)));
@@ -55,7 +56,7 @@ fn idle_suspension_is_restored_from_checkpoint() {
     }
 }
 
-/// COST: another price is that of the time to come.
+/// COST: a new price applies only to future usage.
 #[test]
 fn price_change_does_not_affect_past_cost() {
     let mut harness = idle_fleet(None);
@@ -84,7 +85,7 @@ fn price_change_does_not_affect_past_cost() {
     assert_eq!(cost(&harness), Some(2_500_000));
 }
 
-/// COST, LIVE-2: of groups that are gone only the sum is written down.
+/// COST, LIVE-2: for removed groups, only the sum of their usage is checkpointed.
 #[test]
 fn usage_of_removed_groups_is_summed() {
     let mut harness = idle_fleet(None);

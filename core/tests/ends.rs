@@ -1,4 +1,5 @@
-//! The table of ends: each row is told as it says, and docs/causes.md is made of it.
+//! Checks that each row of the termination table is reported as specified, and generates
+//! docs/causes.md from the table.
 
 use crate::harness::{FIRST_EXECUTOR, Harness, pod};
 use evenkeel_core::{
@@ -9,7 +10,7 @@ use evenkeel_core::{
 };
 use std::{collections::BTreeSet, fmt::Write as _, sync::Arc};
 
-/// A view that shows what the example does.
+/// Builds a pod view with the example's status.
 fn view(id: ExecutorId, revision: u64, example: &Example) -> PodView {
     let text = |text: Option<&str>| text.map(Into::into);
     let is_deleted = example.reason.is_none() && example.main.is_none() && !example.other_failed;
@@ -22,7 +23,7 @@ fn view(id: ExecutorId, revision: u64, example: &Example) -> PodView {
         exit_code,
         reason: reason.into(),
     };
-    // Its node gives its reason later.
+    // In this case the node reports the pod's reason only later.
     let has_reason = !example.taken_back;
     let disruption_message = example.disruption.map(|(_, message)| message);
     PodView {
@@ -41,7 +42,8 @@ fn view(id: ExecutorId, revision: u64, example: &Example) -> PodView {
     }
 }
 
-/// What is told of an executor that ends so; one that can run did, and has registered.
+/// Terminates an executor as in the example, and returns the reported cause and evidence. If the
+/// pod could have run, it first runs and registers.
 fn reported_loss(example: &Example) -> (Cause, Arc<Evidence>) {
     let check_all = example.other_failed;
     let mut harness = Harness::with_config(
@@ -103,8 +105,8 @@ fn rows_have_unique_names_sources_and_examples() {
     }
 }
 
-/// A kubelet that was started anew takes back what it said of a pod that it won't have any longer, kills it, and gives its
-/// reason last.
+/// A restarted kubelet that now rejects a running pod first withdraws the container statuses, then
+/// kills the pod, and reports the reason last.
 #[test]
 fn pod_rejected_while_running_is_evicted() {
     let mut harness = Harness::start(1, Vec::new());
@@ -125,7 +127,8 @@ fn pod_rejected_while_running_is_evicted() {
     assert_eq!(harness.lost(), [(FIRST_EXECUTOR, Cause::Evicted)]);
 }
 
-/// The cause's name; `completed` where it depends.
+/// Returns the name of the reported cause, or `completed` if the cause depends on the executor's
+/// history.
 fn cause_name(cause: Told) -> &'static str {
     match cause {
         Told::Decision => "as decided",
@@ -170,7 +173,7 @@ fn quoted(values: &[&str], separator: &str) -> String {
     values.join(separator)
 }
 
-/// What has to be shown, in words.
+/// Describes a status pattern in prose.
 fn describe_pattern(shows: &Shows) -> String {
     let mut parts = Vec::new();
     let mut part = |label: &str, values: &[&str]| {

@@ -1,4 +1,4 @@
-//! A controller that is told one input after another, and what came out of it.
+//! A test harness that feeds inputs to a controller one at a time and collects its outputs.
 
 use evenkeel_core::{
     ActionId, Config, Controller, ExecutorId, Group, Input, Output, RequestId, Revision, Time, Uid,
@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 
 pub const FLEET: &str = "demo";
 
-/// A controller, and everything that came out of it since it was last looked at.
+/// A controller, and the outputs that it has produced since they were last taken.
 pub struct Harness {
     pub controller: Controller,
     pub now: Time,
@@ -21,7 +21,7 @@ pub struct Harness {
     pub watch: RequestId,
 }
 
-/// Nothing out of the ordinary: a test changes what it is about.
+/// Returns the baseline config. Each test changes only the settings that it is about.
 fn config() -> Config {
     let json = r#"{
         "seed": 7, "jitter": false, "engine": "registering",
@@ -39,7 +39,7 @@ fn config() -> Config {
     serde_json::from_str(json).expect("all that there have to be")
 }
 
-/// CLAIM: each executor has one, and those that are free are used again.
+/// Gives each executor a claim, and enables the reuse of free claims (CLAIM).
 pub fn enable_claims(config: &mut Config) {
     config.other_groups.claims = Some(Claims {
         bytes: 10,
@@ -49,12 +49,12 @@ pub fn enable_claims(config: &mut Config) {
     });
 }
 
-/// The lease is ours, as that incarnation.
+/// Returns the input that reports acquiring the lease as `incarnation`.
 pub fn lease_held(incarnation: u32) -> Input {
     lease_held_with(incarnation, Memory::default())
 }
 
-/// The same, with what the last one wrote down.
+/// Like `lease_held`, with the checkpoint that the previous holder saved.
 pub fn lease_held_with(incarnation: u32, memory: Memory) -> Input {
     Input::Lease(LeaseNews::Held {
         incarnation,
@@ -63,7 +63,7 @@ pub fn lease_held_with(incarnation: u32, memory: Memory) -> Input {
     })
 }
 
-/// It took effect: the object is at that revision (0: none was said), and has that UID.
+/// Returns a successful outcome with the given revision (0 for none) and UID.
 pub fn done(revision: u64, uid: Option<&str>) -> Outcome {
     Outcome::Done {
         revision: Revision::new(revision),
@@ -72,12 +72,12 @@ pub fn done(revision: u64, uid: Option<&str>) -> Outcome {
 }
 
 impl Harness {
-    /// Begins with this first listing, at revision 10, as incarnation 2.
+    /// Starts a controller as incarnation 2, with `pods` as its first list result at revision 10.
     pub fn start(target: u64, pods: Vec<PodView>) -> Self {
         Self::with_config(|_| (), target, pods)
     }
 
-    /// The same with these knobs changed.
+    /// Like `start`, with `change` applied to the config.
     pub fn with_config(change: impl FnOnce(&mut Config), target: u64, pods: Vec<PodView>) -> Self {
         let mut harness = Self::before_lease(change, target);
         harness.send(lease_held(2));
@@ -112,7 +112,7 @@ impl Harness {
             .expect("indices hold");
     }
 
-    /// These knobs are others from now on.
+    /// Applies `change` to the running controller's config.
     pub fn reconfigure(&mut self, change: impl FnOnce(&mut Config)) {
         let mut config = self.controller.config().clone();
         change(&mut config);
@@ -120,7 +120,7 @@ impl Harness {
         self.send(Input::Wake);
     }
 
-    /// The engine says that it wants something else.
+    /// Sends a change of the desired state, as the engine would.
     pub fn change_desired(&mut self, modify: impl FnOnce(&mut DesiredChange)) {
         let mut change = DesiredChange::default();
         modify(&mut change);
@@ -132,7 +132,7 @@ impl Harness {
         self.send(Input::Wake);
     }
 
-    /// Answers the newest listing that was asked for.
+    /// Responds to the most recent list request.
     pub fn list(&mut self, revision: u64, pods: Vec<PodView>) {
         self.list_with(revision, pods, Vec::new());
     }
@@ -176,7 +176,7 @@ impl Harness {
         });
     }
 
-    /// Answers that action.
+    /// Reports the outcome of the action with the given id.
     pub fn respond_to(&mut self, action: u64, outcome: Outcome) {
         self.send(Input::Answered {
             action: ActionId(action),
@@ -184,7 +184,7 @@ impl Harness {
         });
     }
 
-    /// Lets time pass until a listing is asked for.
+    /// Advances time until the controller requests a list.
     pub fn advance_until_list(&mut self) {
         let is_list = |output: &Output| matches!(output, Output::List { .. });
         while !self.outputs.iter().any(is_list) {
@@ -192,7 +192,7 @@ impl Harness {
         }
     }
 
-    /// Answers the newest create.
+    /// Reports the outcome of the most recent create.
     pub fn respond_to_latest_create(&mut self, outcome: Outcome) {
         let latest = self.outputs.iter().rev().find_map(|output| match output {
             Output::Execute {
@@ -205,7 +205,7 @@ impl Harness {
         self.respond_to(latest.expect("a create is under way").0, outcome);
     }
 
-    /// The engine sets the group's target.
+    /// Sets the group's target, as the engine would.
     pub fn set_target(&mut self, target: u64) {
         self.change_desired(|change| change.groups = desired_groups(target, 7));
     }
@@ -236,7 +236,7 @@ impl Harness {
     }
 }
 
-/// So many are wanted in the one group, of that template.
+/// Returns a desired state with the single group `a`, which has the given target and template hash.
 pub fn desired_groups(target: u64, template: u64) -> BTreeMap<Group, GroupWish> {
     let spec = GroupWish {
         target,
@@ -271,7 +271,7 @@ pub fn pod(id: ExecutorId, revision: u64, phase: Phase) -> PodView {
     }
 }
 
-/// The executor that a story's first create is for.
+/// The id of the first executor that a harness creates.
 pub const FIRST_EXECUTOR: ExecutorId = ExecutorId::new(2, 1);
 
 pub fn count_creates(outputs: &[Output]) -> usize {

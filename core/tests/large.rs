@@ -1,4 +1,4 @@
-//! What a decision costs in a large fleet: what has changed, and not what there is.
+//! Checks that the cost of a decision depends on what has changed, not on the size of the fleet.
 
 use crate::harness::{Harness, count_creates, desired_groups, enable_claims, pod};
 use evenkeel_core::{
@@ -11,13 +11,14 @@ use std::time::{Duration, Instant};
 const FEW: u32 = 100;
 const MANY: u32 = 10_000;
 
-/// The shortest of several times.
+/// Returns the shortest of 30 measurements.
 fn shortest(mut time: impl FnMut() -> Duration) -> Duration {
     let times = (0..30).map(|_| time());
     times.min().expect("there are several")
 }
 
-/// How long it takes to decide what to do about an input, which is then taken in; and how many executors are created.
+/// Measures how long the controller takes to handle `input`, and then applies it. Returns the time
+/// and the number of creates.
 fn measure_input(harness: &mut Harness, input: &Input) -> (Duration, usize) {
     let handle = |controller: &mut Controller| {
         let start = Instant::now();
@@ -44,7 +45,7 @@ fn pod_view(sequence: u32, revision: u64, phase: Phase) -> PodView {
     }
 }
 
-/// So many executors that run, and of whom the engine has said that.
+/// Returns a fleet of `count` running, registered executors, after sending `report_for` for each.
 fn running_fleet(count: u32, report_for: impl Fn(ExecutorId) -> EngineReport) -> Harness {
     let pods = (1..=count).map(|sequence| pod_view(sequence, 5, Phase::Running));
     let idle = |config: &mut Config| {
@@ -64,7 +65,8 @@ fn running_fleet(count: u32, report_for: impl Fn(ExecutorId) -> EngineReport) ->
     harness
 }
 
-/// What each of these takes in a fleet of that size: nothing happens, one fails, one more and one fewer are wanted.
+/// Measures four inputs in a fleet of `count` executors: a wakeup, a failure, a higher target and a
+/// lower target.
 fn measure_inputs(count: u32) -> [Duration; 4] {
     let mut harness = running_fleet(count, EngineReport::Busy);
     assert!(harness.controller.status().at_target);
@@ -88,7 +90,7 @@ fn measure_inputs(count: u32) -> [Duration; 4] {
 #[test]
 fn planning_time_is_independent_of_fleet_size() {
     let (few, many) = (measure_inputs(FEW), measure_inputs(MANY));
-    // Looking at each executor once would take five times as long, and more.
+    // Scanning all executors once would take at least five times as long.
     let scales_with_size = few.iter().zip(&many).any(|(few, many)| *many > *few * 3);
     assert!(
         !scales_with_size,
@@ -96,7 +98,8 @@ fn planning_time_is_independent_of_fleet_size() {
     );
 }
 
-/// A fleet that ends: all of that many are asked to drain, and one is being deleted.
+/// Returns a fleet that is shutting down: all `count` executors are draining, and one is being
+/// deleted.
 fn draining_fleet(count: u32) -> Harness {
     let mut harness = running_fleet(count, EngineReport::Busy);
     harness.change_desired(|change| change.shutdown = Some(Shutdown::Drain));
@@ -104,14 +107,15 @@ fn draining_fleet(count: u32) -> Harness {
     harness
 }
 
-/// Nobody of that many is wanted, and nobody has been idle for long enough.
+/// Returns a fleet of `count` idle executors with target 0, none of which has reached its idle
+/// timeout.
 fn idle_fleet(count: u32) -> Harness {
     let mut harness = running_fleet(count, |executor| EngineReport::Idle { executor, keep: 0 });
     harness.set_target(0);
     harness
 }
 
-/// That many claims are free.
+/// Returns a fleet with `count` free claims.
 fn fleet_with_claims(count: u32) -> Harness {
     let mut harness = Harness::with_config(enable_claims, 0, Vec::new());
     harness.send(Input::Relist);
@@ -128,21 +132,22 @@ fn fleet_with_claims(count: u32) -> Harness {
     harness
 }
 
-/// As many executors are being made as may be at a time, and there are claims for all.
+/// Returns a fleet at its limit of concurrent creates, with a free claim for every executor.
 fn growing_fleet(count: u32) -> Harness {
     let mut harness = fleet_with_claims(count);
     harness.set_target(count.into());
     harness
 }
 
-/// As many claims are being deleted as may be at a time.
+/// Returns a fleet at its limit of concurrent claim deletes.
 fn claim_deleting_fleet(count: u32) -> Harness {
     let mut harness = fleet_with_claims(count);
     harness.change_desired(|change| change.shutdown = Some(Shutdown::Delete));
     harness
 }
 
-/// In a fleet that waits like that, an input that changes nothing costs the same however many there are.
+/// Asserts that a no-op input takes about the same time in a small and a large fleet, both built by
+/// `setup`.
 fn assert_wake_is_constant_time(state: &str, setup: fn(u32) -> Harness) {
     let [few, many] = [FEW, MANY].map(|count| measure_input(&mut setup(count), &Input::Wake).0);
     let scales_with_size = many > few * 3;

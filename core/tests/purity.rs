@@ -1,11 +1,12 @@
-//! Holds the core to its bans: no I/O, clock, randomness, floats, threads or logging, and no dependency beyond data.
+//! Enforces the core's purity: no I/O, clock, randomness, floats, threads or logging, and only
+//! dependencies that describe data.
 
 use std::{
     fs,
     path::{Path, PathBuf},
 };
 
-/// A word that sources must not hold, an example of it, and what to use instead.
+/// A banned identifier, an example that violates the ban, and the suggested alternative.
 struct Ban {
     word: &'static str,
     example: &'static str,
@@ -55,14 +56,15 @@ const BANS: [Ban; 25] = [
     ban("log", "log::info!(\"x\");", REPORT),
     ban("unsafe", "unsafe { f() }", "safe code"),
     ban("extern", "extern \"C\" fn f() {}", SHELL),
-    // `cargo test` does not build the library once more for tests of its own.
+    // The library has no unit tests, so that `cargo test` does not build it a second time.
     ban("cfg", "#[cfg(test)]", "a test in core/tests"),
 ];
 
-/// Dependencies that are needed to describe data.
+/// The only allowed dependencies, all of which describe data.
 const DEPENDENCIES: [&str; 3] = ["im", "serde", "thiserror"];
 
-/// Strips what is no code: comments and what is in string literals; and forgives the version, known when built.
+/// Removes comments and string literals from a line, as well as the permitted compile-time lookup
+/// of the crate version.
 fn strip_non_code(line: &str) -> String {
     let mut code = String::new();
     let mut in_string = false;
@@ -85,7 +87,7 @@ fn strip_non_code(line: &str) -> String {
     code
 }
 
-/// What is wrong with a source file, line by line.
+/// Returns one message for each violation in a source file.
 fn violations(name: &str, text: &str) -> Vec<String> {
     let mut violations = Vec::new();
     if !text.starts_with("//! ") {
@@ -107,7 +109,8 @@ fn violations(name: &str, text: &str) -> Vec<String> {
     violations
 }
 
-/// The names in the manifest's table of dependencies, and what tables there are beside it that could add to them.
+/// Returns the violations in `Cargo.toml`: a dependency list that differs from the allowed one, or
+/// other tables that could add dependencies.
 fn manifest_violations(text: &str) -> Vec<String> {
     let mut violations = Vec::new();
     let mut found = Vec::new();

@@ -1,4 +1,5 @@
-//! What is told beside what is done: how many are short, the evidence of an end, how long is waited, what is remembered.
+//! Tests of what the controller reports besides its actions: shortfalls, termination evidence, wake
+//! times and checkpoints.
 
 use crate::harness::{
     FIRST_EXECUTOR, Harness, count_creates, done, enable_claims, lease_held, lease_held_with, pod,
@@ -29,7 +30,7 @@ fn evidence(harness: &Harness) -> Vec<Arc<Evidence>> {
     lost.collect()
 }
 
-/// GROW-2: the numbers are those of executors, each under one reason.
+/// GROW-2: the status counts executors, each under exactly one reason.
 #[test]
 fn pending_cap_reports_blocked_count() {
     let harness = Harness::with_config(
@@ -41,7 +42,7 @@ fn pending_cap_reports_blocked_count() {
     assert_eq!(unmet(&harness, Unmet::WaitingForAnswer), 2);
 }
 
-/// FAIL-3: the server's own words go to the engine.
+/// FAIL-3: the server's message is passed to the engine verbatim.
 #[test]
 fn rejection_evidence_has_server_message() {
     let mut harness = Harness::start(1, Vec::new());
@@ -54,7 +55,7 @@ fn rejection_evidence_has_server_message() {
     assert_eq!(reported[0].message.as_deref(), Some("no such field"));
 }
 
-/// END-1: a disruption that was seen before the pod was gone is in the evidence.
+/// END-1: the evidence includes a disruption that was observed before the pod disappeared.
 #[test]
 fn earlier_disruption_appears_in_evidence() {
     let mut harness = Harness::start(1, Vec::new());
@@ -74,7 +75,8 @@ fn earlier_disruption_appears_in_evidence() {
     );
 }
 
-/// An executor's pod is known by its UID, by the answer to its create or by its first sight (SEE-3).
+/// SEE-3: an executor's UID comes from the response to its create, or from the first observation of
+/// its pod.
 #[test]
 fn uid_is_learned_from_response_or_first_event() {
     let mut harness = Harness::start(1, Vec::new());
@@ -90,7 +92,7 @@ fn uid_is_learned_from_response_or_first_event() {
     assert_eq!(uid(&harness), Some(Uid::from("u-1")));
 }
 
-/// SEE-2: views of different executors lead to one plan, in whatever order they come.
+/// SEE-2: events for different executors produce the same plan in any order.
 #[test]
 fn views_of_different_executors_may_come_in_any_order() {
     let harness = Harness::start(6, Vec::new());
@@ -124,7 +126,8 @@ fn views_of_different_executors_may_come_in_any_order() {
     assert!((1..6).all(|_| plan() == first));
 }
 
-/// SEE-4: waits are spread by the seed, by at most a quarter, so that many fleets do not knock all at once.
+/// SEE-4: seeded jitter shortens delays by at most a quarter, so that many fleets do not retry at
+/// the same time.
 #[test]
 fn retry_delays_are_jittered_by_seed() {
     let delays: BTreeSet<u64> = (0..16)
@@ -163,7 +166,8 @@ fn with_expiring_lease() -> Harness {
     harness
 }
 
-/// LIVE-1: the lease is renewed every third of its span; while another one holds it, it is looked at every fifth.
+/// LIVE-1: the lease is renewed every third of its duration. While another controller holds it, it
+/// is polled every fifth.
 #[test]
 fn lease_is_renewed_every_third_of_its_duration() {
     let mut harness = with_expiring_lease();
@@ -173,7 +177,7 @@ fn lease_is_renewed_every_third_of_its_duration() {
     assert_eq!(take_renewals(&mut harness), 0);
     harness.advance(1);
     assert_eq!(take_renewals(&mut harness), 1);
-    // One is under way: no second beside it, however long it takes.
+    // While a renewal is in flight, no second one is sent, however long it takes.
     harness.advance(1_000);
     assert_eq!(take_renewals(&mut harness), 0);
     harness.send(Input::Lease(LeaseNews::HeldByOther));
@@ -182,7 +186,8 @@ fn lease_is_renewed_every_third_of_its_duration() {
     assert_eq!(at.since(harness.now), Span::seconds(3));
 }
 
-/// LIVE-1: the next renewal was a third of its span after a slow answer, and the lease had run out by then.
+/// LIVE-1 regression test: the next renewal was scheduled a third of the duration after a slow
+/// response, by which time the lease had expired.
 #[test]
 fn slow_renewal_response_does_not_let_lease_expire() {
     let mut harness = with_expiring_lease();
@@ -194,7 +199,7 @@ fn slow_renewal_response_does_not_let_lease_expire() {
     assert_eq!(take_renewals(&mut harness), 1, "at once");
 }
 
-/// LIVE-1: no effect begins within two seconds of the lease's end.
+/// LIVE-1: no action starts within two seconds of the lease's expiry.
 #[test]
 fn no_action_starts_within_lease_expiry_margin() {
     let mut harness = with_expiring_lease();
@@ -222,7 +227,7 @@ fn has_unmet(harness: &Harness, reason: Unmet) -> bool {
         .contains_key(&reason)
 }
 
-/// LIVE-1: a fleet whose lease is not ours says so, whether it has too few, as many as are wanted, or too many.
+/// LIVE-1: the status reports a missing lease whether the group is below, at or above its target.
 #[test]
 fn missing_lease_is_reported_for_any_target() {
     for target in 0..3 {
@@ -239,7 +244,7 @@ fn missing_lease_is_reported_for_any_target() {
     }
 }
 
-/// FAIL-1: with `back_off` nobody has to resume: one executor at a time is tried.
+/// FAIL-1: with `back_off`, the fleet needs no `resume`; it probes with one executor at a time.
 #[test]
 fn back_off_policy_recovers_without_resume() {
     let back_off = |config: &mut Config| {
@@ -259,7 +264,7 @@ fn back_off_policy_recovers_without_resume() {
     harness.advance(30_000);
     assert_eq!(count_creates(&harness.take_outputs()), 1, "a probe");
 
-    // What an earlier one was halted for, by other knobs, holds nobody up.
+    // A halt that an earlier incarnation saved under a different config is ignored.
     let mut harness = Harness::before_lease(back_off, 2);
     let memory = Memory {
         halted: true,
@@ -269,7 +274,7 @@ fn back_off_policy_recovers_without_resume() {
     assert!(!harness.controller.memory().halted);
 }
 
-/// LIVE-2: a group's startup failures and its backoff are written down whenever they change, and only then.
+/// LIVE-2: a group's startup failures and backoff are checkpointed when they change, and only then.
 #[test]
 fn startup_failures_are_checkpointed_on_change() {
     let mut harness = with_expiring_lease();
@@ -293,7 +298,8 @@ fn startup_failures_are_checkpointed_on_change() {
     assert_eq!(memory.failures.len(), 1);
 }
 
-/// SEE-3: a ghost that listings go on showing is told once, and is over when it is gone.
+/// SEE-3: a ghost pod that keeps appearing in lists is reported once, and the finding clears when
+/// the pod is gone.
 #[test]
 fn ghost_pod_is_reported_once_and_cleared() {
     let mut harness = Harness::start(1, Vec::new());
@@ -327,7 +333,8 @@ fn ghost_pod_is_reported_once_and_cleared() {
     assert_eq!(ghost_notices(&harness.take_outputs()), [false]);
 }
 
-/// SEE-2: when the cluster has gone back, a ghost that it does not show any more is over, whatever its revision was.
+/// SEE-2: after the cluster reverts to an older revision, the finding for a ghost pod that is no
+/// longer listed clears, whatever its revision was.
 #[test]
 fn ghost_pod_clears_after_cluster_rollback() {
     const OLD: ExecutorId = ExecutorId::new(1, 1);
@@ -356,8 +363,8 @@ fn ghost_pod_clears_after_cluster_rollback() {
     panic!("it is a finding for ever");
 }
 
-/// A killed executor, whose pod the server says it does not have; then a listing that was asked for `later` in
-/// milliseconds, and an event of that very pod after it. Whether that event is taken for a ghost.
+/// Kills an executor whose delete returns 404, relists `delay_ms` later, and then delivers an event
+/// for the same pod. Returns whether that event is treated as a ghost pod.
 fn ghost_after_absence(delay_ms: u64) -> bool {
     let mut harness = Harness::start(1, Vec::new());
     harness.respond(done(11, Some("u-1")));
@@ -375,16 +382,16 @@ fn ghost_after_absence(delay_ms: u64) -> bool {
         .any(|finding| matches!(finding, Finding::GhostPod(_)))
 }
 
-/// SEE-2: that a pod is gone by an answer is remembered until a listing that was asked for after it: what was on its way
-/// by then is old, what comes later is not.
+/// SEE-2: a pod that a response reported as gone is remembered until a list that was requested
+/// after the response. Events before that list are stale; later ones are not.
 #[test]
 fn tombstone_is_kept_until_a_later_list() {
     assert!(!ghost_after_absence(0));
     assert!(ghost_after_absence(1));
 }
 
-/// SEE-2: a pod under an id that we may give out is shown before the first listing, and later than it: it is taken in as it
-/// was shown last, and nothing is kept beside the executor.
+/// SEE-2: a pod with an id of this incarnation is observed before the first list, at a newer
+/// revision than the list. It is adopted in its newest state, and the buffered view is dropped.
 #[test]
 fn buffered_pod_view_is_applied_on_adoption() {
     const UNISSUED: ExecutorId = ExecutorId::new(3, 9);
@@ -403,7 +410,7 @@ fn buffered_pod_view_is_applied_on_adoption() {
     assert!(!is_buffered(&harness));
 }
 
-/// Flight records begin with a snapshot, and those of other versions are read, too.
+/// Flight records begin with a snapshot, and records from other versions must stay readable.
 #[test]
 fn snapshot_keeps_original_serialized_field_names() {
     let harness = Harness::start(1, Vec::new());
@@ -425,7 +432,8 @@ fn deleted(harness: &Harness) -> Vec<ExecutorId> {
     ids.collect()
 }
 
-/// CLAIM: an executor of an earlier life that appears late, and whose claim is not there any more, goes.
+/// CLAIM: an executor of an earlier incarnation that appears late is deleted if its claim no longer
+/// exists.
 #[test]
 fn late_executor_without_its_claim_is_deleted() {
     const OLD: ExecutorId = ExecutorId::new(1, 1);
@@ -438,7 +446,8 @@ fn late_executor_without_its_claim_is_deleted() {
     assert_eq!(deleted(&harness), [OLD]);
 }
 
-/// ROLL: with another template the executors are outdated, and the first replacement is made at once.
+/// ROLL: a template change makes the executors outdated, and the first replacement is created
+/// immediately.
 #[test]
 fn another_template_makes_executors_outdated() {
     let mut harness = Harness::start(1, Vec::new());
@@ -461,8 +470,8 @@ fn another_template_makes_executors_outdated() {
     assert_eq!(count_creates(&harness.take_outputs()), 1);
 }
 
-/// LIVE-2: that a probe was asked for is written down with the next renewal, though nothing failed; what has not changed
-/// is not written again.
+/// LIVE-2: a requested probe is checkpointed with the next renewal, even without a new failure. An
+/// unchanged checkpoint is not written again.
 #[test]
 fn requested_probe_is_checkpointed() {
     let early_backoff = |config: &mut Config| config.failing.backoff_after = 2;
@@ -474,7 +483,7 @@ fn requested_probe_is_checkpointed() {
         harness.respond_to_latest_create(Outcome::Refused(Refusal::Invalid("no".into())));
     }
     harness.take_outputs();
-    // At each renewal: how many probes were written down, where anything was.
+    // For each renewal, the checkpointed probe count, or `None` if it carried no checkpoint.
     let mut written = Vec::new();
     for _ in 0..9 {
         harness.advance(5_000);
@@ -491,7 +500,8 @@ fn requested_probe_is_checkpointed() {
     assert_eq!(probe_counts, [0, 1], "{written:?}");
 }
 
-/// GROW-6: the status is told again once others are queued, though it says the same.
+/// GROW-6: the status is emitted again when the set of queued executors changes, even if the status
+/// itself is equal.
 #[test]
 fn queue_admission_emits_a_status() {
     let mut harness = Harness::start(1, Vec::new());
@@ -515,7 +525,7 @@ fn queue_admission_emits_a_status() {
     );
 }
 
-/// LIVE-4, GANG: what has come about since the last renewal is written down before the lease is given up.
+/// LIVE-4, GANG: changes since the last renewal are checkpointed before the lease is released.
 #[test]
 fn gang_cooldown_is_checkpointed_before_lease_release() {
     let within = Span::seconds(60);
@@ -557,7 +567,8 @@ fn gang_cooldown_is_checkpointed_before_lease_release() {
     assert_eq!(take_lease_requests(&mut harness), [LeaseWish::GiveUp]);
 }
 
-/// SHRINK-3: each is refused, and of ids that nobody gave out a few findings tell as much as all.
+/// SHRINK-3: every registration with an unissued id is refused, but the number of findings for them
+/// is capped.
 #[test]
 fn unknown_executor_findings_are_capped() {
     let mut harness = Harness::start(0, Vec::new());

@@ -1,4 +1,4 @@
-//! Small stories told input by input, where a rule turns on one of them.
+//! Short scenarios, driven input by input, for rules that depend on one specific input.
 
 use crate::harness::{
     FIRST_EXECUTOR, Harness, count_creates, desired_groups, done, enable_claims, lease_held,
@@ -16,7 +16,8 @@ use evenkeel_core::{
 };
 use std::collections::BTreeMap;
 
-/// FAIL-3: a server that has just started refuses all but administrators: no failure, and the same id later.
+/// FAIL-3: a server that has just started denies everyone but administrators. This is not a
+/// failure, and the create is retried with the same id.
 #[test]
 fn not_permitted_create_holds_group_without_failure() {
     let mut harness = Harness::start(1, Vec::new());
@@ -44,7 +45,8 @@ fn not_permitted_create_holds_group_without_failure() {
     assert_eq!(harness.controller.status().groups["a"].failures, 0);
 }
 
-/// FAIL-3: it is held in the same way, but nobody can grant anything.
+/// FAIL-3: a 403 caused by a server problem also holds the group, but raises no finding, because no
+/// permission is missing.
 #[test]
 fn server_side_403_raises_no_permission_finding() {
     for message in Refusal::IN_TROUBLE {
@@ -56,7 +58,8 @@ fn server_side_403_raises_no_permission_finding() {
     }
 }
 
-/// What is found again is the same set, not an equal one: whether there is news costs what has changed.
+/// A repeated finding leaves the set pointer-equal, so that checking for changes costs time
+/// proportional to the changes only.
 #[test]
 fn repeated_finding_changes_nothing() {
     let mut harness = Harness::start(0, Vec::new());
@@ -83,7 +86,7 @@ fn claim(name: &str, bytes: u64, deleting: bool) -> ClaimView {
     }
 }
 
-/// The names of the claims that are to be made, in order; then those to be deleted.
+/// Returns the names of the claims to create and of the claims to delete, each in order.
 fn claim_actions(outputs: &[Output]) -> [Vec<&str>; 2] {
     let mut names = [Vec::new(), Vec::new()];
     for output in outputs {
@@ -126,8 +129,8 @@ fn forbidden_claim_delete_is_a_finding_until_it_succeeds() {
     assert!(has_notice(&harness.outputs, Notice::Cleared(refused)));
 }
 
-/// CLAIM, LIVE-4: claims are held for a while after their deletion was decided. The next listing shows them so, and the
-/// end waited for one that does not.
+/// CLAIM, LIVE-4 regression test: a finalizer keeps a claim for a while after its delete, so the
+/// next list still shows it. The shutdown used to wait for a list without it.
 #[test]
 fn shutdown_does_not_wait_for_terminating_claims() {
     let mut harness = Harness::with_config(enable_claims, 1, Vec::new());
@@ -146,7 +149,8 @@ fn shutdown_does_not_wait_for_terminating_claims() {
     assert!(harness.outputs.contains(&Output::Lease(LeaseWish::Remove)));
 }
 
-/// CLAIM: a listing that was asked for before they were used shows none: that says nothing.
+/// CLAIM: a list that was requested before claims were enabled has no information about them, so a
+/// new one is requested.
 #[test]
 fn enabling_claims_restarts_pending_list() {
     let mut harness = Harness::start(0, Vec::new());
@@ -163,7 +167,7 @@ fn enabling_claims_restarts_pending_list() {
     assert_eq!(lists(&harness), [false, false, true]);
 }
 
-/// CLAIM: no pod can start with one whose volume is gone.
+/// CLAIM: no pod can start with a claim whose volume is gone.
 #[test]
 fn lost_claim_is_deleted_and_not_reused() {
     let mut harness = Harness::with_config(enable_claims, 0, Vec::new());
@@ -180,7 +184,8 @@ fn lost_claim_is_deleted_and_not_reused() {
     );
 }
 
-/// SEE-2: what a repeated create finds under its name may be newer than what the watch has shown of it.
+/// SEE-2: the pod that a retried create finds under its name may be newer than the last watch
+/// event.
 #[test]
 fn response_newer_than_watch_is_applied() {
     let mut harness = Harness::start(1, Vec::new());
@@ -203,7 +208,8 @@ fn response_newer_than_watch_is_applied() {
     );
 }
 
-/// Knobs that change while the fleet runs hold for those who are there; not those by which they were taken in.
+/// Config changes at run time apply to existing executors, except for the settings that the
+/// controller's state was built with.
 #[test]
 fn config_change_applies_to_existing_executors() {
     let with_register_timeout = |config: &mut Config| {
@@ -225,14 +231,14 @@ fn config_change_applies_to_existing_executors() {
     assert_eq!((now.engine, now.seed), (before.engine, before.seed));
 }
 
-/// A pod that waits for a node.
+/// Returns a pending pod that has no node.
 fn unscheduled_pod(id: ExecutorId, template: u64, revision: u64) -> PodView {
     let mut view = pod(id, revision, Phase::Pending);
     (view.node, view.labels.template) = (None, Some(template));
     view
 }
 
-/// The templates of all that was made.
+/// Returns the template hash of each create, in order.
 fn created_templates(harness: &Harness) -> Vec<u64> {
     let templates = harness.outputs.iter().filter_map(|output| match output {
         Output::Execute {
@@ -244,7 +250,7 @@ fn created_templates(harness: &Harness) -> Vec<u64> {
     templates.collect()
 }
 
-/// NEXT: a template that nobody has tried is not passed over, whatever became of the one before it.
+/// NEXT: a new template is tried first, even if the template that it replaces was skipped.
 #[test]
 fn a_corrected_template_is_tried() {
     let fallback = |template| {
@@ -268,7 +274,7 @@ fn a_corrected_template_is_tried() {
     harness.send(Input::Engine(EngineReport::Registered(FIRST_EXECUTOR)));
     harness.advance(600_000);
     harness.take_outputs();
-    // Its fallback is made from it, and is another as well.
+    // The fallback is derived from the template, so its hash changes too.
     let mut config = harness.controller.config().clone();
     fallback(1001)(&mut config);
     harness.controller.reconfigure(config);
@@ -276,7 +282,8 @@ fn a_corrected_template_is_tried() {
     assert_eq!(created_templates(&harness), [8]);
 }
 
-/// SHRINK-4: an engine may have a group for each of its jobs.
+/// SHRINK-4: the state of removed groups must not accumulate, because an engine may use one group
+/// per job.
 #[test]
 fn removed_group_retains_only_its_name() {
     let early_backoff = |config: &mut Config| config.failing.backoff_after = 1;
@@ -304,7 +311,8 @@ fn removed_group_retains_only_its_name() {
     assert!(harness.controller.status().findings.is_empty());
 }
 
-/// CLAIM: a driver began without claims, and adopted who has one.
+/// CLAIM: a driver starts with claims disabled, adopts an executor that has a claim, and then
+/// enables claims.
 #[test]
 fn claim_in_use_is_not_reassigned() {
     let mut pod_with_claim = pod(OLD, 5, Phase::Running);
@@ -325,7 +333,8 @@ fn claim_in_use_is_not_reassigned() {
     );
 }
 
-/// NEXT: it has no place among the group's templates any more, and nobody replaces it for that.
+/// NEXT: the executor's template is no longer one of the group's, and with `on_change` off no
+/// rollout replaces it.
 #[test]
 fn unscheduled_outdated_executor_is_replaced_and_ends_its_probe() {
     let fallback = |config: &mut Config| {
@@ -335,7 +344,8 @@ fn unscheduled_outdated_executor_is_replaced_and_ends_its_probe() {
     };
     let mut harness = Harness::with_config(fallback, 1, vec![unscheduled_pod(OLD, 7, 5)]);
     let mut last = OLD;
-    // Passed over; tried again, since the fallback has no node either; that fails, for a template that is no more.
+    // The template is skipped, then probed because the fallback is unscheduled too. The probe fails
+    // after the template has changed.
     for (round, template) in [(1, 1000), (2, 7), (3, 1000), (4, 8)] {
         if round == 3 {
             harness.change_desired(|change| change.groups = desired_groups(1, 8));
@@ -359,7 +369,8 @@ fn unscheduled_outdated_executor_is_replaced_and_ends_its_probe() {
     }
 }
 
-/// END-3, SHRINK-2: of a registered one that drains and is missing too, only the first deadline was seen to.
+/// END-3, SHRINK-2 regression test: for a registered executor that was both draining and missing,
+/// only the first deadline was handled.
 #[test]
 fn simultaneous_deadlines_are_both_handled() {
     let mut harness = Harness::start(1, Vec::new());
@@ -370,7 +381,8 @@ fn simultaneous_deadlines_are_both_handled() {
     assert_eq!(harness.deletes().len(), 1);
 }
 
-/// LIVE-2: what another driver wrote down while it led was taken for what this one had known before.
+/// LIVE-2 regression test: a checkpoint that another driver saved while it was leader was mistaken
+/// for this driver's own earlier state.
 #[test]
 fn reacquiring_lease_restores_latest_checkpoint() {
     let track_usage = |config: &mut Config| config.costs.max_time = Some(Span::seconds(3600));
@@ -389,14 +401,15 @@ fn reacquiring_lease_restores_latest_checkpoint() {
         harness.send(lease_held_with(incarnation, memory.clone()));
         harness.controller.memory()
     };
-    // Nobody else has led since, or somebody who has written nothing.
+    // No other driver has been leader in between, or it saved no checkpoint.
     for incarnation in [3, 5] {
         assert_eq!(
             reacquire(&mut harness, incarnation, &Memory::default()),
             own
         );
     }
-    // The other one has counted more, has seen more failures, and made too many attempts at a start.
+    // The other driver recorded more usage and more failures, halted the fleet, and entered
+    // backoff.
     let backoff = BackoffMemory {
         since: 1000,
         probes: 3,
@@ -415,17 +428,18 @@ fn reacquiring_lease_restores_latest_checkpoint() {
     };
     used(&mut other_checkpoint, 500_000);
     let known = reacquire(&mut harness, 7, &other_checkpoint);
-    // One still runs, and has done so since that was written down.
+    // One executor has kept running for the 10 s since the checkpoint was saved.
     used(&mut other_checkpoint, 510_000);
     other_checkpoint.counted = Some(0);
     assert_eq!(known, other_checkpoint);
     assert!(harness.outputs.contains(&Output::Notice(Notice::Halted)));
-    // Somebody has lifted the halt meanwhile.
+    // Another driver has resumed the fleet in the meantime.
     let resumed = reacquire(&mut harness, 9, &Memory::default());
     assert!(!resumed.halted && resumed.failures.is_empty() && resumed.backoffs.is_empty());
 }
 
-/// FAIL-2: nothing else happened to that executor, and its group made nobody for as long.
+/// FAIL-2 regression test: the probe had already registered and got no further events, so its group
+/// stayed in backoff.
 #[test]
 fn healthy_probe_ends_restored_backoff() {
     let mut harness = Harness::with_config(|_| (), 1, vec![pod(OLD, 5, Phase::Running)]);
@@ -453,7 +467,7 @@ fn healthy_probe_ends_restored_backoff() {
     assert_eq!(backoffs.into_keys().collect::<Vec<_>>(), ["b".into()]);
 }
 
-/// SEE-4: without a lease to renew, nothing else would wake it.
+/// SEE-4: without a lease renewal due, only the retry timer can wake the controller.
 #[test]
 fn failed_initial_list_is_retried() {
     let mut harness = Harness::before_lease(|_| (), 1);
@@ -463,7 +477,8 @@ fn failed_initial_list_is_retried() {
     assert_eq!(wake, Some(Time(1000)));
 }
 
-/// LIVE-4: it ended at once, and what an earlier incarnation had made was left behind.
+/// LIVE-4 regression test: the shutdown finished immediately, leaving an earlier incarnation's
+/// executors behind.
 #[test]
 fn shutdown_waits_for_the_lease() {
     let mut harness = Harness::before_lease(|_| (), 1);
@@ -475,7 +490,7 @@ fn shutdown_waits_for_the_lease() {
     assert_eq!(harness.deletes().len(), 1);
 }
 
-/// The next incarnation, and the age of a failure, were beyond what can be counted.
+/// Regression test: the next incarnation number and the age of a failure overflowed.
 #[test]
 fn maximum_incarnation_and_time_do_not_panic() {
     let mut harness = Harness::before_lease(|_| (), 1);

@@ -1,4 +1,4 @@
-//! Ids, UIDs and spans of time, as text and as numbers.
+//! Tests of parsing, formatting and arithmetic for ids, UIDs and durations.
 
 use evenkeel_core::{ExecutorId, Span, Uid};
 

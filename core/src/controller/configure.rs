@@ -1,4 +1,4 @@
-//! Knobs that change while the fleet runs.
+//! Config changes while the fleet is running.
 
 use super::Controller;
 use crate::{
@@ -8,8 +8,9 @@ use crate::{
 use std::collections::BTreeMap;
 
 impl Controller {
-    /// From now on these groups have these knobs. Decides nothing by itself: the next input does, so one is to follow at
-    /// once. A flight record has the knobs with that input.
+    /// Sets the config of the given groups. This makes no decisions by itself, so call
+    /// [`Self::handle`] immediately afterward. A flight record stores the new config together with
+    /// that input.
     pub fn configure(&mut self, groups: &BTreeMap<Group, GroupConfig>) {
         if groups.is_empty() {
             return;
@@ -19,11 +20,13 @@ impl Controller {
         self.reconfigure(config);
     }
 
-    /// From now on these are all knobs, but for those that hold as long as a controller lives
-    /// ([`Config::for_running`]). As [`Self::configure`], it decides nothing by itself.
+    /// Replaces the whole config, except for the settings that are fixed for a controller's
+    /// lifetime ([`Config::for_running`]). Like [`Self::configure`], this makes no decisions until
+    /// the next input.
     pub fn reconfigure(&mut self, config: Config) {
         let config = config.for_running(&self.config);
-        // CLAIM: those that an earlier incarnation left were not looked for.
+        // CLAIM: lists have not included claims so far, so relist to find those left by earlier
+        // incarnations.
         if config.uses_claims() && !self.config.uses_claims() {
             self.restart_list();
         }

@@ -1,4 +1,4 @@
-//! COST: a fleet in which nobody has work goes to sleep, or ends; a target that changes wakes it.
+//! COST: suspends or shuts down an idle fleet, and resumes it when a target changes.
 
 use super::Controller;
 use crate::{
@@ -9,21 +9,24 @@ use crate::{
 };
 
 impl Controller {
-    /// Who wants executors of a fleet that sleeps wants it awake.
+    /// Adds a resume to `change` if the fleet is suspended as idle and the change asks for
+    /// executors.
     pub(super) fn resume_if_needed(&self, change: &mut DesiredChange) {
         if self.snapshot.is_asleep() && change.suspend.is_none() && self.has_new_target(change) {
             change.suspend = Some(false);
         }
     }
 
-    /// Whether executors are wanted, and not just as many as before: an engine may repeat what it wants.
+    /// Returns whether `change` sets a new nonzero target. Unchanged targets do not count, because
+    /// an engine may resend its desired state.
     fn has_new_target(&self, change: &DesiredChange) -> bool {
         let before = |group| Some(self.desired.groups.get(group)?.target);
         let mut specs = change.whole.iter().flatten().chain(&change.groups);
         specs.any(|(group, spec)| spec.target > 0 && before(group) != Some(spec.target))
     }
 
-    /// Sees whether the fleet has rested for long enough, as if the engine had said what becomes of it then.
+    /// Checks the idle timeout, and applies the resulting suspend, resume or shutdown as if the
+    /// engine had requested it.
     pub(super) fn run_idle_check(&mut self, at: Time) {
         self.snapshot.update_idle_timer(&self.config);
         let Some(change) = self.snapshot.idle_transition(&self.config) else {

@@ -1,4 +1,4 @@
-//! LIVE-1: when to take, renew, give up and remove the lease.
+//! LIVE-1: schedules the requests that acquire and renew the lease.
 
 use super::Controller;
 use crate::{
@@ -14,21 +14,22 @@ use std::sync::Arc;
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(super) struct LeaseScheduler {
-    /// A wish is under way; there is never more than one.
+    /// Whether a lease request is in flight. There is never more than one.
     #[serde(rename = "open")]
     pub in_flight: bool,
-    /// The next is not made before this.
+    /// The earliest time for the next request.
     after: Time,
     tries: u8,
-    /// What was last written down (LIVE-2), by its mark; None: nothing.
+    /// The fingerprint of the last saved checkpoint (LIVE-2), or `None` if none has been saved
+    /// under this lease.
     written: Option<CheckpointFingerprint>,
-    /// What is being written.
+    /// The fingerprint of the checkpoint in the in-flight request.
     writing: Option<CheckpointFingerprint>,
-    /// The same in full, but for ages.
+    /// The checkpoint in the in-flight request, without ages.
     #[serde(default)]
     #[serde(rename = "memory")]
     pending_checkpoint: Option<Arc<Memory>>,
-    /// It was never ours, and another has it.
+    /// Whether the last response showed that another controller holds the lease.
     pub held_by_other: bool,
 }
 
@@ -58,7 +59,8 @@ impl LeaseScheduler {
             }
         };
         self.after = at.after(delay);
-        // A third of its span after it was asked for, not after a slow answer came: else it may run out before.
+        // Renew a third of the lease duration after the request was sent. Counting from a slow
+        // response could let the lease expire first.
         if let LeaseNews::Held { until, .. } | LeaseNews::Renewed { until } = event {
             let due = until.before(third).before(third);
             self.after = self.after.min(due).max(at);
@@ -67,7 +69,8 @@ impl LeaseScheduler {
 
     pub fn wake_at(&self, snapshot: &Snapshot) -> Option<(Time, WakeReason)> {
         let until = snapshot.leadership.held_until;
-        // The lease's end, and the margin before it, change what may be done.
+        // Wake up when the safety margin begins and when the lease expires, because both change
+        // what is allowed.
         let expiry = until.filter(|until| *until < Time::NEVER).map(|until| {
             let margin = until.before(Living::MARGIN).after(Span(1));
             match margin > snapshot.now() {
@@ -85,7 +88,7 @@ impl LeaseScheduler {
 }
 
 impl Controller {
-    /// What came of the wish that was under way.
+    /// Handles the response to the in-flight lease request.
     pub(super) fn handle_lease_event(&mut self, at: Time, event: &LeaseNews) {
         self.lease.on_lease_event(&self.config, at, event);
         let checkpoint = self.lease.pending_checkpoint.take();
@@ -103,7 +106,7 @@ impl Controller {
             None if self.lease.after <= at => LeaseWish::Take,
             None => return,
             Some(until) => {
-                // Without delay, but not without one between tries that fail.
+                // Write a raised incarnation back immediately, but back off after a failed attempt.
                 let immediately = leadership.needs_write_back && self.lease.tries == 0;
                 let renews = until < Time::NEVER || leadership.needs_write_back;
                 if !(immediately || renews && self.lease.after <= at) {
@@ -116,7 +119,8 @@ impl Controller {
         self.outputs.push_back(Output::Lease(request));
     }
 
-    /// LIVE-2: with what has changed since the last one.
+    /// LIVE-2: builds a renewal request, which includes the checkpoint if it has changed since the
+    /// last write.
     fn build_renewal(&mut self) -> LeaseWish {
         let fingerprint = self.snapshot.checkpoint_fingerprint(&self.config);
         let changed = self.lease.written.as_ref() != Some(&fingerprint);
@@ -130,7 +134,8 @@ impl Controller {
         }
     }
 
-    /// The last renewal of a lease that is renewed at all; None: nothing has changed since the one before.
+    /// Builds a final renewal that saves the checkpoint. Returns `None` if the checkpoint is
+    /// unchanged or the lease never needs renewing.
     pub(super) fn build_final_renewal(&mut self) -> Option<LeaseWish> {
         let until = self.snapshot.leadership.held_until?;
         let request = (until < Time::NEVER).then(|| self.build_renewal())?;

@@ -1,4 +1,4 @@
-//! SEE-4: when to list and when to watch.
+//! SEE-4: decides when to list and when to watch.
 
 use super::Controller;
 use crate::{
@@ -11,39 +11,40 @@ use crate::{
 };
 use serde::{Deserialize, Serialize};
 
-/// Listings that single executors ask for are at least this far apart.
+/// Minimum interval between lists that are triggered by individual executors.
 const MIN_RELIST_INTERVAL: Span = Span::seconds(1);
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(super) struct ListWatch {
     #[serde(rename = "listing")]
     in_flight_list: Option<ListRequest>,
-    /// A listing is due, for whatever reason.
+    /// Whether a list is due, for any reason.
     list_due: bool,
-    /// No listing before this: the last one failed.
+    /// The earliest time for the next list, as backoff after a failed one.
     list_after: Time,
     list_tries: u8,
     #[serde(rename = "asked_at")]
     requested_at: Option<Time>,
-    /// When the last listing was applied.
+    /// When the last list was applied.
     applied_at: Option<Time>,
     watch: Option<OpenWatch>,
-    /// The next watch is not opened before this.
+    /// The earliest time for opening the next watch.
     watch_after: Time,
     watch_tries: u8,
-    /// Everything up to this was shown.
+    /// The revision from which the next watch starts. All changes up to it have been received.
     #[serde(rename = "from")]
     resume_from: Option<Revision>,
-    /// What the open watch shows is of no use any more (SEE-2).
+    /// Whether the open watch must be replaced because the cluster was rolled back (SEE-2).
     reopen: bool,
-    /// Jitter differs from draw to draw.
+    /// A counter that makes each jitter value different.
     #[serde(rename = "draws")]
     jitter_counter: u64,
-    /// The kept ones are to be listed too, once (LIVE-4). None: not yet, or what was found was not all.
+    /// The state of the final list at shutdown, which includes kept pods (LIVE-4). `None` until the
+    /// fleet is empty, and again if more pods turn up.
     pub sweep: Option<Sweep>,
 }
 
-/// LIVE-4: the listing that looks for what a fleet leaves behind.
+/// LIVE-4: the state of the final list, which looks for pods that the fleet would leave behind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum Sweep {
     Due,
@@ -65,7 +66,8 @@ struct OpenWatch {
 }
 
 impl ListWatch {
-    /// Whether the input is for a request that is open, or for none.
+    /// Returns `false` for a list response or watch event whose request is no longer open, and
+    /// `true` for any other input. Also records the activity of the open watch.
     pub fn accepts(&mut self, at: Time, input: &Input) -> bool {
         match input {
             Input::Listed { request, .. } => self
@@ -73,7 +75,8 @@ impl ListWatch {
                 .is_some_and(|list| list.request == *request),
             Input::Watched { request, event } => match &mut self.watch {
                 Some(open) if open.request == *request => {
-                    // Its end says only that it was silent until then.
+                    // The end of a watch does not count as activity: it may have been silent until
+                    // then.
                     if !matches!(event, WatchEvent::Ended(_)) {
                         open.last_activity = at;
                     }
@@ -103,7 +106,7 @@ impl ListWatch {
                 self.applied_at = Some(at);
                 self.resume_from = self.resume_from.max(Some(listing.revision));
                 if snapshot.view.replaced {
-                    // Revisions from before are of a history that is no more.
+                    // The cluster was rolled back, so the earlier revisions are invalid.
                     self.resume_from = Some(listing.revision);
                     self.reopen = true;
                     self.watch_after = at;
@@ -128,13 +131,15 @@ impl ListWatch {
     pub fn on_watch_event(&mut self, config: &Config, at: Time, event: &WatchEvent) {
         if let WatchEvent::Ended(end) = event {
             let silent_for = self.watch.take().map(|open| at.since(open.last_activity));
-            // Who stands in between cuts what is idle: that is no trouble, however often it happens.
+            // Proxies close idle watches. That is not an error, however often it happens, so reset
+            // the backoff.
             if *end == WatchEnd::Closed && silent_for >= Some(retry_delay(self.watch_tries)) {
                 self.watch_tries = 0;
             }
             let expired = *end == WatchEnd::Expired;
             self.list_due |= expired;
-            // The listing that a 410 asks for is a wait of its own; the next 410 in a row has the usual one beside.
+            // After a first 410, the relist is delay enough. Consecutive 410s also get the normal
+            // backoff.
             self.watch_after = if expired && self.watch_tries == 0 {
                 at
             } else {
@@ -147,13 +152,13 @@ impl ListWatch {
         self.resume_from = self.resume_from.max(event.revision());
     }
 
-    /// A listing is made at once, whatever the timers say.
+    /// Schedules an immediate list, overriding any backoff.
     pub fn relist(&mut self, at: Time) {
         self.list_due = true;
         self.list_after = self.list_after.min(at);
     }
 
-    /// Nothing waits any longer on a server that could not be reached.
+    /// Cuts the list and watch backoffs short, because the server is reachable again.
     pub fn on_reachable(&mut self, at: Time) {
         self.list_after = self.list_after.min(at);
         self.watch_after = self.watch_after.min(at.after(retry_delay(0)));
@@ -161,14 +166,14 @@ impl ListWatch {
         self.watch_tries = 0;
     }
 
-    /// The kept ones are to be listed before the fleet ends; whether that is done.
+    /// Requests the final list that includes kept pods, and returns whether it has completed.
     pub fn request_sweep(&mut self) -> bool {
         self.sweep.get_or_insert(Sweep::Due) == &Sweep::Done
     }
 
     pub fn wake_at(&self, config: &Config, snapshot: &Snapshot) -> Option<(Time, WakeReason)> {
         if self.applied_at.is_none() {
-            // The first listing failed, and is due again.
+            // No list has been applied yet, so wake up only to retry the first one.
             return Some((self.list_after, WakeReason::Relist))
                 .filter(|_| self.in_flight_list.is_none() && snapshot.leadership.is_held());
         }
@@ -191,7 +196,8 @@ impl ListWatch {
         list.into_iter().chain(watch).min()
     }
 
-    /// When another listing is due: in any case, and for single executors.
+    /// Returns the times at which a list is due: the periodic relist, and the one needed to resolve
+    /// individual executors.
     fn list_deadlines(
         &self,
         config: &Config,
@@ -224,7 +230,8 @@ impl ListWatch {
 }
 
 impl Controller {
-    /// More is to be listed than so far: what is under way is of no use.
+    /// Cancels any in-flight list and schedules a new one, because more kinds of object must be
+    /// listed now.
     pub(super) fn restart_list(&mut self) {
         self.list_watch.relist(self.snapshot.now());
         if let Some(ListRequest { request, .. }) = self.list_watch.in_flight_list.take() {
@@ -232,7 +239,8 @@ impl Controller {
         }
     }
 
-    /// Asks for listings and watches that are due.
+    /// Emits the list and watch requests that are due, and closes the ones that are no longer
+    /// needed.
     pub(super) fn run_list_watch(&mut self, at: Time) {
         let list_watch = &mut self.list_watch;
         if self.shutdown.is_finished() {

@@ -1,11 +1,13 @@
-//! The sans-I/O driver: owns snapshot, desired and config, numbers actions, and decides when to list and watch.
+//! The sans-I/O controller. It owns the snapshot, the desired state and the config, assigns action
+//! IDs, and decides when to list and watch.
 //!
-//! Expected flow: feed every input to [`Controller::handle`] with the moment it came; take all outputs with
-//! [`Controller::poll`]; call again with [`Input::Wake`] at [`Controller::wake_at`] if nothing else came before.
+//! Pass every input to [`Controller::handle`] with its arrival time, then take all outputs with
+//! [`Controller::poll`]. If no other input arrives before [`Controller::wake_at`], call `handle`
+//! with [`Input::Wake`].
 //!
-//! Guarantees: nothing else changes it, so the same inputs give the same outputs; after `handle`,
-//! [`reconcile`](crate::reconcile()) on its snapshot has nothing to decide and nothing to tell; it never fails and never panics on
-//! nonsense.
+//! The controller is deterministic: the same inputs produce the same outputs. After `handle`,
+//! [`reconcile`](crate::reconcile()) on its snapshot yields no further actions or notices. It never
+//! fails, and never panics on invalid input.
 
 mod configure;
 mod idle;
@@ -31,7 +33,7 @@ use std::{
     sync::Arc,
 };
 
-/// Keeps one fleet: inputs in, outputs out.
+/// The state machine that manages one fleet. It consumes [`Input`]s and produces [`Output`]s.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Controller {
     config: Config,
@@ -45,18 +47,20 @@ pub struct Controller {
     #[serde(rename = "ending")]
     shutdown: ShutdownState,
     status: Arc<Status>,
-    /// How many were queued, by group, when the status was last told.
+    /// Number of queued executors per group when the status was last emitted.
     #[serde(default)]
     queued: BTreeMap<Group, u64>,
     wake: Option<(Time, WakeReason)>,
     outputs: VecDeque<Output>,
 }
 
-/// More passes than a plan can take to settle: each one either tells or starts something, and nothing twice.
+/// Upper bound on the reconcile passes per input. Planning converges sooner, because each pass
+/// issues a notice or an action and none is issued twice.
 const MAX_PASSES: u32 = 8;
 
 impl Controller {
-    /// A controller for the fleet of that name; it wants the lease first.
+    /// Creates a controller for the fleet with the given name. Its first request will be to acquire
+    /// the lease.
     #[must_use]
     pub fn new(config: Config, fleet: Name) -> Self {
         let snapshot = Snapshot::new(&config, fleet);
@@ -76,7 +80,8 @@ impl Controller {
         }
     }
 
-    /// Folds the input in, reconciles, folds the plan in, and queues the outputs: all of it before it returns.
+    /// Handles an input that arrived at `at`: applies it, reconciles, records the resulting plan,
+    /// and queues the outputs for [`Self::poll`].
     pub fn handle(&mut self, at: Time, mut input: Input) {
         let at = at.max(self.snapshot.now());
         if self.shutdown.is_finished() || !self.list_watch.accepts(at, &input) {
@@ -106,12 +111,14 @@ impl Controller {
         self.emit_status(plan);
     }
 
-    /// Takes the next output. Changes nothing else, so when it is called does not matter.
+    /// Takes the next queued output. This has no other effect, so the timing of the call does not
+    /// affect decisions.
     pub fn poll(&mut self) -> Option<Output> {
         self.outputs.pop_front()
     }
 
-    /// When to call [`Self::handle`] with [`Input::Wake`] if nothing else comes before.
+    /// Returns when to call [`Self::handle`] with [`Input::Wake`] if no other input arrives first,
+    /// and the reason.
     #[must_use]
     pub fn wake_at(&self) -> Option<(Time, WakeReason)> {
         if self.shutdown.is_finished() {
@@ -130,43 +137,45 @@ impl Controller {
         all.into_iter().flatten().min()
     }
 
-    /// When the plan could next differ with no further input: without listings, watches and the lease.
+    /// Returns the earliest time at which the plan could change without further input. Unlike
+    /// [`Self::wake_at`], this ignores the timers for lists, watches and the lease.
     #[must_use]
     pub fn plan_wake(&self) -> Option<(Time, WakeReason)> {
         self.wake
     }
 
-    /// What the next incarnation must know, as the lease's next renewal would write it down (LIVE-2).
+    /// Returns the checkpoint for the next incarnation, as the next lease renewal would save it
+    /// (LIVE-2).
     #[must_use]
     pub fn memory(&self) -> Memory {
         self.snapshot.checkpoint(&self.config)
     }
 
-    /// Everything known.
+    /// Returns the current snapshot of the fleet.
     #[must_use]
     pub fn snapshot(&self) -> &Snapshot {
         &self.snapshot
     }
 
-    /// Everything wanted.
+    /// Returns the desired state.
     #[must_use]
     pub fn desired(&self) -> &Desired {
         &self.desired
     }
 
-    /// The knobs.
+    /// Returns the current config.
     #[must_use]
     pub fn config(&self) -> &Config {
         &self.config
     }
 
-    /// How the fleet stands.
+    /// Returns the fleet's latest status.
     #[must_use]
     pub fn status(&self) -> &Arc<Status> {
         &self.status
     }
 
-    /// Keeps what an input says of the view and the lease.
+    /// Updates the list, watch and lease scheduling from an input.
     fn update_schedulers(&mut self, at: Time, input: &Input) {
         match input {
             Input::Listed { outcome, .. } => {
@@ -177,7 +186,7 @@ impl Controller {
             Input::Lease(event) => {
                 self.handle_lease_event(at, event);
                 self.shutdown.on_lease_event(at, event);
-                // The server answers: what waited because it did not, waits no more.
+                // The server is reachable again, so cut the list and watch backoffs short.
                 if let LeaseNews::Held { .. } | LeaseNews::Renewed { .. } = event {
                     self.list_watch.on_reachable(at);
                 }
@@ -187,7 +196,7 @@ impl Controller {
         }
     }
 
-    /// Sends out what was decided, and folds that in.
+    /// Records a plan in the snapshot and queues its notices and actions as outputs.
     fn issue(&mut self, at: Time, plan: Plan) {
         let first = self.next_action;
         self.snapshot
@@ -214,7 +223,8 @@ impl Controller {
             findings: plan.findings,
             at_target,
         };
-        // Who looks at it asks for those, too ([`Snapshot::queued`]).
+        // Also emit a status when only the queued counts change, because consumers read
+        // [`Snapshot::queued`] on each status.
         let known = self.queued.iter().map(|(group, count)| (group, *count));
         if *self.status != status || !self.snapshot.queued().eq(known) {
             let queued = self.snapshot.queued();

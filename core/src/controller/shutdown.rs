@@ -1,4 +1,5 @@
-//! LIVE-4: how a fleet ends: everything goes, then what was left behind is looked for, then the lease goes.
+//! LIVE-4: the shutdown sequence. It removes all executors, lists once more to find leftover pods,
+//! and then releases the lease.
 
 use super::Controller;
 use crate::{
@@ -14,9 +15,9 @@ use serde::{Deserialize, Serialize};
 pub(super) struct ShutdownState {
     stage: Stage,
     tries: u8,
-    /// From when on nobody waits for what is left.
+    /// When the shutdown stops waiting for the remaining pods.
     empties_at: Option<Time>,
-    /// What the next incarnation must know was written down, or tried to be.
+    /// Whether the final checkpoint write has been attempted.
     #[serde(default)]
     #[serde(rename = "wrote")]
     checkpoint_attempted: bool,
@@ -24,10 +25,10 @@ pub(super) struct ShutdownState {
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 enum Stage {
-    /// The fleet runs, or its executors are on their way out.
+    /// The fleet is running, or its executors are still being removed.
     #[default]
     Running,
-    /// The lease is to be given up or removed.
+    /// The lease is to be released or deleted.
     Lease {
         #[serde(rename = "asked")]
         requested: bool,
@@ -89,7 +90,7 @@ impl Controller {
                 after: at,
             };
         }
-        // A wish under way is waited for: it may be the one that takes the lease.
+        // Wait for an in-flight lease request, because it may acquire the lease.
         if let Stage::Lease {
             requested: false,
             after,
@@ -99,7 +100,8 @@ impl Controller {
         {
             let held = self.snapshot.leadership.is_held();
             if held && !self.can_release_lease(shutdown) {
-                // The wish under way has taken it after all: the fleet is ours to end.
+                // The in-flight request did acquire the lease, so this controller has to shut down
+                // the fleet.
                 self.shutdown.stage = Stage::Running;
             } else if held
                 && shutdown == Shutdown::Leave
@@ -126,7 +128,8 @@ impl Controller {
             {
                 self.shutdown.stage = Stage::Finished;
             } else {
-                // It was won too late to count, or nobody knows: tried for again.
+                // The lease was acquired too late to be valid, or the outcome is unknown. Try to
+                // acquire it again.
                 self.shutdown.stage = Stage::Running;
             }
         }
@@ -135,13 +138,15 @@ impl Controller {
         }
     }
 
-    /// Whether there is nothing left to do but with the lease.
+    /// Returns whether releasing the lease is the only remaining step of the shutdown.
     fn can_release_lease(&mut self, shutdown: Shutdown) -> bool {
-        // Whoever loses the lease has nothing to wake up for here.
+        // Clear the timer first, because a controller that has lost the lease must not wake up for
+        // it.
         self.shutdown.empties_at = None;
         let snapshot = &self.snapshot;
         if !snapshot.leadership.is_held() {
-            // Another one has the fleet: it is no longer ours to end. And where there is no namespace, there is no fleet.
+            // If another controller holds the lease, it owns the fleet. If the namespace is
+            // missing, there is no fleet to shut down.
             let not_ours = self.lease.held_by_other || snapshot.leadership.namespace_missing;
             let never_led = shutdown == Shutdown::Leave && snapshot.incarnation() == 0;
             return snapshot.has_no_in_flight_actions() && (not_ours || never_led);

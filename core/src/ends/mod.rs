@@ -1,7 +1,8 @@
-//! How executors end: what a pod shows, who did it, and as what it is told (END-1).
+//! Classification of executor terminations: what the pod's status shows, which party caused it, and
+//! how it is reported (END-1).
 //!
-//! [`TABLE`] is the whole of it, and the first row that fits counts. A [`Cause`] is one of a short, closed list; the row says
-//! more: [`of`] finds it again for a notice.
+//! [`TABLE`] holds all rules, and the first matching row wins. A row is more specific than the
+//! [`Cause`] that it maps to; [`of`] recovers the row from a notice.
 
 mod table;
 
@@ -14,97 +15,99 @@ use crate::{
 use serde::Serialize;
 use std::sync::LazyLock;
 
-/// A row of the table: one way in which an executor ends.
+/// A row of the termination table: one way in which an executor can terminate.
 #[derive(Clone, Copy, Debug)]
 pub struct End {
-    /// Its name, as `own_disk_limit`: the finer meaning, beside the cause.
+    /// The row's name, such as `own_disk_limit`. It is more specific than the cause.
     pub name: &'static str,
-    /// Where it stands: before the others that would fit, too.
+    /// The pod state in which the row applies.
     pub when: When,
-    /// What the pod shows: one of these.
+    /// Patterns for the pod's status. The row matches if any of them does.
     pub shows: &'static [Shows],
-    /// Who did it.
+    /// The party that caused the termination.
     pub by: By,
-    /// As what it is told.
+    /// The cause that the termination is reported as.
     pub told: Told,
-    /// The meaning, in words that go on after a cause.
+    /// A human-readable explanation, phrased to follow the cause.
     pub says: &'static str,
-    /// The file of Kubernetes' source, or of its container runtime, that writes it.
+    /// The source files in Kubernetes or the container runtime that produce this status.
     pub source: &'static str,
-    /// Records of real pods that ended so: files in `tests/lives`.
+    /// Recorded traces of real pods that terminated this way, as file names in `tests/lives`.
     pub lives: &'static [&'static str],
-    /// What such pods show, word by word: tests and the simulator end pods like that.
+    /// Verbatim example statuses, which tests and the simulator use to terminate pods.
     pub examples: &'static [Example],
 }
 
-/// How far a pod is when it is judged.
+/// The state that a pod must be in for a row to apply.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum When {
-    /// We had sent a delete for it before, and it is being deleted or gone.
+    /// The controller had already sent a delete, and the pod is terminating or gone.
     Decided,
-    /// The engine, or an adapter, had said before that it would be lost (SPOT).
+    /// The engine or an adapter had already reported a disruption (SPOT).
     Reported,
-    /// It is being deleted, or gone.
+    /// The pod is terminating or gone.
     Going,
-    /// It has finished, and nobody deletes it.
+    /// The pod has finished and is not being deleted.
     Finished,
-    /// It is being deleted, gone, or finished.
+    /// The pod is terminating, gone or finished.
     Either,
 }
 
-/// What a pod shows; an empty list, or `Any`, is no condition.
+/// A pattern for a pod's status. All fields must match; an empty list, `None`, `false` or `Any`
+/// matches anything.
 #[derive(Clone, Copy, Debug)]
 pub struct Shows {
-    /// The reason of its condition `DisruptionTarget`, or `TerminationTarget`, where that is true. `*` at the end stands for anything.
+    /// Reasons of a true `DisruptionTarget` or `TerminationTarget` condition. A trailing `*`
+    /// matches any suffix.
     pub disruption: &'static [&'static str],
-    /// Its own reason.
+    /// Values of the pod's `status.reason`.
     pub reason: &'static [&'static str],
-    /// Its message has one of these in it.
+    /// Substrings, of which the pod's message must contain one.
     pub message: &'static [&'static str],
-    /// The reason of its main container's end.
+    /// Termination reasons of the main container.
     pub container: &'static [&'static str],
     /// The main container's exit code.
     pub exit: Exit,
-    /// Its condition `Ready`.
+    /// The status of the `Ready` condition.
     pub ready: Option<bool>,
-    /// It was seen running, or had registered.
+    /// Whether the pod was observed running, or the executor had registered.
     pub ran: Option<bool>,
-    /// It had a node, and had not started well there (FAIL-2).
+    /// The pod was scheduled, but had not started successfully (FAIL-2).
     pub starting: bool,
-    /// Its node had said how its main container is, and then nothing of it any more.
+    /// The node had reported a status for the main container, and later withdrew it.
     pub taken_back: bool,
-    /// Another container failed, and that counts (`check_all_containers`).
+    /// Another container failed, and `check_all_containers` is enabled.
     pub other_failed: bool,
-    /// Its main container runs.
+    /// The main container is still running.
     pub goes_on: bool,
 }
 
-/// Which exit codes fit.
+/// A pattern for exit codes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Exit {
-    /// Any, or none.
+    /// Any exit code, or none.
     Any,
-    /// 0.
+    /// Exit code 0.
     Zero,
-    /// Any other than 0.
+    /// Any non-zero exit code.
     Other,
-    /// 137 or 143: it was killed, or asked to end.
+    /// 137 or 143: SIGKILL or SIGTERM.
     Killed,
-    /// 129 to 192: 128 and the signal that ended it.
+    /// 129 to 192: 128 plus the number of the signal that terminated the process.
     Signal,
 }
 
-/// Who ended an executor.
+/// The party that caused an executor's termination.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum By {
-    /// Its node: for want of room, or because it goes itself.
+    /// The node, because it ran out of resources or is going away.
     Node,
-    /// The cluster's scheduler and controllers, or who asks them to.
+    /// The cluster's scheduler and controllers, or a client acting through them.
     Cluster,
-    /// The program in it.
+    /// The program that the executor runs.
     Program,
-    /// What its template says.
+    /// A setting in the pod template.
     Template,
     /// This controller.
     Controller,
@@ -112,21 +115,21 @@ pub enum By {
     Other,
 }
 
-/// As what an end is told.
+/// The cause that a termination is reported as.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Told {
-    /// By the decision that led to its delete.
+    /// The cause of the decision that deleted the pod.
     Decision,
-    /// As it was reported.
+    /// The cause given in the earlier disruption report.
     Report,
-    /// It did what it was to: `completed`, or that for which it was drained. Where it had not started well: `start_failed`,
-    /// with this reason (FAIL-2).
+    /// `completed`, or the cause of the drain if the executor was draining. If it had not started
+    /// successfully, `start_failed` with this reason (FAIL-2).
     Completed(&'static str),
     /// `app_failed`, with the exit code.
     AppFailed,
     /// `oom_killed`.
     OomKilled,
-    /// `start_failed`, with this reason; empty: the cluster's word.
+    /// `start_failed`, with this reason or, if it is empty, the reason that the cluster reported.
     StartFailed(&'static str),
     /// `evicted`.
     Evicted,
@@ -138,30 +141,33 @@ pub enum Told {
     DeletedByOther,
 }
 
-/// What a pod shows of its end, word by word. Where that is nothing, somebody deletes it.
+/// A verbatim example of a terminated pod's status. An empty example stands for a pod that another
+/// client deletes.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Example {
     /// `status.reason`.
     pub reason: Option<&'static str>,
     /// `status.message`.
     pub message: Option<&'static str>,
-    /// The reason and the message of a condition `DisruptionTarget`.
+    /// The reason and message of the `DisruptionTarget` condition.
     pub disruption: Option<(&'static str, &'static str)>,
-    /// The main container's exit code and reason; None: there was no such container yet.
+    /// The main container's exit code and reason, or `None` if the container was never created.
     pub main: Option<(i32, &'static str)>,
-    /// What the main container left as its termination message.
+    /// The main container's termination message.
     pub last_words: Option<&'static str>,
-    /// It was seen running before; None: some do so early, others later.
+    /// Whether the pod was observed running first. `None` if both cases occur.
     pub ran: Option<bool>,
-    /// Its condition `Ready`, where that matters.
+    /// The status of the `Ready` condition, if relevant.
     pub ready: Option<bool>,
-    /// Its node takes back first what it had said of its containers; its reason comes last.
+    /// Whether the node first withdraws the container statuses, and reports the pod's reason only
+    /// afterward.
     pub taken_back: bool,
-    /// Another container fails.
+    /// Whether another container fails.
     pub other_failed: bool,
 }
 
-/// What is known of an end. None: not known, which is no contradiction.
+/// The facts known about a termination. `None` in a boolean field means unknown, which matches any
+/// pattern.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Signals<'a> {
     pub deleting: Option<bool>,
@@ -181,7 +187,7 @@ pub(crate) struct Signals<'a> {
 }
 
 impl<'a> Signals<'a> {
-    /// What a view shows; nothing is known beside it.
+    /// Extracts the signals from a pod view alone, without any history.
     pub fn from_view(view: &'a PodView) -> Self {
         let (container, exit_code) = match &view.main {
             Some(ContainerView::Terminated { exit_code, reason }) => {
@@ -190,7 +196,8 @@ impl<'a> Signals<'a> {
             _ => (None, (view.phase == Phase::Succeeded).then_some(0)),
         };
         let deleting = view.deleting.is_some();
-        // What a pod that goes says of itself comes of its going, but beside a condition that tells why.
+        // A terminating pod's reason and message result from the deletion, so ignore them unless a
+        // disruption condition explains it.
         let use_reason = !deleting || view.disruption.is_some();
         Self {
             deleting: Some(deleting),
@@ -208,14 +215,15 @@ impl<'a> Signals<'a> {
     }
 }
 
-/// The end that a pod shows which has finished, or is being deleted: where nothing is known beside that view.
+/// Classifies a finished or terminating pod from its view alone, without any history.
 #[must_use]
 pub fn shown(view: &PodView) -> &'static End {
     find(&Signals::from_view(view))
 }
 
-/// The end behind a cause and its evidence, as [`Notice::Lost`](crate::output::Notice::Lost) has them. None where the cause
-/// says it all: it was our own doing, or nobody saw the pod.
+/// Returns the row for the cause and evidence of a [`Notice::Lost`](crate::output::Notice::Lost).
+/// Returns `None` if there is nothing to add to the cause: the controller deleted the pod itself,
+/// or never observed it.
 #[must_use]
 pub fn of(cause: &Cause, evidence: &Evidence) -> Option<&'static End> {
     let cause_exit_code = match cause {
@@ -227,12 +235,14 @@ pub fn of(cause: &Cause, evidence: &Evidence) -> Option<&'static End> {
     let reason = evidence.reason.as_deref();
     let signals = Signals {
         disruption: evidence.disruption.as_deref(),
-        // The pod's and its container's words differ.
+        // The evidence has one reason field. Pod and container reasons never overlap, so try it as
+        // both.
         reason,
         message: evidence.message.as_deref(),
         container: reason,
         exit_code: exit_code.or(succeeded.then_some(0)),
-        // Nothing else is told of one that runs, but for what others did.
+        // A pod without an exit code is reported as lost while running only because of external
+        // events, such as a failed sidecar.
         main_running: evidence.phase == Some(Phase::Running) && exit_code.is_none(),
         ..Signals::default()
     };
@@ -241,14 +251,15 @@ pub fn of(cause: &Cause, evidence: &Evidence) -> Option<&'static End> {
         .find(|end| end.told.can_produce(cause) && end.matches(&signals))
 }
 
-/// Whether that is a reason of Kueue's for a pod that it stops. It stands in a condition `TerminationTarget`, in place of
-/// `DisruptionTarget`.
+/// Returns `true` if `reason` is one that Kueue gives when it stops a pod. Kueue uses the
+/// `TerminationTarget` condition instead of `DisruptionTarget`.
 #[must_use]
 pub fn is_by_queue(reason: &str) -> bool {
     matches_any(table::QUEUE_REASONS, Some(reason))
 }
 
-/// Whether that is one of them by which the queue takes its quota back: it says nothing of the pod, nor of its nodes.
+/// Returns `true` if `reason` means that Kueue reclaimed the quota, rather than that the pod or its
+/// nodes had a problem.
 pub(crate) fn is_quota_eviction(reason: &str) -> bool {
     let others = [table::NOT_READY_REASONS, table::NODE_FAILURE_REASONS];
     is_by_queue(reason)
@@ -257,13 +268,13 @@ pub(crate) fn is_quota_eviction(reason: &str) -> bool {
             .any(|reasons| matches_any(reasons, Some(reason)))
 }
 
-/// All that pods show at their ends, with what that is.
+/// Iterates over all example statuses, each with its row.
 pub fn examples() -> impl Iterator<Item = (&'static End, &'static Example)> {
     let rows = TABLE.iter();
     rows.flat_map(|end| end.examples.iter().map(move |example| (end, example)))
 }
 
-/// The first row that fits: the last ones fit whatever there is.
+/// Returns the first matching row. The last row is the catch-all.
 pub(crate) fn find(signals: &Signals<'_>) -> &'static End {
     let has_no_reason =
         signals.disruption.is_none() && signals.reason.is_none() && signals.message.is_none();
@@ -277,7 +288,8 @@ pub(crate) fn find(signals: &Signals<'_>) -> &'static End {
     found.unwrap_or(&TABLE[TABLE.len() - 1])
 }
 
-/// The rows that may fit a pod which says nothing of itself. Most pods that fail are such, and most rows ask for words.
+/// The rows that can match a pod without a reason, message or disruption. This is a fast path: most
+/// failed pods have none of them, and most rows require one.
 static ROWS_WITHOUT_REASON: LazyLock<Vec<&End>> = LazyLock::new(|| {
     let needs_no_reason = |shows: &Shows| {
         shows.disruption.is_empty() && shows.reason.is_empty() && shows.message.is_empty()
@@ -299,7 +311,7 @@ impl End {
         when && self.shows.iter().any(|shows| shows.matches(signals))
     }
 
-    /// Whether its cause alone says as much.
+    /// Returns `true` if the row adds no information to its cause.
     #[must_use]
     pub fn is_plain(&self) -> bool {
         matches!(
@@ -308,8 +320,8 @@ impl End {
         )
     }
 
-    /// Whether it counts as a failure (END-4); None: that is its decision's to say, or it depends on whether the executor had
-    /// started well.
+    /// Returns whether the termination counts as a failure (END-4), or `None` if that depends on
+    /// the decision to delete the pod or on whether the executor had started successfully.
     #[must_use]
     pub const fn is_failure(&self) -> Option<bool> {
         match self.told {
@@ -325,7 +337,7 @@ impl End {
 }
 
 impl Shows {
-    /// No condition at all.
+    /// The pattern that matches every pod.
     pub const ANYTHING: Self = Self {
         disruption: &[],
         reason: &[],
@@ -387,7 +399,7 @@ impl Exit {
 }
 
 impl Told {
-    /// Whether an end that is told so may have had that cause, where only its evidence is left.
+    /// Returns `true` if a row with this mapping can have produced `cause`.
     fn can_produce(self, cause: &Cause) -> bool {
         match self {
             Self::Decision | Self::Report => false,
@@ -407,7 +419,7 @@ impl Told {
 }
 
 impl By {
-    /// Who that is, in words.
+    /// Returns a human-readable name for the party.
     #[must_use]
     pub const fn says(self) -> &'static str {
         match self {

@@ -1,6 +1,8 @@
-//! The table of ends, first the more certain evidence: what the cluster says of why beats what the containers say of how.
+//! The termination table, ordered by strength of evidence: a reason that the cluster gives takes
+//! precedence over container exit statuses.
 //!
-//! Paths are of Kubernetes 1.36.3; those that begin with `containerd` are of containerd 2.2.0, with `kueue` of Kueue 0.17.0.
+//! Source paths refer to Kubernetes 1.36.3, or with the prefix `containerd` to containerd 2.2.0, or
+//! with `kueue` to Kueue 0.17.0.
 
 use super::{By, End, Example, Exit, Shows, Told, When};
 
@@ -16,19 +18,20 @@ const EMPTY: Example = Example {
     taken_back: false,
     other_failed: false,
 };
-/// Why Kueue stops a pod. What its workload was evicted for follows the first.
+/// Reasons that Kueue gives for stopping a pod. `WorkloadEvicted` is followed by the cause of the
+/// eviction.
 pub(super) const QUEUE_REASONS: &[&str] = &[
     "WorkloadEvicted*",
     "WorkloadDeleted",
     "NoMatchingWorkload",
     "NotAdmitted",
 ];
-/// Those of them that tell of the pod, which was not ready in time…
+/// Kueue's reasons for a pod that was not ready in time.
 pub(super) const NOT_READY_REASONS: &[&str] = &[
     "WorkloadEvictedDueToPodsReadyTimeout",
     "WorkloadEvictedDueToDeactivatedDueToRequeuingLimitExceeded",
 ];
-/// …and of its nodes.
+/// Kueue's reasons for node failures.
 pub(super) const NODE_FAILURE_REASONS: &[&str] = &["WorkloadEvictedDueToNodeFailures"];
 
 const fn disruption(disruption: &'static [&'static str]) -> Shows {
@@ -53,7 +56,7 @@ const fn exit(exit: Exit) -> Shows {
     Shows { exit, ..ANYTHING }
 }
 
-/// Its node says so.
+/// Builds an example with the given `status.reason` and `status.message`.
 const fn pod_status(reason: &'static str, message: &'static str) -> Example {
     Example {
         reason: Some(reason),
@@ -62,17 +65,17 @@ const fn pod_status(reason: &'static str, message: &'static str) -> Example {
     }
 }
 
-/// The same, of one that it has killed.
+/// Like `pod_status`, with a main container that the node killed.
 const fn killed(reason: &'static str, message: &'static str) -> Example {
     pod_status(reason, message).main(137, "Error")
 }
 
-/// Its condition says so.
+/// Builds an example with the given disruption condition.
 const fn disrupted(reason: &'static str, message: &'static str) -> Example {
     EMPTY.disruption(reason, message)
 }
 
-/// Its main container ended so.
+/// Builds an example whose main container exited with the given code and reason.
 const fn exited(exit_code: i32, reason: &'static str) -> Example {
     EMPTY.main(exit_code, reason)
 }
@@ -99,7 +102,8 @@ impl Example {
     }
 }
 
-/// A row: its name, and when a pod that shows anything ends so, by whom, and as what it is told.
+/// Starts a row that matches any pod status, given its name, pod state, responsible party and
+/// reported cause.
 const fn end(name: &'static str, when: When, by: By, reported_as: Told) -> End {
     End {
         name,
@@ -145,7 +149,7 @@ impl End {
     }
 }
 
-/// The table. The first row that fits counts; the last one fits whatever there is.
+/// The termination table. The first matching row wins, and the last row is the catch-all.
 pub const TABLE: &[End] = &[
     end("decided", When::Decided, By::Controller, Told::Decision)
         .description("it was deleted as decided before"),
@@ -282,7 +286,8 @@ pub const TABLE: &[End] = &[
         .source("pkg/registry/core/pod/storage/eviction.go")
         .traces(&["drained", "evicted-by-api", "evicted-despite-budget"])
         .examples(&[disrupted("EvictionByEvictionAPI", "Eviction API: evicting")]),
-    // Where all containers end with 0, the kubelet drops the pod's reason and message; the condition keeps its own.
+    // If all containers exit with 0, the kubelet drops the pod's reason and message, but the
+    // condition keeps its own.
     end("node_shut_down", When::Either, By::Node, Told::NodeLost)
         .patterns(&[
             Shows {
@@ -403,7 +408,7 @@ pub const TABLE: &[End] = &[
                 "Pod was rejected: The node had condition: [MemoryPressure]. ",
             ),
         ]),
-    // Before 1.26 there was no condition beside it.
+    // Before Kubernetes 1.26, this eviction set no disruption condition.
     end("node_pressure", When::Either, By::Node, Told::Evicted)
         .patterns(&[disruption(&["TerminationByKubelet"]), reason(&["Evicted"])])
         .description("its node ran low on memory, disk or process ids")
@@ -460,7 +465,8 @@ pub const TABLE: &[End] = &[
         "DeadlineExceeded",
         "Pod was active on the node longer than the specified deadline",
     )]),
-    // What comes first where it is refused while it runs; the kubelet gives its reason later.
+    // This status appears first when a running pod is rejected; the kubelet reports the reason
+    // later.
     end("taken_back", When::Finished, By::Node, Told::Evicted)
         .patterns(&[Shows {
             taken_back: true,

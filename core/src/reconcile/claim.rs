@@ -1,4 +1,5 @@
-//! CLAIM: which executor uses which claim, which claims are made, and which are no longer needed.
+//! CLAIM: assigns claims to new executors, creates missing claims, and deletes those that are no
+//! longer needed.
 
 use super::{GroupSummary, Planner};
 use crate::{
@@ -14,18 +15,19 @@ use crate::{
     types::{ExecutorId, Group, Moment, Name},
 };
 
-/// The claims that a group's new executors may use.
+/// The claims that are available to a group's new executors.
 #[derive(Clone)]
 pub(super) struct ClaimSupply {
-    /// The first of those that are free.
+    /// The free claims, in order of preference, up to the requested limit.
     free: std::vec::IntoIter<Name>,
-    /// There are others.
+    /// Whether there are more free claims beyond the limit.
     has_more: bool,
 }
 
 impl ClaimSupply {
-    /// As many as `most` new executors may use; None where the group's executors use no claims. Those with which one got no node
-    /// come last, or the next one would wait for the same room.
+    /// Collects up to `limit` free claims for the group, or returns `None` if it does not use
+    /// claims. Claims whose last executor never got a node come after the others, because the next
+    /// executor would wait for the same capacity.
     pub fn new(snapshot: &Snapshot, config: &Config, group: &Group, limit: u32) -> Option<Self> {
         let claim_config = config.group(group).claims.as_ref()?;
         let limit = usize::try_from(limit).unwrap_or(usize::MAX);
@@ -58,25 +60,25 @@ impl ClaimSupply {
         Some(Self { free, has_more })
     }
 
-    /// How many new executors need not wait for one now.
+    /// Returns the number of claims that are still available.
     pub fn remaining(&self) -> u64 {
         self.free.len() as u64
     }
 
-    /// Whether it is for want of claims that fewer than so many executors are made.
+    /// Returns whether there are too few free claims for `missing` new executors.
     pub fn is_short(&self, missing: u64) -> bool {
         !self.has_more && self.remaining() < missing
     }
 
-    /// The claim that the next new executor uses; None where it must wait for one.
+    /// Takes the claim for the next new executor, or returns `None` if it has to wait for one.
     pub fn take(&mut self) -> Option<Name> {
         self.free.next()
     }
 }
 
 impl Planner<'_> {
-    /// Decides to make claims for `waiting` executors of a group that got none, as far as effects may be begun; `made`: how many
-    /// there are in this plan.
+    /// Plans claim creates for the `waiting` executors of a group that got no claim, within the
+    /// write window. `created` counts the new claims in this plan.
     pub(super) fn create_claims(
         &mut self,
         summary: &GroupSummary<'_>,
@@ -88,10 +90,10 @@ impl Planner<'_> {
         let Some(claim_config) = claim_config.filter(|_| waiting > 0) else {
             return;
         };
-        // Those in the making will serve so many of them.
+        // Claims that are already being created will cover some of the waiting executors.
         let mut count = waiting.saturating_sub(claims.count_creating(group));
         if claim_config.wait && count > 0 {
-            // No more claims than the group's target.
+            // With `wait`, a group gets no more claims than its target.
             let headroom = summary
                 .surge_target()
                 .saturating_sub(claims.count_usable(group, claim_config));
@@ -105,8 +107,8 @@ impl Planner<'_> {
         }
     }
 
-    /// Repeats what did not work, and deletes what nobody will use: claims of groups that are gone or never use one twice,
-    /// and all of them at a shutdown.
+    /// Retries failed claim actions and deletes claims that will not be used: those that are lost,
+    /// belong to a removed group or cannot be reused, and all claims at shutdown.
     pub(super) fn clean_up_claims(&mut self) {
         let (config, desired, groups) = (self.config, self.desired, self.groups);
         let claims = &self.snapshot.claims;
@@ -126,15 +128,18 @@ impl Planner<'_> {
             let Some(claim) = claims.all.get(name) else {
                 continue;
             };
-            // It may be there: made or not, that is settled before it is let be.
+            // After an unclear create the claim may exist, so either retry the create or delete the
+            // claim.
             let (at, retry_create) = match claim.phase {
-                // FAIL-3: a repeat waits as its group's pods do: a refusal would make the hold longer.
+                // FAIL-3: the retry waits for the group's hold, like its pods, because another
+                // refusal would extend the hold.
                 ClaimPhase::RetryCreate { at, .. } if claim_config(&claim.group).is_some() => {
                     let state = self.snapshot.groups.get(&claim.group);
                     let hold = state.and_then(|state| state.active_hold(self.gate.now));
                     (hold.map_or(at, |hold| hold.until.max(at)), true)
                 }
-                // GROW-3: one that is no longer wanted is deleted by its name: nobody may be able to make it any more.
+                // GROW-3: an unwanted claim is deleted by name instead, because creating it may no
+                // longer be possible.
                 ClaimPhase::RetryCreate { at, .. } | ClaimPhase::RetryDelete { at, .. } => {
                     (at, false)
                 }
@@ -154,7 +159,8 @@ impl Planner<'_> {
         for name in &claims.lost {
             self.delete_claim(name);
         }
-        // Group by group: those whose free claims are of use are passed over as a whole.
+        // Iterate by group, so that groups that reuse their free claims are skipped without
+        // visiting each claim.
         let free = &claims.free;
         let mut from = free.get_min().map(|(group, _, _)| group.clone());
         while let Some(group) = from.take() {
@@ -189,7 +195,8 @@ impl Planner<'_> {
         }
     }
 
-    /// Where an executor of an earlier incarnation appeared late, its claim may be another's by now: of two, the older goes.
+    /// Resolves claims that several executors hold by deleting all but the newest. This happens
+    /// when an executor of an earlier incarnation appears late, after its claim was reassigned.
     pub(super) fn resolve_claim_conflicts(&mut self) {
         let shared = &self.snapshot.claims.shared;
         if shared.is_empty() || !self.gate.is_open() || self.gate.hold.is_some() {

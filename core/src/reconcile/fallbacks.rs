@@ -1,4 +1,5 @@
-//! NEXT: what new executors are made from, and who makes room for those of a better template.
+//! NEXT: selects the template for new executors, and frees capacity for probes of preferred
+//! templates.
 
 use super::{GroupSummary, Planner, roll::pick_by_policy};
 use crate::{
@@ -12,7 +13,8 @@ use crate::{
 };
 
 impl<'a> Planner<'a> {
-    /// What the group's new executors are made from, and the last of them: that one may try a better template again.
+    /// Returns the template for the group's new executors, and the template for the last of them,
+    /// which may probe a preferred template.
     pub(super) fn select_templates(&self, summary: &GroupSummary<'_>) -> (u64, u64) {
         let fallbacks = &self.config.group(summary.group).fallbacks;
         if fallbacks.is_empty() {
@@ -21,7 +23,8 @@ impl<'a> Planner<'a> {
         let active_index = summary.state.templates.active_index(fallbacks.len());
         let probe = self.next_template_probe(summary);
         let probe = probe.filter(|(due, _)| *due <= self.gate.now);
-        // ROLL: who is replaced for its age alone is not to wait for a trial.
+        // ROLL: the replacement in a periodic rollout must not be a probe, because it would then
+        // have to wait for that template.
         let awaiting_replacement = summary.rolls.iter().filter(|(_, new)| new.is_none());
         let mut awaiting_replacement =
             awaiting_replacement.filter_map(|(old, _)| self.snapshot.executors.get(old));
@@ -39,7 +42,8 @@ impl<'a> Planner<'a> {
         )
     }
 
-    /// When a better template than the one in use is tried again, and which. GANG: a group that has too few needs executors first.
+    /// Returns when the next probe of a preferred template is due, and that template's index. GANG:
+    /// a group below its minimum does not probe, because it needs executors first.
     pub(super) fn next_template_probe(&self, summary: &GroupSummary<'_>) -> Option<(Time, usize)> {
         let (state, group_config) = (summary.state, self.config.group(summary.group));
         if group_config
@@ -54,8 +58,9 @@ impl<'a> Planner<'a> {
             .next_probe(failing, self.gate.now, fallbacks)
     }
 
-    /// Where the last fallback has no nodes either, and so nobody new is made, one that waits gives way to who tries a better
-    /// template.
+    /// Deletes one unscheduled executor to make room for a probe of a preferred template. This
+    /// applies when even the last fallback gets no nodes, so that no new executor would be created
+    /// otherwise.
     pub(super) fn free_slots_for_probes(&mut self) {
         if !self.gate.is_open() || self.stopped.is_some() {
             return;
@@ -78,7 +83,8 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// Who has waited for a node of the last fallback for its time, where only those who wait keep others from being made.
+    /// Returns an executor of the last fallback that has timed out waiting for a node, if deleting
+    /// it would let the group create a probe.
     fn find_probe_blocker(&self, summary: &GroupSummary<'_>) -> Option<(ExecutorId, &'a Executor)> {
         let (state, group_config) = (summary.state, self.config.group(summary.group));
         let fallbacks = group_config.fallbacks.len();
@@ -86,12 +92,13 @@ impl<'a> Planner<'a> {
             return None;
         }
         let growing = &self.config.growing;
-        // Who tries a better template comes in the place of who has given way, and there is one at a time.
+        // A probe takes the slot of the deleted executor, and only one such swap runs at a time.
         let over_pending_cap = self.is_over_pending_cap();
         if over_pending_cap && state.reserved_slots > 0 {
             return None;
         }
-        // What keeps others from being made: each bound, how many there are, and how many of those that go take a place still.
+        // Each entry in `bounds` is a limit on creates, the current count, and the number of
+        // leaving executors that still count against the limit.
         let or_unlimited = |bound: Option<u64>| bound.unwrap_or(u64::MAX);
         let pending = growing.max_pending.filter(|_| !over_pending_cap);
         let (total, stopping) = (
@@ -108,7 +115,7 @@ impl<'a> Planner<'a> {
             (or_unlimited(pending), self.sum(Tally::unqueued_pending), 0),
             (or_unlimited(growing.max_executors), total, stopping),
         ];
-        // One that gives way makes no room there.
+        // If a limit is already exceeded, deleting one executor frees no capacity.
         if bounds
             .iter()
             .any(|(limit, count, leaving)| count + leaving > *limit)
@@ -117,7 +124,8 @@ impl<'a> Planner<'a> {
         }
         let full = over_pending_cap || bounds.iter().any(|(limit, count, _)| count == limit);
         let probe = state.startup.backoff.and_then(|backoff| backoff.probe);
-        // A running one is replaced to try it.
+        // No deletion is needed if this plan starts a rollout, because that replacement will be the
+        // probe.
         let rolls = self.plan.rolls.get(summary.group);
         if rolls.is_some_and(|olds| !olds.is_empty()) || !(full || probe.is_some()) {
             return None;
@@ -129,8 +137,9 @@ impl<'a> Planner<'a> {
         (can_delete && until <= self.gate.now).then_some((id, executor))
     }
 
-    /// Who of those made from fallbacks is replaced now, at most `room`: all for whom a better template is in use; else one, to
-    /// try it, when that is due.
+    /// Picks up to `limit` fallback executors to replace now: those whose template is less
+    /// preferred than the one in use. If there are none and a probe is due, picks one to be
+    /// replaced by the probe.
     pub(super) fn pick_fallback_executors(
         &mut self,
         summary: &GroupSummary<'_>,

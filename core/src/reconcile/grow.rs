@@ -1,4 +1,5 @@
-//! GROW-1, GROW-2, GROW-4, FAIL-2: what is missing is made, within what is allowed, and dealt out fairly.
+//! GROW-1, GROW-2, GROW-4, FAIL-2: creates missing executors within the limits, and shares limited
+//! capacity fairly among groups.
 
 use super::{GroupSummary, Planner, claim::ClaimSupply};
 use crate::{
@@ -13,47 +14,50 @@ use crate::{
 };
 use std::collections::{BTreeMap, BTreeSet};
 
-/// What one group needs and may have.
+/// The creates that one group needs, and the group's own limits on them.
 #[derive(Clone)]
 struct Demand<'a> {
     summary: &'a GroupSummary<'a>,
-    /// Its place among the standings.
+    /// The group's index in `Planner::groups`.
     index: usize,
-    /// Creates to repeat.
+    /// Executors whose create retry is due but blocked by the ramp or a backoff.
     blocked_retries: Vec<ExecutorId>,
-    /// New executors still missing.
+    /// Number of new executors that are still needed.
     missing: u64,
-    /// New executors given so far.
+    /// Number of new executors allocated so far in this plan.
     allocated: u64,
-    /// So many of the missing come in places that the group has left for them.
+    /// Number of missing executors that have a slot reserved for this group.
     reserved: u64,
-    /// NEXT: one of those tries a better template.
+    /// NEXT: whether one of the executors with a reserved slot probes a preferred template.
     probes_template: bool,
     pending_capacity: u64,
     batch_capacity: u32,
     batch_next: Option<Time>,
-    /// FAIL-3: it was held for this, and is tried with one create.
+    /// FAIL-3: set if the group is limited to one create at a time after a hold, with the hold's
+    /// reason.
     single_create_reason: Option<Unmet>,
-    /// How many of the new executors are there only until others are let go (ROLL).
+    /// Number of new executors that are rollout replacements, and so exceed the target temporarily
+    /// (ROLL).
     surge: u64,
     probing: Option<Probing>,
-    /// CLAIM: what its new executors use; None: nothing.
+    /// CLAIM: the claims for new executors, or `None` if the group does not use claims.
     supply: Option<ClaimSupply>,
 }
 
-/// FAIL-2: the group is in backoff.
+/// FAIL-2: the probe state of a group in backoff.
 #[derive(Clone)]
 struct Probing {
-    /// The probe that is under way.
+    /// The probe that is in progress.
     probe: Option<ExecutorId>,
-    /// Another one may be asked for now.
+    /// Whether a new probe may be created now.
     due: bool,
-    /// When it may, where that is by time alone.
+    /// When the next probe is due, if that is in the future and no probe is in progress.
     next: Option<Time>,
 }
 
 impl<'a> Planner<'a> {
-    /// Creates what is missing, as far as it may be begun, and says what is short, and why.
+    /// Plans creates for missing executors as far as the limits allow, and records each remaining
+    /// shortfall with its reason.
     pub(super) fn create_missing(&mut self) {
         let (snapshot, groups) = (self.snapshot, self.groups);
         let mut demands = Vec::new();
@@ -106,7 +110,7 @@ impl<'a> Planner<'a> {
             self.create_claims(demand.summary, short_of_claims, &mut created_claims);
             demand.missing -= short_of_claims;
             self.record_shortfall(index, Unmet::WaitingForClaim, short_of_claims, None);
-            // Those that are not held up wait for their moment.
+            // Create retries that nothing blocks are just waiting for their retry time.
             let retrying = u64::from(demand.summary.state.tally.create_retrying);
             let waiting = retrying.saturating_sub(demand.blocked_retries.len() as u64);
             self.record_shortfall(index, Unmet::WaitingForAnswer, waiting, None);
@@ -114,8 +118,9 @@ impl<'a> Planner<'a> {
                 (effective, &unlimited_capacity)
             });
             if let Some((reason, until)) = capacity.blocking_reason(effective) {
-                // Whatever else stops it now: by then it may take what another group was to have, or repeat what needs no
-                // room under a cap.
+                // Wake up for the next batch or probe even if another limit applies now. By then
+                // the group may take capacity that was meant for another group, or retry a create,
+                // which no cap limits.
                 let batch = effective
                     .batch_next
                     .filter(|_| effective.batch_capacity == 0);
@@ -135,7 +140,8 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// What a group needs, where it may have anything now.
+    /// Returns the creates that a group needs, or `None` if it needs none or may not create any
+    /// now.
     fn demand_of(&mut self, index: usize, summary: &'a GroupSummary<'a>) -> Option<Demand<'a>> {
         let (config, desired, now) = (self.config, self.desired, self.gate.now);
         let (state, group_config) = (summary.state, config.group(summary.group));
@@ -151,7 +157,8 @@ impl<'a> Planner<'a> {
         self.record_shortfall(index, Unmet::BackingOff, delayed, until);
         self.wake_at(until, WakeReason::Probe);
         missing -= delayed;
-        // Who ended well needs no probe: only its own place waits.
+        // A successful exit needs no probe. Only the replacement in that executor's slot is
+        // delayed.
         let (delayed, until) = state.restart_backoff.delayed(now, missing);
         self.record_shortfall(index, Unmet::BackingOff, delayed, until);
         self.wake_at(until, WakeReason::Probe);
@@ -220,7 +227,8 @@ impl<'a> Planner<'a> {
         })
     }
 
-    /// So many executors are short for that reason, which may change by time alone then.
+    /// Records that a group is short of `executors` for `reason`. `until` is when that reason
+    /// expires, if known.
     pub(super) fn record_shortfall(
         &mut self,
         index: usize,
@@ -235,7 +243,7 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// What the fleet as a whole may still begin.
+    /// Returns the fleet-wide capacity for new creates.
     fn fleet_capacity(&self) -> Capacity {
         let (snapshot, growing) = (self.snapshot, &self.config.growing);
         let pending = growing.max_pending.unwrap_or(u64::MAX);
@@ -259,13 +267,14 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// Creates that are due again come first: they keep their ids, and count already.
+    /// Plans the create retries that are due. They go before new creates, because their executors
+    /// already have IDs and count toward the target.
     fn retry_creates(&mut self, demands: &mut [Demand<'_>], capacity: &mut Capacity) {
         let (snapshot, plan) = (self.snapshot, &mut self.plan);
         if snapshot.index.create.is_empty() {
             return;
         }
-        // GROW-3: one no longer wanted is not repeated.
+        // GROW-3: do not retry the create of an executor that this plan deletes or withdraws.
         let deleted = |decision: &Decision| match decision.action {
             Action::Delete { executor, .. } => Some(executor),
             _ => None,
@@ -305,14 +314,16 @@ impl<'a> Planner<'a> {
     }
 }
 
-/// GROW-1, NEXT: how many of the places that a group has left it can fill only once their pods are gone.
+/// GROW-1, NEXT: returns the number of a group's reserved slots that it can fill only after their
+/// old pods are gone.
 fn reserved_until_terminated(summary: &GroupSummary<'_>) -> u64 {
     let reserved = summary.state.reserved_slots.min(summary.shortfall());
     reserved.saturating_sub(summary.missing())
 }
 
 impl Demand<'_> {
-    /// How many of the places that the group has left are kept for it, since only their time has not come.
+    /// Returns the number of reserved slots that stay reserved because the group is only waiting
+    /// for its next probe or batch.
     fn still_reserved(&self) -> u64 {
         match &self.probing {
             Some(probing) => self.reserved.min(u64::from(probing.next.is_some())),
@@ -321,8 +332,9 @@ impl Demand<'_> {
         }
     }
 
-    /// FAIL-2: in backoff, only what may be there already is repeated, and the probe; one that had no effect may be the
-    /// probe.
+    /// FAIL-2: returns whether a create may be retried now. In backoff, only unclear creates and
+    /// the probe are retried. A refused create may be retried as the next probe, which uses that
+    /// probe up.
     fn allow_retry(&mut self, id: ExecutorId, executor: &Executor) -> bool {
         let Some(probing) = &mut self.probing else {
             return true;
@@ -335,28 +347,29 @@ impl Demand<'_> {
     }
 }
 
-/// What the fleet as a whole may still begin.
+/// The remaining fleet-wide capacity for new creates.
 #[derive(Clone)]
 struct Capacity {
-    /// GROW-4: creates under way.
+    /// GROW-4: number of creates that the concurrency limiter still allows.
     window: u32,
     pending: u64,
-    /// There are more than may be pending: one that gives way to another makes that no worse.
+    /// Whether the fleet already exceeds `max_pending`. Swapping a pending executor for a probe is
+    /// still allowed, because it does not add to the excess.
     over_pending_cap: bool,
     executors: u64,
-    /// Sequences that are left to give out.
+    /// Number of unused sequence numbers.
     ids: u64,
 }
 
 impl Capacity {
-    /// Whether the group may begin one more new executor.
+    /// Returns whether the group needs another executor and may create it.
     fn can_allocate(&self, demand: &Demand<'_>) -> bool {
         let supply = demand.supply.as_ref();
         let has_claim = supply.is_none_or(|supply| supply.remaining() > demand.allocated);
         demand.missing > 0 && has_claim && self.blocking_reason(demand).is_none()
     }
 
-    /// The group begins one more.
+    /// Allocates one create to the group.
     fn allocate(&mut self, demand: &mut Demand<'_>) {
         if let Some(probing) = &mut demand.probing {
             probing.due = false;
@@ -372,7 +385,8 @@ impl Capacity {
         self.ids -= 1;
     }
 
-    /// What stops the group from beginning one more, and until when.
+    /// Returns the limit that keeps the group from creating another executor, and when it expires,
+    /// if known.
     fn blocking_reason(&self, demand: &Demand<'_>) -> Option<(Unmet, Option<Time>)> {
         if demand.missing == 0 && demand.blocked_retries.is_empty() {
             return None;
@@ -398,9 +412,11 @@ impl Capacity {
     }
 }
 
-/// CLAIM: what would be dealt, were there a claim for everyone, to the groups that lack claims, by their place; and the room that
-/// would be left. So many claims may be made, and what stops more of them is not that there are none. Places are not kept for
-/// those that wait for one.
+/// CLAIM: simulates the allocation as if claims were unlimited. Returns the result for each group
+/// that lacks claims, keyed by group index, and the capacity that would remain.
+///
+/// The result determines how many claims to create, and which other limit applies beyond that. The
+/// real allocation reserves no capacity for executors that are waiting for a claim.
 fn allocate_ignoring_claims<'a>(
     demands: &[Demand<'a>],
     last_group: Option<&Group>,
@@ -431,8 +447,9 @@ fn allocate_ignoring_claims<'a>(
     )
 }
 
-/// GROW-2: what is scarce is dealt out one at a time, in rounds over the groups by name that go on where the last one
-/// ended; the group that was dealt the last. Places that groups have left for others of their own are no part of that.
+/// GROW-2: allocates creates round-robin over the groups in name order, starting after
+/// `last_group`. Reserved slots are filled first, outside the rotation. Returns the group that
+/// received the last round-robin allocation.
 fn allocate_round_robin(
     demands: &mut [Demand<'_>],
     last_group: Option<&Group>,

@@ -1,8 +1,10 @@
-//! The whole of the decision: (snapshot, desired, config) in, a plan out. Pure, and it cannot fail.
+//! The reconciler: a pure, infallible function from the snapshot, desired state and config to a
+//! plan.
 //!
-//! What is due on single executors was settled when the snapshot changed; here it is told and sent, and the difference
-//! between targets and counts is made up. The rooms: `tell` (notices), `write` (deletes, marks and resizes), `grow`,
-//! `claim`, `shrink`, `roll`, `next`, `status`.
+//! The snapshot has already determined what is due for individual executors. The reconciler turns
+//! that into notices and actions, and closes the gap between each group's target and its count.
+//! Each step has a module: `notify` (notices), `write` (deletes, labels and resizes), `grow`,
+//! `claim`, `shrink`, `roll`, `fallbacks` and `status`.
 
 mod claim;
 mod fallbacks;
@@ -31,19 +33,20 @@ use im::OrdMap;
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, sync::LazyLock};
 
-/// What the engine wants. Wishes about single executors (release, kill) are folded into the snapshot.
+/// The engine's desired state. Requests for individual executors (release, kill) are stored in the
+/// snapshot instead.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Desired {
-    /// What is wanted of each group; a group that is not here has target 0.
+    /// The spec of each group. A group that is absent has a target of 0.
     pub groups: OrdMap<Group, GroupWish>,
-    /// Nothing is wanted for now (SHRINK-4).
+    /// Whether the fleet is suspended, which sets all targets to 0 temporarily (SHRINK-4).
     pub suspended: bool,
-    /// The fleet ends (LIVE-4).
+    /// The shutdown mode, if a shutdown was requested (LIVE-4).
     pub shutdown: Option<Shutdown>,
 }
 
 impl Desired {
-    /// Folds one change in.
+    /// Applies a change to the desired state.
     pub fn apply(&mut self, change: &DesiredChange) {
         if let Some(whole) = &change.whole {
             self.groups = whole
@@ -62,15 +65,17 @@ impl Desired {
     }
 }
 
-/// Decides what to do now about the difference between what is and what is wanted.
+/// Computes the actions and notices that move the fleet from its observed state toward the desired
+/// state.
 ///
-/// `Plan::wake` does not count the lease's own end, which the controller watches.
+/// `Plan::wake` does not include the lease's expiry, which the controller tracks separately.
 #[must_use]
 pub fn reconcile(snapshot: &Snapshot, desired: &Desired, config: &Config) -> Plan {
     plan(snapshot, desired, config, true)
 }
 
-/// The same; how groups stand is said only of a plan that is settled, unless `whole`.
+/// Like [`reconcile`], but computes the group status only if the plan is settled or `force_status`
+/// is set.
 pub(crate) fn plan(
     snapshot: &Snapshot,
     desired: &Desired,
@@ -81,9 +86,10 @@ pub(crate) fn plan(
     let mut planner = Planner::new(snapshot, desired, config, &groups);
     planner.emit_notices();
     planner.emit_backoff_notices();
-    // What is left running is left as it is.
+    // `shutdown: leave` hands the executors over unchanged, so no actions are planned.
     if desired.shutdown != Some(Shutdown::Leave) {
-        // END-2: what has ended may be many, and more with each plan: its clean-up takes turns with all that needs a place.
+        // END-2: cleanup alternates with the other writes for the write window. Otherwise a steady
+        // stream of ended executors could starve them.
         let (ended, others) = (&snapshot.index.cleanup, &snapshot.index.write);
         if !snapshot.cleanup_goes_last {
             planner.plan_writes(ended);
@@ -109,19 +115,19 @@ pub(crate) fn plan(
     plan
 }
 
-/// A decision in the making: what it looks at, and what it has come to. Its steps stand in the rooms.
+/// The inputs and intermediate results of one reconcile pass. The submodules implement its steps.
 struct Planner<'a> {
     snapshot: &'a Snapshot,
     desired: &'a Desired,
     config: &'a Config,
     groups: &'a [GroupSummary<'a>],
     gate: Gate,
-    /// GROW-4: how many effects other than creates may still be begun.
+    /// GROW-4: number of writes other than pod creates that may still be started.
     slots: u32,
-    /// What each group is short of, and why: in the order of the standings.
+    /// Each group's shortfall by reason, indexed like `groups`.
     shortfalls: Vec<BTreeMap<Unmet, Unfilled>>,
     delete_budget: shrink::DeleteBudget,
-    /// FAIL-1, COST: no more executors are made, for that reason.
+    /// FAIL-1, COST: the reason why the fleet creates no more executors, if any.
     stopped: Option<Unmet>,
     plan: Plan,
 }
@@ -156,13 +162,13 @@ impl<'a> Planner<'a> {
         if let Some((at, _, reason)) = snapshot.index.deadlines.get_min() {
             planner.wake_at(*at, *reason);
         }
-        // That it takes so long is told, whatever is decided.
+        // Wake up to report a stuck orphan, regardless of what the plan decides.
         let stuck_at = first_after(&snapshot.index.orphan_stuck, snapshot.now);
         planner.wake_at(stuck_at, WakeReason::Relist);
         planner
     }
 
-    /// The plan could differ at that moment.
+    /// Requests a wake-up at `at`, when the plan could change. The earliest request wins.
     fn wake_at(&mut self, at: impl Into<Option<Time>>, reason: WakeReason) {
         if let Some(at) = at.into()
             && self.plan.wake.is_none_or(|(earliest, _)| at < earliest)
@@ -171,7 +177,7 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// How many executors are counted so, over all groups.
+    /// Returns the sum of one counter over all groups.
     fn sum(&self, counter: fn(&Tally) -> u32) -> u64 {
         let groups = self.groups.iter();
         groups
@@ -179,26 +185,29 @@ impl<'a> Planner<'a> {
             .sum()
     }
 
-    /// GROW-2: whether more are pending than the fleet's `max_pending`, as where a queue has let go of many at once.
+    /// GROW-2: returns whether more executors are pending than the fleet's `max_pending`, as
+    /// happens when a queue admits many at once.
     fn is_over_pending_cap(&self) -> bool {
         let limit = self.config.growing.max_pending;
         limit.is_some_and(|limit| self.sum(Tally::unqueued_pending) > limit)
     }
 
-    /// GROW-4: whether all effects wait; then the plan differs when they don't any more.
+    /// GROW-4: returns whether all writes are paused. If so, also requests a wake-up for the end of
+    /// the pause.
     fn check_paused(&mut self) -> bool {
         let until = self.gate.hold.map(|hold| hold.until);
         self.wake_at(until, WakeReason::Ramp);
         self.gate.hold.is_some()
     }
 
-    /// Decides on an effect that takes a place.
+    /// Adds an action to the plan and uses up one slot of the write window.
     fn push_action(&mut self, action: Action, rule: Why) {
         self.slots -= 1;
         self.plan.decisions.push(Decision { action, why: rule });
     }
 
-    /// SEE-5: decides on an executor's deletion; what it was to be given in the same plan (SIZE) it needs no more.
+    /// SEE-5: plans the deletion of an executor, and drops any resize (SIZE) that this plan has for
+    /// it.
     fn delete(
         &mut self,
         id: ExecutorId,
@@ -217,23 +226,25 @@ impl<'a> Planner<'a> {
         self.push_action(action, rule);
     }
 
-    /// Whether that executor goes by this very plan already.
+    /// Returns whether this plan already deletes the executor.
     fn is_deleted_by_plan(&self, id: ExecutorId) -> bool {
         let mut decisions = self.plan.decisions.iter();
         decisions.any(|decision| matches!(&decision.action, Action::Delete { executor, .. } if *executor == id))
     }
 }
 
-/// How a group stands before anything is decided.
+/// A group's state and targets at the start of a reconcile pass.
 struct GroupSummary<'a> {
     group: &'a Group,
     state: &'a GroupState,
     template: u64,
-    /// What the engine asked for.
+    /// The target that the engine requested, or 0 during a shutdown that removes executors.
     requested: u64,
-    /// What is aimed at now.
+    /// The effective target, which is 0 while the fleet is suspended or the group is in a gang
+    /// cooldown.
     target: u64,
-    /// ROLL: executors that are being replaced, each with its replacement once that is made.
+    /// ROLL: the executors that are being replaced, each with its replacement once that has been
+    /// created.
     rolls: Vec<(ExecutorId, Option<ExecutorId>)>,
 }
 
@@ -274,13 +285,14 @@ impl<'a> GroupSummary<'a> {
         self.surge_target().saturating_sub(self.counting())
     }
 
-    /// How many of those that it is short of can be made only once a pod is gone (GROW-1).
+    /// Returns the part of the shortfall that can be created only after a leaving pod is gone
+    /// (GROW-1).
     fn waiting(&self) -> u64 {
         self.shortfall()
             .min(self.state.tally.blocking_replacement.into())
     }
 
-    /// How many of them need not wait for that.
+    /// Returns the part of the shortfall that does not have to wait for a leaving pod.
     fn missing(&self) -> u64 {
         self.shortfall() - self.waiting()
     }
@@ -289,21 +301,24 @@ impl<'a> GroupSummary<'a> {
         self.counting().saturating_sub(self.surge_target())
     }
 
-    /// How many are being replaced: their replacements are not there yet, or they are not yet seen to go (ROLL).
+    /// Returns the number of executors that are being replaced: those waiting for a replacement,
+    /// and those released but not yet seen terminating (ROLL).
     fn rolling(&self) -> u64 {
         self.rolls.len() as u64 + u64::from(self.state.tally.rolling_out)
     }
 
-    /// The target, and one more for each executor that is being replaced: the new one comes first (ROLL).
+    /// Returns the target plus one for each executor that is being replaced, because the
+    /// replacement is created first (ROLL).
     fn surge_target(&self) -> u64 {
         self.target.saturating_add(self.rolls.len() as u64)
     }
 }
 
-/// What is known of a group that the snapshot has nothing of.
+/// The state of a group that is not in the snapshot yet.
 static EMPTY_GROUP: LazyLock<GroupState> = LazyLock::new(GroupState::default);
 
-/// Each group that is wanted, has executors, or had failures, in order of name.
+/// Returns a summary of each group that is desired, has executors, or has recent failures, ordered
+/// by name.
 fn summarize_groups<'a>(snapshot: &'a Snapshot, desired: &'a Desired) -> Vec<GroupSummary<'a>> {
     let mut summaries = Vec::with_capacity(snapshot.groups.len());
     let mut wanted = 0;
@@ -331,19 +346,19 @@ fn summarize_groups<'a>(snapshot: &'a Snapshot, desired: &'a Desired) -> Vec<Gro
     summaries
 }
 
-/// ROLL: those of the group's replacements that are still under way.
+/// ROLL: returns the group's replacements that are still in progress.
 fn active_rolls(snapshot: &Snapshot, state: &GroupState) -> Vec<(ExecutorId, Option<ExecutorId>)> {
     let counts = |id: &ExecutorId| snapshot.executors.get(id).is_some_and(Executor::counts);
     let rolls = state.rolls.iter().filter(|(old, _)| counts(old));
     rolls.map(|(old, new)| (*old, new.filter(counts))).collect()
 }
 
-/// Whether effects may begin now, and why not.
+/// Whether actions may be issued now, and if not, why.
 struct Gate {
     now: Time,
-    /// What is not there that decisions need (LIVE-1).
+    /// The missing prerequisite for making decisions, if any (LIVE-1).
     closed: Option<Unmet>,
-    /// GROW-4: all effects wait until then.
+    /// GROW-4: the active pause of all writes, if any.
     hold: Option<limiter::Hold>,
 }
 
@@ -370,7 +385,7 @@ impl Gate {
         self.closed.is_none()
     }
 
-    /// Why nothing may begin, and until when.
+    /// Returns why no action may be issued and until when, or `None` if actions are allowed.
     fn blocking_reason(&self) -> Option<(Unmet, Option<Time>)> {
         if let Some(reason) = self.closed {
             return Some((reason, None));
@@ -380,7 +395,7 @@ impl Gate {
     }
 }
 
-/// The order of effects in a plan: by sort, then by group, then by id.
+/// Returns the sort key for the actions in a plan: by kind, then group, then executor ID.
 fn action_order(
     snapshot: &Snapshot,
     decision: &Decision,

@@ -1,4 +1,5 @@
-//! What the engine is told: ends, refusals, drains, starts, and what is not as it should be.
+//! Generates the notices for the engine: lost, refused, draining and started executors, findings,
+//! and backoffs.
 
 use super::Planner;
 use crate::{
@@ -10,7 +11,8 @@ use crate::{
 use im::OrdSet;
 use std::sync::Arc;
 
-/// All of a set that is empty most of the time: to begin with one costs as much as a lookup.
+/// Iterates over a set that is usually empty. The empty case is skipped because creating an
+/// iterator costs as much as a lookup.
 fn iter_sparse(ids: &OrdSet<ExecutorId>) -> impl Iterator<Item = &ExecutorId> {
     let iter = (!ids.is_empty()).then(|| ids.iter());
     iter.into_iter().flatten()
@@ -80,12 +82,13 @@ impl Planner<'_> {
                 continue;
             };
             let timeout = match (*rule, executor.seen().and_then(|seen| seen.deleting)) {
-                // That is how it is, whoever holds the lease.
+                // Another client is deleting the pod, so notify the engine whether or not this
+                // controller holds the lease.
                 (Why::End1, grace) => Span::seconds(u64::from(grace.unwrap_or(0))),
                 _ if self.gate.is_open() => self.config.shrinking.drain_timeout,
                 _ => continue,
             };
-            // SPOT: it may be lost sooner.
+            // SPOT: a disruption may end the executor before the drain timeout.
             let deadline: Time = self
                 .gate
                 .now
@@ -99,16 +102,16 @@ impl Planner<'_> {
         }
     }
 
-    /// FAIL-2: when the next probe of each group is due, and that a backoff is over.
+    /// FAIL-2: notifies the engine of each group's next probe time, and of the end of a backoff.
     pub(super) fn emit_backoff_notices(&mut self) {
         for (group, state) in self.snapshot.groups.iter() {
             let until = match &state.startup.backoff {
-                // Nobody knows before the probe's end.
+                // The time of the next probe is unknown until the current probe ends.
                 Some(backoff) if backoff.probe.is_some() => continue,
                 Some(backoff) => Some(backoff.due(&self.config.failing)),
                 None => None,
             };
-            // SHRINK-4: the backoff of a group that is gone ends with its last failure.
+            // SHRINK-4: the backoff of a removed group ends when its last failure expires.
             if until.is_some() && state.spec.is_none() {
                 let window = self.config.failing.failure_window;
                 self.wake_at(self.snapshot.budget.next_expiry(window), WakeReason::Probe);

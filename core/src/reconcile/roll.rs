@@ -1,4 +1,5 @@
-//! ROLL: running executors are replaced by newer ones: the new one first, then the old one is let go.
+//! ROLL: rolling replacement of executors. The new executor starts first, and then the old one is
+//! released.
 
 use super::{GroupSummary, Planner};
 use crate::{
@@ -13,7 +14,8 @@ use crate::{
 use std::cmp::Reverse;
 
 impl Planner<'_> {
-    /// Lets go whose replacement has started well, and picks who is replaced next.
+    /// Releases the executors whose replacement has started successfully, and picks the next
+    /// executors to replace.
     pub(super) fn roll_out(&mut self) {
         let (snapshot, config, now) = (self.snapshot, self.config, self.gate.now);
         if !self.gate.is_open() {
@@ -22,7 +24,8 @@ impl Planner<'_> {
         let groups = self.groups.iter();
         for summary in groups.filter(|summary| summary.target > 0) {
             let group = summary.group;
-            // A surplus there is anyway is as good as a replacement that is yet to be made.
+            // An existing surplus executor can serve as a replacement that has not been created
+            // yet.
             let healthy = u64::from(summary.state.tally.healthy);
             let mut spare = healthy.saturating_sub(summary.target);
             for (old, new) in &summary.rolls {
@@ -42,13 +45,16 @@ impl Planner<'_> {
             let roll = &config.group(group).roll;
             let due = roll.every.map(|every| summary.state.next_rollout_at(every));
             self.wake_at(due.filter(|at| *at > now), WakeReason::Roll);
-            // One that is still draining is being replaced, too.
+            // Executors that are still draining count toward `max_surge`.
             let limit = u64::from(roll.at_once).saturating_sub(summary.rolling());
             let limit = usize::try_from(limit).unwrap_or(usize::MAX);
-            // What is short, or can't be made up, is no time to begin. In a backoff the new one comes as a probe: what runs is
-            // given up only when that has started well, and a full group would have no other probe.
+            // Do not start a replacement while the group is below its target or creates are
+            // stopped. A backoff does not prevent it: the new executor acts as the probe, which a
+            // full group would otherwise never get, and the old one is released only after it has
+            // started successfully.
             let full = summary.counting() >= summary.surge_target();
-            // A queue may have given the place to others: that costs the group no more than it.
+            // A queue may have given the freed capacity to another workload. Waiting for the group
+            // to recover limits the loss to that one slot.
             let recovered =
                 healthy >= u64::from(summary.state.required_healthy).min(summary.target);
             if limit == 0 || !full || !recovered || self.stopped.is_some() {
@@ -62,8 +68,9 @@ impl Planner<'_> {
         }
     }
 
-    /// Whether the old one goes before that replacement has started: a queue has held it for a while, and where the group fills its
-    /// quota, it would for good.
+    /// Returns whether to release the old executor before its replacement has started. That happens
+    /// once the replacement has been queued for `pending_protection`, because it would stay queued
+    /// forever if the group fills its quota.
     fn should_release_early(&mut self, new: &Executor) -> bool {
         let Some(seen) = new.seen().filter(|_| new.is_queued()) else {
             return false;
@@ -77,7 +84,8 @@ impl Planner<'_> {
         until <= self.gate.now
     }
 
-    /// Who is replaced now: those of another template first, then those of a fallback, without waiting for the group's turn.
+    /// Picks up to `limit` executors to replace: outdated ones first, then those on a fallback, and
+    /// then, if `periodic_due`, others by the rollout policy.
     fn pick_to_replace(
         &mut self,
         summary: &GroupSummary<'_>,
@@ -127,7 +135,8 @@ impl Planner<'_> {
     }
 }
 
-/// The first `room` by the group's policy; ties go to the older one, then to the lower id.
+/// Returns the first `limit` candidates according to the rollout policy. Ties go to the older
+/// executor, then to the lower ID.
 pub(super) fn pick_by_policy(
     snapshot: &Snapshot,
     roll: &Roll,
@@ -155,7 +164,7 @@ pub(super) fn pick_by_policy(
         let outlier = distribution.as_ref().zip(value(executor));
         outlier.is_some_and(|(distribution, value)| distribution.is_outlier(value))
     };
-    // Where there are outliers, only they go; else the highest.
+    // If there are outliers, pick only those. Otherwise pick the highest values.
     let no_outliers = !candidates.iter().any(|(_, executor)| is_outlier(executor));
     let ranked = candidates
         .iter()
@@ -166,9 +175,9 @@ pub(super) fn pick_by_policy(
     ranked.into_iter().take(limit).map(|(.., id)| id).collect()
 }
 
-/// How a metric's values are spread, in whole numbers.
+/// The distribution of a metric's values, in integer arithmetic.
 struct Distribution {
-    /// Bits that are left out, so that squares can be summed.
+    /// Number of low bits dropped from each value, so that the sum of squares cannot overflow.
     shift: u32,
     count: i128,
     sum: i128,
@@ -191,7 +200,8 @@ impl Distribution {
         }
     }
 
-    /// Over two population standard deviations above the mean: all multiplied by the count, and squared.
+    /// Returns whether `value` is more than two population standard deviations above the mean. Both
+    /// sides are multiplied by the count and squared, to stay in integers.
     fn is_outlier(&self, value: i64) -> bool {
         let above = self.count * i128::from(value >> self.shift) - self.sum;
         let variance = self.count * self.squares - self.sum * self.sum;

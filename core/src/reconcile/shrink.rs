@@ -1,4 +1,4 @@
-//! SHRINK-1, SHRINK-2: who goes where more count than are wanted.
+//! SHRINK-1, SHRINK-2: selects the executors to remove when a group exceeds its target.
 
 use super::{GroupSummary, Planner, zones::Zones};
 use crate::{
@@ -10,12 +10,12 @@ use crate::{
 };
 use std::cmp::Reverse;
 
-/// SHRINK-5: how many more an excess may take now.
+/// SHRINK-5: the remaining allowance of the delete rate limit.
 #[derive(Default)]
 pub(super) struct DeleteBudget {
-    /// None: any number.
+    /// Number of executors that may still be removed, or `None` if there is no limit.
     remaining: Option<u32>,
-    /// When it may take more.
+    /// When the allowance next increases.
     refill_at: Option<Time>,
     was_exceeded: bool,
 }
@@ -34,14 +34,14 @@ impl DeleteBudget {
         }
     }
 
-    /// When an excess that was to take more may do so.
+    /// Returns when the allowance next increases, if the limit blocked a removal in this plan.
     pub fn blocked_until(&self) -> Option<Time> {
         self.refill_at.filter(|_| self.was_exceeded)
     }
 }
 
 impl Planner<'_> {
-    /// Groups of which more count than are wanted let some go.
+    /// Removes executors from each group that exceeds its target.
     pub(super) fn remove_excess(&mut self) {
         let groups = self.groups;
         if !self.gate.is_open() || groups.iter().all(|summary| summary.excess() == 0) {
@@ -49,7 +49,8 @@ impl Planner<'_> {
         }
         self.delete_budget = DeleteBudget::new(self.snapshot, self.config, self.gate.now);
         for summary in groups.iter() {
-            // Those given up by this very plan still count.
+            // Executors that this plan already deletes for other reasons are still in the count, so
+            // subtract them.
             let is_already_deleted = |decision: &&Decision| match &decision.action {
                 Action::Delete { executor, .. }
                     if matches!(decision.why, Why::Grow6 | Why::Claim) =>
@@ -76,7 +77,7 @@ impl Planner<'_> {
         }
     }
 
-    /// Takes one of what an excess may take; false where there is none left.
+    /// Uses up one removal of the delete budget. Returns `false` if none is left.
     fn try_spend_delete(&mut self) -> bool {
         if self.delete_budget.remaining != Some(0) {
             self.delete_budget.remaining =
@@ -88,7 +89,8 @@ impl Planner<'_> {
         false
     }
 
-    /// Takes victims in their order; what is left of the excess.
+    /// Deletes or withdraws victims in rank order. Returns the excess that idle executors should
+    /// cover, which is 0 if no more writes can be issued now.
     fn remove_victims(&mut self, summary: &GroupSummary<'_>, mut excess: u64) -> u64 {
         let protection = self.config.shrinking.pending_protection;
         let oldest_protected = Moment::from(self.gate.now).before(protection);
@@ -115,7 +117,8 @@ impl Planner<'_> {
             let balance_zones = rank == Rank::Running
                 && self.config.engine == EngineMode::None
                 && self.snapshot.nodes.has_zones();
-            // To look at zones takes looking at the whole group: one look is for many. Answers that come wake it.
+            // Balancing zones scans the whole group, so wait until enough write slots are free for
+            // a large batch. Responses to the in-flight writes trigger the next pass.
             let min_batch = u64::from(self.config.growing.max_in_flight / 2).min(excess);
             if balance_zones && u64::from(self.slots) < min_batch {
                 return 0;
@@ -146,7 +149,7 @@ impl Planner<'_> {
         excess
     }
 
-    /// Decides on the deletion of a victim; false where none may be sent now.
+    /// Plans the deletion of a victim. Returns `false` if no delete may be issued now.
     fn delete_victim(&mut self, id: ExecutorId, rank: Rank) -> bool {
         if self.check_paused() {
             return false;
@@ -165,7 +168,8 @@ impl Planner<'_> {
         true
     }
 
-    /// The next of that rank to grow out of its protection may be a victim then.
+    /// Requests a wake-up for when the next executor of this rank outgrows `pending_protection` and
+    /// may become a victim.
     fn wake_for_protection(
         &mut self,
         summary: &GroupSummary<'_>,
@@ -181,7 +185,8 @@ impl Planner<'_> {
         }
     }
 
-    /// SHRINK-2, `shrink: idle`: lowest `keep` first, then longest idle.
+    /// SHRINK-2, `scale_down: idle`: releases up to `excess` idle executors, lowest `keep` first,
+    /// then longest idle.
     fn release_idle(&mut self, summary: &GroupSummary<'_>, mut excess: u64) {
         let Shrink::Idle { timeout } = self.config.group(summary.group).shrink else {
             return;
@@ -197,7 +202,7 @@ impl Planner<'_> {
         let zones = can_release.then(|| Zones::new(self.snapshot, summary.group));
         let idle: Box<dyn Iterator<Item = (Time, ExecutorId)>> = match zones.flatten() {
             None => Box::new(idle().map(|(_, eligible_at, id)| (eligible_at, id))),
-            // Of those with the same `keep` first who is in the fullest zone.
+            // Among executors with the same `keep`, release those in the fullest zone first.
             Some(mut zones) => {
                 let (eligible, others): (Vec<_>, Vec<_>) = idle()
                     .filter(|(.., id)| !self.is_deleted_by_plan(*id))

@@ -1,4 +1,4 @@
-//! How a group stands, and why it is not at rest.
+//! Computes each group's status, including the reasons why it has not converged.
 
 use super::{GroupSummary, Planner};
 use crate::{
@@ -62,8 +62,9 @@ impl Planner<'_> {
         }
     }
 
-    /// LIVE-1, FAIL-1, COST: what keeps the group from being changed, needs it that or not. One that ends is not, once it has nobody
-    /// to let go.
+    /// LIVE-1, FAIL-1, COST: returns the reason why the group cannot be changed, even if no change
+    /// is needed. During a shutdown, a reason is returned only while the group still has executors
+    /// to remove.
     fn stop_reason(&self, summary: &GroupSummary<'_>) -> Option<Unmet> {
         let closed = self.gate.closed;
         match self.desired.shutdown {

@@ -1,4 +1,4 @@
-//! Deletes, marks and resizes that are due on single executors and orphans.
+//! Plans the deletes, label writes and resizes that are due for individual executors and orphans.
 
 use super::Planner;
 use crate::{
@@ -13,7 +13,7 @@ use crate::{
 use im::OrdSet;
 
 impl Planner<'_> {
-    /// What is due on those executors: on any that has not ended, or on those that have.
+    /// Plans the due write of each executor in `ids`, as far as the write window allows.
     pub(super) fn plan_writes(&mut self, ids: &OrdSet<ExecutorId>) {
         if ids.is_empty() || !self.gate.is_open() || self.check_paused() {
             return;
@@ -35,7 +35,8 @@ impl Planner<'_> {
         let kind = executor.write_due(config, now, &executor.start_deadline(config, now))?;
         let (rule, revision) = match &executor.lifecycle {
             Lifecycle::Wanted if kind == WriteKind::Resize => (Why::Size, None),
-            // GROW-6: only as it was seen; one that has got on since is let live.
+            // GROW-6: make the delete conditional on the observed revision, so that a pod that has
+            // made progress since then survives.
             Lifecycle::Wanted => (Why::Grow6, executor.revision()),
             Lifecycle::MarkedForDeletion {
                 rule, precondition, ..
@@ -59,7 +60,7 @@ impl Planner<'_> {
         Some((action, rule))
     }
 
-    /// SEE-3, SEE-4, LIVE-4: by UID.
+    /// SEE-3, SEE-4, LIVE-4: plans the deletion of orphan pods by UID.
     pub(super) fn delete_orphans(&mut self) {
         let snapshot = self.snapshot;
         if snapshot.orphans.is_empty() {

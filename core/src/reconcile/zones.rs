@@ -1,4 +1,5 @@
-//! SHRINK-2: who goes first of those that may go, where it is known in which zones they are: so that these stay even.
+//! SHRINK-2: orders the candidates for removal so that the remaining executors stay balanced across
+//! zones.
 
 use crate::{
     snapshot::Snapshot,
@@ -6,14 +7,14 @@ use crate::{
 };
 use std::collections::{BTreeMap, VecDeque};
 
-/// How many executors of a group are in which zone; None: nobody knows.
+/// The number of a group's executors in each zone. The key `None` stands for an unknown zone.
 pub(super) struct Zones<'a> {
     snapshot: &'a Snapshot,
     counts: BTreeMap<Option<i64>, u64>,
 }
 
 impl<'a> Zones<'a> {
-    /// None where no zones are known.
+    /// Counts the group's executors per zone, or returns `None` if no zones are known.
     pub fn new(snapshot: &'a Snapshot, group: &Group) -> Option<Self> {
         if !snapshot.nodes.has_zones() {
             return None;
@@ -28,7 +29,8 @@ impl<'a> Zones<'a> {
         Some(Self { snapshot, counts })
     }
 
-    /// The same executors, of those in the fullest zone the first before all others, and so on.
+    /// Reorders `candidates` so that each next executor comes from the zone that is fullest at that
+    /// point. Ties keep the original order.
     pub fn balanced_order(
         &mut self,
         candidates: impl Iterator<Item = ExecutorId>,

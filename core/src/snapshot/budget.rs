@@ -1,4 +1,4 @@
-//! FAIL-1: failures, counted once each, and the halt that too many of them lead to.
+//! FAIL-1: the fleet's failure budget, and the halt that follows when it is exceeded.
 
 use crate::{
     config::{Config, TooMany},
@@ -8,15 +8,17 @@ use crate::{
 use im::Vector;
 use serde::{Deserialize, Serialize};
 
-/// The newest failures that are kept, and written down, beyond what the budget needs.
+/// Number of recent failures that are kept even if the budget needs fewer. It is also the maximum
+/// number saved in a checkpoint.
 pub(super) const RETAINED_FAILURES: usize = 2_000;
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct FailureBudget {
-    /// When each failure of the window was, and in which group; oldest first. Those of an earlier incarnation were
-    /// before this controller's start.
+    /// The time and group of each failure within the window, oldest first. Failures restored from
+    /// an earlier incarnation may predate this controller's start.
     pub failures: Vector<(Moment, Group)>,
-    /// Those of the window that spend no budget: creates that were refused while other groups went on.
+    /// Failures within the window that do not count against the budget: creates that were rejected
+    /// while other groups were active.
     #[serde(default)]
     #[serde(rename = "spared")]
     pub exempt: Vector<(Moment, Group)>,
@@ -26,7 +28,7 @@ pub(crate) struct FailureBudget {
 }
 
 impl FailureBudget {
-    /// Forgets one failure that is at least `window` old; its group.
+    /// Removes one failure that is at least `window` old, and returns its group.
     pub fn expire_one(&mut self, now: Time, window: Option<Span>) -> Option<Group> {
         if self.failures.is_empty() && self.exempt.is_empty() {
             return None;
@@ -41,7 +43,7 @@ impl FailureBudget {
         old.pop_front().map(|(_, group)| group)
     }
 
-    /// When the next failure is forgotten.
+    /// Returns when the oldest failure leaves the window.
     pub fn next_expiry(&self, window: Option<Span>) -> Option<Time> {
         let oldest = [&self.failures, &self.exempt].map(Vector::front);
         let oldest = oldest.into_iter().flatten();
@@ -52,7 +54,7 @@ impl FailureBudget {
         let at = |age: u64| Moment::from(now).before(Span(age));
         let failures = memory.failures.iter();
         let failures = failures.map(|(group, age)| (at(*age), group.clone()));
-        // By its knobs of today a fleet may not be one that is halted.
+        // Restore the halt only if the current config still halts on too many failures.
         let halted = memory.halted && config.failing.on_max_failures == TooMany::Halt;
         *self = Self {
             failures: failures.collect(),
@@ -74,7 +76,8 @@ impl FailureBudget {
         }
     }
 
-    /// Changes whenever what [`Self::memory`] says does, but for ages.
+    /// Returns a value that changes whenever the content of [`Self::checkpoint`] changes, ignoring
+    /// ages.
     pub fn fingerprint(&self) -> (Moment, usize, bool) {
         (
             self.failures.back().map_or(Moment::FIRST, |(at, _)| *at),

@@ -1,4 +1,5 @@
-//! END-1: the cause of an end, by the table of ends, on the oldest view that shows it.
+//! END-1: determines why an executor ended, by matching the first observation of its end against
+//! the table in [`ends`].
 
 use super::record::{
     ContainerReport, Disruption, Executor, Lifecycle, PodDetails, TerminationReason,
@@ -12,7 +13,7 @@ use crate::{
 };
 use std::sync::Arc;
 
-/// The verdict on a pod that this view shows finished or terminating.
+/// Returns the termination reason for a pod that `view` shows as finished or terminating.
 pub(crate) fn from_view(
     config: &Config,
     executor: &Executor,
@@ -33,7 +34,7 @@ pub(crate) fn from_view(
         ran: Some(ran),
         starting: Some(is_starting(executor, view)),
         status_withdrawn: Some(container == Some(ContainerReport::Withdrawn)),
-        // SEE-1: what another container did counts only where it is asked about.
+        // SEE-1: a failed sidecar counts only with `check_all_containers`.
         other_failed: Some(config.seeing.check_all_containers && view.sidecar_failed),
         ..Signals::from_view(view)
     };
@@ -41,7 +42,8 @@ pub(crate) fn from_view(
     TerminationReason::new(cause(executor, &signs, &evidence), evidence)
 }
 
-/// The verdict on a pod that is gone, where no view showed it going.
+/// Returns the termination reason for a pod that disappeared without being observed as finished or
+/// terminating.
 pub(crate) fn from_absence(executor: &Executor) -> Arc<TerminationReason> {
     let details = executor.details.as_deref();
     let disruption = details.and_then(|details: &PodDetails| details.disruption.clone());
@@ -61,7 +63,7 @@ pub(crate) fn from_absence(executor: &Executor) -> Arc<TerminationReason> {
     TerminationReason::new(cause(executor, &signs, &evidence), evidence)
 }
 
-/// Why we deleted it, where a delete of ours was issued.
+/// Returns the cause of the controller's own delete, if one was issued.
 fn own_delete_cause(executor: &Executor) -> Option<&Cause> {
     match &executor.lifecycle {
         Lifecycle::MarkedForDeletion { cause, .. } if executor.delete_issued => Some(cause),
@@ -93,7 +95,8 @@ fn cause(executor: &Executor, signs: &Signals<'_>, evidence: &Evidence) -> Cause
     }
 }
 
-/// That it ended as it was to is what a drain leads to.
+/// Returns the cause for a successful exit. If the executor was being drained, the exit is
+/// attributed to the reason for the drain.
 fn completion_cause(executor: &Executor, early_exit_reason: &str) -> Cause {
     match &executor.lifecycle {
         Lifecycle::Draining { cause, .. }
@@ -102,7 +105,7 @@ fn completion_cause(executor: &Executor, early_exit_reason: &str) -> Cause {
             drained: true,
             ..
         } => cause.clone(),
-        // FAIL-2.
+        // FAIL-2: exiting before a successful start is a startup failure, even with exit code 0.
         _ if !executor.was_healthy => Cause::StartFailed {
             reason: early_exit_reason.into(),
         },
@@ -112,8 +115,8 @@ fn completion_cause(executor: &Executor, early_exit_reason: &str) -> Cause {
     }
 }
 
-/// What a condition DisruptionTarget or TerminationTarget says that this view shows: how it will soon be lost, or else why it is
-/// given up (GROW-6).
+/// Classifies the DisruptionTarget or TerminationTarget condition in `view`. Returns the kind of
+/// disruption, or `Err` with a cause if the condition indicates a startup failure (GROW-6).
 pub(super) fn classify_disruption(
     executor: &Executor,
     view: &PodView,
@@ -131,7 +134,7 @@ pub(super) fn classify_disruption(
     }
 }
 
-/// FAIL-2: it has a node, and has not started well there.
+/// FAIL-2: returns whether the executor has a node but has not started successfully yet.
 fn is_starting(executor: &Executor, view: &PodView) -> bool {
     !executor.was_healthy && view.node.is_some()
 }

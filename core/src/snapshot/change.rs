@@ -1,4 +1,5 @@
-//! The one place where an executor is changed: what is derived from it follows by difference.
+//! The only module that modifies executor records. It updates the derived state incrementally after
+//! each change.
 
 use super::{
     Reducer,
@@ -11,7 +12,8 @@ use crate::{
 };
 
 impl Reducer<'_> {
-    /// Changes one executor, and what is derived from it. Nothing where there is none of that id.
+    /// Modifies an executor and updates the derived state. Returns `None` if there is no executor
+    /// with this ID.
     pub(super) fn change<R>(
         &mut self,
         id: ExecutorId,
@@ -22,7 +24,8 @@ impl Reducer<'_> {
         })
     }
 
-    /// The same, with an executor that is lent out.
+    /// Like [`Self::change`], for an executor that was already borrowed with
+    /// [`Self::with_executor`].
     pub(super) fn change_borrowed<R>(
         &mut self,
         id: ExecutorId,
@@ -35,7 +38,8 @@ impl Reducer<'_> {
         result
     }
 
-    /// Lends out one executor beside all else; there are no others meanwhile.
+    /// Calls `f` with mutable access to both the reducer and one executor. `self.executors` is
+    /// empty during the call.
     pub(super) fn with_executor<R>(
         &mut self,
         id: ExecutorId,
@@ -47,13 +51,14 @@ impl Reducer<'_> {
         result
     }
 
-    /// Adds an executor of whom nothing was known.
+    /// Adds a new executor.
     pub(super) fn add(&mut self, id: ExecutorId, mut executor: Executor) {
         self.reindex(id, &mut executor, &IndexKeys::default());
         self.executors.insert(id, executor);
     }
 
-    /// What is derived from these executors: for [`Self::reindex_all`], once the time or the incarnation is another.
+    /// Returns the current index keys of these executors. Pass them to [`Self::reindex_all`] after
+    /// changing the time, the incarnation or the config.
     pub(super) fn collect_index_keys(
         &self,
         ids: impl Iterator<Item = ExecutorId>,
@@ -65,7 +70,8 @@ impl Reducer<'_> {
         keys.collect()
     }
 
-    /// What is derived from these executors was this, and may be something else by now.
+    /// Recomputes the derived state of the given executors, whose previous index keys are in
+    /// `before`.
     pub(super) fn reindex_all(&mut self, before: Vec<(ExecutorId, IndexKeys)>) {
         for (id, before) in before {
             self.with_executor(id, |reducer, executor| {
@@ -74,8 +80,9 @@ impl Reducer<'_> {
         }
     }
 
-    /// Takes in an executor that may have changed, and lets happen what is due on it at once: a time of nothing, a moment
-    /// that is past when it becomes known.
+    /// Updates the derived state of an executor that may have changed. It first applies transitions
+    /// that are already due, as with a zero timeout or a deadline that had passed by the time it
+    /// became known.
     fn reindex(&mut self, id: ExecutorId, executor: &mut Executor, before: &IndexKeys) {
         self.apply_due_transitions(id, executor);
         let now = self.index_keys(id, executor);
@@ -85,7 +92,8 @@ impl Reducer<'_> {
         }
     }
 
-    /// Forgets an executor, without a trace but in what guards against late copies.
+    /// Removes an executor and its derived state. Records that guard against late copies of its
+    /// pod, such as tombstones, are unaffected.
     pub(super) fn drop_executor(&mut self, id: ExecutorId) {
         let Some(executor) = self.executors.remove(&id) else {
             return;
@@ -96,8 +104,8 @@ impl Reducer<'_> {
         self.refresh_group(&executor.group);
     }
 
-    /// What is derived from an executor was `before`, and is `now`. Whether its group is seen to be one that the engine
-    /// wants.
+    /// Updates the derived state for an executor whose keys changed from `before` to `now`. Returns
+    /// `true` if the group's counts were updated and the group is in the desired state.
     pub(super) fn update_indices(
         &mut self,
         id: ExecutorId,
@@ -137,7 +145,7 @@ impl Reducer<'_> {
         wanted
     }
 
-    /// The time is `at`: what falls due on executors by it is folded in.
+    /// Sets the clock to `at` and applies the executor deadlines that have passed.
     pub(super) fn advance_executors(&mut self, at: Time) {
         let first = self.index.deadlines.get_min();
         if first.is_none_or(|(first, _, _)| *first > at) {
@@ -148,13 +156,14 @@ impl Reducer<'_> {
             .index
             .deadlines
             .range(..=(at, MAX_ID, WakeReason::LeaseRenew));
-        // What is derived depends on the moment: it was this at the old one.
+        // Index keys depend on the time, so capture the old keys before moving the clock.
         let before = self.collect_index_keys(due.map(|(_, id, _)| *id));
         self.now = at;
         self.reindex_all(before);
     }
 
-    /// More than the one deadline that was kept may have passed by now.
+    /// Applies every time-based transition that is due. The index stores only the earliest
+    /// deadline, but several may have passed.
     fn apply_due_transitions(&mut self, id: ExecutorId, executor: &mut Executor) {
         let healthy = executor.started_successfully(self.config, self.now).is_ok();
         executor.was_healthy |= healthy;

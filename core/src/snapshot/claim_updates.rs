@@ -1,4 +1,5 @@
-//! CLAIM: folds in what is known of claims, and who holds them.
+//! CLAIM: applies actions, responses and lists to the state of claims, and tracks which executors
+//! hold them.
 
 use super::{
     Reducer, Snapshot,
@@ -21,7 +22,8 @@ fn holders(index: &OrdSet<(Name, ExecutorId)>, name: &Name) -> impl Iterator<Ite
 }
 
 impl Reducer<'_> {
-    /// CLAIM: held by no pod that still exists, and by no executor in flight.
+    /// CLAIM: recomputes whether a claim is free, shared or lost. A claim is free if no existing
+    /// pod and no in-flight executor holds it.
     pub(super) fn refresh_claim(&mut self, name: &Name) {
         let held = self.is_held(name);
         let shared = self.holders(name).nth(1).is_some();
@@ -38,19 +40,19 @@ impl Reducer<'_> {
         set_membership(&mut claims.lost, name.clone(), free && lost);
     }
 
-    /// An executor runs with these.
+    /// Clears the problem flags of claims with which an executor has started running.
     pub(super) fn mark_claims_working(&mut self, names: &[Name]) {
         self.change_claims(names, |claim| {
             (claim.suspect_since, claim.untried, claim.unschedulable) = (None, false, false);
         });
     }
 
-    /// An executor ends that has these, and never got a node.
+    /// Marks the claims of an executor that ended without ever getting a node.
     pub(super) fn mark_claims_unschedulable(&mut self, names: &[Name]) {
         self.change_claims(names, |claim| claim.unschedulable = true);
     }
 
-    /// An executor that waits with these is given up.
+    /// Marks claims as suspect because their executor timed out while waiting with them.
     pub(super) fn mark_claims_suspect(&mut self, names: &[Name]) {
         let now = self.now;
         self.change_claims(names, |claim| claim.suspect_since = Some(now.into()));
@@ -106,7 +108,8 @@ impl Reducer<'_> {
         self.refresh_claim(name);
     }
 
-    /// The answer to an effect on a claim; false where it was none.
+    /// Applies the response to an action on a claim. Returns `false` if `action` was not a claim
+    /// action.
     pub(super) fn apply_claim_response(&mut self, action: ActionId, outcome: &Outcome) -> bool {
         let Some(name) = self.claims.actions.remove(&action) else {
             return false;
@@ -132,8 +135,8 @@ impl Reducer<'_> {
                 self.set_refused_finding("create claim", false);
                 self.set_claim_phase(&name, ClaimPhase::Exists);
             }
-            // The next one has the next number. A copy of an earlier try that lands after all is ours by its labels: a listing
-            // shows it.
+            // The name is taken, so the next claim uses the next number. If the existing claim came
+            // from an earlier attempt, it has the fleet's labels and the next list finds it.
             (ClaimPhase::Creating { .. }, Outcome::Exists(_)) => self.drop_claim(&name),
             (ClaimPhase::Creating { tries, unclear }, _) => {
                 let (at, tries) = next_retry(tries);
@@ -160,7 +163,8 @@ impl Reducer<'_> {
                 if denied {
                     self.set_refused_finding("delete claim", true);
                 }
-                // Who uses none any more may have given up the right to them: an end does not wait for that.
+                // A fleet that no longer uses claims may have lost the permission to delete them.
+                // Do not block the shutdown on that.
                 if denied && self.shutdown.is_some() && !self.config.uses_claims() {
                     self.drop_claim(&name);
                 } else {
@@ -177,7 +181,7 @@ impl Reducer<'_> {
         true
     }
 
-    /// FAIL-3: a claim was not made: that holds its group.
+    /// FAIL-3: holds the group after a refused claim create.
     fn on_claim_refused(&mut self, group: &Group, action: ActionId, refusal: &Refusal) {
         let reason = match refusal {
             Refusal::NamespaceGone => HoldReason::NamespaceGone,
@@ -188,7 +192,7 @@ impl Reducer<'_> {
                 }
                 HoldReason::NotPermitted
             }
-            // The governor, or the lease, holds everything.
+            // The concurrency limiter or the lease already pauses all writes in these cases.
             Refusal::TooLate
             | Refusal::NotSent(_)
             | Refusal::Throttled { .. }
@@ -198,13 +202,13 @@ impl Reducer<'_> {
         if let Some(state) = self.groups.get_mut(group) {
             state.extend_hold(config, now, action, newest, reason);
         }
-        // Who lost a race for the quota may have the next one.
+        // After a quota conflict, the next attempt may well succeed.
         if *refusal != Refusal::QuotaRace {
             self.clear_suspect_claims(group);
         }
     }
 
-    /// No other claim can be had: those that kept an executor from starting are tried again.
+    /// Makes the group's suspect claims usable again, because no new claim can be created.
     fn clear_suspect_claims(&mut self, group: &Group) {
         let is_suspect = |claim: &Claim| claim.group == *group && claim.suspect_since.is_some();
         let claims = self.claims.all.iter();
@@ -237,7 +241,8 @@ impl Reducer<'_> {
         self.claims.busy.remove(name);
     }
 
-    /// The claims as a listing that was asked for at `started` shows them, after its pods.
+    /// Applies the claims from a list that was requested at `started`. The list's pods must be
+    /// applied first.
     pub(super) fn apply_claim_list(&mut self, started: Time, listed: &[ClaimView]) {
         let known = self.claims.all.iter();
         let listed_names: BTreeSet<&Name> = listed.iter().map(|view| &view.name).collect();
@@ -246,7 +251,8 @@ impl Reducer<'_> {
                 let is_conclusive = match claim.phase {
                     ClaimPhase::Exists => claim.since < started,
                     ClaimPhase::RetryDelete { .. } => true,
-                    // Its repeat has had to wait, and nobody may need it any more: it would hold up its group for nothing.
+                    // The retry is overdue and the claim may no longer be needed. Keeping it would
+                    // block its group for no reason.
                     ClaimPhase::RetryCreate { at, .. } => at <= started,
                     ClaimPhase::Creating { .. } | ClaimPhase::Deleting { .. } => false,
                 };
@@ -286,13 +292,13 @@ impl Reducer<'_> {
 }
 
 impl Snapshot {
-    /// The name of the `n`th claim after this that a plan makes.
+    /// Returns the name of the `n`th new claim in a plan, counting from 0.
     pub(crate) fn claim_name(&self, n: u32) -> Name {
         let number = self.claims.next.saturating_add(n).saturating_add(1);
         format!("{}-claim-{}-{number}", self.fleet, self.incarnation()).into()
     }
 
-    /// The executors that hold that claim, by id.
+    /// Returns the executors that hold the claim, ordered by ID.
     pub(crate) fn holders(&self, name: &Name) -> impl Iterator<Item = ExecutorId> {
         holders(&self.index.claims, name)
     }

@@ -1,4 +1,4 @@
-//! CLAIM: the fleet's persistent volume claims: which there are, who holds them, and what is under way with them.
+//! CLAIM: the state of the fleet's persistent volume claims, including in-flight actions on them.
 
 use crate::types::{ActionId, Group, Moment, Name, Time};
 use im::{OrdMap, OrdSet};
@@ -9,61 +9,63 @@ use serde::{Deserialize, Serialize};
 #[serde(default)]
 pub(crate) struct Claims {
     pub all: OrdMap<Name, Claim>,
-    /// Those that nobody holds, oldest first.
+    /// Claims that no executor holds, by group and oldest first.
     pub free: OrdSet<(Group, Moment, Name)>,
-    /// Those on whom an effect is under way, or to be repeated.
+    /// Claims with an action that is in flight or waiting to be retried.
     pub busy: OrdSet<Name>,
-    /// Those that several executors hold.
+    /// Claims that more than one executor holds.
     pub shared: OrdSet<Name>,
-    /// Those whose volumes are gone, and that nobody holds.
+    /// Claims whose volume is lost and that no executor holds.
     pub lost: OrdSet<Name>,
     pub actions: OrdMap<ActionId, Name>,
-    /// The number of the next one that this incarnation makes.
+    /// Number of claims requested so far, which determines the name of the next one.
     pub next: u32,
 }
 
-/// One claim.
+/// The state of one persistent volume claim.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Claim {
     pub group: Group,
     pub class: Option<Name>,
     pub bytes: u64,
-    /// When it was made.
+    /// When the claim was created.
     #[serde(rename = "born")]
     pub created_at: Moment,
-    /// Since when it is known to be there.
+    /// When the claim was first known to exist.
     pub since: Time,
     #[serde(rename = "step")]
     pub phase: ClaimPhase,
-    /// An executor held it, or may have.
+    /// Whether an executor has held the claim, or may have.
     pub used: bool,
-    /// It has a deletion timestamp.
+    /// Whether the claim has a deletion timestamp.
     pub deleting: bool,
-    /// When an executor was last given up that had waited with it, and never ran: its node may be gone, or its zone.
+    /// When an executor with this claim last timed out before running. The volume's node or zone
+    /// may be gone.
     #[serde(rename = "barren")]
     pub suspect_since: Option<Moment>,
-    /// Made by this controller, and no executor has run with it yet.
+    /// Whether this controller created the claim and no executor has run with it yet.
     pub untried: bool,
-    /// Whoever had it last never got a node: its volume may be where there is no room.
+    /// Whether the last executor with this claim never got a node. The volume may be in a zone
+    /// without capacity.
     #[serde(rename = "roomless")]
     pub unschedulable: bool,
 }
 
-/// How far a claim has come.
+/// The progress of creating or deleting a claim.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) enum ClaimPhase {
-    /// It is there, and nothing is under way with it.
+    /// The claim exists, and no action on it is pending.
     #[default]
     #[serde(rename = "There")]
     Exists,
-    /// An earlier try may have made it, where that is unclear.
+    /// A create is in flight. If `unclear`, an earlier attempt may have succeeded.
     #[serde(rename = "Making")]
     Creating {
         tries: u8,
         unclear: bool,
     },
-    /// It may have been made: that is settled by a repeat.
+    /// The outcome of a create is unclear, and a retry at `at` will resolve it.
     #[serde(rename = "MakeAgain")]
     RetryCreate {
         at: Time,
@@ -79,11 +81,12 @@ pub(crate) enum ClaimPhase {
     },
 }
 
-/// So many claims may look bad without a word about the others.
+/// Number of suspect claims that is always tolerated, however few claims the group has.
 const TOLERATED_SUSPECT_CLAIMS: usize = 3;
 
 impl Claims {
-    /// How many of the group's are there or in the making, and serve for that config.
+    /// Returns the number of the group's claims that exist or are being created, and are usable
+    /// under `config`.
     pub fn count_usable(&self, group: &Group, config: &crate::config::Claims) -> u64 {
         let avoids_suspect = self.avoids_suspect(group, config);
         let group_claims = self.all.values().filter(|claim| claim.group == *group);
@@ -94,9 +97,11 @@ impl Claims {
             .count() as u64
     }
 
-    /// Whether the group's executors are given other claims than those that kept one from starting. Where one that was made
-    /// since did no better, it is not the claims, and all are used again; and so where more than half of them look like it,
-    /// as after a time without room for anybody. No claim is made beyond the target where the group wants none.
+    /// Returns whether new executors avoid the group's suspect claims.
+    ///
+    /// They do not if a newly created claim failed as well, or if more than half of the claims are
+    /// suspect, as after a cluster-wide capacity shortage. In both cases the claims are not the
+    /// cause. Nor do they with `wait`, which forbids creating claims beyond the target.
     pub fn avoids_suspect(&self, group: &Group, config: &crate::config::Claims) -> bool {
         let (mut total, mut suspect) = (0_usize, 0_usize);
         for claim in self.all.values().filter(|claim| claim.group == *group) {
@@ -109,7 +114,7 @@ impl Claims {
         !config.wait && suspect <= (total / 2).max(TOLERATED_SUSPECT_CLAIMS)
     }
 
-    /// How many of the group's are in the making.
+    /// Returns the number of the group's claims that are being created.
     pub fn count_creating(&self, group: &Group) -> u64 {
         let busy = self.busy.iter().filter_map(|name| self.all.get(name));
         let is_creating = |claim: &Claim| {
@@ -124,7 +129,8 @@ impl Claims {
 }
 
 impl Claim {
-    /// Whether it serves an executor of that config: same class, same or larger size.
+    /// Returns whether a new executor can use the claim under `config`: it has the right class, is
+    /// large enough, is not being deleted, and is unused or reusable.
     pub fn fits(&self, config: &crate::config::Claims) -> bool {
         let class = config.class.is_none() || config.class == self.class;
         let deleting = self.deleting

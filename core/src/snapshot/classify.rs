@@ -1,4 +1,4 @@
-//! SEE-1: each pod's class, the first that fits.
+//! SEE-1: classifies pods. A pod belongs to the first class that matches.
 
 use crate::{
     config::Config,
@@ -7,19 +7,22 @@ use crate::{
     types::{ExecutorId, Group},
 };
 
-/// Whose a pod is, by its labels and name.
+/// The owner of a pod, according to its labels and name.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Ownership<'a> {
-    /// An executor's.
+    /// The pod belongs to an executor of this fleet.
     Ours { id: ExecutorId, group: &'a Group },
-    /// It has our labels, and nonsense in them: never touched.
+    /// The pod has the fleet's label, but its other labels or its name are invalid. It is never
+    /// modified.
     Malformed,
 }
 
-/// Whose that pod is. What is foreign never gets here: listings and watches select by the fleet's label.
+/// Determines the owner of a pod. Foreign pods never get here, because lists and watches select by
+/// the fleet's label.
 pub(crate) fn ownership<'a>(fleet: &str, view: &'a PodView) -> Ownership<'a> {
     let labels = &view.labels;
-    // An id is written in one way only: its label ends its pod's name.
+    // The executor label must equal the suffix of the pod's name exactly, so that each ID has only
+    // one spelling.
     let label = labels.executor.as_deref();
     let label = label.filter(|text| id_suffix(fleet, &view.name) == Some(text));
     let id = label.and_then(|text| text.parse::<ExecutorId>().ok());
@@ -29,23 +32,24 @@ pub(crate) fn ownership<'a>(fleet: &str, view: &'a PodView) -> Ownership<'a> {
     }
 }
 
-/// The id that a pod's name gives: all that is left of one that lost its labels.
+/// Parses the executor ID from a pod's name. This also works for a pod that has lost its labels.
 pub(crate) fn id_by_name(fleet: &str, name: &str) -> Option<ExecutorId> {
     id_suffix(fleet, name)?.parse().ok()
 }
 
-/// What stands for the id in the name of a pod of that fleet (GROW-3).
+/// Returns the part of a pod's name that holds the executor ID (GROW-3).
 fn id_suffix<'a>(fleet: &str, name: &'a str) -> Option<&'a str> {
     name.strip_prefix(fleet)?.strip_prefix("-exec-")
 }
 
-/// SEE-4: what left the view like this lost our label, and goes on: it is neither being deleted, nor finished, nor kept.
+/// SEE-4: returns whether a pod that left the watch has only lost the fleet's label: it is not
+/// being deleted, finished or kept.
 pub(crate) fn lost_label(config: &Config, view: &PodView) -> bool {
     let finished = matches!(class(config, view), Class::Failed | Class::Succeeded);
     view.deleting.is_none() && !finished && !view.labels.finished
 }
 
-/// The class of a pod of ours.
+/// Returns the class of one of the fleet's pods.
 pub(crate) fn class(config: &Config, view: &PodView) -> Class {
     match (finished(config, view), view.phase) {
         (Some(class), _) => class,
@@ -56,9 +60,9 @@ pub(crate) fn class(config: &Config, view: &PodView) -> Class {
     }
 }
 
-/// Failed or succeeded, where its containers have finished, or the main one has.
+/// Returns `Failed` or `Succeeded` if the pod or its main container has finished.
 fn finished(config: &Config, view: &PodView) -> Option<Class> {
-    // In its grace period it goes when the main container has ended, whatever the others did.
+    // During the grace period, a failed sidecar counts only after the main container has exited.
     let main_ended = matches!(view.main, Some(ContainerView::Terminated { .. }));
     if config.seeing.check_all_containers
         && view.sidecar_failed

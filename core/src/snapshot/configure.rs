@@ -1,4 +1,5 @@
-//! The fleet gets other knobs while it runs: what is derived from its executors depends on them.
+//! Applies a config change to a running fleet by recomputing the derived state that depends on the
+//! config.
 
 use super::{Snapshot, restart_backoff::RestartBackoff};
 use crate::{
@@ -8,10 +9,10 @@ use crate::{
 use std::collections::BTreeSet;
 
 impl Snapshot {
-    /// The knobs were those of `before`, and are those of `now`.
+    /// Updates the snapshot after the config has changed from `before` to `now`.
     pub(crate) fn reconfigure(&mut self, before: &Config, now: &Config) {
         self.accrue_usage(before);
-        // What is derived from an executor depends on the knobs of its group, and on those that no group has.
+        // An executor's derived state depends on its group's config and on the fleet-wide config.
         let same_fleet_config = Config {
             groups: now.groups.clone(),
             other_groups: now.other_groups.clone(),
@@ -23,7 +24,7 @@ impl Snapshot {
         let ids = self.ids_where(|executor| affected.contains(&executor.group));
         let derived = self.reducer(before).collect_index_keys(ids.into_iter());
         self.reducer(now).reindex_all(derived);
-        // NEXT: executors are compared with the templates that their groups have by now.
+        // NEXT: compare executors with their groups' new fallback templates.
         let differs = |group: &&Group| {
             let (before, now) = (before.group(group), now.group(group));
             let same = before.fallbacks == now.fallbacks;
@@ -41,15 +42,15 @@ impl Snapshot {
             }
         }
         self.limiter.window = self.limiter.window.min(now.growing.max_in_flight);
-        // GROW-7: by these knobs no node is left out.
+        // GROW-7: end all node exclusions if `avoid_nodes` is now disabled.
         if now.growing.avoid_nodes.is_none() {
             self.nodes.clear_exclusions();
         }
-        // FAIL-2: nor is a place filled later than another.
+        // FAIL-2: drop the restart delays if `short_life` is now disabled.
         if now.failing.short_life.is_none() {
             self.change_groups(|_, state| state.restart_backoff = RestartBackoff::default());
         }
-        // FAIL-1: nor is there a halt.
+        // FAIL-1: lift the halt if the new config backs off instead of halting.
         if self.budget.halted && now.failing.on_max_failures == TooMany::BackOff {
             self.reducer(now).resume();
         }

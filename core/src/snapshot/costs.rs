@@ -1,4 +1,4 @@
-//! COST: whether anybody works, since when nobody does, and what executors have used up so far.
+//! COST: detects an idle fleet, and accumulates executor time and cost.
 
 use super::{
     Snapshot,
@@ -13,53 +13,55 @@ use crate::{
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// Prices are for so many milliseconds.
+/// Milliseconds per hour. Prices are per hour.
 const HOUR: u128 = 3_600_000;
 
-/// Whether a fleet rests, and what became of it for that.
+/// Whether the fleet is idle, and whether it has been suspended for that reason.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct IdleState {
-    /// Since when nobody has had work, nor was waited for.
+    /// When the fleet became idle: no executor has work, and none is being waited for.
     pub since: Option<Time>,
-    /// It is suspended for that, and not by the engine.
+    /// Whether the fleet is suspended because of `max_idle`, as opposed to by the engine.
     pub asleep: bool,
-    /// An earlier incarnation left it asleep, with these targets: whether it sleeps on, that depends on what is wanted first.
+    /// The targets at which an earlier incarnation suspended the fleet for being idle. The first
+    /// desired state determines whether it stays suspended.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[serde(rename = "left")]
     pub saved_targets: Option<BTreeMap<Group, u64>>,
 }
 
-/// What a group's executors have used up.
+/// The time and cost that a group's executors have accumulated.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct UsageMeter {
-    /// Up to `at`.
+    /// The usage up to `at`.
     pub usage: Usage,
-    /// What comes to less than a millionth, in [`HOUR`]ths of it.
+    /// The cost remainder below one millionth, in units of 1/[`HOUR`] of a millionth.
     #[serde(rename = "part")]
     remainder: u64,
     at: Time,
 }
 
-/// What earlier incarnations have counted.
+/// Usage accounting restored from earlier incarnations.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct PastUsage {
-    /// What was used up in groups that were gone by then.
+    /// The usage of groups that had been removed by the time of the checkpoint.
     usage: Usage,
-    /// They have counted up to here. None: nobody has.
+    /// The time up to which earlier incarnations counted usage, or `None` if none did.
     until: Option<Moment>,
 }
 
-/// What executors have used up (COST).
+/// The accumulated time and cost of executors (COST).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Spent {
-    /// For how long they have held a place on a node, all together.
+    /// Total time that the executors have occupied a node.
     pub time: Span,
-    /// What that has cost, in millionths; None: there is no price.
+    /// The cost of that time in millionths of the price's unit, or `None` if no price is
+    /// configured.
     pub cost: Option<u64>,
 }
 
 impl Spent {
-    /// Both together.
+    /// Returns the saturating sum of both values. The cost is `None` only if both costs are.
     #[must_use]
     pub fn plus(self, other: Self) -> Self {
         let cost = match (self.cost, other.cost) {
@@ -72,7 +74,7 @@ impl Spent {
 }
 
 impl UsageMeter {
-    /// Nothing, up to now.
+    /// Returns zero usage, counted up to `now`.
     pub fn starting_at(now: Time) -> Self {
         Self {
             at: now,
@@ -80,7 +82,7 @@ impl UsageMeter {
         }
     }
 
-    /// So many milliseconds more, at that price.
+    /// Adds `time` milliseconds at an hourly `price`.
     fn add(&mut self, time: u64, price: u64) {
         let cost = u128::from(time) * u128::from(price) + u128::from(self.remainder);
         self.remainder = saturate_u64(cost % HOUR);
@@ -90,21 +92,21 @@ impl UsageMeter {
         });
     }
 
-    /// In [`HOUR`]ths of a millionth.
+    /// Returns the exact cost, in units of 1/[`HOUR`] of a millionth.
     fn cost(&self) -> u128 {
         u128::from(self.usage.cost) * HOUR + u128::from(self.remainder)
     }
 }
 
 impl GroupState {
-    /// Its executors have held their places until now, by these knobs.
+    /// Adds the usage of the group's executors up to `now`, at the price in `config`.
     pub fn accrue_usage(&mut self, config: &Config, group: &str, now: Time) {
         if config.tracks_usage(group) {
             self.used = self.usage_at(config, group, now);
         }
     }
 
-    /// What its executors have used up until now.
+    /// Returns the group's usage up to `now` without storing it.
     pub fn usage_at(&self, config: &Config, group: &str, now: Time) -> UsageMeter {
         let mut used = self.used;
         let elapsed = now.since(used.at).0;
@@ -116,14 +118,15 @@ impl GroupState {
 }
 
 impl Config {
-    /// COST: whether it is counted how long executors of that group hold their places.
+    /// COST: returns whether executor time is tracked for the group.
     pub(crate) fn tracks_usage(&self, group: &str) -> bool {
         let costs = &self.costs;
         costs.max_time.is_some() || costs.max_cost.is_some() || self.group(group).price.is_some()
     }
 }
 
-/// Whether it has work, or says that it has none; None: neither counts.
+/// Returns whether the executor is busy (`true`) or idle (`false`), or `None` if it plays no part
+/// in idle detection.
 pub(super) fn is_busy(config: &Config, executor: &Executor) -> Option<bool> {
     config.costs.max_idle?;
     if !matches!(
@@ -133,29 +136,32 @@ pub(super) fn is_busy(config: &Config, executor: &Executor) -> Option<bool> {
         return None;
     }
     match (config.engine, &executor.engine) {
-        // Nobody says what it does.
+        // Without an engine there are no idle reports, so a running executor counts as busy.
         (EngineMode::None, _) => executor.is_running().then_some(true),
         (_, EngineState::Registered { idle, .. }) => Some(idle.is_none()),
-        // It had registered with the engine before: what it does is not known until it does so again.
+        // An adopted executor was registered with the previous engine. It counts as busy until it
+        // registers again.
         (_, EngineState::Unknown) => (executor.adopted && executor.is_running()).then_some(true),
     }
 }
 
 impl Snapshot {
-    /// Whether the fleet is suspended since nobody had work (COST), and not by the engine.
+    /// Returns whether the fleet is suspended because it was idle for `max_idle` (COST), as opposed
+    /// to by the engine.
     #[must_use]
     pub fn is_asleep(&self) -> bool {
         self.idle_state.asleep
     }
 
-    /// What is wanted by now, where that is somebody.
+    /// Returns the groups that have a nonzero target, with their targets.
     fn targets(&self) -> impl Iterator<Item = (&Group, u64)> {
         let groups = self.groups.iter();
         let targets = groups.map(|(group, state)| (group, state.target()));
         targets.filter(|(_, target)| *target > 0)
     }
 
-    /// LIVE-2: that it sleeps is written down with what was wanted.
+    /// LIVE-2: returns the targets to save in the checkpoint if the fleet is suspended for being
+    /// idle.
     pub(super) fn suspended_targets(&self) -> Option<BTreeMap<Group, u64>> {
         let targets = self.targets();
         match self.idle_state.asleep {
@@ -168,8 +174,9 @@ impl Snapshot {
         }
     }
 
-    /// Whether the engine, now that it has spoken, wants nobody but whom the fleet was left asleep with by an earlier incarnation;
-    /// None: it was not, or that was asked before.
+    /// Returns whether all nonzero targets equal those at which an earlier incarnation suspended
+    /// the fleet. The saved targets are consumed. Returns `None` if there are none or the desired
+    /// state is not known yet.
     fn take_targets_unchanged(&mut self) -> Option<bool> {
         let saved_targets = self
             .idle_state
@@ -179,13 +186,14 @@ impl Snapshot {
         Some(targets.all(|(group, target)| saved_targets.get(group) == Some(&target)))
     }
 
-    /// How many executors there are that are counted so, over all groups.
+    /// Returns the sum of one counter over all groups.
     fn sum(&self, counter: fn(&Tally) -> u32) -> u64 {
         let groups = self.groups.values();
         groups.map(|state| u64::from(counter(&state.tally))).sum()
     }
 
-    /// Sees whether the fleet rests. Who is on its way was asked for; but where others of its group are idle, nothing waits for it.
+    /// Starts or resets the idle timer. A starting executor keeps the fleet from being idle, unless
+    /// its group already has idle executors.
     pub(crate) fn update_idle_timer(&mut self, config: &Config) {
         if config.costs.max_idle.is_none() {
             (self.idle_state.since, self.idle_state.saved_targets) = (None, None);
@@ -203,17 +211,19 @@ impl Snapshot {
         self.idle_state.since = is_idle.then(|| self.idle_state.since.unwrap_or(self.now));
     }
 
-    /// When the fleet has rested for long enough; None: it does not, or nothing would come of it.
+    /// Returns when the fleet will have been idle for `max_idle`, or `None` if it is not idle or
+    /// the timeout would have no effect.
     pub(crate) fn idle_deadline(&self, config: &Config) -> Option<Time> {
         let costs = &config.costs;
         let (since, span) = self.idle_state.since.zip(costs.max_idle)?;
-        // A fleet without executors has nobody to let go.
+        // Suspending a fleet without idle executors would release nothing.
         let ends = matches!(costs.on_max_idle, AtRest::End(_));
         let has_effect = ends || self.sum(|tally| tally.idle) > 0;
         (has_effect && self.is_acting()).then(|| since.after(span))
     }
 
-    /// What is to become of it by now.
+    /// Returns the change to the desired state that `max_idle` calls for now: suspend, resume or
+    /// shut down.
     pub(crate) fn idle_transition(&mut self, config: &Config) -> Option<DesiredChange> {
         let suspend = |suspend| DesiredChange {
             suspend: Some(suspend),
@@ -242,13 +252,14 @@ impl Snapshot {
         })
     }
 
-    /// The knobs are about to be others: what was used up by these stays so.
+    /// Accumulates the usage of all groups before a config change, so that past usage keeps the old
+    /// prices.
     pub(super) fn accrue_usage(&mut self, config: &Config) {
         let now = self.now;
         self.change_groups(|group, state| state.accrue_usage(config, group, now));
     }
 
-    /// An executor of an earlier incarnation was taken in: what nobody has counted of it is made up for.
+    /// Adds the usage of an adopted executor for the time that no earlier incarnation has counted.
     pub(super) fn accrue_adopted_usage(&mut self, config: &Config, id: ExecutorId) {
         let now = self.now;
         let executor = self.executors.get(&id);
@@ -266,7 +277,8 @@ impl Snapshot {
         }
     }
 
-    /// LIVE-2: writes down what was used up; `memory` has the groups. Those that are gone are one sum: a fleet may have had many.
+    /// LIVE-2: completes the usage in the checkpoint, which must already contain the groups.
+    /// Removed groups are merged into one total, because a fleet may have had many.
     pub(super) fn save_usage(&self, memory: &mut Memory) {
         memory.past = self.past_usage.usage;
         for (group, saved) in &mut memory.groups {
@@ -280,7 +292,7 @@ impl Snapshot {
         memory.counted = counted.then_some(0);
     }
 
-    /// LIVE-2: what an earlier incarnation wrote down of that.
+    /// LIVE-2: restores the usage from an earlier incarnation's checkpoint.
     pub(super) fn restore_usage(&mut self, memory: &Memory) {
         let Some(counted) = memory.counted else {
             return;
@@ -296,7 +308,8 @@ impl Snapshot {
         }
     }
 
-    /// What executors had used up, when this controller began, of groups that were gone by then (COST).
+    /// Returns the usage of groups that had already been removed when this controller took over
+    /// (COST).
     #[must_use]
     pub fn spent_before(&self) -> Spent {
         let Usage { used, cost } = self.past_usage.usage;
@@ -306,7 +319,8 @@ impl Snapshot {
         }
     }
 
-    /// What each group's executors have used up until `now` (COST); only of those where that is counted.
+    /// Returns each group's usage up to `now` (COST). Groups whose usage was never tracked are
+    /// omitted.
     #[must_use]
     pub fn spent(&self, config: &Config, now: Time) -> BTreeMap<Group, Spent> {
         let counted = self.groups.iter().filter_map(|(group, state)| {
@@ -321,15 +335,16 @@ impl Snapshot {
         counted.collect()
     }
 
-    /// When the fleet's executors will have used up what they may, where as many go on as there are now; now or earlier: they
-    /// have, and no more are made. None: never.
+    /// Returns when the fleet will reach `max_executor_hours` or `max_cost` at its current size, or
+    /// `None` if it never will. If that time is not in the future, the limit has been reached and
+    /// no more executors are created.
     #[must_use]
     pub fn spent_out_at(&self, config: &Config) -> Option<Time> {
         let costs = &config.costs;
         if costs.max_time.is_none() && costs.max_cost.is_none() {
             return None;
         }
-        // What was used, and how much more is each millisecond.
+        // The totals so far, and their rates of increase per millisecond.
         let (mut time, mut time_rate) = (u128::from(self.past_usage.usage.used), 0);
         let (mut cost, mut cost_rate) = (u128::from(self.past_usage.usage.cost) * HOUR, 0);
         for (group, state) in self.groups.iter() {
@@ -341,7 +356,7 @@ impl Snapshot {
             cost += used.cost();
             cost_rate += billable * u128::from(price);
         }
-        // In how many milliseconds it is as much as that.
+        // Computes the number of milliseconds until `limit` is reached.
         let millis_until = |limit: u128, used: u128, rate: u128| match limit.saturating_sub(used) {
             0 => Some(0),
             remaining => (rate > 0).then(|| remaining.div_ceil(rate)),
@@ -357,7 +372,7 @@ impl Snapshot {
     }
 }
 
-/// Whether an executor holds a place on a node, where that is counted.
+/// Returns whether the executor occupies a node and its group's usage is tracked.
 pub(super) fn is_billable(config: &Config, executor: &Executor) -> bool {
     let on_node = executor.seen().is_some_and(|seen| seen.on_node);
     on_node && !executor.is_finished() && config.tracks_usage(&executor.group)

@@ -1,4 +1,4 @@
-//! SHRINK-2 to SHRINK-4, LIVE-4: folds in what the engine wants and reports.
+//! SHRINK-2 to SHRINK-4, LIVE-4: applies changes to the desired state and reports from the engine.
 
 use super::{
     Reducer,
@@ -17,7 +17,7 @@ use crate::{
     types::{ExecutorId, Group, ID_PART_MAX, Name},
 };
 
-/// So many numbers are kept of an executor that nobody knows yet.
+/// Maximum number of metrics buffered for an executor whose pod has not been observed yet.
 const MAX_EARLY_METRICS: usize = 100;
 
 impl Reducer<'_> {
@@ -43,7 +43,7 @@ impl Reducer<'_> {
         for group in &change.remove {
             groups_changed |= self.set_spec(group, None);
         }
-        // Of those that went before, more may be over by now.
+        // The state of groups that were removed earlier may have expired by now.
         if change.whole.is_some() || !change.remove.is_empty() {
             self.refresh_groups();
         }
@@ -53,7 +53,7 @@ impl Reducer<'_> {
         }
         if let Some(shutdown) = change.shutdown {
             self.shutdown = self.shutdown.max(Some(shutdown));
-            // That nothing is wanted is a whole statement.
+            // A shutdown is a complete desired state: no executors are wanted.
             self.desired_known = true;
         }
         if change.resume_after_halt {
@@ -78,24 +78,27 @@ impl Reducer<'_> {
         }
     }
 
-    /// Says whether the group was wanted before, and is not now, or the other way.
+    /// Sets or removes a group's spec. Returns whether the group was added to or removed from the
+    /// desired state.
     fn set_spec(&mut self, group: &Group, spec: Option<&GroupWish>) -> bool {
         let snapshot = &mut *self.snapshot;
         let state = snapshot.groups.get_or_new(group);
         let before = std::mem::replace(&mut state.spec, spec.cloned());
         let groups_changed = before.is_some() != spec.is_some();
-        // FAIL-1: what it might have asked for counts as long as its failures do.
+        // FAIL-1: a removed group's maximum keeps sizing the failure budget while its failures
+        // count.
         if spec.is_none()
             && let Some(maximum) = before.as_ref().and_then(|previous| previous.maximum)
         {
             state.largest_target = state.largest_target.max(maximum);
         }
-        // COST: there is work to come.
+        // COST: a raised target means that work is coming, so reset the idle timer.
         let target = |spec: Option<&GroupWish>| spec.map_or(0, |spec| spec.target);
         if target(spec) > target(before.as_ref()) {
             snapshot.idle_state.since = None;
         }
-        // MORE: what they were made for is done. Where that is the first that is heard of the group, nobody knows.
+        // MORE: a target of 0 means that the work that needed extra resources is done. The group's
+        // first spec is exempt, because it does not show that.
         if target(spec) == 0 && (before.is_some() || spec.is_none()) {
             state.extra_resources = ExtraResources::default();
         }
@@ -120,7 +123,8 @@ impl Reducer<'_> {
         groups_changed
     }
 
-    /// ROLL, NEXT: who was made from another template than the group's by now, or than the one in use.
+    /// ROLL, NEXT: compares each of the group's executors with the group's current templates and
+    /// with the one in use.
     pub(super) fn compare_templates(&mut self, group: &Group) {
         for id in self.ids_where(|executor| executor.group == *group) {
             let is_current_again = self.change(id, |reducer, executor| {
@@ -128,7 +132,7 @@ impl Reducer<'_> {
                 reducer.compare_template(executor);
                 before && !executor.outdated
             });
-            // It is as the group's are again: there is nothing to replace it for.
+            // The executor's template is current again, so cancel its replacement.
             if is_current_again == Some(true)
                 && self.config.group(group).roll.on_change
                 && let Some(state) = self.groups.get_mut(group)
@@ -139,7 +143,9 @@ impl Reducer<'_> {
         self.end_outdated_probe(group);
     }
 
-    /// Whether executors of that group may stay. What nothing is said of yet may have been let go for a suspension that is over.
+    /// Returns whether the group's executors may keep running. All groups count as wanted until the
+    /// desired state is known, which also covers executors that were released for a suspension that
+    /// has since ended.
     pub(super) fn is_group_wanted(&self, group: &Group) -> bool {
         let state = self.groups.get(group);
         let wanted = !self.desired_known || state.is_some_and(|state| state.spec.is_some());
@@ -147,7 +153,8 @@ impl Reducer<'_> {
         self.shutdown.is_none() && !self.suspended && wanted && !state.is_some_and(in_cooldown)
     }
 
-    /// Lets an executor go whose group, or whole fleet, is not wanted (SHRINK-4, LIVE-4).
+    /// Removes an executor if its group or the whole fleet is not wanted (SHRINK-4, LIVE-4). If the
+    /// group is wanted again, cancels a removal that has not started.
     pub(super) fn sync_lifecycle(&mut self, id: ExecutorId) {
         let Some(executor) = self.executors.get(&id) else {
             return;
@@ -166,7 +173,8 @@ impl Reducer<'_> {
         }
     }
 
-    /// SHRINK-2: drain, then delete; at once where it is neither registered nor running.
+    /// SHRINK-2: drains an executor and then deletes it. One that is neither registered nor running
+    /// is deleted immediately.
     pub(super) fn release(&mut self, id: ExecutorId, rule: Why, cause: Cause) {
         if let Some(early) = self.early.get_mut(&id) {
             early
@@ -188,33 +196,34 @@ impl Reducer<'_> {
                 ..
             } => {
                 self.change(id, |_, executor| match &mut executor.lifecycle {
-                    // Its delete may come to nothing: then this holds.
+                    // The conditional delete may fail. In that case the release applies.
                     Lifecycle::MarkedForDeletion { deferred, .. } => {
                         *deferred = Some(Box::new(DeferredRequest::Release(rule, cause)));
                     }
                     lifecycle => *lifecycle = Lifecycle::released(rule, cause, true),
                 });
             }
-            // The engine is asked once; those condemned go already.
+            // The engine is asked to drain only once, and the other executors are already being
+            // deleted or have ended.
             Lifecycle::Draining { .. }
             | Lifecycle::MarkedForDeletion { .. }
             | Lifecycle::Ended { .. } => {}
         }
     }
 
-    /// Its deletion is decided: now, and with the pod's own grace.
+    /// Marks an executor for deletion without a drain. The pod's own grace period applies.
     pub(super) fn mark_for_deletion(&mut self, id: ExecutorId, rule: Why, cause: Cause) {
         if let Some(early) = self.early.get_mut(&id) {
             early.deferred = Some(DeferredRequest::Delete(rule, cause));
             return;
         }
         self.change(id, |_, executor| match &mut executor.lifecycle {
-            // Decided already.
+            // The executor has ended or is already being deleted unconditionally.
             Lifecycle::Ended { .. }
             | Lifecycle::MarkedForDeletion {
                 precondition: None, ..
             } => {}
-            // Its delete may come to nothing: then this holds.
+            // The conditional delete may fail. In that case this deletion applies.
             Lifecycle::MarkedForDeletion { deferred, .. } => {
                 *deferred = Some(Box::new(DeferredRequest::Delete(rule, cause)))
             }
@@ -223,7 +232,8 @@ impl Reducer<'_> {
         self.withdraw_if_refused(id);
     }
 
-    /// END-4: gives up a request that had no effect, and is wanted no more: no pod was, so there is nothing to tell.
+    /// END-4: drops an unwanted executor whose create was refused. No pod ever existed, so no
+    /// notice is sent.
     fn withdraw_if_refused(&mut self, id: ExecutorId) {
         let executor = self.executors.get(&id);
         if executor.is_some_and(is_refused_request) {
@@ -233,7 +243,8 @@ impl Reducer<'_> {
 
     pub(super) fn apply_report(&mut self, report: &EngineReport) {
         match report {
-            // With no engine there is nothing to register with: running is what counts (SHRINK-2).
+            // With `engine: none`, registrations are ignored and running takes their place
+            // (SHRINK-2).
             EngineReport::Registered(_) if self.config.engine == EngineMode::None => {}
             EngineReport::Registered(id) => self.apply_registration(*id),
             EngineReport::Idle { executor, keep } => {
@@ -265,7 +276,8 @@ impl Reducer<'_> {
         }
     }
 
-    /// Kept only where ROLL or SIZE looks at it.
+    /// Applies a metric that the engine reported. The value is stored only if ROLL, SIZE or MORE
+    /// uses it.
     pub(super) fn apply_metric(&mut self, id: ExecutorId, name: &Name, value: i64) {
         if **name == *EngineReport::ZONE
             && let Some(node) = self
@@ -282,7 +294,7 @@ impl Reducer<'_> {
             });
         }
         let Some(executor) = self.executors.get(&id) else {
-            // Whether anybody looks at it is known once its group is.
+            // Buffer the metric: whether it is needed depends on the group, which is not known yet.
             if let Some(early) = self.early.get_mut(&id)
                 && (early.metrics.len() < MAX_EARLY_METRICS || early.metrics.contains_key(name))
             {
@@ -308,7 +320,8 @@ impl Reducer<'_> {
         }
     }
 
-    /// SHRINK-3: kept, unless it is condemned, ended, a ghost, or was never issued.
+    /// SHRINK-3: accepts a registration, unless the executor is marked for deletion, has ended, is
+    /// a ghost, or was never issued.
     fn apply_registration(&mut self, id: ExecutorId) {
         let now = self.now;
         let accepted = self.change(id, |reducer, executor| {
@@ -329,7 +342,7 @@ impl Reducer<'_> {
             if executor.class() == Some(Class::Terminating) {
                 drain_on_external_delete(reducer.config, executor);
             }
-            // GROW-3: that settles what became of its create.
+            // GROW-3: the registration proves that the create took effect.
             if matches!(executor.pod, Pod::Unseen { .. })
                 && executor.write.failed_create().is_some()
             {
@@ -364,7 +377,8 @@ impl Reducer<'_> {
     }
 }
 
-/// One that was refused is of no use to anybody: should its pod have changed since the view, it is deleted all the same.
+/// Ensures that an executor is deleted even if its conditional delete fails. An executor whose
+/// registration was refused is of no use to the engine.
 fn force_deletion(lifecycle: &mut Lifecycle) {
     if let Lifecycle::MarkedForDeletion {
         rule,
@@ -378,7 +392,8 @@ fn force_deletion(lifecycle: &mut Lifecycle) {
     }
 }
 
-/// Whether it is to go, its create certainly had no effect, and nothing else of it is known.
+/// Returns whether the executor is marked for deletion, its create definitely had no effect, and
+/// nothing suggests that a pod exists.
 fn is_refused_request(executor: &Executor) -> bool {
     let refused = executor.write.failed_create();
     refused.is_some_and(|(_, unclear)| !unclear)
@@ -387,7 +402,8 @@ fn is_refused_request(executor: &Executor) -> bool {
         && !executor.is_registered()
 }
 
-/// SHRINK-4: let go for its group, or the fleet, which is wanted again, and nobody was asked to do anything yet.
+/// SHRINK-4: returns whether the executor was released because its group was removed or suspended,
+/// and neither a drain notice nor a delete has been sent yet.
 fn can_cancel_release(executor: &Executor) -> bool {
     match &executor.lifecycle {
         Lifecycle::Draining {

@@ -1,4 +1,5 @@
-//! What the engine says of executors before anything else is known of them (LIVE-1).
+//! Buffers the engine's reports about executors that register before their pods are observed
+//! (LIVE-1).
 
 use super::{
     Reducer,
@@ -7,11 +8,12 @@ use super::{
 };
 use crate::{plan::Finding, types::ExecutorId};
 
-/// More than any fleet has: who names more names nobody.
+/// Maximum number of buffered registrations. This exceeds the size of any real fleet, so further
+/// ones are refused as bogus.
 const MAX_EARLY_REGISTRATIONS: usize = 1 << 17;
 
 impl Reducer<'_> {
-    /// It has registered, and nothing else is known of it.
+    /// Buffers the registration of an executor that is otherwise unknown.
     pub(super) fn put_early(&mut self, id: ExecutorId) {
         if self.early.len() >= MAX_EARLY_REGISTRATIONS {
             self.refused.insert(id);
@@ -28,14 +30,14 @@ impl Reducer<'_> {
         }
     }
 
-    /// Something else is known of it by now.
+    /// Removes and returns the buffered registration for `id`.
     pub(super) fn take_early(&mut self, id: ExecutorId) -> Option<EarlyRegistration> {
         let early = self.early.remove(&id)?;
         self.index.early.remove(&(early.at, id));
         Some(early)
     }
 
-    /// What the engine said of an executor before it was seen holds from now on.
+    /// Applies the buffered reports and requests to an executor whose pod has now been observed.
     pub(super) fn apply_early(&mut self, id: ExecutorId, early: EarlyRegistration) {
         for (name, value) in &early.metrics {
             self.apply_metric(id, name, *value);
@@ -52,10 +54,12 @@ impl Reducer<'_> {
         }
     }
 
-    /// After a listing: whose pod it did not show was never given out, or is missing by now (END-3).
+    /// Resolves the buffered registrations that a list did not match. Their IDs were never issued,
+    /// or their executors are missing once the timeout has passed (END-3).
     pub(super) fn resolve_early(&mut self, bounds: ListBounds) {
         if bounds.first {
-            // The incarnation was not known when they came; by now it is: nobody gave out those ids.
+            // These registrations arrived before the incarnation was known. IDs of this or a later
+            // incarnation cannot have been issued yet.
             let from = ExecutorId::new(self.leadership.incarnation, 0);
             let unknown = self.early.range(from..).map(|(id, _)| *id);
             for id in unknown.collect::<Vec<_>>() {

@@ -1,4 +1,4 @@
-//! MORE: after an executor has run out of memory, or of a disk limit of its own, those that are made get more.
+//! MORE: gives new executors more memory or disk after an executor has exceeded its own limit.
 
 use super::{Reducer, Snapshot, gang::Gang, groups::GroupState, record::Executor};
 use crate::{
@@ -10,22 +10,24 @@ use crate::{
 };
 use serde::{Deserialize, Serialize};
 
-/// What a group's new executors get beyond what the template of that hash says. Another template begins as it is.
+/// The extra resources for a group's new executors. They apply only to the template with this hash,
+/// so a new template starts at its own size.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct ExtraResources {
     template: u64,
     grant: Grant,
 }
 
-/// What an executor has that is made as its template says, in percent of that.
+/// The template's own size, as a percentage.
 const BASE_PERCENT: u32 = 100;
 
-/// How [`ends`] calls the end of one that wrote more to disk than its own template allows.
+/// The name in [`ends`] for an executor that exceeded its template's disk limit.
 const OWN_DISK_LIMIT: &str = "own_disk_limit";
 
 impl More {
-    /// The next size after one that was too small; None: there is none. Where executors grow as they run, who had the most was not
-    /// made with it, and new ones are to be.
+    /// Returns the next size after `previous` proved too small, or `None` if it is already the
+    /// maximum. With in-place resizing (`resizes`), the maximum is returned even then: the failed
+    /// executor only reached it by resizing, and new ones should start with it.
     fn next_size(self, previous: u64, resizes: bool) -> Option<u64> {
         let next = u128::from(previous) * u128::from(self.percent) / u128::from(BASE_PERCENT);
         let next = u64::try_from(next).unwrap_or(u64::MAX).min(self.max);
@@ -34,7 +36,7 @@ impl More {
 }
 
 impl ExtraResources {
-    /// What a new executor gets that is made from that template.
+    /// Returns the extra resources for a new executor created from `template`.
     pub fn grant(&self, group_config: &GroupConfig, template: u64) -> Grant {
         if template != self.template {
             return Grant::default();
@@ -46,7 +48,7 @@ impl ExtraResources {
         }
     }
 
-    /// An executor made from that template was given too little: the next get this, where it is more.
+    /// Raises the extra resources for `template` to at least `grant`.
     fn raise(&mut self, template: u64, grant: Grant) {
         if template != self.template {
             *self = Self {
@@ -60,9 +62,10 @@ impl ExtraResources {
 }
 
 impl GroupState {
-    /// LIVE-2: what the next incarnation must know of it, beside its failures.
+    /// LIVE-2: returns the group's state to save for the next incarnation, other than its failures.
     fn checkpoint(&self, config: &Config, group: &str, now: Time) -> GroupMemory {
-        // The rest the next driver's engine says.
+        // Save the largest target only if it exceeds the current spec, which the next driver's
+        // engine will send again.
         let known = |spec: &GroupWish| spec.maximum.unwrap_or(spec.target);
         let known = self.spec.as_ref().map_or(0, known);
         let largest = Some(self.maximum()).filter(|maximum| self.failures > 0 && *maximum > known);
@@ -79,8 +82,8 @@ impl GroupState {
 }
 
 impl Reducer<'_> {
-    /// An executor ended by that cause: where it had run out of something, the next get more of it. Those that end so at the same
-    /// size are one step.
+    /// Raises the resources for new executors if this executor ran out of memory or disk. Several
+    /// executors that fail at the same size cause only one increase.
     pub(super) fn raise_resources(&mut self, executor: &Executor, cause: &Cause) {
         let group_config = self.config.group(&executor.group);
         let memory = group_config
@@ -96,7 +99,7 @@ impl Reducer<'_> {
         };
         let limit = executor.metric(EngineReport::DISK_LIMIT);
         let limit = limit.and_then(|limit| u64::try_from(limit).ok());
-        // Who has the most can't be given more.
+        // A disk limit that is already at the maximum cannot be raised.
         let disk = (group_config.more_disk.filter(|_| disk_exceeded()))
             .filter(|more| limit.is_none_or(|limit| limit < more.max));
         if memory.is_none() && disk.is_none() {
@@ -125,7 +128,7 @@ impl Reducer<'_> {
 }
 
 impl Snapshot {
-    /// LIVE-2: what of groups is to be written down, beside their failures.
+    /// LIVE-2: adds the per-group state other than failures to the checkpoint.
     pub(super) fn save_groups(&self, config: &Config, memory: &mut Memory) {
         let groups = self.groups.iter();
         let groups =
@@ -137,7 +140,7 @@ impl Snapshot {
         memory.asleep = self.suspended_targets();
     }
 
-    /// LIVE-2: what an earlier incarnation wrote down of that.
+    /// LIVE-2: restores that per-group state from an earlier incarnation's checkpoint.
     pub(super) fn restore_groups(&mut self, memory: &Memory) {
         self.restore_usage(memory);
         for (group, memory) in &memory.groups {

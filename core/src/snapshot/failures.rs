@@ -1,4 +1,5 @@
-//! FAIL-1, FAIL-2, GROW-7: what the end of an executor costs its group, its node and the fleet.
+//! FAIL-1, FAIL-2, GROW-7: counts an executor's end against its group, its node and the fleet's
+//! failure budget.
 
 use super::{
     Reducer, Snapshot,
@@ -15,19 +16,21 @@ use crate::{
 };
 use serde::{Deserialize, Serialize};
 
-/// Tells whether what [`Snapshot::memory`] says has changed, but for ages.
+/// Changes whenever the content of [`Snapshot::checkpoint`] changes, ignoring the ages of failures
+/// and backoffs.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct CheckpointFingerprint {
     budget: (Moment, usize, bool),
     startup: Vec<(Group, StartupFingerprint)>,
-    /// What there is beside failures.
+    /// The parts of the checkpoint other than failures and backoffs.
     #[serde(default)]
     #[serde(rename = "facts")]
     other: Memory,
 }
 
 impl Reducer<'_> {
-    /// FAIL-1, FAIL-2: an executor ended so; charged once.
+    /// FAIL-1, FAIL-2: accounts for an executor that ended with `cause`. Each executor is counted
+    /// only once.
     pub(super) fn count_end(&mut self, id: ExecutorId, executor: &mut Executor, cause: &Cause) {
         if executor.end_counted {
             return;
@@ -54,20 +57,22 @@ impl Reducer<'_> {
                 .as_mut()
                 .filter(|backoff| backoff.probe == Some(id))
             {
-                // It said nothing of whether another would start.
+                // The probe ended without showing whether executors can start, so allow another
+                // one.
                 backoff.probe = None;
             }
         });
         self.count_early_end(executor, cause);
     }
 
-    /// POOL: it runs a program that is not the fleet's own.
+    /// POOL: returns whether the executor is hired, which means that it runs a client's program.
     fn is_hired(&self, executor: &Executor) -> bool {
         matches!(executor.engine, EngineState::Registered { idle: None, .. })
             && self.config.group(&executor.group).pool
     }
 
-    /// GROW-6: its deletion has taken effect: charged, where that is also what is told of it (END-1).
+    /// GROW-6: accounts for an executor that failed to start, once its delete has taken effect.
+    /// Does nothing if it will be reported with a different cause (END-1).
     pub(super) fn count_failed_start(&mut self, id: ExecutorId, executor: &mut Executor) {
         let Lifecycle::MarkedForDeletion {
             rule: Why::Grow6,
@@ -84,8 +89,9 @@ impl Reducer<'_> {
         }
     }
 
-    /// FAIL-2: an executor goes, by that cause; where it has not started well and nobody is at fault, its replacement is
-    /// counted. Once it is seen going it is replaced, not only when it is gone.
+    /// FAIL-2: counts an executor that ends before a successful start, for an external cause such
+    /// as an eviction, toward the replacement rate limit. This is called as soon as the pod is seen
+    /// terminating, because its replacement is created then.
     pub(super) fn count_early_end(&mut self, executor: &mut Executor, cause: &Cause) {
         let is_external = matches!(
             cause,
@@ -103,7 +109,8 @@ impl Reducer<'_> {
         group.startup.pending_replacements = group.startup.pending_replacements.saturating_add(1);
     }
 
-    /// FAIL-2: an executor has started well; a probe that does ends the backoff.
+    /// FAIL-2: records that an executor has started successfully. If it is the group's probe, the
+    /// backoff ends.
     pub(super) fn mark_healthy(&mut self, id: ExecutorId, executor: &mut Executor) {
         executor.was_healthy = true;
         if let Some(state) = self.group_mut_if(&executor.group, |state| state.is_probe(id)) {
@@ -114,7 +121,7 @@ impl Reducer<'_> {
         }
     }
 
-    /// FAIL-2: a probe that came to nothing leaves the backoff as it is.
+    /// FAIL-2: clears the group's probe if it is this executor. The backoff itself continues.
     pub(super) fn clear_probe(&mut self, id: ExecutorId, group: &Group) {
         self.end_template_probe(id, group);
         if let Some(state) = self.group_mut_if(group, |state| state.startup.is_probed_by(id))
@@ -124,7 +131,8 @@ impl Reducer<'_> {
         }
     }
 
-    /// What is known of a group, to be changed, where that is so: what is not changed is shared with the snapshots before.
+    /// Returns a group's state for modification if it matches `predicate`. Checking first avoids
+    /// cloning state that is shared with earlier snapshots.
     pub(super) fn group_mut_if(
         &mut self,
         group: &Group,
@@ -134,13 +142,14 @@ impl Reducer<'_> {
         self.groups.get_mut(group)
     }
 
-    /// An executor has ended: whether that speaks against its node.
+    /// GROW-7: counts an executor's end against its node if the executor failed or the kubelet
+    /// rejected it.
     pub(super) fn count_node_failure(&mut self, executor: &Executor, cause: &Cause) {
         let node = executor.node.as_ref();
         let Some((node, avoid)) = node.zip(self.config.growing.avoid_nodes) else {
             return;
         };
-        // What an executor needs too much memory for it needs it for anywhere.
+        // An OOM kill would happen on any node, so it does not count against this one.
         let failed = cause.is_failure() && *cause != Cause::OomKilled;
         let termination_reason = executor.termination_reason.as_ref();
         let refused = termination_reason.is_some_and(|termination_reason| {
@@ -154,7 +163,8 @@ impl Reducer<'_> {
         }
     }
 
-    /// FAIL-2: an executor has ended, after that time.
+    /// FAIL-2: delays the replacement of an executor that completed after a `run_time` shorter than
+    /// `short_life`.
     pub(super) fn record_run_time(&mut self, executor: &Executor, run_time: Span) {
         let termination_reason = executor.termination_reason.as_ref();
         let completed = termination_reason
@@ -166,7 +176,7 @@ impl Reducer<'_> {
             group
                 .restart_backoff
                 .record_exit(failing, now, executor.quick_exits);
-            // It counts among them until this is taken in.
+            // The tally still includes this executor, because the indices are updated afterward.
             let others = u64::from(group.tally.counting).saturating_sub(1);
             group
                 .restart_backoff
@@ -210,8 +220,8 @@ impl Reducer<'_> {
         }
     }
 
-    /// Whether another group is wanted, and not backing off: what the server has against this one's pods is no matter of the
-    /// whole fleet's.
+    /// Returns whether another group has a nonzero target and is not in backoff. If so, rejected
+    /// creates in this group do not indicate a fleet-wide problem.
     fn has_other_active_group(&self, group: &Group) -> bool {
         let mut others = self.groups.iter().filter(|(name, _)| *name != group);
         others.any(|(_, state)| state.target() > 0 && state.startup.backoff.is_none())
@@ -224,7 +234,7 @@ impl Reducer<'_> {
         })
     }
 
-    /// FAIL-1: the engine lifts the halt.
+    /// FAIL-1: lifts the halt at the engine's request and forgets all failures.
     pub(super) fn resume(&mut self) {
         self.budget = FailureBudget::default();
         self.change_groups(|_, state| state.failures = 0);
@@ -232,7 +242,7 @@ impl Reducer<'_> {
 }
 
 impl Snapshot {
-    /// LIVE-2: what the next incarnation must know.
+    /// LIVE-2: returns the state to save in the Lease for the next incarnation.
     pub(crate) fn checkpoint(&self, config: &Config) -> Memory {
         let mut checkpoint = self.budget.checkpoint(self.now);
         for (group, state) in self.groups.iter() {

@@ -1,6 +1,8 @@
-//! NEXT: which of a group's templates its new executors are made from, and why none of those before it.
+//! NEXT: tracks which of a group's templates is used for new executors, and why the preferred ones
+//! are passed over.
 //!
-//! A template is known by its place: 0 is the group's own, 1 its first fallback.
+//! Templates are identified by index: 0 is the group's own template, 1 is its first fallback, and
+//! so on.
 
 use super::{Reducer, groups::GroupState, record::Executor};
 use crate::{
@@ -11,21 +13,23 @@ use crate::{
 };
 use serde::{Deserialize, Serialize};
 
-/// A template is passed over once its executors were taken back so often in a row.
+/// Number of consecutive waves of disruptions after which a template is passed over.
 const MAX_DISRUPTION_WAVES: u32 = 2;
 
-/// What is known of a group's templates.
+/// The availability of a group's template and its fallbacks.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct TemplateSelection {
-    /// Of all but the last, which is used where all before it are passed over; empty: nothing.
+    /// The state of each template, by index. A missing entry means that nothing is known. The last
+    /// template needs none, because it is used whenever all others are passed over.
     known: Vec<TemplateState>,
-    /// An executor that tries a better one than the one in use, and which.
+    /// The executor that is probing a template preferred over the one in use, and that template's
+    /// index.
     #[serde(rename = "trial")]
     probe: Option<(ExecutorId, usize)>,
-    /// The one in use, when executors were last compared with it.
+    /// The index of the template that was in use when the executors were last compared with it.
     #[serde(rename = "compared")]
     applied_index: usize,
-    /// What earlier controllers left was looked at.
+    /// Whether the template in use has been recovered from the executors of earlier incarnations.
     #[serde(rename = "looked")]
     recovered: bool,
 }
@@ -33,7 +37,8 @@ pub(crate) struct TemplateSelection {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 struct TemplateState {
     passed_over: Option<PassedOver>,
-    /// When executors of it were last taken back, and how often in a row.
+    /// When executors of this template were last disrupted, and the number of consecutive waves of
+    /// disruptions.
     #[serde(rename = "taken_back")]
     disruptions: Option<(Time, u32)>,
 }
@@ -43,10 +48,10 @@ struct PassedOver {
     #[serde(rename = "why")]
     reason: Lack,
     since: Time,
-    /// When it was last seen to be so.
+    /// When the template was last found to be unavailable.
     #[serde(rename = "seen")]
     last_failed_at: Time,
-    /// So many executors have tried it since.
+    /// Number of failed probes since the template was passed over.
     #[serde(rename = "trials")]
     failed_probes: u8,
 }
@@ -56,21 +61,22 @@ impl TemplateSelection {
         self.known.get(index)?.passed_over.as_ref()
     }
 
-    /// The template in use, of a group with so many fallbacks.
+    /// Returns the index of the template in use, given the group's number of fallbacks.
     pub fn active_index(&self, fallbacks: usize) -> usize {
         let mut preferred = 0..fallbacks;
         let available = preferred.find(|index| self.passed_over(*index).is_none());
         available.unwrap_or(fallbacks)
     }
 
-    /// When a better template than that is tried again, and which.
+    /// Returns when the next probe of a preferred template is due, and that template's index.
+    /// Returns `None` while a probe is running.
     pub fn next_probe(
         &self,
         failing: &Failing,
         now: Time,
         fallbacks: usize,
     ) -> Option<(Time, usize)> {
-        // Who was disappointed by one is not to be so by another at once.
+        // A failure of any template delays the probes of all templates.
         let known = self.known.iter().filter_map(|entry| entry.passed_over);
         let last_failed_at = known.map(|passed_over| passed_over.last_failed_at).max()?;
         let preferred = 0..self.active_index(fallbacks);
@@ -102,7 +108,8 @@ impl TemplateSelection {
         });
     }
 
-    /// An executor that was made then was taken back. One made before the last of them was is of the same wave.
+    /// Records the disruption of an executor created at `created_at`. An executor that was created
+    /// before the previous disruption belongs to the same wave and is not counted again.
     fn record_disruption(&mut self, window: Span, now: Time, index: usize, created_at: Moment) {
         let known = self.entry_mut(index);
         let waves = match known.disruptions {
@@ -116,12 +123,13 @@ impl TemplateSelection {
         }
     }
 
-    /// Whether that executor tries a better template than the one in use.
+    /// Returns whether the executor is probing a template that is preferred over the one in use.
     pub fn is_probed_by(&self, id: ExecutorId) -> bool {
         self.probe.is_some_and(|(probe, _)| probe == id)
     }
 
-    /// An executor has started well: what it tried is to be had again.
+    /// Records a successful start. If the executor was a probe, its template becomes available
+    /// again.
     pub fn on_started(&mut self, id: ExecutorId) {
         if let Some((_, index)) = self.probe.filter(|(probe, _)| *probe == id) {
             self.probe = None;
@@ -129,7 +137,7 @@ impl TemplateSelection {
         }
     }
 
-    /// The one that tried a better template did so in vain.
+    /// Records that the current probe has failed.
     fn on_probe_failed(&mut self, now: Time) {
         if let Some((_, index)) = self.probe.take()
             && let Some(passed_over) = &mut self.entry_mut(index).passed_over
@@ -139,13 +147,13 @@ impl TemplateSelection {
         }
     }
 
-    /// GANG: the group begins anew, with its own template.
+    /// GANG: forgets all template failures, so that the group starts again with its own template.
     pub fn reset(&mut self) {
         self.known.clear();
         self.probe = None;
     }
 
-    /// The fallback in use; None: the group's own template is.
+    /// Returns the fallback in use, or `None` if the group uses its own template.
     pub fn in_use(&self) -> Option<InUse> {
         let before = self.passed_over(self.applied_index.checked_sub(1)?)?;
         Some(InUse {
@@ -157,7 +165,8 @@ impl TemplateSelection {
 }
 
 impl GroupState {
-    /// Where that template stands among the group's; None: it is of another version.
+    /// Returns the index of the template with this hash, or `None` if it is not one of the group's
+    /// current templates.
     pub fn template_index(&self, group_config: &GroupConfig, template: u64) -> Option<usize> {
         if self.spec.as_ref()?.template == template {
             return Some(0);
@@ -167,7 +176,7 @@ impl GroupState {
         index.map(|index| index + 1)
     }
 
-    /// An executor is made from that template: where that is a better one than the one in use, it tries it.
+    /// Records a new executor as the probe if its template is preferred over the one in use.
     pub fn record_template_probe(
         &mut self,
         group_config: &GroupConfig,
@@ -183,7 +192,8 @@ impl GroupState {
 }
 
 impl Reducer<'_> {
-    /// ROLL, NEXT: how an executor's template stands to those of its group by now. One without that label says nothing.
+    /// ROLL, NEXT: updates an executor's flags by comparing its template with the group's current
+    /// templates. A pod without a template label is never considered outdated.
     pub(super) fn compare_template(&self, executor: &mut Executor) {
         let state = self.groups.get(&executor.group);
         let Some(state) = state.filter(|state| state.spec.is_some()) else {
@@ -205,14 +215,14 @@ impl Reducer<'_> {
             group_config.replace_fallbacks && index > Some(0);
     }
 
-    /// An executor has had no node for as long as its template may be waited for.
+    /// Passes over the template of an executor that has timed out waiting for a node.
     pub(super) fn on_node_wait_expired(&mut self, executor: &Executor) {
         self.record_template_problem(executor, |templates, now, index| {
             templates.pass_over(now, index, Lack::NoNode);
         });
     }
 
-    /// An executor was preempted or evicted, or its node is lost.
+    /// Counts a preemption, eviction or node loss against the executor's template.
     pub(super) fn count_disruption(&mut self, executor: &mut Executor) {
         if std::mem::replace(&mut executor.template_status.disruption_counted, true) {
             return;
@@ -231,7 +241,8 @@ impl Reducer<'_> {
         });
     }
 
-    /// Something speaks against an executor's template, where that is one that can be passed over, and is not yet.
+    /// Calls `record` to count a problem against an executor's template, unless that template is
+    /// the last one or is already passed over.
     fn record_template_problem(
         &mut self,
         executor: &Executor,
@@ -249,13 +260,15 @@ impl Reducer<'_> {
         {
             record(&mut state.templates, now, index);
             if group_config.minimum.is_some() && state.templates.passed_over(index).is_some() {
-                // Other nodes are tried from now on, and get as long as those before.
+                // GANG: the next template targets other nodes, so it gets a full `minimum_timeout`
+                // of its own.
                 state.gang.below_minimum_since = Some(now.into());
             }
         }
     }
 
-    /// An executor leaves: if it tried a better template, nobody is replaced by it.
+    /// If the leaving executor was a template probe, records the probe as failed and cancels the
+    /// replacement that it was created for.
     pub(super) fn end_template_probe(&mut self, id: ExecutorId, group: &Group) {
         let now = self.now;
         if let Some(state) = self.group_mut_if(group, |state| state.templates.is_probed_by(id)) {
@@ -268,7 +281,7 @@ impl Reducer<'_> {
         }
     }
 
-    /// The group's templates are others by now: who tried one that is none of them tries nothing any more.
+    /// Ends the current probe if its template is no longer one of the group's templates.
     pub(super) fn end_outdated_probe(&mut self, group: &Group) {
         let probe = self
             .groups
@@ -280,7 +293,8 @@ impl Reducer<'_> {
         }
     }
 
-    /// The group has other fallbacks by now.
+    /// Updates the group and its executors after a change to its fallbacks or to the template in
+    /// use.
     pub(super) fn refresh_fallbacks(&mut self, group: &Group) {
         let fallbacks = self.config.group(group).fallbacks.len();
         let Some(state) = self.groups.get_mut(group) else {
@@ -293,7 +307,8 @@ impl Reducer<'_> {
         self.compare_templates(group);
     }
 
-    /// Where another template is in use than before, executors are compared with that.
+    /// Compares executors with the template in use again, in each group where that template has
+    /// changed.
     pub(super) fn sync_active_templates(&mut self) {
         let mut groups = self.config.every_group();
         if groups.all(|group| group.fallbacks.is_empty()) {
@@ -317,8 +332,8 @@ impl Reducer<'_> {
         }
     }
 
-    /// LIVE-2: the newest executor that has got a node shows which template an earlier controller had in use. Where none has
-    /// one, the last that was tried is.
+    /// LIVE-2: recovers the template that an earlier controller was using from the newest executor
+    /// that has a node. If none has a node, the least preferred template that was tried is used.
     fn recover_active_template(&mut self, group: &Group) {
         let (now, incarnation) = (self.now, self.incarnation());
         let Some(state) = self

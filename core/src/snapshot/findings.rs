@@ -1,4 +1,4 @@
-//! What is not as it should be.
+//! The set of active findings: anomalies that are reported to the engine and the operator.
 
 use crate::{
     plan::Finding,
@@ -8,10 +8,11 @@ use im::{OrdSet, ordset::DiffItem};
 use serde::{Deserialize, Serialize};
 use std::mem::discriminant;
 
-/// So many are kept of each sort that anybody can bring about without end, until a listing clears them: a few tell as much as all.
+/// Maximum number of findings kept for each variant that other clients can trigger without limit.
+/// They last until the next list, and a sample is as informative as all of them.
 const MAX_PER_VARIANT: usize = 100;
 
-/// The first there can be of its sort, where that may come without end.
+/// Returns the smallest value of the finding's variant, or `None` if that variant needs no limit.
 fn min_of_limited_variant(finding: &Finding) -> Option<Finding> {
     let name = || Name::from("");
     match finding {
@@ -24,8 +25,9 @@ fn min_of_limited_variant(finding: &Finding) -> Option<Finding> {
     }
 }
 
-/// Findings that stay the very same set when one is raised that they have, or cleared that they lack: whether there is
-/// anything new to tell costs what has changed, however many there are.
+/// A set of findings that stays pointer-identical when an existing finding is raised or an absent
+/// one is cleared. Finding the changes to report therefore costs time proportional to the changes,
+/// not to the size of the set.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub(crate) struct Findings(OrdSet<Finding>);
@@ -37,7 +39,7 @@ impl Findings {
         }
     }
 
-    /// Whether one more of its sort tells nothing new.
+    /// Returns whether the finding's variant has reached [`MAX_PER_VARIANT`].
     fn is_variant_full(&self, finding: &Finding) -> bool {
         if self.0.len() < MAX_PER_VARIANT {
             return false;
@@ -56,7 +58,7 @@ impl Findings {
         }
     }
 
-    /// Whether that is found from now on.
+    /// Raises the finding if `found`, and clears it otherwise.
     pub fn set(&mut self, finding: Finding, found: bool) {
         match found {
             true => self.raise(finding),
@@ -72,12 +74,13 @@ impl Findings {
         self.0.iter()
     }
 
-    /// All of them, to be shown.
+    /// Returns all findings, for the status.
     pub fn all(&self) -> &OrdSet<Finding> {
         &self.0
     }
 
-    /// What is found now and was not in `told`, and what was and is no more; each in order.
+    /// Returns the findings that were raised and those that were cleared since `reported`, each in
+    /// sorted order.
     pub fn changes_since(&self, reported: &Self) -> (Vec<Finding>, Vec<Finding>) {
         let (mut raised, mut cleared) = (Vec::new(), Vec::new());
         if self.0.ptr_eq(&reported.0) {

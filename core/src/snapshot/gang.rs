@@ -1,4 +1,5 @@
-//! GANG: groups that are of no use with fewer executors than their minimum: they let all go, and are tried again later.
+//! GANG: a group that stays below its `minimum` releases all its executors and tries again after a
+//! cooldown.
 
 use super::{Reducer, groups::GroupState};
 use crate::{
@@ -11,16 +12,16 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Gang {
-    /// Since when it has too few.
+    /// When the group dropped below its minimum.
     #[serde(rename = "short")]
     pub below_minimum_since: Option<Moment>,
-    /// All were let go, and it is tried again then.
+    /// The end of the cooldown that follows the release of all executors.
     #[serde(rename = "rests")]
     cooldown_end: Option<Time>,
 }
 
 impl Gang {
-    /// Until when nothing is wanted of it.
+    /// Returns the end of the cooldown, if it is active. The group's target is 0 until then.
     pub fn cooldown_until(&self, now: Time) -> Option<Time> {
         self.cooldown_end.filter(|until| *until > now)
     }
@@ -30,7 +31,7 @@ impl Gang {
             .map_or(Span(0), |since| since.age(now))
     }
 
-    /// LIVE-2: writes down what the next incarnation must know.
+    /// LIVE-2: saves the timers in the checkpoint for the next incarnation.
     pub fn save(&self, now: Time, memory: &mut GroupMemory) {
         memory.lacks = self.time_below_minimum(now).0;
         memory.rests = self
@@ -38,7 +39,7 @@ impl Gang {
             .map_or(0, |until| until.since(now).0);
     }
 
-    /// LIVE-2: what an earlier incarnation wrote down of that.
+    /// LIVE-2: restores the timers from an earlier incarnation's checkpoint.
     pub fn restore(now: Time, memory: &GroupMemory) -> Self {
         Self {
             below_minimum_since: (memory.lacks > 0)
@@ -49,13 +50,16 @@ impl Gang {
 }
 
 impl GroupState {
-    /// Whether it is of no use for now.
+    /// Returns whether fewer executors are ready than the minimum, or than the target if that is
+    /// lower.
     pub fn has_too_few(&self, minimum: &Minimum) -> bool {
         u64::from(self.tally.ready) < minimum.executors.min(self.target())
     }
 
-    /// Whether all its pods wait for their turn: they keep nothing from others, and would lose their places. Those of a fallback
-    /// may do so for ever, while the group's own template would find nodes.
+    /// Returns whether all of the group's pods are queued and it uses its own template. Queued pods
+    /// hold no resources, and releasing them would forfeit their positions in the queue. Fallbacks
+    /// are excluded, because their pods could stay queued forever while the group's own template
+    /// would find nodes.
     fn is_only_queued(&self, group_config: &GroupConfig) -> bool {
         let tally = &self.tally;
         let pods = tally
@@ -66,7 +70,7 @@ impl GroupState {
             && self.templates.active_index(group_config.fallbacks.len()) == 0
     }
 
-    /// When all are let go, if there are no more by then.
+    /// Returns when all executors will be released unless the group reaches its minimum first.
     pub fn release_at(&self, group_config: &GroupConfig, now: Time) -> Option<Time> {
         let minimum = group_config
             .minimum
@@ -78,28 +82,31 @@ impl GroupState {
             .within
             .0
             .saturating_sub(self.gang.time_below_minimum(now).0);
-        // Where the time is over already, that is seen once more of it has passed.
+        // An expired timeout is only detected when the clock advances, so wake up at least 1 ms
+        // from now.
         Some(now.after(Span(remaining.max(1)))).filter(|_| self.gang.cooldown_until(now).is_none())
     }
 }
 
 impl Reducer<'_> {
-    /// Time has passed since `before`, and all was until now as it is known. What comes and goes within a moment is so not seen:
-    /// the order of events does not matter.
+    /// Advances the gang timers from `before` to now, assuming that the current state held
+    /// throughout that interval. Changes that cancel out within one instant are therefore not seen,
+    /// so the order of simultaneous events does not matter.
     pub(super) fn advance_gangs(&mut self, before: Time) {
-        // What an earlier incarnation wrote down holds until the engine has spoken.
+        // Restored timers stay unchanged until the engine has sent its desired state.
         let mut groups = self.config.every_group();
         let no_gangs = groups.all(|group| group.minimum.is_none())
             && self
                 .groups
                 .values()
                 .all(|state| state.gang == Gang::default());
-        // LIVE-4: who is left to the next incarnation is as it was.
+        // LIVE-4: `shutdown: leave` hands the executors to the next incarnation unchanged.
         if no_gangs || !self.desired_known || self.shutdown == Some(Shutdown::Leave) {
             return;
         }
         let fleet_active = self.shutdown.is_none() && !self.suspended;
-        // FAIL-1, COST: who is let go while nobody is made comes never back.
+        // FAIL-1, COST: do not release a gang while creates are stopped, because its executors
+        // would never be replaced.
         let budget_exhausted = self
             .spent_out_at(self.config)
             .is_some_and(|at| at <= self.now);
@@ -114,7 +121,7 @@ impl Reducer<'_> {
         }
     }
 
-    /// Whether the group begins or ends to rest.
+    /// Advances one group's gang timers. Returns whether its cooldown started or ended.
     fn advance_gang(
         &mut self,
         before: Time,
@@ -131,7 +138,8 @@ impl Reducer<'_> {
         let minimum = group_config.minimum.filter(|_| wanted);
         let (mut gang, mut cooldown_changed, mut reset_templates) = (state.gang, false, false);
         match (gang.cooldown_end, minimum) {
-            // Whatever was written down, or set when it began, it is no longer than it may be.
+            // Cap the cooldown at the current `minimum_timeout`, even if it was restored from a
+            // checkpoint or began under another config.
             (Some(until), Some(minimum)) if until > now => {
                 gang.cooldown_end = Some(until.min(now.after(minimum.within)));
             }
@@ -146,10 +154,11 @@ impl Reducer<'_> {
             {
                 let since = *gang.below_minimum_since.get_or_insert(before.into());
                 if !self.leadership.synced {
-                    // Time stands still.
+                    // Pause the timer while the controller does not hold the lease or has not
+                    // listed pods yet.
                     gang.below_minimum_since = Some(Moment::from(now).before(since.age(before)));
                 } else if since.age(now) >= minimum.within {
-                    // Where there is nobody, there is nothing to give back.
+                    // A group without executors has nothing to release, so only its timer restarts.
                     cooldown_changed = state.tally.counting > 0;
                     gang.below_minimum_since = Some(now.into()).filter(|_| !cooldown_changed);
                     gang.cooldown_end =
@@ -170,7 +179,8 @@ impl Reducer<'_> {
         cooldown_changed
     }
 
-    /// How long a group rests: fleets that were in each other's way are not so again.
+    /// Returns the length of a cooldown. It is randomized so that fleets that blocked each other do
+    /// not retry at the same time.
     fn cooldown_length(&self, group: &Group, timeout: Span) -> Span {
         if !self.config.jitter {
             return timeout;

@@ -1,4 +1,4 @@
-//! What is known of each group, and of the fleet as a whole.
+//! Per-group state: executor counts, holds, and rollout progress.
 
 use super::{
     costs::UsageMeter, extra_resources::ExtraResources, fallbacks::TemplateSelection, gang::Gang,
@@ -13,58 +13,63 @@ use crate::{
 use im::OrdMap;
 use serde::{Deserialize, Serialize};
 
-/// How many executors of a group there are, by what matters about them. Kept by difference at each change.
+/// Executor counts of one group, by category. Updated incrementally whenever an executor changes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Tally {
-    /// By [`Class`], in its order.
+    /// Executors per [`Class`], indexed in declaration order.
     pub by_class: [u32; 8],
-    /// GROW-1.
+    /// Executors that count toward the target (GROW-1).
     pub counting: u32,
-    /// Of use to the engine, and counting.
+    /// Executors that count and that the engine can use: registered, or running with
+    /// `engine: none`.
     #[serde(rename = "serving")]
     pub ready: u32,
-    /// Counting, and started well (FAIL-2).
+    /// Executors that count and have started successfully (FAIL-2).
     #[serde(rename = "well")]
     pub healthy: u32,
-    /// Counting, and requested, created or pending (GROW-2).
+    /// Executors that count and are requested, created or pending (GROW-2).
     pub pending: u32,
-    /// Counting; their create is under way.
+    /// Executors that count and whose create request is in flight.
     #[serde(rename = "sent")]
     pub create_in_flight: u32,
-    /// Counting; their create is to be repeated.
+    /// Executors that count and whose create request is waiting to be retried.
     #[serde(rename = "again")]
     pub create_retrying: u32,
-    /// Counting, created or pending, not on a node, and not registered.
+    /// Executors that count, are created or pending, have no node, and have not registered.
     pub unscheduled: u32,
-    /// Counting, pending on a node, and not registered.
+    /// Executors that count, are pending on a node, and have not registered.
     pub starting: u32,
-    /// Counting, running or unknown, and not registered (`engine: none`: not yet well).
+    /// Executors that count, are running or unknown, and have not registered (with `engine: none`:
+    /// are not healthy yet).
     pub unready: u32,
-    /// Not counting, and not gone.
+    /// Executors that no longer count, but whose pod is not gone yet.
     pub leaving: u32,
-    /// Leaving, and not seen finished (GROW-2).
+    /// Leaving executors that may still be running: not seen finished, and not terminating without
+    /// a node (GROW-2).
     #[serde(rename = "going")]
     pub stopping: u32,
-    /// Leaving since they are replaced by newer ones, and not yet seen to go (ROLL).
+    /// Leaving executors that a rollout is replacing and that have not been seen terminating or
+    /// finished (ROLL).
     #[serde(rename = "parting")]
     pub rolling_out: u32,
-    /// Leaving, and not yet seen finished, where they hold their place until then: *waiting* (GROW-1).
+    /// Leaving executors that block their replacement until they are seen finished. GROW-1 calls
+    /// them *waiting*.
     #[serde(rename = "holding")]
     pub blocking_replacement: u32,
-    /// Counting, and made from another template than the group's (ROLL).
+    /// Executors that count and were created from an outdated template (ROLL).
     pub outdated: u32,
-    /// With a write of ours that is open.
+    /// Executors with an open write.
     #[serde(rename = "open")]
     pub open_writes: u32,
-    /// Having work (COST).
+    /// Executors that have work (COST).
     pub busy: u32,
-    /// Counting, and having none.
+    /// Executors that count and have no work (COST).
     pub idle: u32,
-    /// Holding a place on a node.
+    /// Executors that occupy a node and therefore accrue usage (COST).
     #[serde(rename = "paid")]
     pub billable: u32,
-    /// Counting, and waiting for their turn.
+    /// Executors that count and are waiting in a scheduling queue.
     pub queued: u32,
 }
 
@@ -77,12 +82,13 @@ impl Tally {
         *self == Self::default()
     }
 
-    /// GROW-2: those that may be in the way of other groups' executors.
+    /// GROW-2: returns the number of pending executors that are not queued. Only these count toward
+    /// the fleet's `max_pending`.
     pub fn unqueued_pending(&self) -> u32 {
         self.pending.saturating_sub(self.queued)
     }
 
-    /// An executor counts by these marks now, and did by those `before`.
+    /// Updates the counts for an executor whose flags changed from `before` to `now`.
     pub fn change(&mut self, before: CounterFlags, now: CounterFlags) {
         let mut changed_bits = before.0 ^ now.0;
         while changed_bits != 0 {
@@ -124,11 +130,12 @@ impl Tally {
     }
 }
 
-/// Where one executor counts in its group's [`Tally`].
+/// A bit set of the [`Tally`] counters that one executor contributes to.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct CounterFlags(u32);
 
-/// A count of the [`Tally`], in its order; those by class come before.
+/// The bit index of a [`Tally`] counter, in field order. The first eight bits are the per-class
+/// counters.
 #[derive(Clone, Copy)]
 pub(crate) enum Counter {
     Counting = 8,
@@ -162,15 +169,16 @@ impl CounterFlags {
     }
 }
 
-/// What is known of one group.
+/// The state of one group.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct GroupState {
-    /// What the engine wants of it; None: it is not among the wanted. [`Desired`](crate::Desired) has that for the decision;
-    /// here it is since what comes in is judged by it, and flight records begin with it.
+    /// The engine's spec for the group, or `None` if the group is not in the desired state. The
+    /// planner reads [`Desired`](crate::Desired) instead. This copy exists because applying inputs
+    /// depends on it, and because flight records start with it.
     #[serde(rename = "wish")]
     pub spec: Option<GroupWish>,
-    /// The engine has named it at least once.
+    /// Whether the engine has ever declared the group.
     #[serde(rename = "stated")]
     pub declared: bool,
     /// The largest target so far.
@@ -179,50 +187,56 @@ pub(crate) struct GroupState {
     pub tally: Tally,
     #[serde(rename = "leavers")]
     pub candidates: RemovalCandidates,
-    /// Failures within the window (FAIL-1).
+    /// Number of failures within the failure window (FAIL-1).
     pub failures: u32,
-    /// FAIL-3: it may create nothing for now.
+    /// FAIL-3: a hold that temporarily stops the group's creates.
     pub hold: Option<Hold>,
-    /// GROW-4 (fixed): when the current batch began, and how many it has made.
+    /// GROW-4 (fixed ramp): the start time of the current batch and the number of creates issued in
+    /// it.
     pub batch: Option<(Time, u32)>,
-    /// FAIL-2.
+    /// Startup failures and backoff (FAIL-2).
     pub startup: Startup,
-    /// FAIL-2: places that wait to be filled.
+    /// FAIL-2: delays for replacing executors that exit successfully soon after starting.
     #[serde(rename = "pace")]
     pub restart_backoff: RestartBackoff,
-    /// NEXT.
+    /// The state of the group's template and its fallbacks (NEXT).
     #[serde(rename = "choices")]
     pub templates: TemplateSelection,
-    /// GROW-2: so many executors were given up to try others, which were not yet made: their places are for those.
+    /// GROW-2: number of executors that were deleted to try another template and have not been
+    /// replaced yet. Their slots are reserved for the replacements.
     #[serde(rename = "left")]
     pub reserved_slots: u64,
-    /// GANG.
+    /// Timers for the group's `minimum` (GANG).
     pub gang: Gang,
-    /// ROLL: executors that are being replaced, each with its replacement once that is made.
+    /// ROLL: maps each executor that is being replaced to its replacement, once that has been
+    /// created.
     pub rolls: OrdMap<ExecutorId, Option<ExecutorId>>,
-    /// ROLL: one was let go for a replacement that a queue holds: so many are to be well again before the next one is replaced.
+    /// ROLL: number of executors that must be healthy again before the next replacement starts. Set
+    /// when an executor is released for a replacement that is still queued.
     #[serde(rename = "regains")]
     pub required_healthy: u32,
-    /// ROLL: when the group's turn last was, or when it was first wanted.
+    /// ROLL: the time of the last periodic rollout, or when the group was first declared.
     pub rolled_at: Time,
-    /// MORE.
+    /// Extra memory and disk for new executors (MORE).
     #[serde(rename = "more")]
     pub extra_resources: ExtraResources,
-    /// COST.
+    /// Accumulated executor time and cost (COST).
     pub used: UsageMeter,
 }
 
-/// FAIL-3: a group is held.
+/// FAIL-3: a temporary stop of one group's creates.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Hold {
     pub until: Time,
     pub tries: u8,
-    /// Answers to creates numbered up to this one don't make it longer.
+    /// The newest action when the hold began. Responses to this or earlier creates do not extend
+    /// the hold.
     #[serde(rename = "paid")]
     pub last_covered_action: ActionId,
     #[serde(rename = "why")]
     pub reason: HoldReason,
-    /// A create has succeeded since: the next hold is a short one again.
+    /// Whether a create has succeeded since the hold began. If so, the next hold starts at the
+    /// shortest delay again.
     #[serde(rename = "anew")]
     pub succeeded_since: bool,
 }
@@ -232,9 +246,9 @@ pub(crate) enum HoldReason {
     Quota,
     NamespaceGone,
     NotPermitted,
-    /// The server fails at its creates, or does not answer them (GROW-4).
+    /// The server fails the group's creates or does not respond to them (GROW-4).
     Failing,
-    /// The server asks for a pause from all, or fails them.
+    /// The server is throttling or failing all requests.
     Throttled,
     Unreachable,
 }
@@ -252,12 +266,13 @@ impl HoldReason {
 }
 
 impl GroupState {
-    /// How many of its executors are wanted.
+    /// Returns the desired number of executors.
     pub fn target(&self) -> u64 {
         self.spec.as_ref().map_or(0, |spec| spec.target)
     }
 
-    /// FAIL-1: the most that will be asked for; of a group that is gone, what was, while its failures count.
+    /// FAIL-1: returns the largest target to expect, which sizes the default failure budget. A
+    /// removed group keeps its last maximum while its failures still count.
     pub fn maximum(&self) -> u64 {
         match &self.spec {
             Some(spec) => spec.maximum.unwrap_or(self.largest_target),
@@ -266,21 +281,22 @@ impl GroupState {
         }
     }
 
-    /// FAIL-3: until when it is held, and why.
+    /// FAIL-3: returns the group's hold, if it is active at `now`.
     pub fn active_hold(&self, now: Time) -> Option<&Hold> {
         self.hold.as_ref().filter(|hold| hold.until > now)
     }
 
-    /// FAIL-3: it was held, and no create has succeeded since: one at a time is tried, so that those that hang or fail take no
-    /// places from other groups.
+    /// FAIL-3: returns the hold's reason if the group is limited to one create at a time. This
+    /// applies after a hold for server errors or missing permissions until a create succeeds, so
+    /// that hanging or failing creates do not take capacity from other groups.
     pub fn single_create_reason(&self) -> Option<HoldReason> {
         let hold = self.hold.as_ref().filter(|hold| !hold.succeeded_since)?;
         let may_hang = matches!(hold.reason, HoldReason::Failing | HoldReason::NotPermitted);
         may_hang.then_some(hold.reason)
     }
 
-    /// FAIL-3: a create succeeded: the next hold is a short one again. One that lasts is let last: what was under way before
-    /// it says nothing of the quota now.
+    /// FAIL-3: resets the hold's backoff after a successful create. An active hold is not
+    /// shortened, because a request sent before the hold says nothing about the current quota.
     pub fn reset_hold_backoff(&mut self, now: Time) {
         match &mut self.hold {
             Some(hold) if hold.until > now => hold.succeeded_since = true,
@@ -288,7 +304,7 @@ impl GroupState {
         }
     }
 
-    /// FAIL-3: a create was answered that the group must wait.
+    /// FAIL-3: starts a hold after a refused create. The delay doubles with each consecutive hold.
     pub fn extend_hold(
         &mut self,
         config: &Config,
@@ -315,8 +331,9 @@ impl GroupState {
         });
     }
 
-    /// GROW-4: the server failed at one of its creates, or did not answer it: held until then, and in any case tried by one at a
-    /// time. What was under way before makes that no longer.
+    /// GROW-4: holds the group until `until` after a server error or timeout on one of its creates.
+    /// Afterward the group sends one create at a time. Requests that were in flight when the hold
+    /// began do not extend it.
     pub fn hold_after_server_error(
         &mut self,
         now: Time,
@@ -338,7 +355,8 @@ impl GroupState {
         }
     }
 
-    /// GROW-4 (fixed): how many creates it may begin now, and when it may begin more.
+    /// GROW-4 (fixed ramp): returns how many creates the group may issue now, and when the next
+    /// batch starts.
     pub fn batch_capacity(&self, config: &Config, now: Time) -> (u32, Option<Time>) {
         match (config.growing.ramp, self.batch) {
             (Ramp::Governed, _) => (u32::MAX, None),
@@ -349,7 +367,8 @@ impl GroupState {
         }
     }
 
-    /// GROW-4 (fixed): a create was issued.
+    /// GROW-4 (fixed ramp): counts an issued create against the current batch, or starts a new
+    /// batch.
     pub fn count_batch_create(&mut self, config: &Config, now: Time) {
         if let Ramp::Fixed { every, .. } = config.growing.ramp {
             self.batch = match self.batch {
@@ -359,12 +378,14 @@ impl GroupState {
         }
     }
 
-    /// Whether that executor is a probe (FAIL-2), or tries a better template (NEXT).
+    /// Returns whether the executor is a backoff probe (FAIL-2) or a probe of a preferred template
+    /// (NEXT).
     pub fn is_probe(&self, id: ExecutorId) -> bool {
         self.templates.is_probed_by(id) || self.startup.is_probed_by(id)
     }
 
-    /// ROLL: a replacement was made.
+    /// ROLL: assigns the newly created executor to the first executor that is still waiting for a
+    /// replacement.
     pub fn assign_replacement(&mut self, new: ExecutorId, counts: impl Fn(&ExecutorId) -> bool) {
         let mut rolls = self.rolls.iter();
         let waiting = rolls.find(|(old, new)| counts(old) && !new.as_ref().is_some_and(&counts));
@@ -373,24 +394,27 @@ impl GroupState {
         }
     }
 
-    /// ROLL: when the group's next turn comes.
+    /// ROLL: returns when the next periodic rollout is due.
     pub fn next_rollout_at(&self, every: Span) -> Time {
         self.rolled_at.after(Span(every.0.max(1)))
     }
 
-    /// ROLL: its turns are `every` apart, however late one was taken.
+    /// ROLL: advances the rollout schedule by whole periods, so that a late rollout does not shift
+    /// later ones.
     pub fn advance_rollout_schedule(&mut self, now: Time, every: Span) {
         let every = every.0.max(1);
         let periods = now.since(self.rolled_at).0 / every;
         self.rolled_at = self.rolled_at.after(Span(every.saturating_mul(periods)));
     }
 
-    /// Whether nobody wants it, nobody is left of it, and none of its failures counts any more.
+    /// Returns whether the group is not desired, has no executors, and has no failures within the
+    /// window.
     pub fn is_gone(&self) -> bool {
         self.spec.is_none() && self.tally.is_empty() && self.failures == 0
     }
 
-    /// Whether nothing else is known of one that is gone which would matter if it came back.
+    /// Returns whether a removed group has no remaining state that would matter if it were added
+    /// again.
     pub fn is_removable(&self, now: Time) -> bool {
         self.active_hold(now).is_none()
             && self.startup.has_no_failures()

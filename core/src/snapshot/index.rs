@@ -1,7 +1,8 @@
-//! What is derived from each executor and orphan and kept by difference: tallies, and sets of those on whom something may
-//! be due.
+//! State derived from executors and orphans and maintained incrementally: per-group counts, and
+//! sets of executors that need an action or a notice.
 //!
-//! A running, wanted executor is in none of the sets: reconciling a quiet fleet costs nothing for it.
+//! A running, wanted executor is in none of the sets, so it adds no cost to reconciling a converged
+//! fleet.
 
 use super::{
     Reducer,
@@ -24,10 +25,10 @@ use std::{
     ops::Bound::{Excluded, Unbounded},
 };
 
-/// No executor comes after it.
+/// The largest possible executor ID, for use as a range bound.
 pub(crate) const MAX_ID: ExecutorId = ExecutorId::new(u32::MAX, u32::MAX);
 
-/// The first moment of these that is later than that.
+/// Returns the earliest time in `entries` that is later than `moment`.
 pub(crate) fn first_after(entries: &OrdSet<(Time, ExecutorId)>, moment: Time) -> Option<Time> {
     if entries.is_empty() {
         return None;
@@ -36,32 +37,37 @@ pub(crate) fn first_after(entries: &OrdSet<(Time, ExecutorId)>, moment: Time) ->
     entries.range(later).next().map(|(at, _)| *at)
 }
 
-/// The order in which an excess is taken (SHRINK-1, SHRINK-2): by rank; youngest first; highest id first.
+/// The sort key for removing excess executors (SHRINK-1, SHRINK-2): by rank, then youngest first,
+/// then highest ID first.
 pub(crate) type Victim = (Rank, Reverse<Moment>, Reverse<ExecutorId>);
 
-/// Of one group: who may be let go, in the order in which they are.
+/// The executors of one group that may be removed or replaced, in order of preference.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct RemovalCandidates {
     pub victims: OrdSet<Victim>,
-    /// SHRINK-2: idle ones, where the group shrinks by itself: lowest `keep` first, then longest idle.
+    /// SHRINK-2: idle executors, if the group has `scale_down: idle`. Ordered by lowest `keep`,
+    /// then longest idle.
     pub idle: OrdSet<(i32, Time, ExecutorId)>,
-    /// ROLL: registered ones made from another template than the group's.
+    /// ROLL: ready executors that were created from an outdated template.
     pub outdated: OrdSet<ExecutorId>,
-    /// NEXT: registered ones made from a fallback, where a better template is to replace them.
+    /// NEXT: ready executors that were created from a fallback, if the group has
+    /// `replace_fallbacks`.
     #[serde(default)]
     pub fallbacks: OrdSet<ExecutorId>,
 }
 
 impl RemovalCandidates {
-    /// Who has been without a node for the longest time.
+    /// Returns the oldest unscheduled executor, or the oldest queued one if no other is
+    /// unscheduled.
     pub fn longest_without_node(&self) -> Option<ExecutorId> {
         let scheduled = (Rank::Scheduled, Reverse(Moment::LAST), Reverse(MAX_ID));
         let (rank, _, Reverse(id)) = self.victims.range(..scheduled).next_back()?;
         matches!(rank, Rank::Queued | Rank::Unscheduled).then_some(*id)
     }
 
-    /// Who has been idle until now, lowest `keep` first, then longest idle. Of each `keep`, the first for whom that is less than
-    /// `timeout` is the last: it is so for all that follow.
+    /// Returns idle executors, ordered by lowest `keep`, then longest idle. For each `keep` value,
+    /// iteration stops after the first executor that has been idle for less than `timeout`, because
+    /// the rest have been idle for even less.
     pub fn idle_for(
         &self,
         timeout: Span,
@@ -82,7 +88,7 @@ impl RemovalCandidates {
         })
     }
 
-    /// Takes in what is derived of an executor of the group: `before` until now.
+    /// Updates the sets for an executor whose keys changed from `before` to `now`.
     pub fn change(&mut self, id: ExecutorId, before: &GroupKeys, now: &GroupKeys) {
         let victim = |(rank, created_at)| (rank, Reverse(created_at), Reverse(id));
         replace(&mut self.victims, before.victim, now.victim, victim);
@@ -99,23 +105,23 @@ impl RemovalCandidates {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) enum Rank {
-    /// Its create was refused without effect: withdrawn.
+    /// The create was refused and had no effect, so the executor can be withdrawn without a delete.
     Refused,
-    /// Its create may have taken effect: settled by a delete of its name.
+    /// The create may have taken effect, so the pod is deleted by name.
     Unclear,
-    /// It waits for its turn, and has cost nothing.
+    /// The pod is waiting in a scheduling queue and has used no resources.
     Queued,
-    /// Created or pending, and not on a node.
+    /// The pod is created or pending, and has no node.
     Unscheduled,
-    /// Pending on a node.
+    /// The pod is pending on a node.
     Scheduled,
-    /// Running, with no engine.
+    /// The pod is running (only with `engine: none`).
     Running,
-    /// Of unknown phase, with no engine.
+    /// The pod's phase is unknown (only with `engine: none`).
     Unknown,
 }
 
-/// Everything that is derived from one executor.
+/// The index entries and counters that are derived from one executor.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct IndexKeys {
     pub group_keys: GroupKeys,
@@ -126,66 +132,68 @@ pub(crate) struct IndexKeys {
     pub cleanup: bool,
     pub create: bool,
     pub relist: bool,
-    /// SEE-5, END-1: it is a finding that this takes so long.
+    /// SEE-5, END-1: whether the executor's write or termination has taken long enough to raise a
+    /// `Stuck` finding.
     pub stuck: bool,
-    /// CLAIM: what it holds while its pod exists, or may.
+    /// CLAIM: the claims that the executor holds while its pod exists or may exist.
     pub claims: Vec<Name>,
-    /// GROW-7: it runs on its node, and counts.
+    /// GROW-7: whether the executor is running on a node and counts toward the target.
     pub running: bool,
 }
 
-/// What its group has of that.
+/// The part of [`IndexKeys`] that is stored in the executor's group.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub(crate) struct GroupKeys {
     pub counter_flags: CounterFlags,
     pub victim: Option<(Rank, Moment)>,
     pub idle: Option<(i32, Time)>,
-    /// ROLL: it may be replaced for its template at once.
+    /// ROLL: whether the executor can be replaced right away because its template is outdated.
     pub outdated: bool,
-    /// NEXT: it may be replaced where a better template is to be had.
+    /// NEXT: whether the executor can be replaced when a preferred template is available.
     pub fallback: bool,
 }
 
-/// The sets.
+/// Fleet-wide sets of the executors and orphans that need attention.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Indices {
-    /// END-3: who registered, and was not seen yet; since when.
+    /// END-3: executors that have registered but whose pod has not been observed, ordered by
+    /// registration time.
     pub early: OrdSet<(Time, ExecutorId)>,
-    /// At most one deadline for each executor, the earliest.
+    /// The earliest deadline of each executor that has one.
     pub deadlines: OrdSet<(Time, ExecutorId, WakeReason)>,
-    /// `Started` or `Lost` is to be told.
+    /// Executors that need a `Started` or `Lost` notice.
     #[serde(rename = "tell")]
     pub notify: OrdSet<ExecutorId>,
-    /// The engine is to be asked to drain it.
+    /// Executors that need a `Drain` notice.
     pub drain: OrdSet<ExecutorId>,
-    /// A delete or a resize of one that has not ended is due.
+    /// Executors that have not ended and need a delete or a resize.
     pub write: OrdSet<ExecutorId>,
-    /// END-2: a delete or mark of one that has ended is due.
+    /// END-2: ended executors whose pod needs to be deleted or labeled as finished.
     #[serde(rename = "clean")]
     pub cleanup: OrdSet<ExecutorId>,
-    /// A create is due again.
+    /// Executors whose create is due for a retry.
     pub create: OrdSet<ExecutorId>,
-    /// Only a new listing tells what became of it.
+    /// Executors whose state can only be determined by a relist.
     #[serde(rename = "listing")]
     pub relist: OrdSet<ExecutorId>,
-    /// CLAIM: who holds which claim.
+    /// CLAIM: pairs of a claim and an executor that holds it.
     pub claims: OrdSet<(Name, ExecutorId)>,
-    /// The delete of an orphan is due.
+    /// Orphans that need a delete.
     #[serde(rename = "stray_write")]
     pub orphan_write: OrdSet<ExecutorId>,
-    /// From when on the delete of an orphan is due again.
+    /// Orphans whose delete is to be retried, ordered by retry time.
     #[serde(rename = "stray_again")]
     pub orphan_retry: OrdSet<(Time, ExecutorId)>,
-    /// SEE-5: from when on the delete of an orphan has waited for too long.
+    /// SEE-5: orphans with an open delete, ordered by the time at which it counts as stuck.
     #[serde(rename = "stray_stuck")]
     pub orphan_stuck: OrdSet<(Time, ExecutorId)>,
-    /// CLAIM: which orphan holds which claim.
+    /// CLAIM: pairs of a claim and an orphan that holds it.
     #[serde(rename = "stray_claims")]
     pub orphan_claims: OrdSet<(Name, ExecutorId)>,
 }
 
 impl Indices {
-    /// Takes in what is derived of an executor: `before` until now.
+    /// Updates the sets for an executor whose keys changed from `before` to `now`.
     pub fn change(&mut self, id: ExecutorId, before: &IndexKeys, now: &IndexKeys) {
         let deadline = |(at, reason)| (at, id, reason);
         replace(&mut self.deadlines, before.deadline, now.deadline, deadline);
@@ -211,7 +219,7 @@ impl Indices {
         }
     }
 
-    /// Takes in what is derived of an orphan, or takes it out.
+    /// Adds an orphan's index entries if `present`, and removes them otherwise.
     pub fn orphan(&mut self, config: &Config, id: ExecutorId, orphan: &OrphanPod, present: bool) {
         if orphan.write == Write::None && !orphan.deleting {
             set_membership(&mut self.orphan_write, id, present);
@@ -229,7 +237,7 @@ impl Indices {
     }
 }
 
-/// Whether that is in the set from now on.
+/// Inserts `item` if `present`, and removes it otherwise.
 pub(super) fn set_membership<T: Ord + Clone>(entries: &mut OrdSet<T>, item: T, present: bool) {
     if present {
         entries.insert(item);
@@ -238,7 +246,8 @@ pub(super) fn set_membership<T: Ord + Clone>(entries: &mut OrdSet<T>, item: T, p
     }
 }
 
-/// What is kept of that was `before`, and is `now`.
+/// Replaces the entry for `before` with the entry for `now`. `to_entry` converts a key to its
+/// entry.
 fn replace<K: PartialEq, T: Ord + Clone>(
     set: &mut OrdSet<T>,
     before: Option<K>,
@@ -256,7 +265,8 @@ fn replace<K: PartialEq, T: Ord + Clone>(
 }
 
 impl Reducer<'_> {
-    /// What is derived from an executor by now. Changes by time alone only at its deadline.
+    /// Computes an executor's index keys at the current time. Unless the executor changes, they
+    /// stay valid until their `deadline`.
     pub(super) fn index_keys(&self, id: ExecutorId, executor: &Executor) -> IndexKeys {
         let (config, now) = (self.config, self.now);
         let healthy = executor.started_successfully(config, now);
@@ -315,15 +325,16 @@ impl Reducer<'_> {
         }
     }
 
-    /// From when on only a new listing tells what became of it.
+    /// Returns the time from which a relist is needed to learn the executor's state.
     fn relist_needed_at(&self, id: ExecutorId, executor: &Executor) -> Option<Time> {
-        // END-3.
+        // END-3: the executor has registered, but no revision is known for its pod.
         if let EngineState::Registered { at, .. } = executor.engine
             && executor.is_unconfirmed()
         {
             return Some(at.after(self.config.ending.missing_tolerance));
         }
-        // LIVE-1: creates of an earlier incarnation are not repeated; GROW-3: nor are those refused after an unclear try.
+        // Two kinds of create are not retried, so a list must resolve them: those of an earlier
+        // incarnation (LIVE-1), and those rejected after an unclear attempt (GROW-3).
         let no_retry =
             id.incarnation < self.leadership.incarnation || executor.termination_reason.is_some();
         let failed = executor.write.failed_create().filter(|_| no_retry);
@@ -356,7 +367,8 @@ pub(super) fn drain_ends_at(config: &Config, executor: &Executor) -> Option<Time
 }
 
 fn victim_key(config: &Config, executor: &Executor) -> Option<(Rank, Moment)> {
-    // SHRINK-2: with no engine a lowered target is the engine's word, whatever registers.
+    // SHRINK-2: with `engine: none`, a lowered target may remove any executor, even a registered
+    // one.
     let protected = config.engine == EngineMode::Registering && executor.is_registered();
     if !matches!(executor.lifecycle, Lifecycle::Wanted) || protected {
         return None;
@@ -374,7 +386,7 @@ fn victim_key(config: &Config, executor: &Executor) -> Option<(Rank, Moment)> {
         return None;
     }
     let rank = match executor.seen() {
-        // Its create was answered.
+        // The create succeeded, but the pod has not been observed yet.
         None => Rank::Unscheduled,
         Some(_) if executor.disruption.is_some() => return None,
         Some(seen) => match seen.class {
@@ -436,7 +448,7 @@ fn counter_flags(
         );
         let rolling_out = rolled && !finished && class != Class::Terminating;
         counter_flags.add(Counter::RollingOut, rolling_out);
-        // GROW-1: *waiting*.
+        // GROW-1 calls these executors *waiting*.
         let group = config.group(&executor.group);
         let blocks_replacement = group.replace == Replace::AfterTermination
             || (executor.disruption.is_some() && !group.before_loss);
@@ -465,7 +477,8 @@ fn counter_flags(
         }
         Class::Created | Class::Pending => {
             counter_flags.add(Counter::Pending, true);
-            // One that has registered has all that it waits for, whatever its pod's view says yet.
+            // A registered executor is no longer waiting for anything, even if its pod still shows
+            // as pending.
             let on_node = executor.seen().is_some_and(|seen| seen.on_node);
             let counter = match on_node {
                 true => Counter::Starting,

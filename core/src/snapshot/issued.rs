@@ -1,4 +1,5 @@
-//! Folds in what a plan just decided and told: it is under way, and not decided again (SEE-5).
+//! Records the actions and notices of a plan as issued, so that the next plan does not repeat them
+//! (SEE-5).
 
 use super::{
     InFlightAction, Precondition, Reducer,
@@ -57,7 +58,8 @@ impl Reducer<'_> {
         self.update_fairness(plan);
     }
 
-    /// GROW-2, END-2: who got the places of this plan, where there were too few.
+    /// GROW-2, END-2: records which group and which kind of write got this plan's limited capacity,
+    /// so that others go first next time.
     fn update_fairness(&mut self, plan: &Plan) {
         if plan.dealt.is_some() {
             self.last_allocated_group.clone_from(&plan.dealt);
@@ -161,7 +163,7 @@ impl Reducer<'_> {
             return;
         };
         state.count_batch_create(config, now);
-        // What may be there already is no probe.
+        // A retry of an unclear create is not a probe, because its pod may already exist.
         if !unclear {
             state
                 .startup
@@ -199,7 +201,8 @@ impl Reducer<'_> {
         }
         self.change(id, |reducer, executor| {
             executor.delete_issued = true;
-            // SHRINK-1, and a lowered target with no engine: decided by this very plan.
+            // The executor is still wanted, so this plan itself decided on the delete, as with
+            // SHRINK-1 or a lowered target with `engine: none`.
             if matches!(executor.lifecycle, Lifecycle::Wanted) {
                 let cannot_start = matches!(rule, Why::Claim | Why::Grow6);
                 let cause = match executor.start_deadline(reducer.config, now) {
@@ -208,7 +211,8 @@ impl Reducer<'_> {
                     _ => Cause::Shrunk,
                 };
                 let startup_phase = executor.seen().and_then(|seen| seen.startup_phase);
-                // CLAIM: whose image is pulled has its volumes.
+                // CLAIM: a pod that is pulling its image has already mounted its volumes, so its
+                // claims are not suspect.
                 if rule == Why::Grow6
                     && matches!(
                         startup_phase,
@@ -238,7 +242,7 @@ impl Reducer<'_> {
         });
     }
 
-    /// SHRINK-5: an excess has taken one more.
+    /// SHRINK-5: counts the removal of one excess executor against the delete rate limit.
     fn count_excess_delete(&mut self) {
         let now = self.now;
         if let Some(budget) = self.config.shrinking.max_deletes {
@@ -246,7 +250,8 @@ impl Reducer<'_> {
         }
     }
 
-    /// ROLL: these are to be replaced; where the group's turn has come, it is over with that.
+    /// ROLL: starts replacing the executors in `olds`. If a periodic rollout was due, the schedule
+    /// advances.
     fn on_rollout_issued(&mut self, group: &Group, olds: &[ExecutorId]) {
         let (now, every) = (self.now, self.config.group(group).roll.every);
         let snapshot = &mut *self.snapshot;

@@ -1,4 +1,5 @@
-//! LIVE-1, LIVE-2: whether this controller may act: the lease, and the incarnation and the listing that go with it.
+//! LIVE-1, LIVE-2: tracks whether this controller may act: its lease, its incarnation, and the
+//! first list under that lease.
 
 use super::{
     Reducer, costs::UsageMeter, fallbacks::TemplateSelection, gang::Gang, groups::GroupState,
@@ -15,22 +16,25 @@ use std::{collections::BTreeMap, mem::take, sync::Arc};
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Leadership {
-    /// Which life of the controller this is; 0 before it held the lease.
+    /// The controller's incarnation number, or 0 if it has never held the lease.
     pub incarnation: u32,
-    /// The lease is ours until then.
+    /// When this controller's lease expires, or `None` if it does not hold the lease.
     pub held_until: Option<Time>,
-    /// Since when it is.
+    /// When the lease was acquired.
     pub since: Time,
-    /// A listing that was asked for since then was applied.
+    /// Whether a list that was requested after acquiring the lease has been applied.
     pub synced: bool,
-    /// The incarnation is higher than the lease says: to be written there before anything is made.
+    /// Whether the incarnation is higher than the one in the Lease. It must be written there before
+    /// any action is issued.
     #[serde(rename = "write_back")]
     pub needs_write_back: bool,
-    /// LIVE-2: what the Lease said when this controller last read or wrote it, but for ages.
+    /// LIVE-2: the checkpoint in the Lease when this controller last read or wrote it, without
+    /// ages.
     #[serde(default)]
     #[serde(rename = "says")]
     pub checkpoint: Arc<Memory>,
-    /// There can be no lease: its namespace is missing, and with it all that was in there.
+    /// Whether the Lease cannot exist because its namespace is missing, along with all of the
+    /// fleet's objects.
     #[serde(default)]
     #[serde(rename = "nowhere")]
     pub namespace_missing: bool,
@@ -45,7 +49,8 @@ impl Leadership {
         self.synced && !self.needs_write_back && now <= self.not_after() && self.is_held()
     }
 
-    /// No effect begins after this.
+    /// Returns the latest time at which an action may start: the lease's expiry minus a safety
+    /// margin.
     pub fn not_after(&self) -> Time {
         self.held_until.unwrap_or_default().before(Living::MARGIN)
     }
@@ -63,13 +68,14 @@ impl Leadership {
 }
 
 impl GroupState {
-    /// Nothing is known any more of what incarnations write down for each other; but who needs more memory needs it still (MORE).
+    /// Clears the state that a checkpoint is about to replace. Extra resources are kept, because
+    /// they are still needed (MORE).
     fn reset_for_restore(&mut self) {
         self.failures = 0;
-        // What the engine was told, it knows.
+        // Keep the record of what was reported, because the engine still knows it.
         self.startup.reported_probe_at = take(&mut self.startup).reported_probe_at;
         self.gang = Gang::default();
-        // NEXT: others may have had another template in use.
+        // NEXT: another controller may have switched to a different template.
         self.templates = TemplateSelection::default();
     }
 }
@@ -93,7 +99,8 @@ impl Reducer<'_> {
                 self.leadership.held_until = Some(*until);
                 self.leadership.since = self.now;
                 self.leadership.synced = false;
-                // Whoever had it before remembers for itself, unless another has begun an incarnation since, and written something.
+                // A controller that regains the lease keeps its own state, unless another
+                // controller has run an incarnation in between and changed the checkpoint.
                 let checkpoint = memory.without_ages();
                 let changed_by_other = *incarnation > before.saturating_add(1)
                     && checkpoint != *self.leadership.checkpoint;
@@ -112,15 +119,16 @@ impl Reducer<'_> {
             LeaseNews::HeldByOther | LeaseNews::Lost | LeaseNews::Gone => self.leadership.lose(),
             LeaseNews::Failed(_) => {}
         }
-        // The news may be older than the lease's end.
+        // The lease may have expired before this response arrived.
         let now = self.now;
         self.leadership.advance(now);
     }
 
-    /// LIVE-2: what the last incarnation wrote down. It holds in place of what this controller knew when it led before.
+    /// LIVE-2: restores the previous incarnation's checkpoint. It replaces any state from an
+    /// earlier time that this controller held the lease.
     fn restore_checkpoint(&mut self, memory: &Memory) {
         let (config, now) = (self.config, self.now);
-        // COST: a driver of an earlier version counts nothing.
+        // COST: checkpoints from older driver versions contain no usage.
         let counted = memory.counted.is_some();
         self.change_groups(|_, state| {
             state.reset_for_restore();
@@ -142,7 +150,8 @@ impl Reducer<'_> {
             startup.backoff = Some(Backoff::restore(now, backoff));
         }
         self.restore_groups(memory);
-        // One that sleeps is woken where it was left awake: with no targets that it sleeps on with.
+        // If the fleet is suspended as idle here but not in the checkpoint, use empty saved
+        // targets, so that any nonzero target resumes it.
         let wake_targets = self.idle_state.asleep.then(BTreeMap::new);
         self.idle_state.saved_targets = memory.asleep.clone().or(wake_targets);
         for id in self.ids_where(|_| true) {
@@ -150,20 +159,21 @@ impl Reducer<'_> {
                 self.accrue_adopted_usage(config, id);
             }
             self.sync_lifecycle(id);
-            // FAIL-2: it may have proven itself since that was written down.
+            // FAIL-2: re-evaluate the executor, because a probe may have started successfully since
+            // the checkpoint was written.
             self.change(id, |_, _| ());
         }
         self.refresh_groups();
     }
 
-    /// SEE-3: a later incarnation acts for this fleet.
+    /// SEE-3: stops acting, because a later incarnation has taken over the fleet.
     pub(super) fn on_superseded(&mut self) {
         self.leadership.lose();
         self.findings.raise(Finding::Superseded);
     }
 
-    /// A whole listing that was asked for at `started` is about to be applied; `highest` is the highest incarnation in
-    /// it. Says whether it is the first since the lease was taken.
+    /// Prepares to apply a complete list that was requested at `started` and whose highest
+    /// incarnation is `highest`. Returns whether it is the first list since the lease was acquired.
     pub(super) fn sync(&mut self, started: Time, highest: u32) -> bool {
         if !self.leadership.is_held() || self.leadership.synced || started < self.leadership.since {
             return false;
@@ -176,7 +186,8 @@ impl Reducer<'_> {
         true
     }
 
-    /// What is derived of executors depends on which incarnation runs.
+    /// Switches to a new incarnation and reindexes all executors, because their derived state
+    /// depends on it.
     fn begin_incarnation(&mut self, incarnation: u32) {
         let before = self.collect_index_keys(self.executors.keys().copied());
         if self.leadership.incarnation > 0 && self.next_sequence > 1 {

@@ -1,4 +1,5 @@
-//! GROW-4: how many effects may be under way, and when none may begin.
+//! GROW-4: the adaptive concurrency limiter. It limits the number of in-flight writes, and pauses
+//! all writes while the server is overloaded or unreachable.
 
 use super::groups::HoldReason;
 use crate::{
@@ -14,21 +15,24 @@ const MAX_HOLD: Span = Span::seconds(60);
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct ConcurrencyLimiter {
-    /// The most creates under way.
+    /// Maximum number of in-flight creates.
     pub window: u32,
     pub creates_in_flight: u32,
     pub others_in_flight: u32,
-    /// Creates numbered up to this one were issued before the last halving.
+    /// The newest action when the window was last halved. Failures of creates up to this one do not
+    /// halve it again.
     halved_at: ActionId,
     hold: Option<Hold>,
-    /// How many holds there were without a success between them.
+    /// Number of consecutive holds without a successful request in between.
     tries: u8,
-    /// The only one whose requests the server has failed at since something last went well; None: nobody's.
+    /// The first source whose request got a server error since the last success, or `None` if there
+    /// has been no such error.
     #[serde(rename = "suspect")]
     failing_source: Option<RequestSource>,
 }
 
-/// Whose requests: those of one group and one verb. What fails for one of these alone says nothing of the server.
+/// The group and verb of a request. Errors that are limited to one source do not indicate a
+/// server-wide problem.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct RequestSource {
     pub verb: Verb,
@@ -40,7 +44,7 @@ pub(crate) enum Verb {
     Create,
     Delete,
     Patch,
-    /// All that is done with claims.
+    /// Any action on a claim.
     Claim,
 }
 
@@ -66,12 +70,13 @@ impl Default for ConcurrencyLimiter {
 }
 
 impl ConcurrencyLimiter {
-    /// The hold that stops all effects now.
+    /// Returns the hold that pauses all writes, if it is active at `now`.
     pub fn active_hold(&self, now: Time) -> Option<Hold> {
         self.hold.filter(|hold| hold.until > now)
     }
 
-    /// An effect was answered. `newest` is the last action issued: those up to it belong to the same trouble.
+    /// Updates the limiter with a response. `newest` is the last issued action: failures of actions
+    /// up to it belong to the same incident.
     pub fn on_response(
         &mut self,
         config: &Config,
@@ -96,7 +101,8 @@ impl ConcurrencyLimiter {
                 self.pause_writes(now, HoldReason::Unreachable, None);
             }
             Outcome::Unclear(Server(_) | Throttled) => {
-                // A group's own pause stops its creates alone, and deletes that fail are many.
+                // Failed deletes always pause all writes, because a group's own hold only stops its
+                // creates and deletes can fail in large numbers.
                 if self.record_server_error(&response.source)
                     || response.source.verb == Verb::Delete
                 {
@@ -111,14 +117,15 @@ impl ConcurrencyLimiter {
                     self.window = (self.window + 1).min(config.growing.max_in_flight);
                 }
                 if matches!(response.outcome, Outcome::Done { .. }) {
-                    // What comes next starts with short waits again.
+                    // After a success, the next hold starts at the shortest delay again.
                     (self.tries, self.failing_source) = (0, None);
                 }
             }
         }
     }
 
-    /// The server answers again: nothing waits any more because it could not be reached.
+    /// Records that the server is responding again, and ends a hold that was caused by its being
+    /// unreachable.
     pub fn on_reachable(&mut self) {
         self.failing_source = None;
         if self
@@ -129,7 +136,8 @@ impl ConcurrencyLimiter {
         }
     }
 
-    /// The server failed at a request of this one: whether that is the server's own trouble, since it fails others too.
+    /// Records a server error for `source`. Returns `true` if a different source has failed too,
+    /// which indicates a server-wide problem.
     fn record_server_error(&mut self, source: &RequestSource) -> bool {
         match &self.failing_source {
             Some(failing_source) => failing_source != source,
@@ -140,10 +148,12 @@ impl ConcurrencyLimiter {
         }
     }
 
-    /// What fails while a hold lasts belongs to the same trouble, and makes it no longer; but for a Retry-After.
+    /// Pauses all writes. Failures during a hold belong to the same incident and do not extend it,
+    /// unless they have a Retry-After.
     fn pause_writes(&mut self, now: Time, reason: HoldReason, retry_after: Option<Span>) {
         let span = match retry_after {
-            // A maintenance page may name hours, and the server be back long before.
+            // Cap Retry-After: a maintenance page may specify hours although the server is back
+            // much sooner.
             Some(span) => span.min(MAX_HOLD),
             None if self.active_hold(now).is_some() => return,
             None => {
@@ -167,11 +177,12 @@ impl ConcurrencyLimiter {
     }
 }
 
-/// An answer, as far as it concerns the governor.
+/// The parts of a response that the concurrency limiter needs.
 pub(crate) struct Response<'a> {
     pub action: ActionId,
     pub source: RequestSource,
-    /// Its group is in trouble already, and was only tried again.
+    /// Whether the group was already failing and this request was only a test of whether it has
+    /// recovered.
     pub group_already_failing: bool,
     pub outcome: &'a Outcome,
 }
@@ -179,7 +190,8 @@ pub(crate) struct Response<'a> {
 pub(super) const INITIAL_RETRY_DELAY: Span = Span::seconds(1);
 const MAX_RETRY_DELAY: Span = Span::seconds(60);
 
-/// SEE-4: the wait before something without a number of its own is repeated.
+/// SEE-4: returns the exponential backoff delay for retries that have no configured delay of their
+/// own.
 pub(crate) fn retry_delay(tries: u8) -> Span {
     INITIAL_RETRY_DELAY.doubled(tries, MAX_RETRY_DELAY)
 }

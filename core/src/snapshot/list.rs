@@ -1,4 +1,5 @@
-//! SEE-2: folds in a whole listing, a consistent read at its revision; what it lacks is gone.
+//! SEE-2: applies a complete list. A list is a consistent read at its revision, so pods that it
+//! lacks are gone.
 
 use super::{
     Reducer, cause,
@@ -15,12 +16,12 @@ use crate::{
 };
 use std::collections::{BTreeMap, BTreeSet};
 
-/// What a listing makes of an executor that it does not show, or whose write it settles.
+/// The consequence of a list for an executor that it lacks, or whose open write it resolves.
 enum Resolution {
     Gone(Option<Cause>),
     Withdrawn,
     Closed,
-    /// SEE-5: the shell owes its answer for too long.
+    /// SEE-5: the response to the write is overdue.
     TimedOut,
 }
 
@@ -57,7 +58,8 @@ impl Reducer<'_> {
             .filter(|(ownership, _)| *ownership == Ownership::Malformed);
         ids.extend(malformed.filter_map(|(_, view)| self.id_of_malformed(view)));
         if !replaced && self.is_suspicious(started, listing, &ids) {
-            // SEE-2: kept aside, but not unseen: the one that follows is no older.
+            // SEE-2: the list is set aside, but its revision still counts: the next list must not
+            // be older.
             self.view.newest = self.view.newest.max(Some(listing.revision));
             return;
         }
@@ -75,7 +77,7 @@ impl Reducer<'_> {
         for name in &listing.undecodable {
             self.findings.raise(Finding::Undecodable(name.clone()));
         }
-        // Ghosts that are gone make room for others of their names.
+        // Remove deleted ghosts first, so that other pods with the same names can be tracked.
         self.resolve_orphans(bounds, &listed);
         let source = ViewSource::Listed(bounds);
         let later = self.unadopted_after(listing.revision);
@@ -95,7 +97,8 @@ impl Reducer<'_> {
         self.resolve_executors(bounds, &ids);
         self.resolve_early(bounds);
         self.prune_tombstones(bounds, &listed);
-        // Where claims were used until now, nobody asks for them any more: those that are known stay so until they are deleted.
+        // If claims have been disabled, lists no longer include them. Known claims then stay
+        // tracked until they are deleted.
         if self.config.uses_claims() {
             self.apply_claim_list(started, &listing.claims);
         }
@@ -109,14 +112,15 @@ impl Reducer<'_> {
         self.view.list_started = Some(started);
     }
 
-    /// SEE-1: an executor whose pod is shown with damaged labels is not gone: it stays as it was.
+    /// SEE-1: returns the ID of the executor that owns a pod with malformed labels. That executor
+    /// is not gone, and keeps its last state.
     fn id_of_malformed(&self, view: &PodView) -> Option<ExecutorId> {
         let id = classify::id_by_name(&self.fleet, &view.name)?;
         let executor = self.executors.get(&id)?;
         (executor.uid() == Some(&view.uid)).then_some(id)
     }
 
-    /// Findings that have no subject to clear them last until the world is seen anew.
+    /// Clears the findings that no later event would clear. They last until the next list.
     fn clear_transient_findings(&mut self) {
         let is_transient = |finding: &&Finding| {
             matches!(
@@ -136,8 +140,8 @@ impl Reducer<'_> {
         }
     }
 
-    /// SHRINK-5: whether it lacks so much that it is kept aside, and another one is asked for. Whatever that one shows
-    /// is believed.
+    /// SHRINK-5: returns whether to set this list aside and request another, because it lacks too
+    /// many executors. The second list is trusted whatever it contains.
     fn is_suspicious(
         &mut self,
         started: Time,
@@ -174,7 +178,8 @@ impl Reducer<'_> {
         suspicious
     }
 
-    /// CLAIM: what waits for a claim that is not there, or is being deleted, will never start.
+    /// CLAIM: deletes executors that can never start because their claim is missing or being
+    /// deleted.
     fn delete_executors_without_claims(&mut self, first: bool) {
         if !self.config.uses_claims() {
             return;
@@ -185,7 +190,8 @@ impl Reducer<'_> {
             let absent = lookup().any(|claim| claim.is_none());
             let deleting = lookup().flatten().any(|claim| claim.deleting);
             let pending = executor.class() == Some(Class::Pending);
-            // A registration may be that of an earlier pod of this name: what still pends and has no claim is not running.
+            // The registration may come from an earlier pod with this name. A pod that is still
+            // pending and whose claim is missing is not running.
             let registered = executor.is_registered();
             let unseen = first && !executor.is_running() && !registered;
             absent && (pending || unseen) || deleting && pending && !registered
@@ -195,7 +201,7 @@ impl Reducer<'_> {
         }
     }
 
-    /// FAIL-2: a probe of an earlier incarnation that is not there any more.
+    /// FAIL-2: clears backoff probes of an earlier incarnation whose executors no longer exist.
     fn clear_missing_probes(&mut self) {
         let executors = &self.executors;
         let probes = self.groups.iter().filter_map(|(group, state)| {
@@ -207,8 +213,9 @@ impl Reducer<'_> {
         }
     }
 
-    /// SEE-2: whether listings have been below what was known for so long, and two in a row agree, that the cluster
-    /// itself has gone back. Then what is known by revision counts for nothing any more.
+    /// SEE-2: returns whether the cluster itself was rolled back: lists have been older than the
+    /// known state for `watch_idle_timeout`, and two in a row agree. If so, all known revisions are
+    /// discarded.
     fn detect_rollback(&mut self, listing: &Listing) -> bool {
         let now = self.now;
         let mut pods: Vec<(Name, Uid)> = listing
@@ -280,7 +287,7 @@ impl Reducer<'_> {
         }
     }
 
-    /// SEE-5: an answer that is owed for longer than `stuck_after` counts as unclear.
+    /// SEE-5: treats a write as unclear once its response has been outstanding for `stuck_after`.
     fn time_out_write(&mut self, id: ExecutorId) {
         let write = self.executors.get(&id).map(|executor| &executor.write);
         let Some(&Write::Sent(sent)) = write else {
@@ -299,7 +306,8 @@ impl Reducer<'_> {
         }
     }
 
-    /// The governor waits for that answer no longer.
+    /// Stops waiting for the response to an action, and reports it to the concurrency limiter as a
+    /// timeout.
     pub(super) fn time_out_action(&mut self, action: ActionId) {
         if let Some(in_flight) = self.actions.remove(&action) {
             self.record_response(action, in_flight, &Outcome::Unclear(Failure::TimedOut));
@@ -319,7 +327,7 @@ impl Reducer<'_> {
         for id in gone {
             self.remove_orphan(id);
         }
-        // SEE-5: what waited for too long is begun anew.
+        // SEE-5: restart the deletes that are stuck.
         let stuck = self.orphans.iter().filter(|(_, orphan)| {
             let at = orphan.stuck_at(self.config);
             at.is_some_and(|at| at <= bounds.started)
@@ -329,7 +337,7 @@ impl Reducer<'_> {
         }
     }
 
-    /// What its absence from a listing says of an executor.
+    /// Returns what an executor's absence from a list implies.
     fn resolve_absence(
         &self,
         bounds: ListBounds,
@@ -343,7 +351,7 @@ impl Reducer<'_> {
         match &executor.pod {
             Pod::Gone => None,
             Pod::Seen(seen) => (seen.revision <= revision).then_some(Resolution::Gone(None)),
-            // GROW-5.
+            // GROW-5: the create succeeded, but the pod was never observed.
             Pod::Unseen {
                 response: Some(response),
             } => {
@@ -357,7 +365,7 @@ impl Reducer<'_> {
                 is_covered(response.revision, response.at).then_some(Resolution::Gone(Some(cause)))
             }
             Pod::Unseen { response: None } => {
-                // END-3.
+                // END-3: a registered executor is missing if its pod does not appear in time.
                 let registered = match executor.engine {
                     EngineState::Registered { at, .. } => Some(at),
                     EngineState::Unknown => None,
@@ -369,19 +377,21 @@ impl Reducer<'_> {
                 }
                 match (executor.write.failed_create(), &executor.write) {
                     (Some(_), _) if registered.is_some() => None,
-                    // GROW-3: refused, and the unclear try before that had no effect.
+                    // GROW-3: the create was rejected, and the unclear attempt before it had no
+                    // effect.
                     (Some((at, _)), _)
                         if executor.termination_reason.is_some() && at <= started =>
                     {
                         Some(Resolution::Gone(None))
                     }
-                    // LIVE-1: the listing settles the unclear creates of an earlier incarnation.
+                    // LIVE-1: the list shows that an unclear create of an earlier incarnation had
+                    // no effect.
                     (Some((at, _)), _)
                         if earlier_incarnation && (bounds.first || at <= started) =>
                     {
                         Some(Resolution::Withdrawn)
                     }
-                    // A delete by name took effect, and nothing of that name is there.
+                    // A delete by name succeeded, and no pod with that name exists.
                     (_, Write::Acknowledged { at, revision, .. }) if is_covered(*revision, *at) => {
                         Some(Resolution::Gone(None))
                     }
@@ -391,14 +401,16 @@ impl Reducer<'_> {
         }
     }
 
-    /// Whether a listing closes an executor's write, shown or not.
+    /// Returns how a list resolves an executor's open write, whether or not the list contains the
+    /// pod.
     fn resolve_write(&self, bounds: ListBounds, executor: &Executor) -> Option<Resolution> {
         let stuck_after = self.config.ending.stuck_after;
         match &executor.write {
             Write::None | Write::Retry { .. } => None,
             Write::Acknowledged { kind, at, revision } => {
                 let closed = match kind {
-                    // Not repeated, unless it has not shown for so long.
+                    // A successful delete or label is repeated only if its result has not appeared
+                    // within `stuck_after`.
                     WriteKind::Delete | WriteKind::MarkFinished => {
                         at.after(stuck_after) <= bounds.started
                     }
@@ -418,12 +430,14 @@ impl Reducer<'_> {
     }
 }
 
-/// SHRINK-5: of so few, any may be gone.
+/// SHRINK-5: minimum number of executors for a loss to be suspicious. In a smaller fleet, any loss
+/// is plausible.
 const MIN_SUSPICIOUS_SIZE: u64 = 10;
 
 const OLDEST_REVISION: Revision = Revision(std::num::NonZeroU64::MIN);
 
-/// After the cluster has gone back, anything that it shows is newer than what was known.
+/// Resets an executor's revisions after a cluster rollback, so that any observation counts as
+/// newer.
 fn forget_revisions(executor: &mut Executor) {
     match &mut executor.pod {
         Pod::Seen(seen) => seen.revision = OLDEST_REVISION,
@@ -433,7 +447,7 @@ fn forget_revisions(executor: &mut Executor) {
         Pod::Unseen { response: None } | Pod::Gone => {}
     }
     match &mut executor.write {
-        // What was done may be undone by that.
+        // The rollback may have undone the write.
         Write::Acknowledged { .. } => executor.write = Write::None,
         Write::Stale { beyond, .. } => *beyond = OLDEST_REVISION,
         Write::None | Write::Sent(_) | Write::Retry { .. } => {}

@@ -1,4 +1,4 @@
-//! SEE-2, SEE-3: what a view of a pod is of, given what is known.
+//! SEE-2, SEE-3: matches a pod observation against the known executors and tombstones.
 
 use super::{
     Snapshot,
@@ -7,24 +7,25 @@ use super::{
 };
 use crate::{input::PodView, types::ExecutorId};
 
-/// What a view is of, given what is known.
+/// How a pod observation relates to the known state.
 pub(super) enum PodMatch {
-    /// Older than what is known, or the same: changes nothing.
+    /// The observation is not newer than the known state, and is ignored.
     Stale,
-    /// The pod of the executor of that id.
+    /// The pod belongs to the executor with that ID.
     Executor,
-    /// A pod of an executor that has ended.
+    /// The pod has the name of an executor that has ended.
     Ghost,
-    /// A second one under an executor's name, so that its own is gone.
+    /// A different pod has the executor's name, so the executor's own pod is gone.
     NameReused,
-    /// An executor of an earlier incarnation, or one that only registered so far.
+    /// The pod belongs to an executor of an earlier incarnation, which may be known from its
+    /// registration only.
     Adoption,
-    /// An id of ours that was never given out.
+    /// The pod has an ID of this incarnation that was never issued.
     NeverIssued,
 }
 
 impl Snapshot {
-    /// A view of a pod of that executor's name.
+    /// Matches an observation of a pod that has the name of a tracked executor.
     pub(super) fn match_executor(
         &self,
         id: ExecutorId,
@@ -48,7 +49,7 @@ impl Snapshot {
         }
     }
 
-    /// A view of a pod of whose name there is no executor.
+    /// Matches an observation of a pod whose name belongs to no tracked executor.
     pub(super) fn match_untracked(
         &self,
         id: ExecutorId,
@@ -64,7 +65,7 @@ impl Snapshot {
         }
     }
 
-    /// A pod of an executor that is not known, and was not seen going.
+    /// Classifies a pod by its ID alone, when no executor or tombstone decides the match.
     fn match_by_id(&self, id: ExecutorId) -> PodMatch {
         if self.was_issued(id) || self.ended_adopted.contains(&id) {
             PodMatch::Ghost
@@ -75,7 +76,7 @@ impl Snapshot {
         }
     }
 
-    /// A view of a pod whose executor is known to have gone.
+    /// Matches an observation against the tombstone for its ID.
     fn match_tombstone(&self, id: ExecutorId, view: &PodView, source: ViewSource) -> PodMatch {
         let Some(tombstone) = self.tombstones.get(&id) else {
             return PodMatch::Stale;
@@ -83,11 +84,12 @@ impl Snapshot {
         let same_uid = tombstone.uid.as_ref() == Some(&view.uid);
         let is_stale = match (tombstone.revision, source) {
             (Some(revision), ViewSource::Event) => view.revision <= revision,
-            // It was not seen going.
+            // The pod was remembered for later adoption and was never seen deleted.
             (Some(_), _) if tombstone.last_view.is_some() && same_uid => false,
-            // A later listing that shows it: an earlier one that lacked it was wrong.
+            // If a later list contains the pod, the earlier list that lacked it was wrong.
             (Some(gone), ViewSource::Listed(bounds)) => bounds.revision < gone,
-            // An answer said that it was gone: what was on its way by then is older.
+            // A response reported the pod gone, so events and lists that were already in flight are
+            // stale.
             (None, ViewSource::Event) => same_uid,
             (None, ViewSource::Listed(bounds)) => same_uid && bounds.started <= tombstone.at,
         };
@@ -100,7 +102,8 @@ impl Snapshot {
         }
     }
 
-    /// An event that the last listing already accounts for: an object that it lacked was gone by then.
+    /// Returns whether a watch event is already covered by the last list. If that list lacked the
+    /// pod, the pod was deleted before it.
     pub(super) fn is_covered(&self, view: &PodView, source: ViewSource) -> bool {
         source == ViewSource::Event
             && self

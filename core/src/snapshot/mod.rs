@@ -1,10 +1,13 @@
-//! Everything known at one moment, as one immutable value: a clone is O(1), a change O(log n).
+//! The controller's knowledge of the fleet at one point in time, as a persistent value: cloning is
+//! O(1) and an update is O(log n).
 //!
-//! [`Snapshot::apply`] is the only way it changes, from the top down:
+//! All updates go through [`Snapshot::apply`], in three layers:
 //!
-//! 1. What comes in is folded in: `seeing`, `listing`, `answers`, `wishes`, `lease`, `issued` and others, one for each side.
-//! 2. An executor's `record` is written in `change` alone.
-//! 3. What is derived from it follows there: the `index`, the counts of its group, its node, its claims.
+//! 1. One module per kind of input applies it: `observe`, `list`, `responses`, `desired`, `lease`,
+//!    `issued` and others.
+//! 2. Only the `change` module writes an executor's `record`.
+//! 3. `change` also updates the derived state: the `index`, and the counts for the executor's
+//!    group, node and claims.
 
 mod budget;
 mod cause;
@@ -70,73 +73,82 @@ use serde::{Deserialize, Serialize};
 use std::ops::{Deref, DerefMut};
 use view::{View, ViewSource};
 
-/// So many groups that are gone are known by name: late pods are of the last ones.
+/// Maximum number of removed groups whose names are remembered, so that their late pods are not
+/// reported as an unknown group.
 const MAX_REMOVED_GROUPS: usize = 10_000;
 
-/// What changes a snapshot.
+/// An update to a [`Snapshot`].
 ///
-/// The second is never in a flight record: a replay makes it again.
+/// Flight records contain only inputs, because a replay recomputes every [`Change::Issued`].
 #[derive(Clone, Copy, Debug)]
 pub enum Change<'a> {
-    /// Something from outside.
+    /// An external input.
     Input(&'a Input),
-    /// What a plan just decided and told, now under way.
+    /// A plan whose actions and notices have just been issued.
     Issued {
-        /// The plan.
+        /// The plan that was issued.
         plan: &'a Plan,
-        /// The number of its first decision; the others follow.
+        /// The action ID of the plan's first decision. The other decisions are numbered
+        /// consecutively.
         first: ActionId,
     },
 }
 
-/// Everything known at one moment.
+/// Everything the controller knows about the fleet at one point in time.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Snapshot {
     pub(crate) fleet: Name,
     pub(crate) now: Time,
-    /// The next sequence of this incarnation.
+    /// The sequence number for the next executor that this incarnation creates.
     #[serde(rename = "next")]
     pub(crate) next_sequence: u32,
-    /// Incarnations that this controller has been, with the sequence that each would have given out next.
+    /// Maps each earlier incarnation of this controller to its first unused sequence number.
     issued: OrdMap<u32, u32>,
     pub(crate) executors: Records<ExecutorId, Executor>,
     pub(crate) index: Indices,
     pub(crate) groups: Records<Group, GroupState>,
-    /// Groups that are forgotten, and that the engine had named: a late pod of theirs is of no unknown group.
+    /// Removed groups that the engine once declared. A late pod of such a group is not reported as
+    /// an unknown group.
     #[serde(default)]
     #[serde(rename = "named")]
     removed_groups: OrdSet<Group>,
     #[serde(rename = "strays")]
     pub(crate) orphans: OrdMap<ExecutorId, OrphanPod>,
-    /// Ids that have ended, or were not taken in, and that an older listing or event might still show.
+    /// IDs whose executor has ended or whose pod was not adopted, and that a stale list or watch
+    /// event might still contain.
     #[serde(rename = "removed")]
     tombstones: OrdMap<ExecutorId, Tombstone>,
-    /// Executors of earlier incarnations that were adopted and have ended: what shows under their names is a ghost.
+    /// Executors adopted from earlier incarnations that have since ended. A pod that appears under
+    /// one of their names is a ghost.
     #[serde(rename = "spent")]
     ended_adopted: OrdSet<ExecutorId>,
-    /// Registered, and neither seen nor issued by this controller.
+    /// Executors that have registered, but that this controller has neither created nor observed.
     pub(crate) early: OrdMap<ExecutorId, EarlyRegistration>,
-    /// To be told missing, though nothing else was known of them (END-3).
+    /// Executors to report as lost with cause `missing`. Only their registration was known (END-3).
     pub(crate) missing: OrdSet<ExecutorId>,
-    /// To be told that they are not wanted (SHRINK-3).
+    /// Executors whose registration was refused, and for which the notice is still to be sent
+    /// (SHRINK-3).
     pub(crate) refused: OrdSet<ExecutorId>,
-    /// Effects under way.
+    /// Actions on pods that are awaiting a response.
     actions: OrdMap<ActionId, InFlightAction>,
     newest_action: ActionId,
     pub(crate) claims: Claims,
-    /// GROW-7.
+    /// Per-node failure history and node exclusions (GROW-7).
     #[serde(default)]
     pub(crate) nodes: Nodes,
-    /// When an excess took executors (SHRINK-5); oldest first.
+    /// Times at which excess executors were removed, oldest first, for the delete rate limit
+    /// (SHRINK-5).
     #[serde(rename = "deletes")]
     pub(crate) excess_deletes: RecentEvents,
     pub(crate) findings: Findings,
     #[serde(rename = "told_findings")]
     pub(crate) reported_findings: Findings,
-    /// The group that was dealt the last new executor: the next round begins after it (GROW-2).
+    /// The group that was allocated the most recent new executor. The next round-robin pass starts
+    /// after it (GROW-2).
     #[serde(rename = "dealt")]
     pub(crate) last_allocated_group: Option<Group>,
-    /// END-2: the last plan that had too few places for all effects cleaned up what has ended: others come first now.
+    /// END-2: whether the last plan filled the write window and used some of it to clean up ended
+    /// executors. If so, other writes go first in the next plan.
     #[serde(rename = "cleaned")]
     pub(crate) cleanup_goes_last: bool,
     #[serde(rename = "governor")]
@@ -149,7 +161,7 @@ pub struct Snapshot {
     pub(crate) suspended: bool,
     #[serde(rename = "closing")]
     pub(crate) shutdown: Option<Shutdown>,
-    /// COST.
+    /// Idle tracking for `max_idle` (COST).
     #[serde(default)]
     #[serde(rename = "rest")]
     pub(crate) idle_state: IdleState,
@@ -158,31 +170,31 @@ pub struct Snapshot {
     past_usage: PastUsage,
 }
 
-/// An effect under way.
+/// An action that is awaiting a response.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 struct InFlightAction {
     executor: ExecutorId,
-    /// When it was issued.
+    /// When the action was issued.
     at: Time,
     #[serde(rename = "sort")]
     kind: record::WriteKind,
-    /// It is about an orphan pod, not about the executor of that id.
+    /// Whether the action targets an orphan pod instead of the executor with that ID.
     #[serde(rename = "stray")]
     orphan: bool,
     #[serde(rename = "bound")]
     precondition: Precondition,
 }
 
-/// What an effect's precondition is.
+/// The precondition that an action was sent with.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 enum Precondition {
-    /// None: whatever has the name.
+    /// No precondition: the action applies to any pod with the name.
     Name,
     Uid,
     Revision,
 }
 
-/// A snapshot that takes something in, by these knobs.
+/// Applies updates to a snapshot under a given config. Dereferences to the snapshot.
 struct Reducer<'a> {
     config: &'a Config,
     snapshot: &'a mut Snapshot,
@@ -202,14 +214,14 @@ impl DerefMut for Reducer<'_> {
     }
 }
 
-/// What is known of one executor, for those who look from outside.
+/// A read-only view of one executor in a [`Snapshot`].
 #[derive(Clone, Copy, Debug)]
 pub struct ExecutorState<'a> {
     executor: &'a Executor,
 }
 
 impl Snapshot {
-    /// Nothing known of the fleet of that name.
+    /// Creates an empty snapshot for the fleet with the given name.
     #[must_use]
     pub fn new(config: &Config, fleet: Name) -> Self {
         let mut snapshot = Self {
@@ -221,7 +233,8 @@ impl Snapshot {
         snapshot
     }
 
-    /// Folds one change in. O(log n), but for listings and wishes about whole groups, which are O(n).
+    /// Advances the snapshot to time `at` and applies `change`. Takes O(log n), except for lists
+    /// and changes to the desired state of whole groups, which take O(n).
     pub fn apply(&mut self, config: &Config, at: Time, change: Change<'_>) {
         let mut reducer = self.reducer(config);
         reducer.advance(at);
@@ -237,25 +250,27 @@ impl Snapshot {
         Reducer { config, snapshot }
     }
 
-    /// The executors of which that holds, by id.
+    /// Returns the IDs of the executors that match `predicate`, in ascending order.
     fn ids_where(&self, predicate: impl Fn(&Executor) -> bool) -> Vec<ExecutorId> {
         let entries = self.executors.iter();
         let entries = entries.filter(|(_, executor)| predicate(executor));
         entries.map(|(id, _)| *id).collect()
     }
 
-    /// The revision of the last listing that was applied: everything up to it is known (SEE-2).
+    /// Returns the revision of the last applied list. All changes up to that revision are known
+    /// (SEE-2).
     #[must_use]
     pub fn listed_to(&self) -> Option<Revision> {
         self.view.complete_to
     }
 
-    /// A listing is asked for now: the server answers with no less than it has shown by now.
+    /// Records that a list was just requested. An up-to-date server responds with at least the
+    /// newest revision seen so far.
     pub(crate) fn on_list_requested(&mut self) {
         self.view.floor = self.view.newest.map(|newest| (self.now, newest));
     }
 
-    /// Whether this controller gave out that id, in whatever incarnation.
+    /// Returns whether this controller issued `id`, in any of its incarnations.
     fn was_issued(&self, id: ExecutorId) -> bool {
         match id.incarnation == self.leadership.incarnation {
             true => id.sequence < self.next_sequence,
@@ -263,7 +278,9 @@ impl Snapshot {
         }
     }
 
-    /// Whether the fleet never had that executor. Of those that other controllers gave out, nobody here can say so.
+    /// Returns whether the fleet is known never to have had an executor with this ID. Returns
+    /// `false` for IDs from earlier incarnations that other controllers ran, because this
+    /// controller cannot know.
     #[must_use]
     pub fn never_issued(&self, id: ExecutorId) -> bool {
         let incarnation = self.leadership.incarnation;
@@ -272,19 +289,22 @@ impl Snapshot {
         self.leadership.synced && is_knowable && !self.is_known_id(id)
     }
 
-    /// Whether this controller gave out that id, or has adopted who has it.
+    /// Returns whether this controller issued `id`, adopted an executor with that ID that has since
+    /// ended, or tracks an orphan pod under it.
     fn is_known_id(&self, id: ExecutorId) -> bool {
         self.was_issued(id) || self.ended_adopted.contains(&id) || self.orphans.contains_key(&id)
     }
 
-    /// LIVE-1: a group that nobody ever wanted has executors; SHRINK-4: one that is gone in all respects is forgotten.
+    /// Raises or clears the finding that a group has executors but was never declared (LIVE-1), and
+    /// removes the group's state once nothing of it remains (SHRINK-4).
     fn refresh_group(&mut self, group: &Group) {
         let Some(state) = self.groups.get(group) else {
             return;
         };
         let never_declared = || !state.declared && !self.removed_groups.contains(group);
         let unknown = self.desired_known && !state.tally.is_empty() && never_declared();
-        // What an earlier incarnation knew of it holds until the engine has spoken, and is for the next one where that is left all.
+        // State restored from an earlier incarnation is kept until the engine has sent its desired
+        // state. On `shutdown: leave` it is kept for the next incarnation.
         if state.is_gone() && self.desired_known && self.shutdown != Some(Shutdown::Leave) {
             self.forget_group(group);
         }
@@ -294,7 +314,8 @@ impl Snapshot {
         }
     }
 
-    /// SHRINK-4: it is gone. What the engine was told of it is taken back first.
+    /// SHRINK-4: removes the state of a deleted group. Removal waits until the engine has been
+    /// notified that the group's backoff is over.
     fn forget_group(&mut self, group: &Group) {
         let has_no_failures = |state: &GroupState| state.startup.has_no_failures();
         if !self.groups.get(group).is_some_and(has_no_failures) {
@@ -307,7 +328,7 @@ impl Snapshot {
         if state.declared {
             self.removed_groups.insert(group.clone());
         }
-        // Engines may have a group for each of their jobs.
+        // Bound the set, because an engine may use a new group for every job.
         if self.removed_groups.len() > MAX_REMOVED_GROUPS
             && let Some(name) = self.removed_groups.get_min().cloned()
         {
@@ -316,13 +337,13 @@ impl Snapshot {
         self.groups.remove(group);
     }
 
-    /// Forgets those that are gone by now.
+    /// Calls [`Self::refresh_group`] for every group, which removes the groups that are gone.
     fn refresh_groups(&mut self) {
         let groups: Vec<Group> = self.groups.keys().cloned().collect();
         groups.iter().for_each(|group| self.refresh_group(group));
     }
 
-    /// Changes what is known of each group.
+    /// Applies `change` to the state of every group.
     fn change_groups(&mut self, change: impl Fn(&Group, &mut GroupState)) {
         let groups: Vec<Group> = self.groups.keys().cloned().collect();
         for group in groups {
@@ -331,34 +352,34 @@ impl Snapshot {
         }
     }
 
-    /// The moment of this snapshot.
+    /// Returns the time of this snapshot.
     #[must_use]
     pub fn now(&self) -> Time {
         self.now
     }
 
-    /// Which life of the controller this is; 0 before it held the lease.
+    /// Returns the controller's incarnation number, or 0 if it has never held the lease.
     #[must_use]
     pub fn incarnation(&self) -> u32 {
         self.leadership.incarnation
     }
 
-    /// All executors that are not forgotten, by id.
+    /// Returns all tracked executors, ordered by ID.
     pub fn executors(&self) -> impl Iterator<Item = (ExecutorId, ExecutorState<'_>)> {
         self.executors
             .iter()
             .map(|(id, executor)| (*id, ExecutorState { executor }))
     }
 
-    /// That executor; None where it is forgotten, or was never known.
+    /// Returns the executor with this ID, or `None` if it is unknown or no longer tracked.
     #[must_use]
     pub fn executor(&self, id: ExecutorId) -> Option<ExecutorState<'_>> {
         let executor = self.executors.get(&id)?;
         Some(ExecutorState { executor })
     }
 
-    /// The executors that are not as they were in `earlier`, or that only one of both has. Costs what has changed, where
-    /// this one came of `earlier`.
+    /// Returns the IDs of executors that were added, removed or changed since `earlier`. If this
+    /// snapshot was derived from `earlier`, the cost is proportional to the number of changes.
     pub fn changed_since<'a>(
         &'a self,
         earlier: &'a Snapshot,
@@ -366,25 +387,28 @@ impl Snapshot {
         self.executors.changed_since(&earlier.executors)
     }
 
-    /// LIVE-1: whether decisions may be made: the lease is held, a whole listing was applied since, and the engine has
-    /// said what it wants.
+    /// LIVE-1: returns whether the controller may make decisions: it holds the lease, has applied a
+    /// complete list since acquiring it, and has received the engine's desired state.
     #[must_use]
     pub fn is_acting(&self) -> bool {
         self.leadership.may_act(self.now) && self.desired_known
     }
 
-    /// The nodes that new executors are not made for, since others failed there, by name, and until when (GROW-7).
+    /// Returns the nodes that new executors avoid because of repeated failures, ordered by name,
+    /// each with the time its exclusion ends (GROW-7).
     pub fn nodes_left_out(&self) -> impl Iterator<Item = (&Name, Time)> {
         self.nodes.excluded(self.now)
     }
 
-    /// The groups whose new executors are made from a fallback now, since those before it find no place (NEXT).
+    /// Returns the groups that currently create executors from a fallback template, because the
+    /// preferred templates are passed over (NEXT).
     pub fn fallbacks_in_use(&self) -> impl Iterator<Item = (&Group, InUse)> {
         let groups = self.groups.iter();
         groups.filter_map(|(group, state)| Some((group, state.templates.in_use()?)))
     }
 
-    /// The groups with executors that wait for their turn in a queue, and how many (GROW-6).
+    /// Returns the groups that have executors waiting in a scheduling queue, each with the number
+    /// of such executors (GROW-6).
     pub fn queued(&self) -> impl Iterator<Item = (&Group, u64)> {
         let queued = |state: &GroupState| u64::from(state.tally.queued);
         let groups = self.groups.iter();
@@ -392,13 +416,15 @@ impl Snapshot {
         groups.filter(|(_, queued)| *queued > 0)
     }
 
-    /// The groups that have let all executors go, since they had too few to be of use, and when each is tried again (GANG).
+    /// Returns the groups that released all their executors because they stayed below their
+    /// `minimum`, each with the time of its next attempt (GANG).
     pub fn given_back(&self) -> impl Iterator<Item = (&Group, Time)> {
         let groups = self.groups.iter();
         groups.filter_map(|(group, state)| Some((group, state.gang.cooldown_until(self.now)?)))
     }
 
-    /// Until when an effect on that executor, or on a pod of its name, is waited for (SEE-5); None: there is none.
+    /// Returns how long to keep waiting for in-flight actions on this executor or on a pod with its
+    /// name (SEE-5): the latest timeout, or `None` if there is nothing to wait for.
     pub(crate) fn in_flight_until(&self, config: &Config, id: ExecutorId) -> Option<Time> {
         let actions = self
             .actions
@@ -410,13 +436,14 @@ impl Snapshot {
             .filter(|until| *until > self.now)
     }
 
-    /// Whether no effect is under way.
+    /// Returns whether no action on a pod or claim is in flight.
     pub(crate) fn has_no_in_flight_actions(&self) -> bool {
         self.actions.is_empty() && self.claims.actions.is_empty()
     }
 
-    /// LIVE-4: when nothing of the fleet is left but what goes without us, by time alone: claims and pods that are being
-    /// deleted. None: there is something to wait for.
+    /// LIVE-4: returns the time from which a shutdown may treat the fleet as empty, given that only
+    /// claims and pods that are already being deleted remain. Returns `None` if something else must
+    /// still be waited for.
     pub(crate) fn empties_at(&self, config: &Config) -> Option<Time> {
         let nothing_else = self.orphans.is_empty()
             && self.has_no_in_flight_actions()
@@ -430,9 +457,10 @@ impl Snapshot {
         })
     }
 
-    /// From when on only a new listing tells what became of some executor (END-3, SEE-5).
+    /// Returns the time from which a relist is needed to learn the state of some executor (END-3,
+    /// SEE-5).
     pub(crate) fn relist_due_at(&self, config: &Config) -> Option<Time> {
-        // SEE-5: only a new listing tells what became of the delete of an orphan, too.
+        // SEE-5: a stuck delete of an orphan also needs a relist to learn its outcome.
         let stuck = self.index.orphan_stuck.get_min();
         if !self.index.relist.is_empty() || stuck.is_some_and(|(at, _)| *at <= self.now) {
             return Some(self.now);
@@ -441,10 +469,10 @@ impl Snapshot {
         Some(early.after(config.ending.missing_tolerance))
     }
 
-    /// Whether all that is derived is what a full scan gives.
+    /// Checks that the incrementally maintained indices and counts match the result of a full scan.
     ///
     /// # Errors
-    /// Says what differs.
+    /// Returns a message containing both snapshots if they differ.
     pub fn check_indices(&self, config: &Config) -> Result<(), String> {
         let mut scan = self.clone();
         scan.index = Indices::default();
@@ -476,7 +504,7 @@ impl Snapshot {
         for name in self.claims.all.keys() {
             reducer.refresh_claim(name);
         }
-        // What was used up by now is no matter of what is derived.
+        // Accumulated usage is not derived state, so copy it unchanged.
         for (group, state) in self.groups.iter() {
             scan.groups.change(group, |copy| copy.used = state.used);
         }
@@ -518,7 +546,8 @@ impl Reducer<'_> {
         }
     }
 
-    /// Lets time pass: what falls due by it is folded in. Time never goes back.
+    /// Advances the clock to `at` and applies everything that has become due. The clock never moves
+    /// backward.
     fn advance(&mut self, at: Time) {
         let (before, at) = (self.now, at.max(self.now));
         self.advance_executors(at);
@@ -534,13 +563,14 @@ impl Reducer<'_> {
         }
     }
 
-    /// SEE-5, END-1: whether it is a finding how long that executor takes.
+    /// SEE-5, END-1: returns whether the executor's write or termination has taken long enough to
+    /// raise a `Stuck` finding.
     fn is_executor_stuck(&self, id: ExecutorId) -> bool {
         let executor = self.executors.get(&id);
         executor.is_some_and(|executor| self.index_keys(id, executor).stuck)
     }
 
-    /// An executor that is told lost, and whose pod is gone, is forgotten.
+    /// Stops tracking an executor that has been reported lost and whose pod is gone.
     fn forget(&mut self, id: ExecutorId) {
         if self.executors.contains_key(&id) && !self.was_issued(id) {
             self.ended_adopted.insert(id);
@@ -550,44 +580,46 @@ impl Reducer<'_> {
 }
 
 impl ExecutorState<'_> {
-    /// Its group.
+    /// Returns the executor's group.
     #[must_use]
     pub fn group(&self) -> &Group {
         &self.executor.group
     }
 
-    /// Its class; None where its pod is gone.
+    /// Returns the executor's class (SEE-1), or `None` if its pod is gone.
     #[must_use]
     pub fn class(&self) -> Option<crate::plan::Class> {
         self.executor.class()
     }
 
-    /// The UID of its pod, by its create's answer or its first sight (SEE-3).
+    /// Returns the UID of the executor's pod, taken from the create response or the first
+    /// observation (SEE-3).
     #[must_use]
     pub fn uid(&self) -> Option<&Uid> {
         self.executor.uid()
     }
 
-    /// How long its pod is there at that moment, by the server's clock where an earlier incarnation made it. None: it is not made
-    /// yet, or gone.
+    /// Returns the age of the executor's pod at `now`. For a pod from an earlier incarnation, the
+    /// age is based on the server's clock. Returns `None` if the pod has not been created yet or is
+    /// gone.
     #[must_use]
     pub fn age(&self, now: Time) -> Option<Span> {
         Some(self.executor.created_at()?.age(now))
     }
 
-    /// Whether it counts towards its group's target (GROW-1).
+    /// Returns whether the executor counts toward its group's target (GROW-1).
     #[must_use]
     pub fn counts(&self) -> bool {
         self.executor.counts()
     }
 
-    /// Whether it has registered with the engine.
+    /// Returns whether the executor has registered with the engine.
     #[must_use]
     pub fn is_registered(&self) -> bool {
         self.executor.is_registered()
     }
 
-    /// Whether the engine has said that it has nothing to do, and nothing else since.
+    /// Returns whether the engine's latest report says that the executor is idle.
     #[must_use]
     pub fn is_idle(&self) -> bool {
         matches!(
@@ -596,7 +628,8 @@ impl ExecutorState<'_> {
         )
     }
 
-    /// The rule by which it is let go or deleted; None where it is not, or has ended.
+    /// Returns the rule under which the executor is being drained or deleted, or `None` if it is
+    /// still wanted or has already ended.
     #[must_use]
     pub fn leaves_by(&self) -> Option<Why> {
         match &self.executor.lifecycle {
@@ -606,26 +639,27 @@ impl ExecutorState<'_> {
         }
     }
 
-    /// Whether it has ended (END-1).
+    /// Returns whether the executor has ended (END-1).
     #[must_use]
     pub fn has_ended(&self) -> bool {
         self.executor.has_ended()
     }
 
-    /// What it was made with beyond what its template says (MORE); of one that an earlier incarnation made, that is not known.
+    /// Returns the extra resources that the executor was created with, beyond its template (MORE).
+    /// They are not known for an executor from an earlier incarnation.
     #[must_use]
     pub fn grant(&self) -> Grant {
         self.executor.grant()
     }
 
-    /// The memory limit of its main container as its pod shows it, in bytes. None: it has none, or neither SIZE nor MORE looks at
-    /// it in its group.
+    /// Returns the memory limit of the pod's main container in bytes. Returns `None` if there is no
+    /// limit, or if the group uses neither SIZE nor MORE.
     #[must_use]
     pub fn memory(&self) -> Option<u64> {
         Some(self.executor.extra.as_deref()?.memory?.limit)
     }
 
-    /// Whether a write of ours on it is open (SEE-5).
+    /// Returns whether the controller has an open write on the executor (SEE-5).
     #[must_use]
     pub fn has_open_write(&self) -> bool {
         !matches!(self.executor.write, Write::None)

@@ -1,4 +1,5 @@
-//! GROW-7: nodes on which executors keep failing, while others do well: new ones are made for others, for a while.
+//! GROW-7: tracks failures per node. If executors keep failing on one node but not on others, new
+//! executors avoid that node for a while.
 
 use super::record::Executor;
 use crate::{
@@ -12,30 +13,31 @@ use std::{
     sync::Arc,
 };
 
-/// So many nodes are remembered, but for those that are in use.
+/// Maximum number of tracked nodes. Nodes with running executors are kept even beyond this limit.
 const MAX_NODES: usize = 5_000;
 
-/// By a number that is made of a node's name: found quickly, and changed seldom.
+/// A map keyed by the hash of a node's name, for data that is read often and changed rarely.
 type ByNameHash<V> = GenericHashMap<u64, V, BuildHasherDefault<NameHasher>, DefaultSharedPtr>;
 
-/// The nodes on which executors run, and have failed.
+/// The nodes on which executors are running or have failed.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(from = "Stored", into = "Stored")]
 pub(crate) struct Nodes {
-    /// How many executors run, and count, where some do. Changed with each that comes up or ends: in an ordered map, less is
-    /// copied for that while an earlier snapshot is kept.
+    /// Number of running executors that count toward a target, for each node that has any. This
+    /// changes whenever an executor starts or ends. An ordered map copies less than a hash map on
+    /// such updates while an earlier snapshot is retained.
     running: OrdMap<u64, u32>,
-    /// What all executors there call it.
+    /// Interned node names, shared by all executors on a node.
     names: ByNameHash<Name>,
-    /// Those of which more is known.
+    /// Nodes with a known zone or failure history.
     known: ByNameHash<Arc<Node>>,
-    /// The last failures, oldest first. Of a node that has failed again since, only the newest counts.
+    /// Recent failures, oldest first. Only the newest entry for each node is valid.
     failed: Vector<(Time, u64)>,
-    /// New executors are made for others than these until then.
+    /// Nodes that new executors avoid, each with the time its exclusion ends.
     excluded: OrdMap<Name, Time>,
 }
 
-/// What all else follows from.
+/// The serialized form of [`Nodes`]. The other fields are rebuilt from it.
 #[derive(Clone, Default, Serialize, Deserialize)]
 #[serde(default)]
 struct Stored {
@@ -47,15 +49,16 @@ struct Stored {
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 struct Node {
-    /// When something was last known of it.
+    /// When this entry was last updated.
     at: Time,
-    /// When the last failures there were, oldest first: no more than it takes to leave it out.
+    /// Times of the latest failures, oldest first. Only as many are kept as it takes to exclude the
+    /// node.
     failures: Vector<Time>,
-    /// Which zone it is in, as a number of the shell's.
+    /// The node's zone, as a number assigned by the shell.
     zone: Option<i64>,
 }
 
-/// Makes a number of a name: the same each time, and quickly. Names of nodes are nobody's attack.
+/// A fast, deterministic hasher. Node names are trusted, so HashDoS protection is not needed.
 #[derive(Default)]
 struct NameHasher(u64);
 
@@ -107,7 +110,7 @@ impl From<Nodes> for Stored {
 }
 
 impl PartialEq for Nodes {
-    /// All else follows from that.
+    /// Compares only the serialized fields, because the others are derived from them.
     fn eq(&self, other: &Self) -> bool {
         self.known == other.known
             && self.running == other.running
@@ -123,12 +126,12 @@ impl Node {
 }
 
 impl Nodes {
-    /// SHRINK-2: it is in that zone.
+    /// SHRINK-2: records the node's zone.
     pub fn set_zone(&mut self, now: Time, node: &Name, zone: i64) {
         self.update_node(now, hash_name(node), |known| known.zone = Some(zone));
     }
 
-    /// Something is known of a node now.
+    /// Modifies a node's entry, creating it if necessary, and sets its update time.
     fn update_node<R>(&mut self, now: Time, hash: u64, change: impl FnOnce(&mut Node) -> R) -> R {
         if let Some(known) = self.known.get_mut(&hash) {
             let known = Arc::make_mut(known);
@@ -145,7 +148,7 @@ impl Nodes {
         result
     }
 
-    /// An executor runs there now, or no longer does.
+    /// Increments the node's count of running executors if `started`, and decrements it otherwise.
     pub fn update_running(&mut self, node: &Name, started: bool) {
         let hash = hash_name(node);
         match self.running.get_mut(&hash) {
@@ -161,7 +164,8 @@ impl Nodes {
         }
     }
 
-    /// An executor has failed there, or was refused.
+    /// Records that an executor failed on the node or was rejected by it, and excludes the node if
+    /// that happens too often.
     pub fn record_failure(&mut self, avoid: &AvoidNodes, now: Time, node: &Name) {
         let threshold = usize::try_from(avoid.after).unwrap_or(usize::MAX);
         let hash = hash_name(node);
@@ -201,7 +205,8 @@ impl Nodes {
         }
     }
 
-    /// Whether executors do well on most of the other nodes: where they fail as well, it is not the node.
+    /// Returns whether executors are healthy on most other nodes. If they fail there too, this node
+    /// is not the cause.
     fn are_other_nodes_healthy(&self, avoid: &AvoidNodes, now: Time, node: u64) -> bool {
         let has_running = |node: &u64| self.running.contains_key(node);
         let mut total = self.running.len() - usize::from(has_running(&node));
@@ -225,14 +230,16 @@ impl Nodes {
         healthy * 2 > total
     }
 
-    /// None is left out any longer.
+    /// Ends all node exclusions.
     pub fn clear_exclusions(&mut self) {
         self.excluded = OrdMap::new();
     }
 
-    /// Of very many nodes, those of which nothing was heard for the longest are forgotten.
+    /// At the size limit, drops the least recently updated nodes, except those with running
+    /// executors.
     fn evict_stale_nodes(&mut self) {
-        // Where all are in use there is nothing to forget, and it is not looked for at each new one.
+        // If all nodes are in use, nothing can be dropped. Scan only at intervals, and not for
+        // every new node.
         if self.known.len() < MAX_NODES || !self.known.len().is_multiple_of(MAX_NODES / 10) {
             return;
         }
@@ -246,23 +253,23 @@ impl Nodes {
         self.known = kept;
     }
 
-    /// SHRINK-2: whether any zone is known.
+    /// SHRINK-2: returns whether the zone of any node is known.
     pub fn has_zones(&self) -> bool {
         self.known.values().any(|node| node.zone.is_some())
     }
 
-    /// SHRINK-2: the zone that an executor is in.
+    /// SHRINK-2: returns the zone of the executor's node.
     pub fn zone_of(&self, executor: &Executor) -> Option<i64> {
         self.known.get(&hash_name(executor.node.as_ref()?))?.zone
     }
 
-    /// That name, kept once for all executors there.
+    /// Returns an interned copy of the node's name, shared by all executors on the node.
     pub fn intern_name(&mut self, node: &Name) -> Name {
         let hash = hash_name(node);
         if let Some(known) = self.names.get(&hash).filter(|known| *known == node) {
             return known.clone();
         }
-        // Nodes come and go: names of those that nobody runs on are dropped now and then.
+        // Nodes come and go, so periodically drop the names of nodes without running executors.
         if self.names.len() >= MAX_NODES.max(2 * self.running.len()) {
             let names = std::mem::take(&mut self.names).into_iter();
             let used = names.filter(|(hash, _)| self.running.contains_key(hash));
@@ -272,12 +279,12 @@ impl Nodes {
         node.clone()
     }
 
-    /// Nobody runs anywhere, as far as is known.
+    /// Resets the counts of running executors on all nodes.
     pub fn clear_running(&mut self) {
         self.running = OrdMap::new();
     }
 
-    /// Those that new executors are not made for, by name.
+    /// Returns the excluded nodes, ordered by name, each with the time its exclusion ends.
     pub fn excluded(&self, now: Time) -> impl Iterator<Item = (&Name, Time)> {
         let excluded = self.excluded.iter().filter(move |(_, until)| **until > now);
         excluded.map(|(name, until)| (name, *until))

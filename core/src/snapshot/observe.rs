@@ -1,4 +1,4 @@
-//! SEE-1 to SEE-4: folds in what one view of a pod shows.
+//! SEE-1 to SEE-4: applies a single observation of a pod.
 
 use super::{
     Reducer, cause,
@@ -21,7 +21,7 @@ use crate::{
 use std::sync::Arc;
 
 impl Reducer<'_> {
-    /// A pod is there, as this view shows it.
+    /// Applies an observation of an existing pod.
     pub(super) fn observe_pod(
         &mut self,
         ownership: Ownership<'_>,
@@ -45,8 +45,9 @@ impl Reducer<'_> {
         source: ViewSource,
     ) {
         if view.labels.finished {
-            // Kept ones are listed only to be deleted (LIVE-4). One that is being deleted already is out of view: nobody
-            // would see it go.
+            // Kept pods are listed only to delete them at shutdown (LIVE-4). Skip those that are
+            // already being deleted: the watch does not cover kept pods, so their removal would
+            // never be observed.
             let to_delete = self.shutdown.is_some() && view.deleting.is_none();
             if source != ViewSource::Event && to_delete && !self.executors.contains_key(&id) {
                 self.add_orphan(id, view, OrphanKind::Kept);
@@ -58,7 +59,8 @@ impl Reducer<'_> {
             self.on_superseded();
             return;
         }
-        // Most views are of an executor's own pod: it is looked up once.
+        // Most observations are of an executor's own pod, so match and apply them with a single
+        // lookup.
         let mut is_wanted = true;
         let matched = self.with_executor(id, |reducer, executor| {
             let matched = reducer.match_executor(id, executor, view, source);
@@ -84,7 +86,7 @@ impl Reducer<'_> {
         }
     }
 
-    /// A view of an executor's own pod, newer than what is known of it.
+    /// Applies an observation of an executor's own pod that is newer than the known state.
     pub(super) fn apply_view(&mut self, id: ExecutorId, view: &PodView) {
         let is_wanted = self.with_executor(id, |reducer, executor| {
             reducer.apply_view_to(id, executor, view)
@@ -94,8 +96,8 @@ impl Reducer<'_> {
         }
     }
 
-    /// The same, to an executor that is lent out. Whether its fate is settled by that: not where it is let live, and its group is
-    /// not wanted any more.
+    /// Like [`Self::apply_view`], for an executor that is already borrowed. Returns `true` if the
+    /// executor and its group are both wanted. Otherwise the caller must call `sync_lifecycle`.
     fn apply_view_to(&mut self, id: ExecutorId, executor: &mut Executor, view: &PodView) -> bool {
         self.change_borrowed(id, executor, |reducer, executor| {
             reducer.update_from_view(id, executor, view);
@@ -104,7 +106,7 @@ impl Reducer<'_> {
         })
     }
 
-    /// LIVE-1: an executor of an earlier incarnation becomes ours.
+    /// LIVE-1: adopts an executor of an earlier incarnation.
     fn adopt(&mut self, id: ExecutorId, group: &Group, view: &PodView, source: ViewSource) {
         let group = self.groups.shared_key(group);
         let mut executor = Executor::new(group, view.labels.template.unwrap_or(0));
@@ -122,8 +124,9 @@ impl Reducer<'_> {
         executor.was_healthy |= class == Class::Running;
         let first = matches!(source, ViewSource::Listed(ListBounds { first: true, .. }));
         if first && matches!(class, Class::Failed | Class::Succeeded) {
-            // One that is being deleted is done with. Any other may have ended while nobody looked: it is told, but not counted, as
-            // that may have been done.
+            // A finished pod that is being deleted has already been handled. Any other may have
+            // ended while no controller was running, so it is reported. It is not counted as a
+            // failure, because the previous controller may have counted it.
             match view.deleting {
                 Some(_) => executor.lifecycle = Lifecycle::Ended { reported: true },
                 None => (executor.was_healthy, executor.end_counted) = (true, true),
@@ -142,13 +145,15 @@ impl Reducer<'_> {
         self.delete_if_claim_is_gone(id, view, source);
     }
 
-    /// CLAIM: where an executor appears late, its claim may have been deleted.
+    /// CLAIM: deletes an executor that appears late if one of its claims has been deleted in the
+    /// meantime.
     fn delete_if_claim_is_gone(&mut self, id: ExecutorId, view: &PodView, source: ViewSource) {
         if !self.config.uses_claims() {
             return;
         }
-        // Whose claim is another's by now, that is seen when the next plan is made. What a listing shows of claims comes
-        // after its pods; and before the first one of this incarnation, others may have made claims that are not known yet.
+        // The next plan detects claims that another executor has taken over. Only watch events
+        // after the first list are checked here: a list's claims are applied after its pods, and
+        // before this incarnation's first list there may be claims that are not known yet.
         let late = source == ViewSource::Event && self.leadership.synced;
         let gone = |claim: &Name| late && !self.claims.all.contains_key(claim);
         if view.claims.iter().any(gone) {
@@ -156,7 +161,7 @@ impl Reducer<'_> {
         }
     }
 
-    /// Folds a newer view of its own pod into an executor.
+    /// Updates an executor from a newer observation of its pod.
     pub(super) fn update_from_view(
         &mut self,
         id: ExecutorId,
@@ -164,7 +169,8 @@ impl Reducer<'_> {
         view: &PodView,
     ) {
         let now = self.now;
-        // By what was known before: what has failed by now had started well, or not.
+        // Use the previous state to decide whether the executor started successfully, because this
+        // observation may show that it has failed.
         if executor.started_successfully(self.config, now).is_ok() {
             self.mark_healthy(id, executor);
         }
@@ -182,12 +188,12 @@ impl Reducer<'_> {
             self.findings
                 .raise(Finding::IllegalState(view.name.clone()));
         }
-        // First cause stands: what has finished stays so.
+        // The first cause is final: a finished pod stays finished.
         let class = match before {
             Some((known, ..)) if was_finished && !finished => known,
             _ => class,
         };
-        // A queue may have let it go while nobody looked.
+        // An adopted pod without a node may have left a queue while no controller was watching.
         let unknown = executor.adopted && before.is_none() && view.node.is_none();
         if (executor.is_queued() || unknown) && !queued {
             executor.node_wait_restarted_at = Some(now.into());
@@ -215,7 +221,8 @@ impl Reducer<'_> {
                 .after(view.main.as_ref()),
         });
         if before.is_none() && !executor.has_ended() {
-            // A refusal after an unclear try is no verdict on a pod that is there.
+            // The pod exists, so drop the provisional termination reason from a rejection that
+            // followed an unclear attempt.
             executor.termination_reason = None;
         }
         store_details(now, executor, view);
@@ -244,14 +251,14 @@ impl Reducer<'_> {
         }
         if let Some(run_time) = run_time.filter(|_| !was_finished) {
             self.end(id, executor);
-            // How long one lived that was not seen before is not known.
+            // The run time of an adopted executor that is first observed as finished is unknown.
             if before.is_some() || !executor.adopted {
                 self.record_run_time(executor, run_time);
             }
         }
         if class == Class::Terminating {
             drain_on_external_delete(self.config, executor);
-            // The effect is seen before its answer.
+            // The result of a delete can be observed before its response arrives.
             self.count_failed_start(id, executor);
         }
         let precondition_outdated = matches!(
@@ -264,14 +271,16 @@ impl Reducer<'_> {
             Write::Sent(_) | Write::Acknowledged { .. } | Write::Stale { .. } => false,
         };
         if precondition_outdated && can_cancel {
-            // SHRINK-1: it goes on, at another revision: its delete had no effect, and will have none. Let live, and decided
-            // anew.
+            // SHRINK-1: the pod is still alive at a newer revision, so the conditional delete had
+            // no effect and can no longer succeed. Cancel the deletion and let the next plan decide
+            // again.
             executor.write = Write::None;
             self.cancel_deletion(executor);
         }
     }
 
-    /// SHRINK-1, GROW-6: it is wanted again, unless it will soon be lost, or the engine has said otherwise meanwhile.
+    /// SHRINK-1, GROW-6: makes the executor wanted again, unless it is disrupted or a release or
+    /// kill arrived in the meantime.
     pub(super) fn cancel_deletion(&mut self, executor: &mut Executor) {
         let lifecycle = std::mem::replace(&mut executor.lifecycle, Lifecycle::Wanted);
         executor.delete_issued = false;
@@ -299,7 +308,8 @@ impl Reducer<'_> {
         }
     }
 
-    /// The object left the watch: deleted, finished and kept, or without our label.
+    /// Handles a pod that left the watch because it was deleted, was labeled as finished, or lost
+    /// the fleet's label.
     pub(super) fn on_pod_left_watch(&mut self, view: &PodView) {
         self.findings
             .clear(&Finding::MalformedPod(view.name.clone()));
@@ -323,7 +333,8 @@ impl Reducer<'_> {
             Pod::Gone => false,
         };
         if !newer {
-            // SEE-3: another pod had the name by then, so ours is gone, as is that one.
+            // SEE-3: a different pod had the name at a newer revision, so both the executor's pod
+            // and that pod are gone.
             if !same_uid && !covered && known.is_some_and(|known| view.revision > known) {
                 self.end_gone(id, Some(view.revision));
             }
@@ -333,7 +344,8 @@ impl Reducer<'_> {
         let lost_label = classify::lost_label(self.config, view);
         if lost_label {
             self.change(id, |_, executor| {
-                // GROW-6: given up before that, and counted: it is told as it was counted.
+                // GROW-6: if the executor had already timed out and was counted as a failure,
+                // report it with that same cause.
                 if executor.termination_reason.is_none() {
                     executor.termination_reason = Some(match executor.end_counted {
                         true => cause::from_absence(executor),
@@ -353,7 +365,7 @@ impl Reducer<'_> {
         }
     }
 
-    /// END-1: a pod is seen finished, or gone.
+    /// END-1: ends an executor whose pod was observed finished or gone.
     pub(super) fn end(&mut self, id: ExecutorId, executor: &mut Executor) {
         if executor.has_ended() {
             return;
@@ -363,16 +375,18 @@ impl Reducer<'_> {
         });
         let cause = termination_reason.cause.clone();
         executor.lifecycle = Lifecycle::Ended { reported: false };
-        // CLAIM: a queue says nothing of the room for its volumes.
+        // CLAIM: a queued pod never reached the scheduler, so it says nothing about capacity near
+        // its volumes.
         if executor.node.is_none() && executor.seen().is_some() && !executor.is_queued() {
             self.mark_claims_unschedulable(executor.claims());
         }
-        // Whoever saw it first: the last controller may have died before it wrote down what the next need (LIVE-2).
+        // Do this even if an earlier controller saw the end first, because it may have crashed
+        // before it saved the larger size (LIVE-2).
         self.raise_resources(executor, &cause);
         self.count_end(id, executor, &cause);
     }
 
-    /// An executor's pod is gone; `revision` is that of its going, where it is known.
+    /// Ends an executor whose pod is gone. `revision` is the revision of the deletion, if known.
     pub(super) fn end_gone(&mut self, id: ExecutorId, revision: Option<Revision>) {
         let already_reported = self.change(id, |reducer, executor| {
             if executor.termination_reason.is_none() {
@@ -389,7 +403,8 @@ impl Reducer<'_> {
         }
     }
 
-    /// END-1: a pod outlives its grace, or goes and never ran: its executor is as good as gone.
+    /// END-1: ends an executor whose pod is overdue, or is terminating without ever having had a
+    /// node.
     pub(super) fn end_if_overdue(&mut self, id: ExecutorId, executor: &mut Executor) {
         let (never_ran, overdue_at) = (
             executor.is_terminating_unscheduled(),
@@ -408,7 +423,8 @@ impl Reducer<'_> {
         self.end(id, executor);
     }
 
-    /// SPOT: it will soon be lost: drained at once, or deleted, if it is neither registered nor running.
+    /// SPOT: handles a warning that the executor is about to be lost. It is drained immediately, or
+    /// deleted if it is neither registered nor running.
     pub(super) fn disrupt(
         &mut self,
         executor: &mut Executor,
@@ -434,8 +450,8 @@ impl Reducer<'_> {
     }
 }
 
-/// GROW-6: what it does since when. How long it waited for its node before is not known of one that was not seen then, and does
-/// not matter.
+/// GROW-6: returns a pending pod's startup phase and when it entered that phase. A phase is timed
+/// from its first observation, because any earlier wait is unknown and does not matter.
 fn startup_phase(now: Time, before: Option<&Seen>, view: &PodView) -> Option<(StartupPhase, Time)> {
     let has_reason = |reason: &str| view.waiting.iter().any(|waiting| **waiting == *reason);
     let startup_phase = match view.node {
@@ -456,7 +472,8 @@ fn startup_phase(now: Time, before: Option<&Seen>, view: &PodView) -> Option<(St
     ))
 }
 
-/// SEE-5, END-2: what the view shows closes the write that it is of; `first`: it is the first one of the pod.
+/// SEE-5, END-2: closes the open write if the latest observation shows its result. `first` is
+/// `true` for the first observation of the pod.
 pub(super) fn close_write(executor: &mut Executor, first: bool) {
     let Some(seen) = executor.seen() else {
         return;
@@ -466,8 +483,10 @@ pub(super) fn close_write(executor: &mut Executor, first: bool) {
         Write::None | Write::Sent(_) => false,
         Write::Acknowledged { kind, revision, .. } => {
             let newer = revision.is_some_and(|revision| seen.revision >= revision);
-            // What was answered done is not repeated: a view that lacks it closes nothing, but that of a pod made since. One that
-            // is marked is out of view.
+            // A successful write is not repeated, so it stays open until an observation shows its
+            // result. The exception is the first observation of a pod that was created after the
+            // write. A pod labeled as finished leaves the watch, so that result is never observed
+            // here.
             let result_observed = match kind {
                 WriteKind::Delete => deleting,
                 WriteKind::MarkFinished => false,
@@ -483,7 +502,7 @@ pub(super) fn close_write(executor: &mut Executor, first: bool) {
     }
 }
 
-/// END-1: a registered executor whose pod goes without anybody having asked the engine to drain it.
+/// END-1: starts draining a registered executor whose pod another client is deleting.
 pub(super) fn drain_on_external_delete(config: &Config, executor: &mut Executor) {
     let needs_drain = matches!(executor.lifecycle, Lifecycle::Wanted) && executor.is_registered();
     if needs_drain && config.engine == EngineMode::Registering {
@@ -491,8 +510,9 @@ pub(super) fn drain_on_external_delete(config: &Config, executor: &mut Executor)
     }
 }
 
-/// Keeps of a view what may still be asked for: where it runs until that is told, why its containers wait until they
-/// run, a disruption's reason until its end.
+/// Stores the details of an observation that may be needed later: the node and IP until `Started`
+/// is reported, container errors until the pod runs, and a disruption's reason until the executor
+/// ends.
 fn store_details(now: Time, executor: &mut Executor, view: &PodView) {
     let unreported = !executor.started_reported;
     if !unreported && view.disruption.is_none() {
@@ -500,7 +520,7 @@ fn store_details(now: Time, executor: &mut Executor, view: &PodView) {
         return;
     }
     let details = Arc::make_mut(executor.details.get_or_insert_default());
-    // Most of it is as it was.
+    // These values rarely change, so clone them only when they differ.
     let assign = |known: &mut Option<Name>, now: Option<&Name>| {
         if known.as_ref() != now {
             *known = now.cloned();
@@ -516,10 +536,11 @@ fn store_details(now: Time, executor: &mut Executor, view: &PodView) {
     };
 }
 
-/// GROW-6: reasons that waiting can't mend.
+/// GROW-6: container waiting reasons that are permanent errors.
 const PERMANENT_ERRORS: [&str; 2] = ["InvalidImageName", "ErrImageNeverPull"];
 
-/// GROW-6: reasons that waiting may mend, for a while.
+/// GROW-6: container waiting reasons that may resolve by themselves, and are tolerated until a
+/// timeout.
 const TRANSIENT_ERRORS: [&str; 5] = [
     "ErrImagePull",
     "ImagePullBackOff",
@@ -552,10 +573,11 @@ fn container_error(
     })
 }
 
-/// Keeps of a view what CLAIM, SIZE and MORE look at, where its group has a use for it.
+/// Stores the parts of an observation that CLAIM, SIZE and MORE need, if the group uses them.
 fn store_extra(config: &Config, executor: &mut Executor, view: &PodView) {
     let group = config.group(&executor.group);
-    // Whatever its group is to have by now: nobody else may get what it uses.
+    // Track claims regardless of the group's current config, so that a claim in use is never given
+    // to another executor.
     if !view.claims.is_empty() && executor.claims() != view.claims {
         executor.with_extra(|extra| extra.claims = view.claims.clone());
     }

@@ -1,4 +1,5 @@
-//! SEE-3, SEE-4, LIVE-4: pods that are deleted for what they are, not for the executor whose name they have.
+//! SEE-3, SEE-4, LIVE-4: orphans, which are pods that have an executor's name but are tracked and
+//! deleted independently of that executor.
 
 use super::{
     Reducer, classify,
@@ -20,7 +21,7 @@ pub(crate) struct OrphanPod {
     pub uid: Uid,
     pub revision: Revision,
     pub kind: OrphanKind,
-    /// It has a deletion timestamp.
+    /// Whether the pod has a deletion timestamp.
     pub deleting: bool,
     pub write: Write,
     /// The claims that the pod uses (CLAIM).
@@ -29,17 +30,17 @@ pub(crate) struct OrphanPod {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum OrphanKind {
-    /// A late copy, or a second pod under a name (SEE-3).
+    /// A late copy of an ended executor's pod, or a second pod under an executor's name (SEE-3).
     Ghost,
-    /// It lost our label, and is out of view (SEE-4).
+    /// A pod that lost the fleet's label and is therefore no longer watched (SEE-4).
     #[serde(rename = "Strayed")]
     Unlabeled,
-    /// Finished, kept (END-2), and to go at shutdown (LIVE-4).
+    /// A finished pod that was kept (END-2) and is to be deleted at shutdown (LIVE-4).
     Kept,
 }
 
 impl OrphanPod {
-    /// SEE-5: nothing waits on an open write for longer.
+    /// SEE-5: returns when the open delete counts as stuck and is no longer waited for.
     pub fn stuck_at(&self, config: &Config) -> Option<Time> {
         self.write.stuck_at(config).filter(|_| !self.deleting)
     }
@@ -70,11 +71,12 @@ impl Reducer<'_> {
 
     pub(super) fn upsert_orphan(&mut self, id: ExecutorId, mut orphan: OrphanPod) {
         if let Some(known) = self.orphans.get(&id) {
-            // SEE-2: one that had the name before says nothing of the one that has it now.
+            // SEE-2: ignore a stale observation, which may be of an earlier pod with this name.
             if orphan.revision <= known.revision {
                 return;
             }
-            // With our label again, it is in view again, and will be seen going.
+            // If the UID is unchanged, keep the open write. A pod that has regained the fleet's
+            // label is watched again, so its removal will be observed.
             if orphan.uid == known.uid {
                 orphan.write = known.write.clone();
             }
@@ -101,14 +103,14 @@ impl Reducer<'_> {
         Some(orphan)
     }
 
-    /// SEE-5: whether the delete of a pod of that name, that is not the executor's, has waited for too long.
+    /// SEE-5: returns whether the delete of the orphan with this ID has been open for too long.
     pub(super) fn is_orphan_stuck(&self, id: ExecutorId) -> bool {
         let orphan = self.orphans.get(&id);
         let at = orphan.and_then(|orphan| orphan.stuck_at(self.config));
         at.is_some_and(|at| at <= self.now)
     }
 
-    /// Time has passed since then: what has waited for too long by now is a finding.
+    /// Raises a `Stuck` finding for each orphan whose delete became stuck after `since`.
     pub(super) fn raise_stuck_orphans(&mut self, since: Time) {
         let snapshot = &mut *self.snapshot;
         if since < snapshot.now && !snapshot.index.orphan_stuck.is_empty() {
@@ -128,7 +130,8 @@ impl Reducer<'_> {
         self.findings.set(Finding::Stuck(id), stuck);
     }
 
-    /// Takes an orphan out of what is derived, to be changed and put back, or dropped.
+    /// Removes an orphan and its index entries, so that the caller can modify and reinsert it, or
+    /// drop it.
     pub(super) fn take_orphan(&mut self, id: ExecutorId) -> Option<OrphanPod> {
         let orphan = self.orphans.remove(&id)?;
         self.snapshot.index.orphan(self.config, id, &orphan, false);
@@ -141,7 +144,8 @@ impl Reducer<'_> {
         self.update_stuck_finding(id);
     }
 
-    /// Changes the write on an orphan, and what is derived from it. Nothing where there is none of that id.
+    /// Modifies an orphan's write and updates the indices. Does nothing if there is no orphan with
+    /// this ID.
     pub(super) fn change_orphan_write(&mut self, id: ExecutorId, change: impl FnOnce(&mut Write)) {
         if let Some(mut orphan) = self.take_orphan(id) {
             change(&mut orphan.write);
@@ -149,7 +153,8 @@ impl Reducer<'_> {
         }
     }
 
-    /// SEE-5: its answer counts as unclear, or its effect as undone.
+    /// SEE-5: resets an orphan's stuck delete so that it is sent again. A missing response is
+    /// treated as unclear.
     pub(super) fn time_out_orphan_delete(&mut self, id: ExecutorId) {
         let mut before = Write::None;
         self.change_orphan_write(id, |write| before = std::mem::take(write));
@@ -158,7 +163,8 @@ impl Reducer<'_> {
         }
     }
 
-    /// Whether an orphan is what is seen leaving; it is gone then, unless it is known at a newer revision.
+    /// Handles a pod that left the watch, and returns whether it was a tracked orphan. The event is
+    /// ignored if the orphan is known at a newer revision.
     pub(super) fn on_orphan_left_watch(&mut self, id: ExecutorId, view: &PodView) -> bool {
         let Some(orphan) = self
             .orphans
@@ -173,7 +179,7 @@ impl Reducer<'_> {
                 && not_deleted_yet
                 && classify::lost_label(self.config, view)
             {
-                // It only lost our label.
+                // The pod still exists and has only lost the fleet's label.
                 self.add_orphan(id, view, OrphanKind::Unlabeled);
             } else {
                 self.on_orphan_gone(id, view.revision);
@@ -182,7 +188,8 @@ impl Reducer<'_> {
         true
     }
 
-    /// SEE-2: an orphan is gone, or as good as gone, as of that revision: an older view of it changes nothing.
+    /// SEE-2: removes an orphan that is gone, or treated as gone, at `revision`. A tombstone
+    /// ensures that older observations are ignored.
     fn on_orphan_gone(&mut self, id: ExecutorId, revision: Revision) {
         if let Some(orphan) = self.remove_orphan(id) {
             self.add_tombstone(id, Some(orphan.uid), Some(revision), true);
@@ -194,7 +201,8 @@ impl Reducer<'_> {
         let Some(orphan) = self.orphans.get(&id) else {
             return;
         };
-        // What is out of view is never seen going. Where it holds a claim, that is asked for until it is gone (CLAIM).
+        // The watch shows the removal of ghosts only. If an unlabeled pod holds a claim, its delete
+        // is repeated until the pod is confirmed gone (CLAIM).
         let repeat_until_gone = orphan.kind == OrphanKind::Unlabeled && !orphan.claims.is_empty();
         let is_watched = orphan.kind == OrphanKind::Ghost;
         let next_write = match outcome {
@@ -207,7 +215,7 @@ impl Reducer<'_> {
                 return self.on_orphan_gone(id, orphan.revision);
             }
             Outcome::Absent | Outcome::Changed => return self.on_orphan_gone(id, orphan.revision),
-            // It was not tried.
+            // The request was never sent, so it does not count as an attempt.
             Outcome::Refused(Refusal::TooLate) => Write::Retry {
                 kind: WriteKind::Delete,
                 at: now.after(INITIAL_RETRY_DELAY),

@@ -1,16 +1,16 @@
-//! How often something has happened lately.
+//! A sliding-window event counter.
 
 use crate::types::{Moment, Span, Time};
 use im::Vector;
 use serde::{Deserialize, Serialize};
 
-/// When it happened, as long as that counts; oldest first.
+/// The times of the events within the window, oldest first.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub(crate) struct RecentEvents(pub Vector<Moment>);
 
 impl RecentEvents {
-    /// It happens once more; what was so long ago counts no more.
+    /// Records an event at `now` and drops events that are at least `window` old.
     pub fn record(&mut self, now: Time, window: Span) {
         self.0.push_back(now.into());
         while let Some(at) = self.0.front()
@@ -20,7 +20,7 @@ impl RecentEvents {
         }
     }
 
-    /// How often it has happened by now, and when that is one less.
+    /// Returns the number of events within the window, and when the oldest of them expires.
     pub fn count(&self, now: Time, window: Span) -> (u64, Option<Time>) {
         let expiries = self.0.iter().map(|at| at.after(window));
         let mut expiries = expiries.filter(|at| *at > now);

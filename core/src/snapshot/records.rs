@@ -1,10 +1,11 @@
-//! Records that are shared with the snapshots before: all executors, and what is known of each group.
+//! A copy-on-write map for executor and group records, which are shared with earlier snapshots.
 
 use im::{OrdMap, ordmap::DiffItem};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
-/// Each record has a place of its own, so that a snapshot which is kept costs what has changed since, and not its neighbours.
+/// An ordered map that stores each record in its own `Arc`. Retaining an old snapshot then costs
+/// only the records that have changed since, and not their neighbors in the tree.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(
     transparent,
@@ -26,7 +27,8 @@ impl<K: Ord + Clone, V: Clone> Records<K, V> {
         self.0.get(key).map(|record| &**record)
     }
 
-    /// That key: the one that is kept, where there is one, so that they share it.
+    /// Returns a clone of the stored key if there is one, so that both share an allocation, or else
+    /// a clone of `key`.
     pub fn shared_key(&self, key: &K) -> K {
         let known = self.0.get_key_value(key);
         known.map_or(key, |(known, _)| known).clone()
@@ -52,7 +54,7 @@ impl<K: Ord + Clone, V: Clone> Records<K, V> {
         self.iter().map(|(_, record)| record)
     }
 
-    /// The keys of those that are not as they were, or that only one of both has.
+    /// Returns the keys of the records that were added, removed or changed since `earlier`.
     pub fn changed_since<'a>(&'a self, earlier: &'a Self) -> impl Iterator<Item = K> + 'a
     where
         V: PartialEq,
@@ -63,7 +65,7 @@ impl<K: Ord + Clone, V: Clone> Records<K, V> {
         })
     }
 
-    /// To be changed in place: a snapshot that is kept has it as it was.
+    /// Returns a mutable reference to a record, cloning it first if another snapshot shares it.
     pub(super) fn get_mut(&mut self, key: &K) -> Option<&mut V> {
         self.0.get_mut(key).map(Arc::make_mut)
     }
@@ -78,7 +80,7 @@ impl<K: Ord + Clone, V: Clone> Records<K, V> {
 }
 
 impl<K: Ord + Clone, V: Clone + Default> Records<K, V> {
-    /// Changes the record of that key: a new one, where there was none.
+    /// Modifies the record for `key`, inserting a default record if there is none.
     pub(super) fn change(&mut self, key: &K, change: impl FnOnce(&mut V)) {
         match self.get_mut(key) {
             Some(record) => change(record),
@@ -86,7 +88,7 @@ impl<K: Ord + Clone, V: Clone + Default> Records<K, V> {
         }
     }
 
-    /// The record of that key: a new one, where there was none.
+    /// Returns the record for `key`, inserting a default record if there is none.
     pub(super) fn get_or_new(&mut self, key: &K) -> &mut V {
         Arc::make_mut(self.0.entry(key.clone()).or_default())
     }

@@ -1,4 +1,4 @@
-//! SEE-5, FAIL-3: folds in what is known of an effect.
+//! SEE-5, FAIL-3: applies the responses to actions.
 
 use super::{
     InFlightAction, Precondition, Reducer, classify,
@@ -33,7 +33,8 @@ impl Reducer<'_> {
         let failed = matches!(outcome, Outcome::Refused(_) | Outcome::Unclear(_));
         let sent = match write {
             Some(Write::Sent(sent)) if { sent.action } == action => *sent,
-            // It went out of view and came back meanwhile: what failed just now is not repeated at once.
+            // The orphan left the watch and reappeared in the meantime, which reset its write.
+            // Still back off before retrying the failed request.
             Some(Write::None) if in_flight.orphan && failed => Sent {
                 action,
                 kind,
@@ -41,7 +42,7 @@ impl Reducer<'_> {
                 tries: 0,
                 unclear: false,
             },
-            // Anything else has been settled meanwhile.
+            // In every other case the write has already been resolved.
             _ => return,
         };
         match kind {
@@ -53,7 +54,8 @@ impl Reducer<'_> {
         }
     }
 
-    /// An effect on a pod was answered: the governor is told (GROW-4), and a verb that is forbidden is a finding until it works.
+    /// Passes the response to a pod action to the concurrency limiter (GROW-4). A forbidden verb
+    /// raises a finding, which is cleared when the verb succeeds.
     pub(super) fn record_response(
         &mut self,
         action: ActionId,
@@ -105,7 +107,8 @@ impl Reducer<'_> {
                 let claims = claims.unwrap_or_default().to_vec();
                 let ours = self.on_created(id, *revision, uid.as_ref());
                 if let (false, Some(uid), Some(revision)) = (ours, uid, *revision) {
-                    // SEE-3: it was made under a name that another one of ours had until then.
+                    // SEE-3: the create made a second pod under a name that the executor's own pod
+                    // had before.
                     let ghost = OrphanPod {
                         uid: uid.clone(),
                         revision,
@@ -120,7 +123,7 @@ impl Reducer<'_> {
             Outcome::Exists(Some(view)) => self.on_already_exists(id, view),
             Outcome::Exists(None) => self.on_create_failed(id, Cause::Vanished, None),
             Outcome::Refused(refusal) => self.on_create_refused(id, sent, refusal),
-            // The store answers neither to a create.
+            // The API server never responds to a create with either of these.
             Outcome::Absent | Outcome::Changed => {
                 self.on_create_refused(id, sent, &Refusal::QuotaRace);
             }
@@ -129,7 +132,7 @@ impl Reducer<'_> {
                 let at = now.after(retry_delay(sent.tries));
                 let held_until = match failure {
                     Failure::Server(_) | Failure::Throttled => Some(at),
-                    // One answer that is lost says nothing yet.
+                    // A single lost response does not justify holding the group.
                     Failure::TimedOut | Failure::Unreachable if sent.tries > 0 => Some(now),
                     _ => None,
                 };
@@ -147,7 +150,8 @@ impl Reducer<'_> {
         }
     }
 
-    /// Whether ours is there; otherwise what was made is another (SEE-3).
+    /// Records a successful create. Returns `false` if it produced a different pod than the one
+    /// already observed for this executor (SEE-3).
     fn on_created(
         &mut self,
         id: ExecutorId,
@@ -160,7 +164,8 @@ impl Reducer<'_> {
             uid.is_some_and(|uid| *uid != seen.uid) && revision > Some(seen.revision)
         });
         if is_different_pod {
-            // SEE-3: its name was free again, so ours is gone; what was made now is a ghost.
+            // SEE-3: the name was free again, so the executor's pod is gone and the new pod is a
+            // ghost.
             self.end_gone(id, None);
             return false;
         }
@@ -181,7 +186,8 @@ impl Reducer<'_> {
         true
     }
 
-    /// GROW-3: the name was taken. By our own pod, of an earlier try; or by a stranger's.
+    /// GROW-3: handles `AlreadyExists`. The existing pod is either from an earlier attempt of this
+    /// create, or a foreign pod.
     fn on_already_exists(&mut self, id: ExecutorId, view: &PodView) {
         let executor = self.executors.get(&id);
         let ours = match classify::ownership(&self.fleet, view) {
@@ -197,7 +203,8 @@ impl Reducer<'_> {
         if !self.on_created(id, Some(view.revision), Some(&view.uid)) {
             return self.add_orphan(id, view, OrphanKind::Ghost);
         }
-        // SEE-2: the watch may have shown it meanwhile, as it is or as it was.
+        // SEE-2: the watch may have delivered this or another revision of the pod in the meantime.
+        // Apply only a newer one.
         let seen = self.executors.get(&id).and_then(Executor::seen);
         if seen.is_none_or(|seen| seen.uid == view.uid && seen.revision < view.revision) {
             self.apply_view(id, view);
@@ -230,7 +237,8 @@ impl Reducer<'_> {
         self.schedule_create_retry(id, at, sent);
     }
 
-    /// FAIL-3, GROW-4: the group of that executor is held so; when its create is due again, and no sooner than then.
+    /// FAIL-3, GROW-4: applies `hold` to the executor's group. Returns when to retry the create: at
+    /// the end of the hold, but not before `earliest`.
     fn hold_group(
         &mut self,
         id: ExecutorId,
@@ -250,7 +258,8 @@ impl Reducer<'_> {
         held_until.map_or(earliest, |until| until.max(earliest))
     }
 
-    /// The same create is tried again at `at`, unless what it is for is settled, or no longer wanted.
+    /// Schedules a retry of the create at `at`, unless the pod is known to exist or the executor is
+    /// no longer wanted.
     pub(super) fn schedule_create_retry(&mut self, id: ExecutorId, at: Time, sent: Sent) {
         let unwanted = self.change(id, |_, executor| {
             let pod_exists = !executor.is_unconfirmed() || executor.is_registered();
@@ -265,8 +274,9 @@ impl Reducer<'_> {
         }
     }
 
-    /// The server will not have it. Where an earlier try is unclear, its pod may be there all the same: the verdict
-    /// waits for a listing, and falls if the pod shows (GROW-3).
+    /// Handles a permanent rejection of a create. If an earlier attempt was unclear, the pod may
+    /// exist anyway. The termination reason then stays provisional until the next list, and is
+    /// dropped if the pod appears (GROW-3).
     fn on_create_rejected(&mut self, id: ExecutorId, sent: Sent, cause: Cause, message: &Name) {
         if !sent.unclear {
             return self.on_create_failed(id, cause, Some(message));
@@ -282,7 +292,8 @@ impl Reducer<'_> {
         });
     }
 
-    /// There is no pod, and there will be none. Nothing of the sort where a view or the engine knows better.
+    /// Ends an executor whose create has failed for good, unless an observation or a registration
+    /// shows that its pod exists.
     fn on_create_failed(&mut self, id: ExecutorId, cause: Cause, message: Option<&Name>) {
         let was_wanted = self.change(id, |_, executor| {
             executor.write = Write::None;
@@ -310,7 +321,8 @@ impl Reducer<'_> {
                 at: now,
                 revision: *revision,
             },
-            // Its create may have landed after this delete: what was seen since is deleted by its UID.
+            // The create may have taken effect after this delete by name. The pod that was observed
+            // since then is deleted by UID.
             Outcome::Absent
                 if in_flight.precondition == Precondition::Name && self.has_seen(id) =>
             {
@@ -320,7 +332,7 @@ impl Reducer<'_> {
                 return self.on_precondition_failed(id, sent);
             }
             Outcome::Absent | Outcome::Changed => return self.on_write_target_gone(id),
-            // SIZE: left alone from then on.
+            // SIZE: after a refusal, the executor is never resized again.
             Outcome::Refused(
                 Refusal::Forbidden(_)
                 | Refusal::NotPermitted(_)
@@ -340,20 +352,21 @@ impl Reducer<'_> {
             executor.write = write;
             executor.cancel_unneeded_resize(reducer.config);
             if done {
-                // The view may have been ahead of the answer.
+                // The watch may have delivered the result before this response arrived.
                 close_write(executor, false);
                 reducer.count_failed_start(id, executor);
             }
         });
     }
 
-    /// Whether a view has shown that executor's pod.
+    /// Returns whether the executor's pod has been observed.
     fn has_seen(&self, id: ExecutorId) -> bool {
         let executor = self.executors.get(&id);
         executor.is_some_and(|executor| executor.seen().is_some())
     }
 
-    /// NotFound, and Conflict where the UID was the only precondition: our pod is gone (END-2).
+    /// Handles NotFound, or Conflict when the UID was the only precondition. Both mean that the
+    /// executor's pod is gone (END-2).
     fn on_write_target_gone(&mut self, id: ExecutorId) {
         let never_created = self.executors.get(&id).is_some_and(|executor| {
             executor.is_unconfirmed()
@@ -361,13 +374,14 @@ impl Reducer<'_> {
                 && executor.termination_reason.is_none()
         });
         match never_created {
-            // GROW-3: the create that was unclear had no effect.
+            // GROW-3: the unclear create had no effect.
             true => self.drop_executor(id),
             false => self.end_gone(id, None),
         }
     }
 
-    /// SHRINK-1: it has changed since the view: let live, and decided anew.
+    /// SHRINK-1: the pod has changed since it was observed, so the deletion is canceled and the
+    /// next plan decides again.
     fn on_precondition_failed(&mut self, id: ExecutorId, sent: Sent) {
         let at = self.now;
         self.change(id, |reducer, executor| {
@@ -380,7 +394,8 @@ impl Reducer<'_> {
                 return;
             };
             let ahead = executor.seen().is_some_and(|seen| seen.revision > beyond);
-            // Where an earlier try may have worked, it may be that very change: the view tells.
+            // If an earlier attempt was unclear, the change may be that delete itself. Cancel only
+            // if a newer observation shows that the pod is not terminating.
             let still_alive = ahead && executor.class() != Some(Class::Terminating);
             if !sent.unclear || still_alive {
                 reducer.cancel_deletion(executor);
@@ -400,7 +415,7 @@ fn rejected(reason: &str) -> Cause {
     }
 }
 
-/// What the server said.
+/// Returns evidence that consists of the server's message.
 fn evidence_from_message(message: Option<&Name>) -> Evidence {
     Evidence {
         message: message.cloned(),

@@ -1,4 +1,5 @@
-//! FAIL-2: places whose executors end well, and soon, again and again: they are filled more and more slowly.
+//! FAIL-2: exponential backoff for replacing executors that repeatedly exit successfully soon after
+//! starting.
 
 use super::record::Executor;
 use crate::{
@@ -8,17 +9,18 @@ use crate::{
 use im::Vector;
 use serde::{Deserialize, Serialize};
 
-/// The places of one group that such executors have left, and nobody has taken yet: when each may be filled, and how many in
-/// a row have left it so. In order.
+/// A group's vacant slots whose executors exited within `short_life`, in sorted order. Each entry
+/// holds the time at which the slot may be refilled and its number of consecutive quick exits.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub(crate) struct RestartBackoff(Vector<(Time, u8)>);
 
 impl RestartBackoff {
-    /// An executor has left its place, as so many before it.
+    /// Adds the slot of an executor that exited quickly, after `previous_exits` predecessors did
+    /// the same.
     pub fn record_exit(&mut self, failing: &Failing, now: Time, previous_exits: u8) {
         let wait = match previous_exits.checked_sub(1) {
-            // It may be the only one that does.
+            // The first quick exit may be a one-off, so it is replaced without delay.
             None => Span(0),
             Some(doublings) => failing
                 .backoff_first
@@ -28,7 +30,8 @@ impl RestartBackoff {
             .insert_ord((now.after(wait), previous_exits.saturating_add(1)));
     }
 
-    /// A new executor takes the first place that is due: how many in a row have left it so.
+    /// Takes the first slot that is due for a new executor. Returns its number of consecutive quick
+    /// exits, or 0 if no slot is due.
     pub fn take(&mut self, now: Time) -> u8 {
         match self.0.front() {
             Some((due, _)) if *due <= now => self.0.pop_front().map_or(0, |(_, exits)| exits),
@@ -36,7 +39,8 @@ impl RestartBackoff {
         }
     }
 
-    /// How many of `missing` executors are not to be made yet, and until when.
+    /// Returns how many of the `missing` executors must wait, and when the first of them may be
+    /// created.
     pub fn delayed(&self, now: Time, missing: u64) -> (u64, Option<Time>) {
         let due = match self.0.binary_search(&(now, u8::MAX)) {
             Ok(at) => at + 1,
@@ -47,7 +51,7 @@ impl RestartBackoff {
         (held, until.map(|(due, _)| *due))
     }
 
-    /// No more executors than that are missing: the places that would be filled last are gone.
+    /// Keeps at most `missing` slots, dropping those that would be refilled last.
     pub fn truncate(&mut self, missing: u64) {
         let missing = usize::try_from(missing).unwrap_or(usize::MAX);
         if missing < self.0.len() {
@@ -61,7 +65,8 @@ impl RestartBackoff {
 }
 
 impl Executor {
-    /// How long it has run, by what was seen of it: of one that an earlier incarnation made only its pod's age is known.
+    /// Returns how long the executor has been observed running. For an adopted executor, the pod's
+    /// age is used instead.
     pub fn run_time(&self, now: Time) -> Span {
         match self.seen().filter(|_| self.is_running()) {
             Some(seen) if self.adopted => seen.created_at.age(now),

@@ -1,4 +1,5 @@
-//! FAIL-2: executors that end before they have started well: backoff with probes, and how many are replaced at once.
+//! FAIL-2: handles executors that end before starting successfully, with a probing backoff and a
+//! rate limit on replacements.
 
 use super::recent::RecentEvents;
 use crate::{
@@ -8,36 +9,38 @@ use crate::{
 };
 use serde::{Deserialize, Serialize};
 
-/// At least so many are replaced in any case within `backoff_first`.
+/// Minimum number of replacements that the rate limit allows per `backoff_first`.
 const MIN_REPLACEMENTS: u64 = 10;
 
-/// What is known of a group's starts. Moments of an earlier incarnation are before this controller's start.
+/// A group's startup failures and backoff. Times restored from an earlier incarnation may predate
+/// this controller's start.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Startup {
-    /// When the failures were that may still put it in backoff; oldest first.
+    /// Times of the recent startup failures that count toward a backoff, oldest first.
     pub failures: RecentEvents,
     pub backoff: Option<Backoff>,
-    /// The moment of the next probe that the engine was last told; None: that there is no backoff.
+    /// The time of the next probe as last reported to the engine, or `None` if the engine knows of
+    /// no backoff.
     #[serde(rename = "told")]
     pub reported_probe_at: Option<Time>,
-    /// Executors that ended early through nobody's fault, and were not yet replaced.
+    /// Number of executors that ended early for an external cause and have not been replaced yet.
     #[serde(rename = "owed")]
     pub pending_replacements: u64,
-    /// When those were that have been; oldest first.
+    /// Times at which such executors were replaced, oldest first.
     replaced: RecentEvents,
 }
 
-/// A group is tried with one executor at a time.
+/// A backoff, during which the group creates one probe executor at a time.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Backoff {
-    /// When the last probe was asked for, or the backoff entered.
+    /// When the last probe was created, or when the backoff began.
     since: Moment,
     probes: u32,
-    /// The probe whose fate is not known yet.
+    /// The current probe, which has neither started successfully nor ended yet.
     pub probe: Option<ExecutorId>,
 }
 
-/// Tells whether what [`Startup::remember`] says has changed, but for ages.
+/// Changes whenever the state written by [`Startup::save`] changes, ignoring ages.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct StartupFingerprint {
     failures: usize,
@@ -46,7 +49,7 @@ pub(crate) struct StartupFingerprint {
 }
 
 impl Backoff {
-    /// What an earlier incarnation wrote down.
+    /// Restores a backoff from an earlier incarnation's checkpoint.
     pub fn restore(now: Time, memory: &BackoffMemory) -> Self {
         Self {
             since: Moment::from(now).before(Span(memory.since)),
@@ -55,7 +58,7 @@ impl Backoff {
         }
     }
 
-    /// When the next probe is due.
+    /// Returns when the next probe is due.
     pub fn due(&self, failing: &Failing) -> Time {
         let tries = u8::try_from(self.probes).unwrap_or(u8::MAX);
         let wait = failing.backoff_first.doubled(tries, failing.backoff_max);
@@ -64,7 +67,7 @@ impl Backoff {
 }
 
 impl Startup {
-    /// Whether that executor is the probe of a backoff.
+    /// Returns whether the executor is the current probe of the backoff.
     pub fn is_probed_by(&self, id: ExecutorId) -> bool {
         let backoff = self.backoff.as_ref();
         backoff.is_some_and(|backoff| backoff.probe == Some(id))
@@ -83,7 +86,7 @@ impl Startup {
         }
     }
 
-    /// From now on the group is tried with one executor at a time; where it is already, that goes on.
+    /// Puts the group in backoff. An existing backoff continues unchanged.
     pub fn back_off(&mut self, now: Time) {
         self.failures.0.clear();
         self.backoff.get_or_insert(Backoff {
@@ -93,7 +96,8 @@ impl Startup {
         });
     }
 
-    /// A create was issued.
+    /// Records an issued create. It becomes the probe if the backoff has none, and a new executor
+    /// counts as one pending replacement.
     pub fn on_create_issued(&mut self, failing: &Failing, now: Time, id: ExecutorId, is_new: bool) {
         if let Some(backoff) = &mut self.backoff
             && backoff.probe.is_none()
@@ -108,7 +112,8 @@ impl Startup {
         }
     }
 
-    /// How many of `missing` executors are held back, since too many ended early, and until when.
+    /// Returns how many of the `missing` executors the replacement rate limit delays, and until
+    /// when.
     pub fn delayed(
         &self,
         failing: &Failing,
@@ -126,18 +131,19 @@ impl Startup {
         (held, until.filter(|_| held > 0))
     }
 
-    /// Whether nothing is known of it.
+    /// Returns whether there is no backoff and no recorded startup failure.
     pub fn has_no_failures(&self) -> bool {
         self.backoff.is_none() && self.failures.0.is_empty()
     }
 
-    /// Its group is gone, and so long ago that one of its name would be another.
+    /// Clears the backoff and failures of a removed group. A later group with the same name starts
+    /// without them.
     pub fn clear(&mut self) {
         self.backoff = None;
         self.failures.0.clear();
     }
 
-    /// Writes down what the next incarnation must know.
+    /// Saves the startup failures and the backoff in the checkpoint for the next incarnation.
     pub fn save(&self, now: Time, failing: &Failing, group: &Group, memory: &mut Memory) {
         let fresh = self.failures.0.iter().map(|at| at.age(now).0);
         let fresh = fresh.filter(|age| *age < failing.backoff_window.0);
@@ -154,7 +160,8 @@ impl Startup {
         }
     }
 
-    /// Changes whenever what [`Self::remember`] says does, but for ages.
+    /// Returns a value that changes whenever the state written by [`Self::save`] changes, ignoring
+    /// ages.
     pub fn fingerprint(&self) -> StartupFingerprint {
         StartupFingerprint {
             failures: self.failures.0.len(),

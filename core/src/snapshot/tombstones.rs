@@ -1,4 +1,5 @@
-//! SEE-2: what is remembered of pods that are gone, or were not taken in: what is older changes nothing.
+//! SEE-2: tombstones for pods that are gone or were not adopted, so that stale observations of them
+//! are ignored.
 
 use super::{
     Snapshot,
@@ -30,7 +31,8 @@ impl Snapshot {
         self.tombstones.insert(id, tombstone);
     }
 
-    /// It is not ours as long as this lease lasts; under the next one an older view of it changes nothing.
+    /// Remembers a pod that cannot be adopted under the current lease, so that the next incarnation
+    /// ignores older observations of it.
     pub(super) fn remember_unadopted(&mut self, id: ExecutorId, view: &PodView) {
         let before = self
             .tombstones
@@ -45,14 +47,16 @@ impl Snapshot {
         }
     }
 
-    /// It is taken in: the executor has what was shown of it.
+    /// Drops the remembered observation of a pod after adoption, because the executor's record now
+    /// holds its state.
     pub(super) fn forget_unadopted(&mut self, id: ExecutorId) {
         if let Some(tombstone) = self.tombstones.get_mut(&id) {
             tombstone.last_view = None;
         }
     }
 
-    /// Those that were not taken in and were shown later than a listing of that revision: there, whatever it says of them.
+    /// Returns the unadopted pods that were observed at a revision newer than `listed`. They exist
+    /// regardless of what that list contains.
     pub(super) fn unadopted_after(&self, listed: Revision) -> BTreeMap<ExecutorId, Arc<PodView>> {
         let unadopted = self.tombstones.iter();
         let unadopted =
@@ -61,7 +65,8 @@ impl Snapshot {
         later.map(|(id, view)| (id, Arc::clone(view))).collect()
     }
 
-    /// An older view of a pod that was seen going changes nothing, whether or not it was known before.
+    /// Adds a tombstone for a deleted pod, whether or not it was tracked, so that older
+    /// observations of it are ignored.
     pub(super) fn remember_removal(&mut self, id: ExecutorId, view: &PodView) {
         let before = self.tombstones.get(&id);
         let removed_at = before.and_then(|tombstone| tombstone.revision);
@@ -75,7 +80,8 @@ impl Snapshot {
         }
     }
 
-    /// What guards against late copies is needed no longer than an older listing or event may come.
+    /// Removes the tombstones that a list has made unnecessary, because older lists and events are
+    /// ignored from now on.
     pub(super) fn prune_tombstones(
         &mut self,
         bounds: ListBounds,

@@ -1,4 +1,5 @@
-//! SEE-2: what is known of the view as a whole: how far it goes, and whether it goes back.
+//! SEE-2: tracks how current the controller's view of the cluster is, and whether revisions have
+//! gone backward.
 
 use crate::{
     input::{Input, Outcome},
@@ -6,42 +7,46 @@ use crate::{
 };
 use serde::{Deserialize, Serialize};
 
-/// What is known of the view as a whole.
+/// Revision tracking for the controller's view of the cluster.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct View {
-    /// The revision of the last listing applied: everything up to it is known.
+    /// The revision of the last applied list. All changes up to it are known.
     pub complete_to: Option<Revision>,
-    /// The newest revision that anything showed.
+    /// The newest revision seen in any list, event or response.
     pub newest: Option<Revision>,
-    /// What that was when the listing under way was asked for: one below it is of a replica that is behind (SEE-2).
+    /// When the in-flight list was requested, and the value of `newest` at that time. A list older
+    /// than that revision comes from a lagging replica (SEE-2).
     pub floor: Option<(Time, Revision)>,
-    /// When that listing was asked for.
+    /// When the last applied list was requested.
     #[serde(rename = "listing_started")]
     pub list_started: Option<Time>,
-    /// Listings below what was known in a row (SEE-2).
+    /// The current run of consecutive lists that were older than the known state (SEE-2).
     #[serde(rename = "back")]
     pub rollback: Option<Rollback>,
-    /// The newest listing was not applied.
+    /// Whether the latest list was discarded.
     #[serde(rename = "thrown_away")]
     pub discarded: bool,
-    /// The newest listing replaced the view: the cluster has gone back (SEE-2).
+    /// Whether the latest list replaced the known state because the cluster was rolled back
+    /// (SEE-2).
     pub replaced: bool,
-    /// When a listing came that lacked too much to be believed at once (SHRINK-5).
+    /// When a list was set aside for confirmation because it lacked too many pods (SHRINK-5).
     pub set_aside: Option<Time>,
 }
 
 impl View {
-    /// Something other than a listing was shown at that revision.
+    /// Records a revision from a watch event or a write response.
     pub fn observe_revision(&mut self, revision: Option<Revision>) {
         if revision > self.newest {
             self.newest = revision;
-            // A cluster that has gone back gives out no revision that is new: what was below is a replica that is behind.
+            // A cluster that was rolled back would not produce a new highest revision, so the older
+            // lists came from a lagging replica.
             self.rollback = None;
         }
     }
 }
 
-/// SEE-2: the cluster shows an older state than before.
+/// SEE-2: evidence that the cluster was rolled back: when stale lists began, and the content of the
+/// latest one.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Rollback {
     pub since: Time,
@@ -49,7 +54,7 @@ pub(crate) struct Rollback {
     pub pods: Vec<(Name, Uid)>,
 }
 
-/// The revision up to which an input shows that the server's store has come.
+/// Returns the revision that a watch event or successful write shows the server to have reached.
 pub(super) fn revision_of(input: &Input) -> Option<Revision> {
     match input {
         Input::Watched { event, .. } => event.revision(),
@@ -61,20 +66,21 @@ pub(super) fn revision_of(input: &Input) -> Option<Revision> {
     }
 }
 
-/// How a view came.
+/// The source of a pod observation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ViewSource {
-    /// By the watch.
+    /// A watch event.
     Event,
-    /// In a listing.
+    /// A list.
     Listed(ListBounds),
 }
 
-/// What a listing settles: everything up to its revision, and every write answered before it was asked for.
+/// The coverage of a list: all changes up to its revision, and every write that was acknowledged
+/// before the list was requested.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct ListBounds {
     pub started: Time,
     pub revision: Revision,
-    /// It is the first of an incarnation (LIVE-1).
+    /// Whether this is the first list of an incarnation (LIVE-1).
     pub first: bool,
 }

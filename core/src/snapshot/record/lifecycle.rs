@@ -1,4 +1,4 @@
-//! What was decided on an executor, and why it ends.
+//! An executor's lifecycle state and termination reason.
 
 use crate::{
     output::{Cause, Evidence, Why},
@@ -7,44 +7,48 @@ use crate::{
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
-/// What was decided on an executor.
+/// An executor's lifecycle state: whether it is wanted, being removed, or has ended.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) enum Lifecycle {
     #[default]
     Wanted,
-    /// The engine is to drain it, then it is deleted.
+    /// The engine must drain the executor, which is then deleted.
     Draining {
         #[serde(rename = "why")]
         rule: Why,
         cause: Cause,
-        /// When the engine was asked; None: it is to be.
+        /// When the drain notice was sent, or `None` if it has not been sent yet.
         #[serde(rename = "asked")]
         notified_at: Option<Stamp>,
-        /// When it will be lost in any case, where that is known (SPOT).
+        /// The deadline of a disruption, if known. The executor is lost at that time even if it is
+        /// not drained (SPOT).
         until: Option<Stamp>,
     },
-    /// Its deletion is decided.
+    /// The controller has decided to delete the executor.
     #[serde(rename = "Condemned")]
     MarkedForDeletion {
         #[serde(rename = "why")]
         rule: Why,
         cause: Cause,
-        /// SHRINK-1: only the pod at this revision; let live if that has changed.
+        /// SHRINK-1: delete the pod only at this revision. If the pod has changed, the deletion is
+        /// canceled.
         precondition: Option<Revision>,
-        /// It was drained first: ended well, it ended by that.
+        /// Whether the executor was drained first. If so, a successful exit is attributed to the
+        /// drain.
         drained: bool,
-        /// What the engine asked meanwhile, for when it is let live.
+        /// A request that arrived in the meantime, to apply if the deletion is canceled.
         #[serde(rename = "then")]
         deferred: Option<Box<DeferredRequest>>,
     },
-    /// It is seen finished or gone, or as good as.
+    /// The pod was observed finished or gone, or is treated as gone (END-1).
     Ended {
         #[serde(rename = "told")]
         reported: bool,
     },
 }
 
-/// What is to be done with an executor that is let live.
+/// A release or kill that cannot be applied yet, because a conditional delete is pending or the
+/// executor's pod has not been seen.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) enum DeferredRequest {
     Release(Why, Cause),
@@ -52,7 +56,8 @@ pub(crate) enum DeferredRequest {
 }
 
 impl Lifecycle {
-    /// GROW-2: it is given up so that its group may try others, and they come in its place.
+    /// GROW-2: returns whether the executor is deleted so that its group can try another placement.
+    /// Its slot is then reserved for the replacement.
     pub fn reserves_slot(&self) -> bool {
         matches!(
             self,
@@ -64,7 +69,7 @@ impl Lifecycle {
         )
     }
 
-    /// Its deletion is decided, whatever its pod comes to meanwhile.
+    /// Returns the state for an unconditional deletion, which goes ahead even if the pod changes.
     pub fn marked_for_deletion(rule: Why, cause: Cause, drained: bool) -> Self {
         Self::MarkedForDeletion {
             rule,
@@ -75,14 +80,15 @@ impl Lifecycle {
         }
     }
 
-    /// It was drained, or has had its time for that.
+    /// Marks a draining executor for deletion, after its drain has completed or timed out.
     pub fn finish_drain(&mut self) {
         if let Self::Draining { rule, cause, .. } = self {
             *self = Self::marked_for_deletion(*rule, cause.clone(), true);
         }
     }
 
-    /// SHRINK-2: drained first, where `drains`.
+    /// SHRINK-2: returns the state for a released executor: draining if `needs_drain`, otherwise
+    /// marked for deletion.
     pub fn released(rule: Why, cause: Cause, needs_drain: bool) -> Self {
         if !needs_drain {
             return Self::marked_for_deletion(rule, cause, false);
@@ -96,7 +102,7 @@ impl Lifecycle {
     }
 }
 
-/// END-1: why an executor ended, and what was seen of it.
+/// END-1: the cause of an executor's end, with the observed evidence.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct TerminationReason {
     pub cause: Cause,
@@ -110,7 +116,7 @@ impl TerminationReason {
     }
 }
 
-/// SPOT: why an executor will soon be lost.
+/// SPOT: the reason why an executor is about to be lost.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Disruption {
     Preempted,

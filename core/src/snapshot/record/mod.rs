@@ -1,4 +1,4 @@
-//! What is remembered of one executor: its pod, its open write, the engine's facts and its fate.
+//! The record of one executor: its pod, open write, engine state and lifecycle.
 
 mod lifecycle;
 mod pod;
@@ -22,69 +22,80 @@ use crate::{
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, sync::Arc};
 
-/// One executor, made by whichever speaks first: a create, a pod, or a registration.
+/// The record of one executor. It is created by whichever comes first: a create request, an
+/// observed pod, or a registration.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Executor {
     pub group: Group,
-    /// The hash of the template that its pod is made from.
+    /// The hash of the template that the pod was created from.
     pub template: u64,
     pub pod: Pod,
-    /// The node that its pod is, or was, on: a pod never changes it.
+    /// The node that the pod is or was on. A pod never moves to another node.
     pub node: Option<Name>,
     pub write: Write,
     pub engine: EngineState,
     #[serde(rename = "fate")]
     pub lifecycle: Lifecycle,
-    /// END-1: the cause, once a view of the pod has settled it; not changed by later ones.
+    /// END-1: the termination reason, fixed by the first observation that shows the end. Later
+    /// observations do not change it.
     #[serde(rename = "verdict")]
     pub termination_reason: Option<Arc<TerminationReason>>,
-    /// What the pod's views said beside its class, as far as something may still ask for it.
+    /// Details from pod observations, kept only while they may still be needed.
     #[serde(rename = "notes")]
     pub details: Option<Arc<PodDetails>>,
-    /// What is kept only of executors whose group has a use for it.
+    /// Data that is stored only if the executor's group uses a feature that needs it.
     pub extra: Option<Arc<Extra>>,
-    /// SPOT: it will soon be lost, and why; once known, it stays so.
+    /// SPOT: why the executor is about to be lost. Once set, it does not change.
     pub disruption: Option<Disruption>,
-    /// It was made by an earlier incarnation.
+    /// Whether an earlier incarnation created the executor.
     pub adopted: bool,
-    /// FAIL-2: it had started well, or was adopted running: its failure is no startup failure.
+    /// FAIL-2: whether the executor has started successfully or was adopted while running. If so, a
+    /// failure is not a startup failure.
     #[serde(rename = "proven")]
     pub was_healthy: bool,
-    /// FAIL-1: its failure is counted.
+    /// FAIL-1: whether the executor's end has been accounted for, so that a failure counts only
+    /// once.
     #[serde(rename = "charged")]
     pub end_counted: bool,
-    /// FAIL-2: it goes before it has started well, through nobody's fault, and that is counted.
+    /// FAIL-2: whether the executor has been counted as ending before a successful start, for a
+    /// cause that is not a failure.
     #[serde(rename = "owed")]
     pub early_end_counted: bool,
-    /// FAIL-2: so many in a row have left its place before it, each after a short life that ended well.
+    /// FAIL-2: number of consecutive predecessors in this slot that exited successfully within
+    /// `short_life`.
     #[serde(rename = "short_lives")]
     pub quick_exits: u8,
-    /// ROLL: it was made from another template than its group's.
+    /// ROLL: whether the executor was created from a template that the group no longer has.
     pub outdated: bool,
-    /// NEXT.
+    /// How the executor's template relates to the one in use (NEXT).
     #[serde(rename = "choice")]
     pub template_status: TemplateStatus,
-    /// NEXT: since when its own template is in use again, or a queue has let it go, as it may have before it was adopted: how
-    /// long it has no node counts from then.
+    /// NEXT: when the wait for a node was restarted. That happens when the executor's template
+    /// comes back into use, when it leaves a queue, and when it is adopted without a node, because
+    /// it may have just left a queue.
     #[serde(rename = "waits_anew")]
     pub node_wait_restarted_at: Option<Stamp>,
-    /// `Started` was told, or will not be.
+    /// Whether the `Started` notice has been sent or is suppressed.
     #[serde(rename = "started_told")]
     pub started_reported: bool,
-    /// A delete was issued at least once: an end after that is our doing.
+    /// Whether a delete has been issued. If so, the executor's end is attributed to this
+    /// controller.
     pub delete_issued: bool,
 }
 
-/// NEXT: how an executor's template stands to the one that new executors of its group are made from.
+/// NEXT: how an executor's template relates to the one that its group uses for new executors.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct TemplateStatus {
-    /// Another one is in use, or it is none of the group's: without a node for long, it gives way.
+    /// Whether the group uses a different template. If so, the executor is replaced when it has
+    /// waited too long for a node.
     pub passed_over: bool,
-    /// It is a fallback, and to be replaced once a better one is to be had.
+    /// Whether the executor uses a fallback and is to be replaced once a preferred template is
+    /// available.
     #[serde(rename = "replaced")]
     pub replace_when_possible: bool,
-    /// It was taken back, and that is counted.
+    /// Whether the executor's preemption, eviction or node loss has been counted against its
+    /// template.
     #[serde(rename = "taken_back")]
     pub disruption_counted: bool,
 }
@@ -105,16 +116,17 @@ pub(crate) struct Idle {
     pub keep: i32,
 }
 
-/// What ROLL, CLAIM and SIZE look at.
+/// Optional per-executor data for ROLL, CLAIM, SIZE and MORE.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Extra {
     pub metrics: BTreeMap<Name, i64>,
     pub memory: Option<MemoryView>,
-    /// SIZE: its node can't grant more, or the server will not have it.
+    /// SIZE: whether resizing is disabled, because the node cannot grant more memory or the server
+    /// refused a resize.
     pub no_resize: bool,
-    /// The claims that its pod uses, or is to use.
+    /// The claims that the pod uses or will use.
     pub claims: Vec<Name>,
-    /// MORE: what it is made with beyond what its template says.
+    /// MORE: the extra resources that the executor is created with, beyond its template.
     #[serde(default)]
     pub grant: Grant,
 }
@@ -144,7 +156,8 @@ impl Executor {
         }
     }
 
-    /// When its pod was made: by the answer to its create, or the server's clock.
+    /// Returns when the pod was created: the time of the create response, or else a time based on
+    /// the server's clock.
     pub fn created_at(&self) -> Option<Moment> {
         match &self.pod {
             Pod::Seen(seen) => Some(seen.created_at),
@@ -153,7 +166,7 @@ impl Executor {
         }
     }
 
-    /// The UID of its pod, by its create's answer or its first sight (SEE-3).
+    /// Returns the pod's UID, taken from the create response or the first observation (SEE-3).
     pub fn uid(&self) -> Option<&Uid> {
         match &self.pod {
             Pod::Seen(seen) => Some(&seen.uid),
@@ -162,7 +175,8 @@ impl Executor {
         }
     }
 
-    /// The revision that its pod is known at: by its newest view, or by its create's answer.
+    /// Returns the pod's latest known revision, from the newest observation or else the create
+    /// response.
     pub fn revision(&self) -> Option<Revision> {
         match &self.pod {
             Pod::Seen(seen) => Some(seen.revision),
@@ -175,7 +189,8 @@ impl Executor {
         matches!(self.engine, EngineState::Registered { .. })
     }
 
-    /// Registered; with no engine, running counts as that (SHRINK-2).
+    /// Returns whether the engine can use the executor: it has registered or, with `engine: none`,
+    /// is running (SHRINK-2).
     pub fn is_ready(&self, config: &Config) -> bool {
         match config.engine {
             EngineMode::Registering => self.is_registered(),
@@ -191,13 +206,14 @@ impl Executor {
         matches!(self.class(), Some(Class::Failed | Class::Succeeded))
     }
 
-    /// GROW-6: it waits for its turn.
+    /// GROW-6: returns whether the pod is waiting in a scheduling queue.
     pub fn is_queued(&self) -> bool {
         let seen = self.seen();
         seen.is_some_and(|seen| seen.startup_phase == Some(StartupPhase::Queued))
     }
 
-    /// END-1: it goes, and never had a node. Nothing of it has run, nor will, for however long a finalizer holds its pod.
+    /// END-1: returns whether the pod is terminating and never had a node. Such a pod has not run
+    /// and never will, however long a finalizer keeps it.
     pub fn is_terminating_unscheduled(&self) -> bool {
         let seen = self.seen();
         seen.is_some_and(|seen| seen.class == Class::Terminating && !seen.on_node)
@@ -207,19 +223,21 @@ impl Executor {
         matches!(self.lifecycle, Lifecycle::Ended { .. })
     }
 
-    /// GROW-1.
+    /// GROW-1: returns whether the executor is draining, marked for deletion, disrupted,
+    /// terminating or ended.
     pub fn is_leaving(&self) -> bool {
         let terminating = self.class() == Some(Class::Terminating);
         !matches!(self.lifecycle, Lifecycle::Wanted) || self.disruption.is_some() || terminating
     }
 
-    /// GROW-1.
+    /// GROW-1: returns whether the executor counts toward its group's target.
     pub fn counts(&self) -> bool {
         let finished = matches!(self.class(), None | Some(Class::Failed | Class::Succeeded));
         !finished && !self.is_leaving()
     }
 
-    /// Whether it has started well (FAIL-2), and if not yet, when it will have by time alone.
+    /// Returns `Ok` if the executor has started successfully (FAIL-2). Otherwise the error holds
+    /// the time at which it will have, if that only requires waiting.
     pub fn started_successfully(&self, config: &Config, now: Time) -> Result<(), Option<Time>> {
         let healthy_at = match (config.engine, self.seen()) {
             (EngineMode::Registering, _) if self.is_registered() => return Ok(()),
@@ -234,12 +252,13 @@ impl Executor {
         }
     }
 
-    /// Whether letting it go takes a drain: the engine may have given it work (SHRINK-2).
+    /// Returns whether the executor must be drained before deletion, because the engine may have
+    /// given it work (SHRINK-2).
     pub fn needs_drain(&self, config: &Config) -> bool {
         config.engine == EngineMode::Registering && (self.is_registered() || self.is_running())
     }
 
-    /// Changes what is kept beside.
+    /// Modifies the executor's [`Extra`] data, allocating it if necessary.
     pub fn with_extra(&mut self, change: impl FnOnce(&mut Extra)) {
         change(Arc::make_mut(self.extra.get_or_insert_default()));
     }
@@ -248,7 +267,7 @@ impl Executor {
         self.extra.as_deref().map_or(&[], |extra| &extra.claims)
     }
 
-    /// MORE.
+    /// Returns the extra resources that the executor was created with (MORE).
     pub fn grant(&self) -> Grant {
         self.extra
             .as_deref()
@@ -259,42 +278,44 @@ impl Executor {
         self.extra.as_deref()?.metrics.get(name).copied()
     }
 
-    /// END-3: revisions say nothing of it.
+    /// END-3: returns whether there is neither a create response nor an observation of the pod, so
+    /// that no revision is known for it.
     pub fn is_unconfirmed(&self) -> bool {
         matches!(self.pod, Pod::Unseen { response: None })
     }
 }
 
 impl Extra {
-    /// The metric that SIZE looks at, in bytes.
+    /// The metric that SIZE uses: memory usage in bytes.
     pub const MEMORY: &str = "memory";
-    /// The metric that ROLL's `min_tasks` looks at.
+    /// The metric that ROLL compares with `min_tasks`.
     pub const TASKS: &str = "tasks";
 }
 
-/// An executor that has registered, and of which nothing else is known. What the engine says of it then is kept until
-/// its pod is seen.
+/// An executor that is known only from its registration. The engine's reports and requests for it
+/// are buffered here until its pod is observed.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct EarlyRegistration {
-    /// When it registered.
+    /// When the executor registered.
     pub at: Time,
     pub idle: Option<Idle>,
     pub disrupted: Option<(Disruption, Option<Time>)>,
     pub metrics: BTreeMap<Name, i64>,
-    /// What the engine asked for.
+    /// A release or kill that the engine has requested.
     #[serde(rename = "then")]
     pub deferred: Option<DeferredRequest>,
 }
 
-/// All that is known of an executor that is forgotten, or was not taken in.
+/// A marker for an executor that is no longer tracked, or for a pod that was not adopted. It is
+/// used to recognize stale observations.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Tombstone {
     pub uid: Option<Uid>,
     pub revision: Option<Revision>,
     pub at: Time,
-    /// What comes after it under that name is a ghost, not one that nobody knows.
+    /// If `true`, a later pod with this name is a ghost, not an unknown executor.
     pub ours: bool,
-    /// It was not seen going, and this is how it was shown last.
+    /// The last observation of the pod, if it was not adopted and has not been seen deleted.
     #[serde(rename = "shown")]
     pub last_view: Option<Arc<PodView>>,
 }

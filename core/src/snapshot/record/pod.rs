@@ -1,4 +1,4 @@
-//! An executor's pod, as its views have shown it.
+//! The observed state of an executor's pod.
 
 use super::Executor;
 use crate::{
@@ -9,15 +9,15 @@ use crate::{
 };
 use serde::{Deserialize, Serialize};
 
-/// How long a node may take to let go of a pod that has finished.
+/// Time that the kubelet is given to complete the deletion of a finished pod.
 const KUBELET_CLEANUP_TIME: Span = Span::seconds(5);
 
-/// How far an executor's pod has come.
+/// The known state of an executor's pod.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) enum Pod {
-    /// Nobody has seen it.
+    /// The pod has not appeared in a list or watch event yet.
     Unseen {
-        /// What the answer to its create said, once there is one.
+        /// The response to the create request, once it has arrived.
         #[serde(rename = "answered")]
         response: Option<CreateResponse>,
     },
@@ -31,7 +31,7 @@ impl Default for Pod {
     }
 }
 
-/// What the answer to a create said.
+/// The relevant parts of a successful create response.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct CreateResponse {
     pub at: Time,
@@ -39,51 +39,53 @@ pub(crate) struct CreateResponse {
     pub revision: Option<Revision>,
 }
 
-/// The newest view of a pod, compact.
+/// A compact summary of the newest observation of a pod.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Seen {
     pub class: Class,
-    /// Since when it is of that class.
+    /// When the pod entered its current class.
     pub since: Time,
-    /// When it was made.
+    /// When the pod was created.
     #[serde(rename = "born")]
     pub created_at: Moment,
     pub uid: Uid,
     pub revision: Revision,
-    /// Its grace in seconds, where it has a deletion timestamp.
+    /// The grace period in seconds, if the pod has a deletion timestamp.
     pub deleting: Option<u32>,
     pub on_node: bool,
-    /// GROW-6: what it does, where it may not do that for ever.
+    /// GROW-6: the startup phase of a pending pod, which determines its timeout.
     #[serde(default, rename = "tries")]
     pub startup_phase: Option<StartupPhase>,
-    /// Since when it does that.
+    /// When the pod entered `startup_phase`.
     #[serde(default)]
     #[serde(rename = "tries_since")]
     pub startup_phase_since: Time,
-    /// None of its containers runs any more, nor will one.
+    /// Whether the pod's phase is Succeeded or Failed, so that none of its containers runs or will
+    /// run again.
     #[serde(rename = "over")]
     pub all_containers_done: bool,
-    /// What its node has said of its main container.
+    /// Whether the kubelet has reported a status for the main container.
     #[serde(default)]
     pub container: ContainerReport,
 }
 
-/// What a node has said of a main container.
+/// Whether the kubelet has reported a status for a pod's main container.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum ContainerReport {
-    /// Nothing yet.
+    /// No status has been reported yet.
     #[default]
     Unknown,
-    /// How it is.
+    /// A status has been reported.
     #[serde(rename = "Told")]
     Reported,
-    /// Nothing any more: a kubelet that was started anew, and won't have the pod any longer, begins its end so.
+    /// The status was reported and then disappeared. This is the first sign that a restarted
+    /// kubelet is rejecting the pod.
     #[serde(rename = "TakenBack")]
     Withdrawn,
 }
 
 impl ContainerReport {
-    /// What is known after the next view.
+    /// Returns the state after an observation in which the main container has status `main`.
     pub fn after(self, main: Option<&ContainerView>) -> Self {
         match (self, main) {
             (Self::Unknown, None) => Self::Unknown,
@@ -95,22 +97,22 @@ impl ContainerReport {
     }
 }
 
-/// GROW-6: what a pending pod may do for a while only.
+/// GROW-6: the startup phase of a pending pod, which determines its timeout.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum StartupPhase {
-    /// It has its node, and is to run there.
+    /// The pod has a node and is starting there.
     #[serde(rename = "Starts")]
     Starting,
-    /// The same, and its image is pulled.
+    /// The pod has a node, and its image is being pulled.
     #[serde(rename = "Pulls")]
     PullingImage,
-    /// CLAIM: it would have a node, were it not for its volume.
+    /// CLAIM: only the location of its volume keeps the pod from being scheduled.
     #[serde(rename = "VolumeElsewhere")]
     VolumeNodeConflict,
-    /// GROW-7: it has no node, and was made so that some are left out.
+    /// GROW-7: the pod has no node, and was created with an affinity that excludes some nodes.
     #[serde(rename = "NodesLeftOut")]
     NodesExcluded,
-    /// It may not be scheduled before its turn comes: that takes as long as it takes.
+    /// The pod is waiting in a scheduling queue. No timeout applies.
     Queued,
 }
 
@@ -119,40 +121,42 @@ pub(crate) struct PodDetails {
     pub node: Option<Name>,
     pub ip: Option<Name>,
     pub disruption: Option<Name>,
-    /// Its condition Ready, when the disruption was seen.
+    /// The pod's Ready condition at the time the disruption was observed.
     pub ready: bool,
     #[serde(rename = "waiting")]
     pub container_error: Option<ContainerError>,
 }
 
-/// GROW-6: a container can't be made.
+/// GROW-6: an error that keeps a container from being created.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct ContainerError {
-    /// The reason that the newest view shows; None: none for now.
+    /// The waiting reason in the newest observation, or `None` if it currently shows no error.
     #[serde(rename = "shows")]
     pub reason: Option<Name>,
-    /// Since when there are such reasons.
+    /// When the first such error was observed.
     pub since: Time,
-    /// Waiting can't mend it.
+    /// Whether the error is permanent, so that waiting cannot fix it.
     #[serde(rename = "hopeless")]
     pub permanent: bool,
 }
 
 impl Executor {
-    /// LIVE-4: from when on nobody waits for its pod to go, where what is left of that is the cluster's business: it is being
-    /// deleted, and runs no more or is overdue. A node takes a moment to say that it has let go; a finalizer may take for ever.
+    /// LIVE-4: returns when a shutdown stops waiting for this pod. That requires the pod to be in
+    /// deletion and either finished or overdue, which leaves the rest to the cluster. The kubelet
+    /// gets a short time to complete the deletion, but a finalizer could block it forever.
     pub fn shutdown_wait_deadline(&self, config: &Config) -> Option<Time> {
         let seen = self.seen().filter(|_| self.has_ended())?;
         let overdue_at = seen.overdue_at(config)?;
         Some(match seen.class {
             Class::Terminating => seen.since,
             _ if seen.all_containers_done => seen.since.after(KUBELET_CLEANUP_TIME),
-            // A sidecar may go on.
+            // A sidecar may still be running.
             _ => overdue_at,
         })
     }
 
-    /// How long its pod has been waiting to go, and is allowed to (END-1).
+    /// Returns when a terminating pod becomes overdue (END-1), or `None` if the pod is not
+    /// terminating.
     pub fn overdue_at(&self, config: &Config) -> Option<Time> {
         let seen = self.seen()?;
         (seen.class == Class::Terminating).then(|| seen.overdue_at(config))?
@@ -160,7 +164,7 @@ impl Executor {
 }
 
 impl Seen {
-    /// When a pod that is being deleted outlives its grace.
+    /// Returns when a pod that is being deleted has exceeded its grace period by `overdue_after`.
     fn overdue_at(&self, config: &Config) -> Option<Time> {
         let grace = Span::seconds(u64::from(self.deleting?));
         Some(self.since.after(grace).after(config.ending.overdue_after))

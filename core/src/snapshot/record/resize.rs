@@ -1,10 +1,10 @@
-//! SIZE: the memory that an executor is to have.
+//! SIZE: decides when an executor's memory limit is raised in place.
 
 use super::{Executor, Extra, Write, WriteKind};
 use crate::config::Config;
 
 impl Executor {
-    /// SIZE: how much memory it is to be given.
+    /// SIZE: returns the new memory limit in bytes if the executor needs a resize.
     pub fn resize_due(&self, config: &Config) -> Option<u64> {
         let resize = config.group(&self.group).resize?;
         let extra = self.extra.as_deref().filter(|extra| !extra.no_resize)?;
@@ -23,7 +23,7 @@ impl Executor {
         (new_limit > memory.asked.max(memory.limit)).then_some(new_limit)
     }
 
-    /// SIZE: one that is to be tried again, and that nobody needs any more, is over.
+    /// SIZE: cancels the retry of a resize that is no longer needed.
     pub fn cancel_unneeded_resize(&mut self, config: &Config) {
         if let Write::Retry { kind, .. } = self.write
             && kind == WriteKind::Resize

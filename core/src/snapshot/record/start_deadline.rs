@@ -1,4 +1,4 @@
-//! How long an executor may take to start.
+//! Startup timeouts: how long an executor may take to get a node, run and register.
 
 use super::{Executor, Pod, Seen, StartupPhase};
 use crate::{
@@ -8,19 +8,20 @@ use crate::{
     types::Time,
 };
 
-/// GROW-6: whether an executor is given up.
+/// GROW-6: the state of an executor's startup timeout.
 pub(crate) enum StartDeadline {
-    /// Now, with this cause.
+    /// The timeout has expired, and the executor is to be deleted with this cause.
     Expired(Cause),
-    /// By time alone then, for this.
+    /// The next timeout expires at this time, and the controller must wake up for it.
     At(Time, WakeReason),
-    /// There is nothing to wait for.
+    /// No timeout applies.
     Unlimited,
 }
 
 impl Executor {
-    /// GROW-6, NEXT: whether it is given up, for not getting to run on its node, for running without having registered, or for
-    /// having no node where others may get one, for too long.
+    /// GROW-6, NEXT: returns the executor's startup timeout. An executor times out if it takes too
+    /// long to run on its node, to register once running, or to get a node when another template
+    /// might get one.
     #[inline]
     pub fn start_deadline(&self, config: &Config, now: Time) -> StartDeadline {
         match self.is_registered() || self.is_leaving() {
@@ -45,7 +46,8 @@ impl Executor {
         }
     }
 
-    /// NEXT: until when it may be without a node before another template is tried; None: it has one, or there is no other.
+    /// NEXT: returns how long the executor may wait for a node before another template is tried.
+    /// Returns `None` if it is not waiting for a node or the group has no other template.
     pub fn node_wait_deadline(&self, config: &Config) -> Option<Time> {
         let is_unscheduled = |seen: &&Seen| seen.class == Class::Pending && !seen.on_node;
         let seen = self.seen().filter(is_unscheduled)?;
@@ -72,11 +74,12 @@ impl Executor {
         };
         let (deadline, reason) = match seen.class {
             Class::Pending => {
-                // ROLL: it would be replaced as soon as it ran, and what its old template asks for may never be there.
+                // ROLL: an outdated executor would be replaced as soon as it ran, and the resources
+                // that its old template requests may never become available.
                 if self.outdated && !seen.on_node && config.group(&self.group).roll.on_change {
                     return StartDeadline::Expired(Cause::Rolled);
                 }
-                // Who waits for a node has tried nothing yet: there may be one at any time.
+                // An unscheduled pod has not failed at anything, and may get a node at any time.
                 let (phase, since) = match seen.startup_phase {
                     None if !seen.on_node => return StartDeadline::Unlimited,
                     None => (StartupPhase::Starting, seen.since),
@@ -88,7 +91,8 @@ impl Executor {
                         start.zip(growing.image_pull_timeout).map(|(a, b)| a.max(b))
                     }
                     StartupPhase::Starting | StartupPhase::VolumeNodeConflict => start,
-                    // By then they are no longer, and its own wish would keep it from them.
+                    // The node exclusion expires after this time, but the pod's affinity does not,
+                    // so the pod has to be replaced.
                     StartupPhase::NodesExcluded => {
                         growing.avoid_nodes.map(|avoid| avoid.lasts).or(start)
                     }
@@ -140,7 +144,8 @@ impl Executor {
         }
     }
 
-    /// GROW-6: its image is pulled, or no longer. What the next view shows is believed again.
+    /// GROW-6: records that an image pull has started or finished. The next observation of the pod
+    /// overrides this.
     pub fn set_pulling(&mut self, now: Time, set_pulling: bool) {
         if let Pod::Seen(seen) = &mut self.pod
             && seen.class == Class::Pending

@@ -1,4 +1,4 @@
-//! What is being written of an executor, and what is to be.
+//! The state of an executor's open write, and which write is due next.
 
 use super::{Executor, Lifecycle, Pod, StartDeadline};
 use crate::{
@@ -9,15 +9,17 @@ use crate::{
 };
 use serde::{Deserialize, Serialize};
 
-/// SEE-5: at most one write of ours per executor is open, and a second is not begun before it closes.
+/// SEE-5: an executor's open write. There is at most one, and the next does not start until it has
+/// closed.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) enum Write {
     #[default]
     None,
-    /// Not answered yet.
+    /// The request is awaiting a response.
     Sent(Sent),
-    /// Closes when the view has the object at this revision or newer, or a listing at least that new (no revision: a
-    /// listing started later) was applied.
+    /// The request succeeded, but its result has not been observed yet. The write closes when the
+    /// pod is observed at this revision or newer, or when a list at least that new is applied.
+    /// Without a revision, it takes a list that was started after `at`.
     #[serde(rename = "Answered")]
     Acknowledged {
         #[serde(rename = "sort")]
@@ -25,7 +27,8 @@ pub(crate) enum Write {
         at: Time,
         revision: Option<Revision>,
     },
-    /// Due again at `at`: the last try was refused without effect, or is unclear.
+    /// The write is to be retried at `at`, because the last attempt was refused or its outcome is
+    /// unclear.
     #[serde(rename = "Again")]
     Retry {
         #[serde(rename = "sort")]
@@ -34,15 +37,16 @@ pub(crate) enum Write {
         tries: u8,
         unclear: bool,
     },
-    /// A precondition failed: nothing is begun before the view is beyond this revision, or a listing started after
-    /// `at` was applied.
+    /// A precondition failed. No write starts until the pod is observed at a revision newer than
+    /// `beyond`, or a list that was started after `at` is applied.
     Stale { beyond: Revision, at: Time },
 }
 
-/// Each executor has one.
+/// Every executor stores a `Write`, so its size is limited.
 const _: () = assert!(size_of::<Write>() <= 24);
 
-/// A write that is not answered yet. Packed, so that a [`Write`] has room beside it to say which one it is.
+/// A write that is awaiting a response. It is packed so that the discriminant of [`Write`] fits
+/// without growing the enum.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 #[repr(Rust, packed)]
 pub(crate) struct Sent {
@@ -51,12 +55,12 @@ pub(crate) struct Sent {
     pub kind: WriteKind,
     pub at: Time,
     pub tries: u8,
-    /// An earlier try may have taken effect.
+    /// Whether an earlier attempt may have taken effect.
     pub unclear: bool,
 }
 
 impl Sent {
-    /// It is due again then.
+    /// Returns the state that retries this write at `at`.
     pub fn retry_at(self, at: Time) -> Write {
         Write::Retry {
             kind: self.kind,
@@ -66,7 +70,8 @@ impl Sent {
         }
     }
 
-    /// The answer says that it had no effect, or not whether it had one.
+    /// Returns the state that retries this write with backoff, after a refusal or an unclear
+    /// outcome.
     pub fn retry_after_failure(self, now: Time, outcome: &Outcome) -> Write {
         let wait = match outcome {
             Outcome::Refused(Refusal::TooLate) => INITIAL_RETRY_DELAY,
@@ -78,7 +83,7 @@ impl Sent {
 }
 
 impl Write {
-    /// A write of that kind is sent now: for the first time, or again.
+    /// Records that a write of this kind is being sent, as a first attempt or a retry.
     pub fn send(&mut self, action: ActionId, kind: WriteKind, at: Time) {
         let (tries, unclear) = match *self {
             Self::Retry {
@@ -98,7 +103,7 @@ impl Write {
         });
     }
 
-    /// From when on another write than a create is to be repeated.
+    /// Returns when a delete, label or resize write is to be retried. Returns `None` for creates.
     pub fn non_create_retry_at(&self) -> Option<Time> {
         match *self {
             Self::Retry { kind, at, .. } if kind != WriteKind::Create => Some(at),
@@ -106,7 +111,7 @@ impl Write {
         }
     }
 
-    /// SEE-5: nothing waits on an open write for longer.
+    /// SEE-5: returns when the open write counts as stuck and is no longer waited for.
     pub fn stuck_at(&self, config: &Config) -> Option<Time> {
         match *self {
             Self::Sent(Sent { at, .. })
@@ -116,7 +121,8 @@ impl Write {
         }
     }
 
-    /// A create that is to be repeated: from when on, and whether an earlier try may have taken effect.
+    /// If a create is waiting to be retried, returns the retry time and whether an earlier attempt
+    /// may have taken effect.
     pub fn failed_create(&self) -> Option<(Time, bool)> {
         match *self {
             Self::Retry {
@@ -140,7 +146,7 @@ pub(crate) enum WriteKind {
 }
 
 impl Executor {
-    /// A delete, mark or resize that is to be sent as soon as effects may be.
+    /// Returns the delete, label or resize write to send as soon as writes are allowed.
     pub fn write_due(
         &self,
         config: &Config,
@@ -155,7 +161,7 @@ impl Executor {
                 unclear,
                 ..
             } => *unclear,
-            // A resize that had no effect holds up nothing else.
+            // A resize that is waiting for a retry does not delay other kinds of write.
             Write::Retry { kind, at, .. } => {
                 *at <= now || (*kind == WriteKind::Resize && due != *kind)
             }
@@ -168,7 +174,8 @@ impl Executor {
         match (&self.lifecycle, &self.pod) {
             (Lifecycle::Ended { .. }, Pod::Seen(seen)) => {
                 let finished = self.is_finished() && seen.deleting.is_none();
-                // One with a sidecar that goes on, or a container that is started again, is not kept: nobody would see it end.
+                // `keep_finished` does not keep a pod with a running sidecar or a restarting
+                // container. Kept pods leave the watch, so its end would never be observed.
                 let kind = if config.ending.keep_finished && seen.all_containers_done {
                     WriteKind::MarkFinished
                 } else {
@@ -188,7 +195,7 @@ impl Executor {
         }
     }
 
-    /// A create that is to be repeated: refused, or unclear, and still wanted.
+    /// Returns when to retry a create that was refused or unclear, if the executor is still wanted.
     pub fn create_retry_at(&self) -> Option<Time> {
         let wanted =
             matches!(self.lifecycle, Lifecycle::Wanted) && self.termination_reason.is_none();
