@@ -1,5 +1,5 @@
-//! How an engine's author tests against the fake, in virtual time: a toy engine whose executors must stay five, while
-//! one of them is killed and its node lost. Hours pass in milliseconds.
+//! Example of testing an engine against the fake cluster. A toy engine must keep five executors
+//! while one is killed and a node is lost. With virtual time, hours pass in milliseconds.
 //!
 //! ```sh
 //! cargo run -p evenkeel --features fake --example engine_test
@@ -13,7 +13,7 @@ use evenkeel::{
 use std::{collections::BTreeSet, error::Error, future::pending, sync::Arc, time::Duration};
 use tokio::sync::mpsc;
 
-/// The engine under test: it takes in who connects, and forgets who is lost.
+/// The engine under test. It registers executors that connect, and removes those that are lost.
 struct Engine {
     connections: mpsc::UnboundedReceiver<ExecutorId>,
     executors: BTreeSet<ExecutorId>,
@@ -36,7 +36,7 @@ impl Engine {
         Ok(())
     }
 
-    /// Lives for so long in virtual time.
+    /// Runs the engine for `duration` of virtual time.
     async fn run_for(
         &mut self,
         fleet: &mut Running,
@@ -56,7 +56,7 @@ impl Engine {
     }
 }
 
-// Paused time is virtual: when everybody waits, it jumps to the next moment at which something happens.
+// Paused time is virtual: when all tasks are idle, the clock jumps to the next timer.
 #[tokio::main(flavor = "current_thread", start_paused = true)]
 async fn main() -> Result<(), Box<dyn Error>> {
     let pod =
@@ -66,7 +66,8 @@ async fn main() -> Result<(), Box<dyn Error>> {
         .group("workers", 5, PodTemplate::from_value(pod)?)
         .start(Arc::new(cluster.clone()))?;
 
-    // In each pod runs a worker that connects to the engine, and works until its pod ends.
+    // Each pod runs a worker that connects to the engine and keeps running until the pod
+    // terminates.
     let (connect, connections) = mpsc::unbounded_channel();
     tokio::spawn(cluster.clone().play(move |executor| {
         let connect = connect.clone();

@@ -1,4 +1,4 @@
-//! How an engine's author uses the fake cluster: an hour of a little fleet, in virtual time.
+//! Example of using the fake cluster directly: runs a small fleet for one hour of virtual time.
 //!
 //! ```text
 //! cargo run -p evenkeel --features fake --example fake_cluster
@@ -26,12 +26,12 @@ fn create(name: &str) -> Request {
 
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Result<(), Box<dyn std::error::Error>> {
-    // Virtual time: a wait ends at once, and the clock says that it was waited. In a test:
-    // #[tokio::test(start_paused = true)].
+    // With virtual time, sleeps return immediately and advance the clock. In a test, use
+    // `#[tokio::test(start_paused = true)]`.
     tokio::time::pause();
     let real_start = std::time::Instant::now();
 
-    // Two containers crash every ten minutes or so. The same seed gives the same hour.
+    // About two containers crash every ten minutes. The same seed always produces the same run.
     let weather = Weather {
         seed: 7,
         nodes: 2,
@@ -44,7 +44,7 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
     });
     let cluster = FakeCluster::new(world, "demo");
 
-    // List, watch from there, and make three pods.
+    // List to get a revision to watch from, then create three pods.
     let mut from = cluster
         .list(ListWish::default())
         .await
@@ -55,7 +55,7 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
         println!("create {name}: {}", describe(&outcome));
     }
 
-    // A test may bring about any trouble it likes: here a create that takes effect, and whose answer is lost.
+    // A test can inject any fault. Here a create takes effect, but its response is lost.
     cluster.world(|world| world.fail_next(Kind::Pods, Verb::Create, Fault::LostReply));
     for _ in 0..2 {
         println!(
@@ -64,7 +64,8 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
         );
     }
 
-    // An hour of watching. The server closes each watch after 5 to 10 minutes; the next goes on from there.
+    // Watch for an hour. The server closes each watch after 5 to 10 minutes, and the next one
+    // resumes from the last revision.
     let begin = Instant::now();
     let hour = Duration::from_secs(3600);
     while begin.elapsed() < hour {

@@ -1,14 +1,15 @@
-//! The defaults of all settings: the one place where they stand.
+//! The default values of all settings. This is the only place that defines them.
 //!
-//! Change what you need, and give the whole to [`FleetBuilder::config`](crate::FleetBuilder::config):
+//! Modify the fields you need, and pass the result to
+//! [`FleetBuilder::config`](crate::FleetBuilder::config):
 //!
 //! ```
 //! let mut config = evenkeel::defaults::config();
 //! config.growing.max_pending = Some(50);
 //! ```
 //!
-//! docs/config.md has each key with its meaning. Most fields here have the key's name, or its older one: the last table there has
-//! both.
+//! docs/config.md describes each key. Most fields here are named after their key or its older name;
+//! the last table on that page maps between the two.
 
 use evenkeel_core::{
     Config, Span,
@@ -19,7 +20,7 @@ use evenkeel_core::{
 };
 use std::collections::BTreeMap;
 
-/// The default settings of a fleet whose executors register with an engine.
+/// Returns the default config of a fleet whose executors register with an engine.
 #[must_use]
 pub fn config() -> Config {
     Config {
@@ -78,7 +79,7 @@ pub fn config() -> Config {
     }
 }
 
-/// The defaults of [`AvoidNodes`].
+/// Returns the default [`AvoidNodes`] config.
 #[must_use]
 pub fn avoid_nodes() -> AvoidNodes {
     AvoidNodes {
@@ -89,7 +90,7 @@ pub fn avoid_nodes() -> AvoidNodes {
     }
 }
 
-/// The default settings of a group.
+/// Returns the default config of a group.
 #[must_use]
 pub fn group() -> GroupConfig {
     GroupConfig {

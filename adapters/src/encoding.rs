@@ -1,7 +1,8 @@
-//! Text as Windows and its tools save it.
+//! Decoding of UTF-16 text, as saved by Windows tools.
 
-/// Text in UTF-16, by the mark at its beginning, or without one by its first letters, which each have a zero beside them. The outer
-/// None: it is in another encoding; the inner one: it is damaged.
+/// Decodes `bytes` as UTF-16, detected by a byte order mark or by zero bytes next to the first two
+/// ASCII characters. Returns `None` if the text is in another encoding, and `Some(None)` if it is
+/// invalid UTF-16.
 pub(crate) fn utf16(bytes: &[u8]) -> Option<Option<String>> {
     let unit: fn([u8; 2]) -> u16 = match bytes {
         [0xff, 0xfe, ..] | [1..=0x7f, 0, 1..=0x7f, 0, ..] => u16::from_le_bytes,

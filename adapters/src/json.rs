@@ -1,5 +1,5 @@
-//! What happens to a fleet as flat JSON objects, for programs that are not written in Rust: as `evenkeel run --format
-//! json` and the control API give them.
+//! Fleet events as flat JSON objects, for programs that are not written in Rust.
+//! `evenkeel run --format json` and the control API use this format.
 //!
 //! ```
 //! use evenkeel::{core::output::Notice, json};
@@ -13,7 +13,8 @@ use serde::Serialize;
 use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
 
-/// A notice: what happened is under `notice` (`started`, `lost`, …), and all else beside it.
+/// Converts a notice to JSON. The key `notice` holds its kind (`started`, `lost`, …), and its
+/// fields are at the same level.
 #[must_use]
 pub fn notice(notice: &Notice) -> Value {
     match notice {
@@ -38,7 +39,8 @@ pub fn notice(notice: &Notice) -> Value {
     }
 }
 
-/// The same, with the [number](crate::Handle::number_of) of the executor that it is about under `number`.
+/// Like [`notice`], but adds the executor's [number](crate::Handle::number_of) under the key
+/// `number`.
 #[must_use]
 pub fn numbered_notice(notice: &Notice, number: impl FnOnce(ExecutorId) -> Option<u32>) -> Value {
     let mut value = self::notice(notice);
@@ -52,19 +54,20 @@ pub fn numbered_notice(notice: &Notice, number: impl FnOnce(ExecutorId) -> Optio
     value
 }
 
-/// An effect that is begun: what it does is under `action` (`create`, `delete`, …), and all else beside it.
+/// Converts an action to JSON. The key `action` holds its kind (`create`, `delete`, …), and its
+/// fields are at the same level.
 #[must_use]
 pub fn action(id: ActionId, action: &Action) -> Value {
     let mut action = flatten("action", action);
     action["id"] = id.0.into();
-    // A hash is beyond what JSON readers keep of a number.
+    // Write the hash as a string, because many JSON parsers lose precision on 64-bit integers.
     if let Some(template) = action.get_mut("template") {
         *template = template.as_u64().map(|hash| format!("{hash:016x}")).into();
     }
     action
 }
 
-/// How the fleet stands: its groups are written as the control API writes them.
+/// Converts the fleet's status to JSON. Groups have the same format as in the control API.
 #[must_use]
 pub fn status(status: &Status) -> Value {
     let groups = status.groups.iter();
@@ -73,7 +76,7 @@ pub fn status(status: &Status) -> Value {
     json!({"at_target": status.at_target, "findings": status.findings, "groups": groups})
 }
 
-/// How something is named in JSON, that is one of a closed list.
+/// Returns the name that an enum variant has in JSON.
 pub(crate) fn variant_name(value: &impl Serialize) -> String {
     match to_json(value) {
         Value::String(name) => name,
@@ -86,7 +89,8 @@ fn to_json(value: &impl Serialize) -> Value {
     serde_json::to_value(value).expect("names and numbers can be written")
 }
 
-/// An enum's value with the variant's name under `name`, and its fields beside it.
+/// Flattens an enum value into one object, with the variant's name under the key `name` and its
+/// fields at the same level.
 fn flatten(name: &str, value: &impl Serialize) -> Value {
     let (variant, fields) = match to_json(value) {
         Value::Object(map) => map.into_iter().next().unwrap_or_default(),
@@ -100,7 +104,7 @@ fn flatten(name: &str, value: &impl Serialize) -> Value {
     Value::Object(object)
 }
 
-/// `MarkFinished` as `mark_finished`.
+/// Converts a variant name to snake case, such as `MarkFinished` to `mark_finished`.
 fn snake_case(variant: &str) -> String {
     let mut snake = String::new();
     for c in variant.chars() {

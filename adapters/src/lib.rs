@@ -1,37 +1,39 @@
-//! Evenkeel keeps a fleet of executor pods at the state its engine asks for.
+//! Evenkeel keeps a fleet of executor pods at the state that its engine requests.
 //!
-//! An engine starts a [`Fleet`] on a cluster, says by its [`Handle`] how many executors it wants, and hears by
-//! [`Running::events`] what becomes of them. The module [`shell`] shows what it does about each thing that it hears.
+//! An engine starts a [`Fleet`] on a cluster, sets the desired number of executors through its
+//! [`Handle`], and receives their lifecycle events from [`Running::events`]. The [`shell`] module
+//! shows how to handle each event.
 //!
-//! # Words
-//! - **Executor**: one worker, one pod. Its [id](core::ExecutorId) is `2-17`: the 17th that the second controller of
-//!   this fleet has made. No id is used twice.
-//! - **Group**: executors that are alike. It has a [template](PodTemplate), a [target](Handle::scale), and
-//!   [settings](core::config::GroupConfig).
-//! - **Notice**: what an engine is told, as [`Started`](core::output::Notice::Started) or
-//!   [`Lost`](core::output::Notice::Lost), which has one [cause](core::output::Cause).
-//! - **Status**: how the fleet stands, and for each group that is not at its target [why](core::plan::Unmet).
-//!   [Findings](core::plan::Finding) are what is not as it should be beside that.
-//! - **Cluster**: where executors live, behind [`port::Cluster`].
-//! - **Lease, incarnation**: of all controllers of a fleet one acts, the holder of its Lease. The next one is the next
-//!   incarnation, and adopts what it finds.
+//! # Terms
+//! - **Executor**: one worker, running in one pod. The [id](core::ExecutorId) `2-17` means the 17th
+//!   executor that the fleet's second incarnation created. Ids are never reused.
+//! - **Group**: a set of identical executors. It has a [template](PodTemplate), a
+//!   [target](Handle::scale) and a [config](core::config::GroupConfig).
+//! - **Notice**: a notification for the engine, such as [`Started`](core::output::Notice::Started),
+//!   or [`Lost`](core::output::Notice::Lost) with its [cause](core::output::Cause).
+//! - **Status**: the fleet's current state, with the [reasons](core::plan::Unmet) why a group is
+//!   not at its target. [Findings](core::plan::Finding) are other detected problems.
+//! - **Cluster**: where executors run; any implementation of [`port::Cluster`].
+//! - **Lease, incarnation**: only the controller that holds the fleet's Lease acts. Each new holder
+//!   is a new incarnation, and adopts the existing executors.
 //!
-//! Rules have names, such as GROW-3; `docs/rules.md` in the repository has them all.
+//! Rules have names, such as GROW-3. They are listed in `docs/rules.md` in the repository.
 //!
 //! # Features
-//! None is on by default.
+//! No feature is enabled by default.
 //!
 //! | feature | what it adds |
 //! | --- | --- |
 //! | `kubernetes` | executors as pods, in Kubernetes |
-//! | `kube` | the same, for programs that name a Kubernetes version of `k8s-openapi` themselves |
-//! | `process` | executors as processes of this machine |
-//! | `fake` | a Kubernetes in memory, with virtual time: for your tests |
+//! | `kube` | like `kubernetes`, for programs that select the `k8s-openapi` version themselves |
+//! | `process` | executors as local processes |
+//! | `fake` | an in-memory Kubernetes with virtual time, for your tests |
 //! | `file` | fleet files |
 //! | `http` | a control API for engines in other languages, and metrics |
-//! | `page` | flight records as pages for a browser |
+//! | `page` | flight records rendered as HTML pages |
 //!
-//! `core` is the part that decides, without side effects. An engine needs its words, and none of its functions.
+//! `core` makes the decisions, without side effects. An engine needs its types, but none of its
+//! functions.
 
 pub mod autoscale;
 pub mod defaults;

@@ -1,8 +1,9 @@
-//! Mutexes whose values are whole between any two steps, so that what a panic leaves behind is still one.
+//! Locking that ignores poisoning, for mutexes whose values stay consistent even if a holder
+//! panics.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-/// Locks it, whoever panicked with it.
+/// Locks `mutex`, even if it is poisoned.
 pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

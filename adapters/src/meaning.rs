@@ -1,4 +1,5 @@
-//! What the words of a status mean, and what can be done. docs/operating.md has more on each.
+//! Explanations and remedies for status reasons and findings. docs/operating.md describes each in
+//! more detail.
 //!
 //! ```
 //! use evenkeel::{core::plan::Unmet, meaning};
@@ -12,21 +13,21 @@ use evenkeel_core::{
     plan::{Finding, InUse, Lack, Unmet},
 };
 
-/// What a group is short for, and what to do.
+/// Returns the explanation and the suggested remedy for a reason why a group has not converged.
 #[must_use]
 pub const fn unmet(unmet: Unmet) -> (&'static str, &'static str) {
     let [_, explanation, remedy] = describe_reason(unmet);
     (explanation, remedy)
 }
 
-/// What a group is short for, in few words.
+/// Returns a short label for a reason why a group has not converged.
 #[must_use]
 pub const fn brief(unmet: Unmet) -> &'static str {
     let [brief, _, _] = describe_reason(unmet);
     brief
 }
 
-/// In few words, in full, and what to do.
+/// Returns the short label, the explanation and the remedy.
 const fn describe_reason(unmet: Unmet) -> [&'static str; 3] {
     match unmet {
         Unmet::NoDesired => [
@@ -134,7 +135,7 @@ const fn describe_reason(unmet: Unmet) -> [&'static str; 3] {
     }
 }
 
-/// Which fallback a group's new executors are made from, and why.
+/// Describes which fallback a group's new executors are created from, and why.
 #[must_use]
 pub fn fallback(in_use: &InUse) -> String {
     let reason = match in_use.why {
@@ -147,7 +148,7 @@ pub fn fallback(in_use: &InUse) -> String {
     format!("new executors are made from fallback {position}, since {reason} (fallbacks)")
 }
 
-/// What is not as it should be, and what to do.
+/// Returns the explanation and the suggested remedy for a finding.
 #[must_use]
 pub const fn finding(finding: &Finding) -> (&'static str, &'static str) {
     match finding {
@@ -211,7 +212,7 @@ pub const fn finding(finding: &Finding) -> (&'static str, &'static str) {
     }
 }
 
-/// Why an executor is made, let go or changed.
+/// Explains why an executor is created, removed or changed under the given rule.
 #[must_use]
 pub const fn rule(why: Why) -> &'static str {
     match why {
@@ -231,7 +232,7 @@ pub const fn rule(why: Why) -> &'static str {
     }
 }
 
-/// Each reason and each finding by its name in JSON, in full, and what to do.
+/// Returns all reasons and all findings, each as its JSON name with its explanation and remedy.
 #[cfg(any(feature = "http", test))]
 pub(crate) fn all_explanations() -> [Vec<(String, (&'static str, &'static str))>; 2] {
     use crate::json::variant_name;
@@ -273,7 +274,7 @@ const REASONS: [Unmet; 22] = [
     Unmet::Excess,
 ];
 
-/// One finding of each kind.
+/// Returns one finding of each kind.
 #[cfg(any(feature = "http", test))]
 fn findings() -> [Finding; 15] {
     use evenkeel_core::{ExecutorId, input::Failure};

@@ -1,10 +1,11 @@
-//! What two have changed of the same value, put together.
+//! Three-way merge of JSON values.
 
 use serde_json::Value;
 use std::collections::BTreeSet;
 
-/// `now`, with what has changed from `before` to `after`. Maps are put together key by key, and lists of what has names, such as
-/// containers and variables, name by name: in the order of `after` where that is another than before, else in that of `now`.
+/// Applies the changes from `before` to `after` on top of `current`. Objects are merged by key, and
+/// lists of named items, such as containers and environment variables, by name. A list takes the
+/// order of `after` if `after` reordered it, and otherwise keeps the order of `current`.
 pub fn merge(before: &Value, after: &Value, current: &Value) -> Value {
     merge_value(Some(before), Some(after), Some(current)).unwrap_or_default()
 }
@@ -61,7 +62,7 @@ fn merge_value(
     }
 }
 
-/// Whether each thing in the list has a name of its own.
+/// Returns `true` if every item in the list has a unique name.
 fn has_unique_names(list: &Value) -> bool {
     let list = list.as_array().map_or(&[][..], Vec::as_slice);
     let names: BTreeSet<&str> = list
@@ -71,7 +72,7 @@ fn has_unique_names(list: &Value) -> bool {
     names.len() == list.len()
 }
 
-/// The names in a list that the other has, too.
+/// Returns the names in `list` that also occur in `other`.
 fn common_names<'a>(list: &'a [Value], other: &[Value]) -> impl Iterator<Item = &'a Value> {
     let both = list
         .iter()
@@ -79,7 +80,8 @@ fn common_names<'a>(list: &'a [Value], other: &[Value]) -> impl Iterator<Item = 
     both.map(|item| &item["name"])
 }
 
-/// One of each name in either list: in the order of the first, and what only the second has behind what it follows there.
+/// Returns the union of both lists by name, in the order of `first`. An item that is only in
+/// `second` is inserted after its predecessor there.
 fn interleave<'a>(first: &'a [Value], second: &'a [Value]) -> Vec<&'a Value> {
     let (mut all, mut index): (Vec<&Value>, _) = (first.iter().collect(), 0);
     for item in second {
@@ -92,7 +94,7 @@ fn interleave<'a>(first: &'a [Value], second: &'a [Value]) -> Vec<&'a Value> {
     all
 }
 
-/// The one in the list with the name of this one.
+/// Returns the item in `list` that has the same name as `like`.
 fn find_by_name<'a>(list: &'a [Value], like: &Value) -> Option<&'a Value> {
     list.iter().find(|item| item["name"] == like["name"])
 }
@@ -151,10 +153,11 @@ mod tests {
             all.map(|name| json!({"name": name.to_string()})).collect()
         };
         for (before, after, current, merged) in [
-            // New ones stand where they were written, and those that others have added where they were.
+            // New items stay where they were inserted, and items added by the other side keep their
+            // positions.
             ("ab", "nab", "ab", "nab"),
             ("ab", "anb", "xaybz", "xanybz"),
-            // An order holds until it is written otherwise.
+            // The current order is kept unless `after` reorders the items.
             ("ab", "abc", "bxa", "bcxa"),
             ("ab", "ba", "axb", "bax"),
         ] {

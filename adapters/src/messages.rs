@@ -1,4 +1,5 @@
-//! What happens, in plain words: one line each. The command, the pages and the Events say it so.
+//! One-line, human-readable messages, shared by the command line, the HTML pages and Kubernetes
+//! Events.
 
 use crate::{
     api::waits::one_line,
@@ -13,7 +14,7 @@ use evenkeel_core::{
 };
 use std::collections::BTreeMap;
 
-/// A notice.
+/// Formats a notice.
 pub fn notice(notice: &Notice) -> String {
     match notice {
         Notice::Started {
@@ -38,7 +39,8 @@ pub fn notice(notice: &Notice) -> String {
             cause,
             evidence,
         } => {
-            // What a program says last is why it ended; others begin with it.
+            // A failed program prints its error last, so keep the end of its output. For other
+            // messages, keep the start.
             let truncate = match cause {
                 Cause::AppFailed { .. } => end,
                 _ => truncate_end,
@@ -68,7 +70,7 @@ pub fn notice(notice: &Notice) -> String {
     }
 }
 
-/// The cause of a loss.
+/// Formats the cause of an executor's termination.
 pub fn cause(cause: &Cause) -> String {
     match cause {
         Cause::AppFailed {
@@ -81,7 +83,7 @@ pub fn cause(cause: &Cause) -> String {
     }
 }
 
-/// An effect as it is sent.
+/// Formats an action that is being sent.
 pub fn action(action: &Action) -> String {
     match action {
         Action::Create {
@@ -106,7 +108,7 @@ pub fn action(action: &Action) -> String {
     }
 }
 
-/// An answer that is not plain success; None for those that are.
+/// Describes an unsuccessful outcome. Returns `None` for a successful one.
 pub fn trouble(outcome: &Outcome) -> Option<String> {
     Some(match outcome {
         Outcome::Done { .. } | Outcome::Absent => return None,
@@ -135,7 +137,7 @@ fn refusal(refusal: &Refusal) -> String {
     }
 }
 
-/// Why there is no answer, or none that helps.
+/// Describes why a request failed.
 pub fn failure(failure: &Failure) -> String {
     match failure {
         Failure::Unreachable => "the server can't be reached".to_owned(),
@@ -150,7 +152,7 @@ pub fn failure(failure: &Failure) -> String {
     }
 }
 
-/// A finding.
+/// Formats a finding.
 pub fn finding(finding: &Finding) -> String {
     match finding {
         Finding::MalformedPod(name) => format!("pod {name} has malformed evenkeel.dev labels"),
@@ -175,7 +177,8 @@ pub fn finding(finding: &Finding) -> String {
     }
 }
 
-/// Why a group is not at rest, and what of it is being replaced; empty where it is at rest. With `now`, how long that lasts, too.
+/// Summarizes why a group has not converged and how many executors are being replaced. Returns an
+/// empty string for a converged group. If `now` is given, includes the remaining wait times.
 pub fn why(group: &GroupView, now: Option<Span>) -> String {
     let queued = group.queued.unwrap_or(0);
     let format_reason = |(reason, unfilled): (&Unmet, &UnmetView)| {
@@ -212,7 +215,7 @@ pub fn why(group: &GroupView, now: Option<Span>) -> String {
     parts.join(", ")
 }
 
-/// The whole status in one line; with `now`, how long what it tells lasts, too.
+/// Formats the whole status on one line. If `now` is given, includes the remaining wait times.
 pub fn status(status: &Status, queued: &BTreeMap<Group, u64>, now: Option<Span>) -> String {
     let group = |(name, group): (&std::sync::Arc<str>, &GroupStatus)| {
         let running = group.by_class.get(&Class::Running).copied().unwrap_or(0);
@@ -229,7 +232,7 @@ pub fn status(status: &Status, queued: &BTreeMap<Group, u64>, now: Option<Span>)
     format!("{prefix}{}", groups.join(", "))
 }
 
-/// A length of time, as people say it.
+/// Formats a duration compactly, such as `1m30s`.
 pub fn span(span: Span) -> String {
     let seconds = span.0 / 1000;
     match seconds {
@@ -240,10 +243,10 @@ pub fn span(span: Span) -> String {
     }
 }
 
-/// How many characters of a message fit into a line.
+/// Maximum number of characters of a message that are shown on one line.
 const MAX_LINE_CHARS: usize = 160;
 
-/// The first so many of them, and how many more there are.
+/// Joins the first `max` items with `separator`, followed by the number of omitted items.
 pub fn some(items: impl ExactSizeIterator<Item = String>, max: usize, separator: &str) -> String {
     let more = items.len().saturating_sub(max);
     let mut items: Vec<_> = items.take(max).collect();
@@ -251,7 +254,7 @@ pub fn some(items: impl ExactSizeIterator<Item = String>, max: usize, separator:
     items.join(separator)
 }
 
-/// The start of a message: one line that fits.
+/// Returns the start of `text` as one line of limited length.
 fn truncate_end(text: &str) -> String {
     let line = one_line(text);
     match line.char_indices().nth(MAX_LINE_CHARS) {
@@ -260,7 +263,7 @@ fn truncate_end(text: &str) -> String {
     }
 }
 
-/// The end of a message: one line that fits.
+/// Returns the end of `text` as one line of limited length.
 pub fn end(text: &str) -> String {
     let line = one_line(text);
     match line.char_indices().nth_back(MAX_LINE_CHARS) {
@@ -314,7 +317,7 @@ mod tests {
         let mut count = 0;
         for section in page.split("\n### `").skip(1) {
             let (name, text) = section.split_once("`\n").expect("a heading");
-            // Each is of nothing, of a name, of an executor, or of a verb.
+            // A finding's payload is empty, a name, an executor id or a verb, so try each form.
             let forms = [
                 serde_json::json!(name),
                 serde_json::json!({ name: "NAME" }),

@@ -1,7 +1,9 @@
-//! POOL: which waiting executor goes to which program. No I/O and no clock: the control API and the simulator drive the same [`Pool`].
+//! Assigns waiting executors to clients (POOL). This module has no I/O and no clock, so the control
+//! API and the simulator drive the same [`Pool`].
 //!
-//! A pool is its fleet's engine. It hears the fleet's notices, and says who is registered, idle and busy. Nothing of it is stored: a
-//! driver hires only executors that it has created itself, each once, so that no crash can have one hired twice.
+//! A pool acts as its fleet's engine: it receives the fleet's notices, and reports executors as
+//! registered, idle or busy. Its state is not persisted. Instead, a driver hands out only executors
+//! that it created itself, each once, so a crash can never cause an executor to be hired twice.
 
 use evenkeel_core::{
     ExecutorId, Group, Name, Span, Time,
@@ -13,65 +15,68 @@ use std::{
     sync::Arc,
 };
 
-/// How long executors are kept for a program whose connection has closed.
+/// How long hired executors are kept after their client's connection closes.
 pub const RETURN: Span = Span::seconds(5);
-/// The same after a restart of the driver, from when it leads: programs have to find it first.
+/// How long adopted executors are kept for their clients after a restarted driver becomes leader.
+/// Longer than [`RETURN`], because clients must find the new driver first.
 pub const ADOPTED: Span = Span::seconds(20);
-/// How long a waiting executor may be without a connection, and a claimed one without being seen.
+/// How long a waiting executor may stay disconnected, or a reclaimed executor may stay unobserved
+/// by the fleet.
 const ABSENT_TIMEOUT: Span = Span::seconds(60);
 
-/// One request for executors. It lasts as long as its connection; earlier ones have lower numbers.
+/// The id of a request for executors, in order of arrival. A request lasts as long as its
+/// connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct HireId(pub u64);
 
-/// What a program asks for.
+/// A client's request for executors.
 #[derive(Clone, Debug)]
 pub struct Ask {
-    /// Whose program it is.
+    /// The user that the client belongs to.
     pub user: Name,
-    /// The most executors that this user may hold, over all requests.
+    /// Maximum number of executors that this user may hold across all requests.
     pub limit: Option<u64>,
     /// The group of the new executors.
     pub group: Group,
-    /// How many new executors it wants.
+    /// The number of new executors requested.
     pub count: u64,
-    /// Executors that it had hired over a connection that broke.
+    /// Executors that the client hired over an earlier connection and wants to reclaim.
     pub keep: BTreeSet<ExecutorId>,
 }
 
-/// What the pool wants done, in this order.
+/// An operation that the caller must perform for the pool. Steps must be performed in order.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Step {
-    /// Tell the fleet.
+    /// Send this report to the fleet.
     Report(EngineReport),
     /// Have the fleet delete this executor.
     Kill(ExecutorId, KillReason),
-    /// Send the request's arguments to this executor, and tell the program.
+    /// Send the request's arguments to this executor, and notify the client.
     Start(HireId, ExecutorId),
-    /// Tell the program that this executor is still its own.
+    /// Notify the client that it has reclaimed this executor.
     Kept(HireId, ExecutorId),
-    /// Pass this notice on to the program: one of its executors is to drain, or is lost.
+    /// Forward this notice to the client: one of its executors should drain, or was lost.
     Tell(HireId, Notice),
-    /// The request has had all its executors, and all have ended.
+    /// The request has received all its executors, and all of them have terminated.
     Done(HireId),
 }
 
 #[derive(Debug)]
 struct Member {
-    /// None: a program claims it, and the fleet has not seen it yet.
+    /// `None` if a client has reclaimed the executor, but the fleet has not observed it yet.
     group: Option<Group>,
     state: State,
 }
 
 #[derive(Debug, PartialEq, Eq)]
 enum State {
-    /// This driver has created it, and nobody has hired it.
+    /// Created by this driver, and not hired yet.
     Fresh,
-    /// An earlier driver has created it: it may have been hired.
+    /// Created by an earlier driver, so it may already have been hired.
     Adopted,
-    /// None: its program has no connection.
+    /// Hired by `user`. `hire` is `None` while the client is disconnected.
     Hired { user: Name, hire: Option<HireId> },
-    /// It is being deleted, and nobody waits for that.
+    /// Being deleted, with no client waiting for the result.
     Deleting,
 }
 
@@ -81,29 +86,31 @@ struct Hire {
     executors: BTreeSet<ExecutorId>,
 }
 
-/// The waiting and the hired executors of a fleet, and the programs that ask for them.
+/// A fleet's waiting and hired executors, and the clients' requests for them.
 #[derive(Debug, Default)]
 pub struct Pool {
     members: BTreeMap<ExecutorId, Member>,
-    /// Executors that wait on a connection. They may call in before the fleet has seen them.
+    /// Executors that are connected and waiting. They may connect before the fleet has observed
+    /// them.
     connected: BTreeSet<ExecutorId>,
-    /// Those that are fresh and connected, by group.
+    /// Executors that are fresh and connected, by group.
     ready: BTreeMap<Group, BTreeSet<ExecutorId>>,
-    /// The notice of each executor that is to drain.
+    /// The drain notice of each draining executor.
     drains: BTreeMap<ExecutorId, Notice>,
-    /// Executors that are given up if nothing happens: since when, and after how long.
+    /// Timeouts after which an executor is removed, as (start time, duration).
     timers: BTreeMap<ExecutorId, (Time, Span)>,
     hires: BTreeMap<HireId, Hire>,
-    /// Those that still lack executors.
+    /// Requests that still need executors.
     queue: BTreeSet<HireId>,
-    /// How many executors each user holds.
+    /// The number of executors that each user holds.
     held: BTreeMap<Name, u64>,
     last_hire_id: u64,
     steps: Vec<Step>,
 }
 
 impl Pool {
-    /// Hires what can be hired, and hands out all that is to be done. Call it after each of the other functions.
+    /// Assigns ready executors to queued requests, and returns all pending steps. Call this after
+    /// every other mutating method.
     pub fn steps(&mut self) -> Vec<Step> {
         let mut last = None;
         while self.ready.values().any(|ready| !ready.is_empty()) {
@@ -117,7 +124,7 @@ impl Pool {
         std::mem::take(&mut self.steps)
     }
 
-    /// A program asks for executors.
+    /// Adds a client's request for executors, and returns its id.
     pub fn ask(&mut self, now: Time, mut ask: Ask) -> HireId {
         self.last_hire_id += 1;
         let id = HireId(self.last_hire_id);
@@ -140,7 +147,7 @@ impl Pool {
         id
     }
 
-    /// The connection of that request has closed.
+    /// Handles the closing of a request's connection.
     pub fn hung_up(&mut self, now: Time, id: HireId) {
         self.queue.remove(&id);
         let executors = self
@@ -156,13 +163,14 @@ impl Pool {
         }
     }
 
-    /// An executor has opened a connection, and waits on it.
+    /// Handles an executor that has connected and is waiting to be hired.
     pub fn connected(&mut self, executor: ExecutorId) {
         self.connected.insert(executor);
         match self.state_mut(executor) {
             Some(State::Fresh) => self.offer(executor),
             Some(State::Adopted) => self.kill(executor, KillReason::Asked),
-            // It is not asked again: what it runs by now is not to be trusted with another's arguments.
+            // Don't resend the arguments: the executor may already run client code, so it can't be
+            // trusted with them.
             Some(State::Hired { .. }) => {
                 let reason = KillReason::Unhealthy("it did not get its arguments".into());
                 self.steps.push(Step::Kill(executor, reason));
@@ -171,7 +179,7 @@ impl Pool {
         }
     }
 
-    /// The connection on which an executor waited has closed.
+    /// Handles the closing of a waiting executor's connection.
     pub fn disconnected(&mut self, now: Time, executor: ExecutorId) {
         self.connected.remove(&executor);
         if self.withdraw(executor) {
@@ -179,7 +187,7 @@ impl Pool {
         }
     }
 
-    /// Takes in a notice of the fleet; `is_pool` says which groups are pools.
+    /// Handles a notice from the fleet. `is_pool` returns whether a group is a pool.
     pub fn hear(&mut self, now: Time, notice: &Notice, is_pool: impl FnOnce(&Group) -> bool) {
         match notice {
             Notice::Started {
@@ -200,7 +208,8 @@ impl Pool {
         }
     }
 
-    /// Gives up the executors whose time is over. None runs out while this driver does not lead: programs may be talking to another.
+    /// Removes the executors whose timeout has expired. Timeouts restart while this driver is not
+    /// the leader, because clients may be connected to another driver.
     pub fn tick(&mut self, now: Time, is_leader: bool) {
         let mut due = Vec::new();
         for (executor, (since, span)) in &mut self.timers {
@@ -225,13 +234,13 @@ impl Pool {
         }
     }
 
-    /// Whether [`tick`](Self::tick) has anything to look at.
+    /// Returns `true` if any timeout is pending, so that [`tick`](Self::tick) needs to be called.
     #[must_use]
     pub fn has_timers(&self) -> bool {
         !self.timers.is_empty()
     }
 
-    /// The user who has hired that executor.
+    /// Returns the user that has hired `executor`.
     #[must_use]
     pub fn hirer(&self, executor: ExecutorId) -> Option<&Name> {
         match &self.members.get(&executor)?.state {
@@ -240,13 +249,13 @@ impl Pool {
         }
     }
 
-    /// How many executors can be hired now.
+    /// Returns the number of executors that can be hired now.
     #[must_use]
     pub fn ready(&self) -> usize {
         self.ready.values().map(BTreeSet::len).sum()
     }
 
-    /// How many requests of that user still lack executors.
+    /// Returns the number of requests of `user` that still need executors.
     #[must_use]
     pub fn waiting(&self, user: &str) -> usize {
         let waiting = self.queue.iter().filter_map(|id| self.hires.get(id));
@@ -271,7 +280,8 @@ impl Pool {
             }
             known => {
                 if known.is_some() {
-                    // The claim was to one of that id in a fleet that is no more.
+                    // The client reclaimed an executor with the same id from an earlier fleet that
+                    // no longer exists.
                     self.remove_member(executor, missing_notice(executor));
                 }
                 let state = match adopted {
@@ -293,7 +303,7 @@ impl Pool {
         }
     }
 
-    /// A fresh executor can be hired.
+    /// Makes a fresh executor available for hire.
     fn offer(&mut self, executor: ExecutorId) {
         self.timers.remove(&executor);
         let group = self
@@ -306,7 +316,7 @@ impl Pool {
         }
     }
 
-    /// It can't be hired any more; whether it could before.
+    /// Makes an executor unavailable for hire. Returns whether it was available.
     fn withdraw(&mut self, executor: ExecutorId) -> bool {
         let group = self
             .members
@@ -316,7 +326,8 @@ impl Pool {
         ready.is_some_and(|ready| ready.remove(&executor))
     }
 
-    /// Gives that request what it lacks, as far as executors wait and its user's limit allows.
+    /// Assigns ready executors to a request until it is satisfied, none is left, or the user's
+    /// limit is reached.
     fn serve(&mut self, id: HireId) {
         while let Some(Hire { request: ask, .. }) = self.hires.get_mut(&id) {
             let held = self.held.get(&ask.user).copied().unwrap_or(0);
@@ -336,7 +347,7 @@ impl Pool {
         }
     }
 
-    /// A program that has come back claims an executor.
+    /// Handles a reconnected client's attempt to reclaim an executor.
     fn reclaim(&mut self, now: Time, id: HireId, user: &Name, executor: ExecutorId) {
         let member = self.members.entry(executor).or_insert(Member {
             group: None,
@@ -367,7 +378,7 @@ impl Pool {
         }
     }
 
-    /// Whoever had that executor has it no longer.
+    /// Marks an executor as being deleted, and removes it from the user and request that held it.
     fn unassign(&mut self, executor: ExecutorId) {
         let state = self.state_mut(executor);
         let before = state.map(|state| std::mem::replace(state, State::Deleting));
@@ -383,7 +394,7 @@ impl Pool {
         }
     }
 
-    /// Ends a request that has nothing more to wait for.
+    /// Completes a request if it needs no more executors and holds none.
     fn finish_if_done(&mut self, id: HireId) {
         let is_done = |hire: &Hire| hire.request.count == 0 && hire.executors.is_empty();
         if self.hires.get(&id).is_some_and(is_done) {
@@ -392,7 +403,8 @@ impl Pool {
         }
     }
 
-    /// If that executor is to drain: one that waits has nothing to finish, and of a hired one its program is told.
+    /// Acts on a pending drain notice, if any: a waiting executor is drained immediately, and a
+    /// hired one's client is notified.
     fn process_drain(&mut self, executor: ExecutorId) {
         let Some(notice) = self.drains.get(&executor) else {
             return;
@@ -425,7 +437,7 @@ impl Pool {
         self.remove_member(executor, notice);
     }
 
-    /// Tells the program that holds that executor of its end.
+    /// Removes an executor from the pool, and forwards `notice` to the client that holds it.
     fn remove_member(&mut self, executor: ExecutorId, notice: Notice) {
         if let Some(&mut State::Hired { hire: Some(id), .. }) = self.state_mut(executor) {
             self.steps.push(Step::Tell(id, notice));
@@ -439,7 +451,8 @@ impl Pool {
     }
 }
 
-/// The end of an executor that a program claims, and the pool does not have.
+/// Builds the `Lost` notice for an executor that a client tries to reclaim but the pool does not
+/// have.
 fn missing_notice(executor: ExecutorId) -> Notice {
     Notice::Lost {
         executor,

@@ -1,15 +1,16 @@
-//! What Evenkeel needs of a cluster: the trait [`Cluster`], which Kubernetes, the fake and local processes implement.
+//! The [`Cluster`] trait: Evenkeel's interface to Kubernetes, the in-memory fake and local
+//! processes.
 //!
-//! To run executors elsewhere, implement it. Most important: never claim more than is known. An action that may have taken effect
-//! is answered with `Unclear`, and the core finds out. The project's conformance suite (`tests/conformance`) tests an
-//! implementation.
+//! Implement it to run executors elsewhere. The most important rule is never to report more than is
+//! known: if an action may have taken effect, return `Unclear`, and the core will determine what
+//! happened. The project's conformance suite (`tests/conformance`) tests an implementation.
 //!
 //! ```
 //! use evenkeel::{fake::{FakeCluster, World, WorldConfig}, port::{Cluster, ListWish}};
 //!
 //! # tokio::runtime::Builder::new_current_thread().enable_all().build()?.block_on(async {
 //! let cluster = FakeCluster::new(World::new(WorldConfig::default()), "demo");
-//! let listing = cluster.list(ListWish::default()).await.expect("the fake answers");
+//! let listing = cluster.list(ListWish::default()).await.expect("the list should succeed");
 //! assert!(listing.pods.is_empty());
 //! # });
 //! # Ok::<(), std::io::Error>(())
@@ -30,30 +31,31 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, io, time::Duration};
 
-/// A cluster, seen from one fleet.
+/// A cluster, scoped to one fleet.
 ///
-/// Implementations repeat nothing by themselves: deciding what to repeat, and when, is the core's business. Dropping a
-/// future may leave its effect unknown.
+/// Implementations must not retry on their own; the core decides what to retry and when. If a
+/// future is dropped, its request may or may not have taken effect.
 #[async_trait]
 pub trait Cluster: Send + Sync + 'static {
-    /// The name of the fleet.
+    /// Returns the fleet's name.
     fn fleet(&self) -> &str;
 
-    /// A description of the cluster for people: `namespace shop of https://10.0.0.1:6443`.
+    /// Returns a human-readable description of the cluster, such as
+    /// `namespace shop of https://10.0.0.1:6443`.
     fn place(&self) -> Option<String> {
         None
     }
 
-    /// Whether executors are processes of this machine, which need a command but no image.
+    /// Returns `true` if executors are local processes, which need a command but no image.
     fn runs_processes(&self) -> bool {
         false
     }
 
-    /// Lists all pods of the fleet, at one revision, and what else `wish` asks for.
+    /// Lists all pods of the fleet at one revision, plus anything else that `options` selects.
     async fn list(&self, options: ListWish) -> Result<Listing, Failure>;
 
-    /// Like [`list`](Self::list), with a time limit for each request. By default a listing is one request; an implementation that
-    /// reads pages applies the limit to each page.
+    /// Like [`list`](Self::list), with a timeout per request. The default implementation treats the
+    /// list as one request; an implementation that paginates applies the timeout to each page.
     async fn list_within(&self, options: ListWish, timeout: Duration) -> Result<Listing, Failure> {
         let listed = tokio::time::timeout(timeout, self.list(options)).await;
         listed.unwrap_or(Err(Failure::TimedOut))
@@ -65,19 +67,22 @@ pub trait Cluster: Send + Sync + 'static {
     /// The watch could not be opened.
     async fn watch(&self, from: Revision) -> Result<BoxStream<'static, WatchEvent>, WatchEnd>;
 
-    /// Waits until a request can be sent, for example until credentials are renewed. The lease is checked after that, so whatever
-    /// may take long belongs here. Errors belong to [`execute`](Self::execute).
+    /// Waits until a request can be sent, for example until credentials are refreshed. The lease is
+    /// checked afterward, so any slow preparation belongs here. Report errors from
+    /// [`execute`](Self::execute) instead.
     async fn ready(&self) {}
 
-    /// Sends one request, once, and returns what is known of its effect.
+    /// Sends one request, without retries, and returns its outcome.
     async fn execute(&self, request: Request) -> Outcome;
 
-    /// The container to resize, and its new memory request for this limit. None: take them from the group's template.
+    /// Returns the container to resize and its new memory request for the given limit. If `None`,
+    /// both are derived from the group's template.
     async fn resize_of(&self, _pod: &str, _limit: u64) -> Option<(Name, u64)> {
         None
     }
 
-    /// Sets or removes (None) annotations of the pod with this UID. By default does nothing, for clusters without annotations.
+    /// Sets annotations on the pod with this UID; a value of `None` removes the annotation. The
+    /// default implementation does nothing, for clusters without annotations.
     async fn annotate(
         &self,
         _pod: &str,
@@ -90,63 +95,68 @@ pub trait Cluster: Send + Sync + 'static {
         }
     }
 
-    /// Adds `owner` to every pod of the fleet as a plain owner, with `controller: false`. Needed for owners such as Deployments,
-    /// which release pods that name them as their controller: the first version did that.
+    /// Adds `owner` to every pod of the fleet as a plain owner, with `controller: false`. Owners
+    /// such as Deployments release pods that name them as their controller, as pods created by
+    /// Evenkeel's first version do.
     ///
     /// # Errors
-    /// Some may not name it yet.
+    /// Some pods may not have been updated yet.
     async fn own(&self, _owner: &OwnerReference) -> Result<(), Failure> {
         Ok(())
     }
 
-    /// Reads the owner again: it may have been deleted and created anew, with another UID. None if it is gone. Called when pods
-    /// are deleted that the fleet did not delete.
+    /// Reads the owner again, because it may have been recreated with a different UID. Returns
+    /// `None` if it no longer exists. Called when pods are deleted by something other than the
+    /// fleet.
     ///
     /// # Errors
-    /// That is not known.
+    /// The owner could not be read.
     async fn owner_now(&self, owner: &OwnerReference) -> Result<Option<OwnerReference>, Failure> {
         Ok(Some(owner.clone()))
     }
 
-    /// Reads or writes the fleet's Lease, and returns it as it is then; None after a delete.
+    /// Reads or writes the fleet's Lease and returns its resulting state, or `None` after a delete.
     ///
     /// # Errors
-    /// It did not take effect, or that is not known.
+    /// The request had no effect, or its outcome is unknown.
     async fn lease(&self, request: LeaseRequest) -> Result<Option<Lease>, LeaseError>;
 
-    /// Who prevents this driver from taking the Lease, for people, if the Lease itself doesn't say it.
+    /// Describes what prevents this driver from acquiring the Lease, if the Lease itself doesn't
+    /// show it.
     fn kept_by(&self) -> Option<String> {
         None
     }
 
-    /// Why a pod doesn't run, as its status says it, without a request. Still known for a while after the pod is gone.
+    /// Returns why a pod is not running, according to its cached status, without sending a request.
+    /// The result stays available for a while after the pod is gone.
     fn waits_for(&self, _pod: &str) -> Option<Waits> {
         None
     }
 
-    /// Why a pod doesn't run, as its Events say it: one request. Called for pods that have been stuck for a while and whose status
-    /// gives no reason.
+    /// Returns why a pod is not running, according to its Events. Sends one request. Called for
+    /// pods that have been stuck for a while and whose status gives no reason.
     ///
     /// # Errors
-    /// There was no answer, or no right to one.
+    /// The request failed or was forbidden.
     async fn told_of(&self, _pod: &str) -> Result<Option<Waits>, Failure> {
         Ok(None)
     }
 
-    /// The zone of a node, as far as the fleet's pods show it, without a request.
+    /// Returns a node's zone if the fleet's pods reveal it, without sending a request.
     fn zone_of(&self, _node: &str) -> Option<String> {
         None
     }
 
-    /// The last lines of an executor's output, if they are available without a request.
+    /// Returns the last lines of an executor's output, if they are available without a request.
     async fn log_tail(&self, _pod: &str) -> Option<String> {
         None
     }
 
-    /// An executor's output. By default the lines of [`log_tail`](Self::log_tail), which can't be followed.
+    /// Streams an executor's output. The default implementation returns the lines of
+    /// [`log_tail`](Self::log_tail), and cannot follow.
     ///
     /// # Errors
-    /// There is none, or none yet; or the cluster does not give it.
+    /// The log does not exist (yet), or the cluster cannot provide it.
     async fn log(&self, pod: &str, options: LogWish) -> Result<LogText, LogError> {
         let Some(text) = self.log_tail(pod).await else {
             return Err(LogError::None("no output of it is at hand".to_owned()));
@@ -163,107 +173,110 @@ pub trait Cluster: Send + Sync + 'static {
         Ok(stream::iter([Ok(last.into_bytes())]).boxed())
     }
 
-    /// The number of requests sent so far, by Kubernetes' verbs (`create`, `delete`, `get`, `list`, `patch`, `update`, `watch`).
+    /// Returns the number of requests sent so far, by Kubernetes verb (`create`, `delete`, `get`,
+    /// `list`, `patch`, `update`, `watch`).
     fn calls(&self) -> BTreeMap<&'static str, u64>;
 }
 
-/// An executor's output as it arrives, in pieces that may end within a line or a character.
+/// A stream of an executor's output. Chunks may end in the middle of a line or a character.
 pub type LogText = BoxStream<'static, io::Result<Vec<u8>>>;
 
-/// Which part of an executor's output to read.
+/// Options for reading an executor's output.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct LogWish {
-    /// Go on with new output until the executor ends.
+    /// Whether to keep streaming new output until the executor exits.
     pub follow: bool,
-    /// Begin with so many last lines. Without it, with all that is kept.
+    /// The number of most recent lines to start with. `None` starts with all retained output.
     pub tail: Option<u64>,
 }
 
-/// Why there is no log of an executor.
+/// Why an executor's log is unavailable.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum LogError {
-    /// There is no such pod, or none any more.
+    /// The pod does not exist.
     #[error("its pod is gone, and its log with it")]
     Gone,
-    /// There is none as things stand, for this reason.
+    /// No log exists at the moment, for the given reason.
     #[error("{0}")]
     None(String),
-    /// The cluster does not give it, for this reason.
+    /// The cluster failed to provide the log, for the given reason.
     #[error("its log can't be read: {0}")]
     Failed(String),
-    /// There is one, but not with [`LogWish::follow`].
+    /// The log exists, but [`LogWish::follow`] is not supported.
     #[error("its log can't be followed")]
     NotFollowed,
 }
 
-/// What to list beside the fleet's pods.
+/// Options for a list request: what to include besides the fleet's active pods.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ListWish {
-    /// The pods labelled finished (END-2) too.
+    /// Whether to include pods labeled as finished (END-2).
     pub all: bool,
-    /// The fleet's claims too, read after the pods (CLAIM). Without it nothing is asked about claims, so that a fleet that
-    /// uses none needs no rights to them.
+    /// Whether to also list the fleet's claims, after the pods (CLAIM). If `false`, no request
+    /// touches claims, so a fleet without claims needs no permissions for them.
     pub claims: bool,
 }
 
 /// A request that changes the cluster.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Request {
-    /// Make this pod.
+    /// Create a pod.
     Create {
-        /// Its name.
+        /// The pod's name.
         name: Name,
         /// The pod, as JSON.
         manifest: String,
     },
-    /// Delete the pod, with its own grace.
+    /// Delete a pod, with its own grace period.
     Delete {
-        /// Its name.
+        /// The pod's name.
         name: Name,
-        /// Only the object with this UID.
+        /// UID precondition.
         uid: Option<Uid>,
-        /// Only at this revision.
+        /// Revision precondition.
         revision: Option<Revision>,
     },
     /// Label the pod `evenkeel.dev/finished=true`.
     MarkFinished {
-        /// Its name.
+        /// The pod's name.
         name: Name,
-        /// Only the object with this UID.
+        /// UID precondition.
         uid: Uid,
     },
-    /// Give the pod's main container more memory where it runs (SIZE). Not possible for this pod: `Refused`, and never
-    /// `Absent` while it is there.
+    /// Raise the memory of the pod's main container in place (SIZE). If the pod cannot be resized,
+    /// the outcome must be `Refused`, and never `Absent` while the pod exists.
     Resize {
-        /// Its name.
+        /// The pod's name.
         name: Name,
-        /// Only the object with this UID.
+        /// UID precondition.
         uid: Uid,
         /// The main container's name.
         container: Name,
-        /// What it is to request, in bytes.
+        /// The new memory request, in bytes.
         request: u64,
-        /// What it is to be limited to, in bytes.
+        /// The new memory limit, in bytes.
         limit: u64,
     },
-    /// Make this persistent volume claim (CLAIM). One of the fleet's own under that name, and not on its way out, is
-    /// `Done`; any other one there, or none when looked for, is `Exists(None)`.
+    /// Create a persistent volume claim (CLAIM). If the name is taken by one of the fleet's own
+    /// claims that is not being deleted, the outcome is `Done`. If it is taken by any other claim,
+    /// or the follow-up GET finds none, the outcome is `Exists(None)`.
     CreateClaim {
-        /// Its name.
+        /// The claim's name.
         name: Name,
         /// The claim, as JSON.
         manifest: String,
     },
-    /// Delete the persistent volume claim, if it is the fleet's own; else it is `Absent`. It goes when no pod uses it any more.
+    /// Delete a persistent volume claim if it belongs to the fleet; otherwise the outcome is
+    /// `Absent`. The claim is removed once no pod uses it.
     DeleteClaim {
-        /// Its name.
+        /// The claim's name.
         name: Name,
     },
 }
 
 impl Request {
-    /// Keeps the request's new pod off these nodes (GROW-7).
+    /// Excludes these nodes for the pod that this request creates (GROW-7).
     #[must_use]
     pub fn keep_from(mut self, nodes: &[Name]) -> Self {
         if let Self::Create { manifest, .. } = &mut self {
@@ -272,7 +285,8 @@ impl Request {
         self
     }
 
-    /// Gives the request's new pod these limits in place of its template's (MORE). `knobs` are the group's settings.
+    /// Overrides the template's limits with `grant` in the pod that this request creates (MORE).
+    /// `config` is the group's config.
     #[must_use]
     pub fn with_grant(mut self, grant: Grant, config: &GroupConfig) -> Self {
         if let Self::Create { manifest, .. } = &mut self {
@@ -285,24 +299,24 @@ impl Request {
 /// A read or a compare-and-swap write of the fleet's Lease.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum LeaseRequest {
-    /// Read it; `Absent` where there is none.
+    /// Read the Lease. Fails with `Absent` if it does not exist.
     Get,
-    /// Make it; `Conflict` where there is one.
+    /// Create the Lease. Fails with `Conflict` if it already exists.
     Create(LeaseSpec),
-    /// Write it; `Conflict` where it is not at this revision any more.
+    /// Replace the Lease. Fails with `Conflict` if its revision has changed.
     Replace {
-        /// Only the object with this UID.
+        /// UID precondition.
         uid: Uid,
-        /// Only at this revision.
+        /// Revision precondition.
         revision: Revision,
-        /// What to write.
+        /// The new contents.
         spec: LeaseSpec,
     },
-    /// Delete it; `Conflict` where it is not at this revision any more. Answered with None.
+    /// Delete the Lease and return `None`. Fails with `Conflict` if its revision has changed.
     Delete {
-        /// Only the object with this UID.
+        /// UID precondition.
         uid: Uid,
-        /// Only at this revision.
+        /// Revision precondition.
         revision: Revision,
     },
 }
@@ -310,18 +324,18 @@ pub enum LeaseRequest {
 /// The fleet's Lease, as it was read or written.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Lease {
-    /// Its UID.
+    /// The Lease's UID.
     pub uid: Uid,
-    /// Its revision.
+    /// The Lease's revision.
     pub revision: Revision,
-    /// What it says.
+    /// The Lease's contents.
     pub spec: LeaseSpec,
 }
 
-/// What a Lease says.
+/// The contents of a Lease.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LeaseSpec {
-    /// `spec.holderIdentity`; None where it was given up.
+    /// `spec.holderIdentity`, or `None` if the Lease was released.
     pub holder: Option<String>,
     /// `spec.leaseTransitions`: the incarnation.
     pub transitions: u32,
@@ -335,16 +349,16 @@ pub struct LeaseSpec {
     pub annotations: BTreeMap<String, String>,
 }
 
-/// Why a request for the Lease failed, or may have.
+/// Why a request for the Lease failed or has an unknown outcome.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum LeaseError {
-    /// It is there already, or is not at that revision any more: certainly no effect.
+    /// The Lease already exists, or its revision has changed. The request had no effect.
     #[error("the lease was changed by another")]
     Conflict,
-    /// There is none.
+    /// The Lease does not exist.
     #[error("there is no such lease")]
     Absent,
-    /// Anything else; the effect is not known.
+    /// Any other error. The request may or may not have taken effect.
     #[error("the lease request failed: {0:?}")]
     Failed(Failure),
 }

@@ -1,10 +1,10 @@
-//! What `/proc` says of one process.
+//! Reads a process's status from `/proc/<pid>/stat`.
 
 use std::{fs, io};
 
-/// A process.
+/// Selected fields of `/proc/<pid>/stat`.
 pub(crate) struct Stat {
-    /// A zombie has ended, and only waits for its parent to hear of it.
+    /// `false` for a zombie, which has exited but has not been reaped by its parent.
     pub is_alive: bool,
     #[cfg_attr(
         not(feature = "process"),
@@ -16,14 +16,16 @@ pub(crate) struct Stat {
         allow(dead_code, reason = "only the node asks")
     )]
     pub group: u32,
-    /// When it was started: no other process of this boot has both that and its number.
+    /// The process's start time. Together with the PID, it identifies the process uniquely within
+    /// one boot.
     pub start: String,
 }
 
 impl Stat {
     pub fn of(pid: u32) -> io::Result<Self> {
         let stat = fs::read_to_string(format!("/proc/{pid}/stat"))?;
-        // The command's name is in parentheses, and may have any character in it.
+        // The command name is in parentheses and may contain any character, so split at the last
+        // `)`.
         let parsed = stat.rsplit_once(')').and_then(|(_, after_name)| {
             let mut fields = after_name.split_whitespace();
             Some(Self {

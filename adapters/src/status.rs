@@ -1,8 +1,9 @@
-//! How a fleet stands, as one value: the control API sends it, and commands and programs read it.
+//! The fleet status as one serializable value, sent by the control API and read by commands and
+//! programs.
 //!
 //! ```
 //! # fn read(answer: &str) -> Result<(), serde_json::Error> {
-//! // What `GET /v1/fleet` answers.
+//! // The response of `GET /v1/fleet`.
 //! let fleet: evenkeel::status::FleetStatus = serde_json::from_str(answer)?;
 //! for (name, group) in &fleet.groups {
 //!     println!("{name}: {} of {}", group.counting, group.target);
@@ -20,7 +21,8 @@ use evenkeel_core::{
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// How a fleet stands, all of it at one moment. What an older controller does not send is at its default.
+/// A consistent snapshot of a fleet's status. Fields that an older controller does not send have
+/// their default values.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = FleetView))]
 #[non_exhaustive]
@@ -28,133 +30,139 @@ pub struct FleetStatus {
     /// The fleet's name.
     #[cfg_attr(feature = "openapi", schema(value_type = String))]
     pub fleet: Name,
-    /// Which cluster its executors run on, in words for people.
+    /// A human-readable description of the cluster that the executors run on.
     pub place: Option<String>,
-    /// The moment, in milliseconds since the controller started: `until` counts from there too.
+    /// The current time, in milliseconds since the controller started. All `until` fields use the
+    /// same clock.
     #[cfg_attr(feature = "openapi", schema(value_type = u64))]
     pub now: Time,
-    /// Every group has what is wanted of it, and nothing is under way.
+    /// Whether every group is at its target and no change is in progress.
     #[serde(default)]
     #[cfg_attr(feature = "openapi", schema(required))]
     pub at_target: bool,
-    /// What becomes of the executors where somebody ends the fleet and does not say it: delete, drain or leave. Null: that is to be
-    /// said.
+    /// The default shutdown mode: delete, drain or leave. If null, a shutdown request must specify
+    /// the mode.
     #[cfg_attr(feature = "openapi", schema(value_type = Option<String>))]
     pub shutdown: Option<Shutdown>,
-    /// Each group that is wanted, or has executors.
+    /// The status of each group that is desired or still has executors.
     #[cfg_attr(feature = "openapi", schema(value_type = BTreeMap<String, GroupView>))]
     pub groups: BTreeMap<Group, GroupView>,
-    /// What is not as it should be.
+    /// The currently detected problems.
     #[cfg_attr(feature = "openapi", schema(value_type = Vec<Object>))]
     pub findings: Vec<Finding>,
-    /// The nodes that new executors are not made for, since others failed there, and until when.
+    /// The nodes that are excluded for new executors after repeated failures, each with the time
+    /// when the exclusion ends.
     #[serde(default)]
     #[cfg_attr(feature = "openapi", schema(required, value_type = BTreeMap<String, u64>))]
     pub nodes_left_out: BTreeMap<Name, Time>,
-    /// The groups whose new executors are made from a fallback now.
+    /// The groups whose new executors are currently created from a fallback.
     #[serde(default)]
     #[cfg_attr(feature = "openapi", schema(required, value_type = BTreeMap<String, FallbackView>))]
     pub fallbacks_in_use: BTreeMap<Group, FallbackView>,
-    /// What executors have used up so far, all together, where that is counted: with a price, or a limit on it.
+    /// The total usage of all executors so far. Present only if a price or a usage limit is set.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub spent: Option<SpentView>,
 }
 
-/// How a group stands.
+/// The status of a group.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[non_exhaustive]
 pub struct GroupView {
-    /// How many executors there should be.
+    /// The desired number of executors.
     #[serde(default)]
     #[cfg_attr(feature = "openapi", schema(required))]
     pub desired: u64,
-    /// How many count towards that.
+    /// The number of executors that count toward `desired`.
     #[serde(default)]
     #[cfg_attr(feature = "openapi", schema(required))]
     pub current: u64,
-    /// How many of those are registered with the engine, or, with `engine: none`, run. Their pods' readiness doesn't matter.
+    /// The number of current executors that are registered with the engine or, with `engine: none`,
+    /// running. Pod readiness is not considered.
     #[serde(default)]
     #[cfg_attr(feature = "openapi", schema(required))]
     pub ready: u64,
-    /// The same as `desired`.
+    /// An alias of `desired`.
     pub target: u64,
     /// The older name of `current`.
     pub counting: u64,
     /// The older name of `ready`.
     pub serving: u64,
-    /// All that are not gone, by class: requested, created, pending, running, unknown, terminating, failed, succeeded.
+    /// The number of executors in each class: requested, created, pending, running, unknown,
+    /// terminating, failed, succeeded.
     #[cfg_attr(feature = "openapi", schema(value_type = BTreeMap<String, u64>))]
     pub by_class: BTreeMap<Class, u64>,
-    /// Failures within the window.
+    /// The number of failures within the failure window.
     pub failures: u64,
-    /// How many were made from another template than the group's.
+    /// The number of executors that were created from an outdated template.
     #[serde(default)]
     #[cfg_attr(feature = "openapi", schema(required))]
     pub outdated: u64,
-    /// How many are being replaced by newer ones.
+    /// The number of executors being replaced by a rollout.
     #[serde(default)]
     #[cfg_attr(feature = "openapi", schema(required))]
     pub rolling: u64,
-    /// How many wait for their turn in a queue, such as Kueue's, where there are any: of those pending.
+    /// The number of pending executors that wait in a queue, such as Kueue's. Omitted if there are
+    /// none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub queued: Option<u64>,
-    /// Why it is not at rest, by reason: quota, backing_off, starting, …
+    /// The reasons why the group has not converged: quota, backing_off, starting, …
     #[cfg_attr(feature = "openapi", schema(value_type = BTreeMap<String, UnmetView>))]
     pub unmet: BTreeMap<Unmet, UnmetView>,
-    /// What its executors have used up so far, where that is counted.
+    /// The usage of the group's executors so far, if usage is tracked.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub spent: Option<SpentView>,
 }
 
-/// Why executors are short, or too many.
+/// Details of one reason why a group is below or above its target.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[non_exhaustive]
 pub struct UnmetView {
-    /// How many executors; 0: it is about the whole group.
+    /// The number of executors affected. 0 means that the reason applies to the group as a whole.
     pub executors: u64,
-    /// When that may change by time alone.
+    /// When the reason may clear without further input.
     #[cfg_attr(feature = "openapi", schema(value_type = Option<u64>))]
     pub until: Option<Time>,
-    /// What the cluster says of it, where it says something: each reason once, those of most executors first.
+    /// The distinct messages that the cluster gives for this reason, starting with the one that
+    /// affects the most executors.
     #[serde(default)]
     #[cfg_attr(feature = "openapi", schema(required))]
     pub says: Vec<Said>,
 }
 
-/// A fallback that a group's new executors are made from.
+/// The fallback that a group's new executors are created from.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[non_exhaustive]
 pub struct FallbackView {
-    /// Which: 1 for the first.
+    /// The fallback's position, starting at 1.
     pub fallback: usize,
-    /// Since when the template before it is passed over.
+    /// Since when the previous template has been skipped.
     #[cfg_attr(feature = "openapi", schema(value_type = u64))]
     pub since: Time,
-    /// Why, in words.
+    /// A human-readable explanation.
     pub says: String,
 }
 
-/// What executors have used up.
+/// The accumulated usage of executors.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[non_exhaustive]
 pub struct SpentView {
-    /// For how long they have held a place on a node.
+    /// Total time that the executors have spent on nodes.
     pub executor_seconds: u64,
-    /// What that has cost, where there is a price.
+    /// The cost of that time, if a price is set.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cost: Option<f64>,
-    /// When no more executors will be made, at this pace.
+    /// When the limit will be reached at the current rate. No executors are created after that.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(value_type = Option<u64>))]
     pub until: Option<Time>,
 }
 
 impl GroupView {
-    /// What the controller says of a group, so many of whose executors wait in a queue.
+    /// Builds the view from the controller's group status and the number of queued executors.
     #[must_use]
     pub fn new(group: &GroupStatus, queued: Option<u64>) -> Self {
         let unmet = |(reason, unfilled): (&Unmet, &Unfilled)| {

@@ -1,4 +1,5 @@
-//! Executors follow their tasks: the target by itself, and an engine with random work on the fake whose executors are killed.
+//! Tests of the autoscaler: the target calculation alone, and an engine with random work on a fake
+//! cluster that kills executors.
 
 use crate::on_fake::{healthy_cluster, start};
 use evenkeel::{
@@ -48,18 +49,19 @@ fn no_executor_is_added_if_tasks_finish_before_it_starts() {
         let mut autoscaler = Autoscaler::new(1).start_up(Span::seconds(10));
         autoscaler.target(Time(0), load)
     };
-    // Two do 100 tasks of 0.1 seconds in five.
+    // Two executors finish 100 tasks of 0.1 s in five seconds, before a new executor could start.
     assert_eq!(target(2, 100, 100), 2);
-    // With tasks of a second there are 80 left after ten, and eight more have ten each.
+    // With 1 s tasks, 80 remain after the 10 s startup time. That is ten each for eight more
+    // executors.
     assert_eq!(target(2, 100, 1000), 10);
-    // Long tasks have an executor each.
+    // Long tasks get one executor each.
     assert_eq!(target(2, 100, 60_000), 102);
-    // Somebody has to do it, and nobody does nothing.
+    // Any waiting task needs at least one executor, and no tasks need none.
     assert_eq!(target(0, 1, 1), 1);
     assert_eq!(target(0, 0, 1), 0);
 }
 
-/// By its definition: the most that was needed at any time within the last `idle`.
+/// Checks the definition: the target is the maximum demand at any time within the last `idle`.
 #[test]
 fn target_is_peak_demand_in_idle_window() {
     for seed in 0..300 {
@@ -89,13 +91,14 @@ const STEP: Duration = Duration::from_millis(200);
 const MAX_EXECUTORS: u64 = 6;
 const TASKS_PER_EXECUTOR: usize = 2;
 
-/// Its tasks come in batches. What one of them has written is read until the batch is done.
+/// An engine whose tasks arrive in batches. A task's output is needed until its batch is done.
 struct Engine {
     fleet: Running,
     connections: mpsc::UnboundedReceiver<ExecutorId>,
     autoscaler: Autoscaler,
     waiting: usize,
-    /// What each runs, until when, and how many it has done of this batch.
+    /// For each executor: the end times of its running tasks, and the number of tasks it has
+    /// completed in this batch.
     executors: BTreeMap<ExecutorId, (Vec<Instant>, usize)>,
     killed: usize,
 }
@@ -207,13 +210,13 @@ async fn executors_scale_up_for_tasks_and_down_when_unneeded() {
                     && let Some((executor, _)) = rng.choice(&engine.executors)
                 {
                     let name = executor.pod_name("demo");
-                    // It may have ended by now.
+                    // The executor may have terminated already.
                     let _ = cluster.world(|world| world.kill_container(&name, 137, None));
                 }
                 steps += 1;
                 assert!(steps < 10_000, "seed {seed}: {} wait", engine.waiting);
             }
-            // Some pauses are too short for anybody to go.
+            // Some pauses are too short for any executor to be released.
             for _ in 0..rng.u32(0..60) {
                 engine.step(&mut rng).await;
             }

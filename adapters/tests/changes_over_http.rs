@@ -1,4 +1,4 @@
-//! What engines say of groups and of many executors at once, over HTTP, to a fleet on the fake.
+//! Group changes and batch reports over HTTP, against a fleet on the fake cluster.
 
 use crate::http::{TestServer, serve, serve_on};
 use evenkeel::{
@@ -16,7 +16,7 @@ use std::{collections::BTreeSet, time::Duration};
 use tokio::time::timeout;
 
 impl TestServer {
-    /// Does what an engine does about that; notes who is lost, and why.
+    /// Handles `event` as an engine would, and records lost executors with their causes.
     fn on_event(&self, event: &Event, lost: &mut Vec<(ExecutorId, Cause)>) {
         self.server.tell(event);
         let handle = &self.running.handle;
@@ -34,7 +34,8 @@ impl TestServer {
         }
     }
 
-    /// Goes on so until the fleet is at its target; who was lost meanwhile, and why.
+    /// Handles events until the fleet is at its target. Returns the executors lost in the meantime,
+    /// with their causes.
     async fn settle(&mut self) -> Vec<(ExecutorId, Cause)> {
         let handle = self.running.handle.clone();
         let reached = timeout(Duration::from_secs(30), handle.wait_until_at_target());
@@ -44,7 +45,7 @@ impl TestServer {
             tokio::select! {
                 status = &mut reached => {
                     status.expect("in time").expect("it gets there");
-                    // What led to it was told before.
+                    // The events that led to this status were sent before it.
                     while let Some(event) = self.running.events.try_recv() {
                         self.on_event(&event, &mut lost);
                     }
@@ -55,7 +56,7 @@ impl TestServer {
         }
     }
 
-    /// The same, until so many were lost.
+    /// Like `settle`, but continues until `count` executors have been lost.
     async fn wait_for_losses(&mut self, count: usize) -> Vec<(ExecutorId, Cause)> {
         let mut lost = Vec::new();
         let all = async {
@@ -71,7 +72,7 @@ impl TestServer {
         lost
     }
 
-    /// The ids of a group's executors that count.
+    /// Returns the ids of the executors that count toward the target of `group`.
     async fn members(&self, group: &str) -> BTreeSet<String> {
         let all = self.get("/v1/executors").await;
         let all = all["executors"].as_array().expect("a list").iter();
@@ -121,7 +122,7 @@ async fn group_is_added_updated_and_removed_with_full_spec() {
         let text = serde_json::to_string(&**pod.expect("it is there")).expect("JSON");
         assert!(text.contains("cuda:1"), "{text}");
     });
-    // Its knobs are in force: a smaller target takes the idle one.
+    // The group's config applies: lowering the target removes the idle executor.
     let idle = first.last().expect("one");
     api.send_ok("POST /v1/executors", &json!({"idle": {idle: 0}}))
         .await;
@@ -132,7 +133,8 @@ async fn group_is_added_updated_and_removed_with_full_spec() {
         "{lost:?}"
     );
 
-    // What is said again changes nothing; a new image replaces them, and the target stays where it is not given.
+    // Repeating a spec changes nothing. A new image replaces the executors, and an omitted target
+    // stays unchanged.
     let mut again = gpu.clone();
     again.as_object_mut().expect("a map").remove("target");
     assert_eq!(put(&api, again.clone()).await.0, 204);
@@ -158,7 +160,7 @@ async fn group_is_added_updated_and_removed_with_full_spec() {
     api.settle().await;
     let second = api.members("gpu").await;
     assert_eq!(second.len(), 1);
-    // A roll is no reason to replace them once more.
+    // Repeating the spec after a rollout does not replace the executors again.
     api.send_ok("POST /v1/groups/gpu/roll", &json!(null)).await;
     let rolled = async {
         while api.members("gpu").await == second {
@@ -182,7 +184,7 @@ async fn group_is_added_updated_and_removed_with_full_spec() {
     assert!(api.members("gpu").await.is_empty());
     assert_eq!(api.members("small").await.len(), 2);
 
-    // All of it is on record, and comes out the same.
+    // The flight record contains all of this, and replays identically.
     let (_, _, record) = api.request("GET /v1/flight", "", "").await;
     assert!(
         record.contains("\n{\"knobs\":"),
@@ -236,7 +238,7 @@ async fn scale_down_and_release_are_atomic() {
         "nobody is made"
     );
 
-    // Without a target they are replaced.
+    // Without a new target, removed executors are replaced.
     let first = remaining.first().expect("one").clone();
     api.send_ok("PUT /v1/groups/small", &json!({"kill": [first]}))
         .await;
@@ -249,10 +251,10 @@ async fn scale_down_and_release_are_atomic() {
     for unknown in [json!({"release": [77_777]}), json!({"release": ["77777"]})] {
         assert_eq!(api.send_json("PUT /v1/groups/small", &unknown).await, 404);
     }
-    // A target counts, whoever is named beside it.
+    // The target applies even if the request also names an unknown executor id.
     let stale = json!({"target": 4, "release": ["1-77777"]});
     api.send_ok("PUT /v1/groups/small", &stale).await;
-    // Who asks for the end of one that has just ended has nothing to mend.
+    // Killing or releasing an executor that has just terminated is not an error.
     for (executor, code) in [(&*first, 204), ("1-77777", 404)] {
         for action in ["kill", "release"] {
             let action = format!("POST /v1/executors/{executor}/{action}");
@@ -268,7 +270,7 @@ async fn scale_down_and_release_are_atomic() {
     }
 }
 
-/// All executors that there are, with their numbers: as the API has them.
+/// Returns the number and id of every executor, as the API reports them.
 async fn numbers(api: &TestServer) -> Vec<(u64, String)> {
     let all = api.get("/v1/executors").await;
     let mut found = Vec::new();
@@ -346,7 +348,7 @@ async fn executors_can_be_reported_in_batches() {
             .await,
         422
     );
-    // As many as a large fleet has.
+    // A batch the size of a large fleet.
     let many: Vec<_> = (0..50_000).map(|_| started[0]).collect();
     api.send_ok("POST /v1/executors", &json!({"registered": many}))
         .await;
@@ -359,7 +361,7 @@ async fn failed_executor_may_exit_within_grace_period() {
     let both: Vec<String> = api.members("small").await.into_iter().collect();
     for id in &both {
         let failed = format!("POST /v1/executors/{id}/failed");
-        // The soonest time holds.
+        // The earliest deadline applies.
         for within in [3_600_000, 1500, 60_000] {
             let body = json!({"reason": "connection lost", "within_ms": within});
             api.send_ok(&failed, &body).await;
@@ -387,7 +389,7 @@ async fn failed_executor_may_exit_within_grace_period() {
     );
 }
 
-/// Its engine may add groups later, and reaches it only where it is ready.
+/// An engine may add groups later, but can only reach a driver that is ready.
 #[tokio::test]
 async fn a_fleet_without_groups_is_ready_until_it_ends() {
     let mut api = serve(Options::default()).await;

@@ -1,4 +1,4 @@
-//! What an engine changes of a fleet that runs: its groups and their templates. And what the fleet remembers of it.
+//! Changing the groups and templates of a running fleet, and the in-memory flight record.
 
 use crate::on_fake::{at_target, healthy_cluster, no_engine, shut_down, template_of};
 use evenkeel::{
@@ -95,7 +95,7 @@ async fn roll_replaces_all_executors_without_losing_capacity() {
     assert_eq!(before.len(), 4);
 
     handle.roll("a").expect("runs");
-    // Scaling is of the newest template, too.
+    // Scaling up also uses the newest template.
     handle.scale("a", 5).expect("runs");
     let mut fewest = u64::MAX;
     handle
@@ -135,7 +135,7 @@ async fn next_controller_continues_a_rollout() {
         }
     };
     shut_down(&mut first, Shutdown::Leave).await;
-    // Who has only read the fleet's file sees the same.
+    // A client that has only read the fleet file classifies the pods the same way.
     let lease = cluster.lease(LeaseRequest::Get).await.expect("answers");
     let pods = cluster.list(ListWish::default()).await.expect("answers");
     let pods = shell::as_said(&lease.expect("is there"), pods).pods;
@@ -154,11 +154,13 @@ async fn next_controller_continues_a_rollout() {
     tokio::time::sleep(std::time::Duration::from_secs(900)).await;
     let after = ids(&second.handle).await;
     assert_eq!(after.len(), 6);
-    // The last one was made before another had gone: for who comes next that is one too many, and the youngest goes.
+    // The last replacement was created before its predecessor was deleted. The next controller sees
+    // a surplus of one and removes the youngest.
     let gone = rolled.difference(&after).count();
     assert!(gone <= 1, "{rolled:?} {after:?}");
     assert!(after.is_disjoint(&before), "{before:?} {after:?}");
-    // A third finds what the second has renewed, though that has rolled nothing itself.
+    // A third controller keeps the replaced executors, although the second did not start the
+    // rollout itself.
     drop(second);
     tokio::time::sleep(std::time::Duration::from_secs(60)).await;
     let third = start_fleet();
@@ -197,7 +199,7 @@ async fn in_memory_record_keeps_newest_entries() {
             .start
             .is_none();
         assert_eq!(is_complete, max_bytes == 64 << 20);
-        // It comes out as it was, from wherever it begins.
+        // The record replays identically, wherever it starts.
         let replayed = shell::replay(&*record).expect("alike");
         assert!(replayed.steps > 10 && !replayed.truncated);
     }
@@ -206,7 +208,8 @@ async fn in_memory_record_keeps_newest_entries() {
     assert!(running.handle.flight().await.expect("runs").is_none());
 }
 
-/// NEXT: whose own template finds no node: all run by its fallback, which has the same containers.
+/// NEXT: returns a group whose primary template is unschedulable, so all executors use its
+/// fallback, which has the same containers.
 fn unschedulable_group(main: &str, side: &str) -> (PodTemplate, GroupSpec) {
     let containers = [("main", main), ("side", side)];
     let containers = containers.map(|(name, image)| json!({"name": name, "image": image}));
@@ -253,7 +256,8 @@ async fn group_changes_apply_to_fallbacks() {
     settle().await;
     assert_eq!(all_images(&cluster), ["three", "b", "three", "b"]);
 
-    // Once rolled, it is not to be replaced for being said again, whatever else was changed between.
+    // After a rollout, setting the same spec again must not replace executors, whatever else
+    // changed in between.
     let before = ids(&handle).await;
     handle.roll("a").expect("runs");
     settle().await;

@@ -1,4 +1,5 @@
-//! What executors get after others ran out (MORE), and a fleet without work (COST), on the fake, through the shell.
+//! Resource increases after an executor runs out of memory or disk (MORE), and idle fleets (COST),
+//! on the fake cluster.
 
 use crate::on_fake::{at_target, healthy_cluster, no_engine, shut_down, template_of};
 use evenkeel::{
@@ -104,7 +105,8 @@ async fn disk_is_not_increased_beyond_maximum() {
     shut_down(&mut running, Shutdown::Delete).await;
 }
 
-/// The engine's side, until that group has so many: who starts registers, and has nothing to do; who is to drain has.
+/// Acts as the engine until group `a` has `executors` executors: reports started ones as registered
+/// and idle, and completes drains.
 async fn run_engine_until(running: &mut Running, executors: u64) {
     loop {
         let status = running.handle.status().borrow().clone();

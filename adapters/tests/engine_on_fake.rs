@@ -1,4 +1,5 @@
-//! What an engine reports, and what is done about it: metrics (ROLL, SIZE), disruptions (SPOT), on the fake.
+//! How the fleet reacts to engine reports on the fake cluster: metrics (ROLL, SIZE) and disruptions
+//! (SPOT).
 
 use crate::on_fake;
 use evenkeel::{
@@ -17,7 +18,8 @@ fn start(config: Config) -> Running {
     on_fake::start(&on_fake::healthy_cluster(), config, &[("a", 3)])
 }
 
-/// Registers what starts, and drains what is asked to; ends with the first executor that is lost, and what was asked before.
+/// Acts as the engine until an executor is lost. Returns the drain requests so far with their
+/// times, the lost executor, and the cause.
 async fn until_lost(fleet: &mut Running) -> (Vec<(ExecutorId, Duration)>, ExecutorId, Cause) {
     let began = Instant::now();
     let mut drains = Vec::new();

@@ -1,4 +1,4 @@
-//! Claims and resizes on the fake, through the shell (CLAIM, SIZE).
+//! Volume claims and in-place resizes on the fake cluster, through the shell (CLAIM, SIZE).
 
 use crate::on_fake::{at_target, healthy_cluster, no_engine, shut_down, template_of};
 use evenkeel::{
@@ -45,13 +45,13 @@ fn fleet(target: u64) -> FleetBuilder {
     builder.group("a", target, template(json!({})))
 }
 
-/// A fleet of so many executors that have claims.
+/// Starts a fleet of `target` executors with claims.
 fn start_with_claims(cluster: &FakeCluster, target: u64) -> Running {
     let builder = fleet(target).group_config("a", with_claims());
     builder.start(Arc::new(cluster.clone())).expect("starts")
 }
 
-/// The claim of each pod, by pod.
+/// Returns the claim that each pod mounts, in pod order.
 fn mounted_claims(cluster: &FakeCluster) -> Vec<String> {
     cluster.world(|world| {
         let volumes = world.pods().flat_map(|pod| &pod.spec.volumes);
@@ -77,7 +77,7 @@ async fn claims_outlive_executors_and_are_deleted_with_fleet() {
     let first: BTreeSet<String> = mounted_claims(&cluster).into_iter().collect();
     assert_eq!(first.len(), 5);
     assert_eq!(claims(&cluster), first);
-    // Two die, and their successors find what they left.
+    // Two executors die, and their replacements reuse the claims.
     for name in ["demo-exec-1-2", "demo-exec-1-4"] {
         cluster
             .world(|world| world.kill_container(name, 1, None))
@@ -105,7 +105,7 @@ async fn next_controller_reuses_existing_claims() {
     let retained = claims(&cluster);
     shut_down(&mut running, Shutdown::Leave).await;
     assert_eq!(claims(&cluster), retained);
-    // All executors go while nobody looks; their claims stay.
+    // All executors are deleted while no controller runs. Their claims remain.
     cluster.world(|world| {
         for sequence in 1..=3 {
             let name = format!("demo-exec-1-{sequence}");
@@ -206,7 +206,7 @@ fn invalid_claim_path_is_rejected_at_start() {
         .group("a", 1, template(mounts))
         .claim_path("a", "/scratch");
     assert!(elsewhere.start(Arc::new(healthy_cluster())).is_ok());
-    // Without claims nobody mounts one.
+    // Without claims, the mount path is not validated.
     assert!(
         fleet(1)
             .claim_path("a", "data")
@@ -215,12 +215,12 @@ fn invalid_claim_path_is_rejected_at_start() {
     );
 }
 
-/// A fleet of executors that register as they start, and grow by half at nine tenths.
+/// Starts a fleet whose executors must register, and get 50% more memory at 90% usage.
 fn start_resizable(cluster: &FakeCluster) -> Running {
     start_resizable_with_request(cluster, "4Gi")
 }
 
-/// The same, whose memory is limited to 4 GiB, with that request.
+/// Like `start_resizable`, with the given memory request. The limit is 4 GiB.
 fn start_resizable_with_request(cluster: &FakeCluster, request: &str) -> Running {
     let requests = json!({"cpu": "1", "memory": request});
     let resources = json!({"requests": requests, "limits": {"memory": "4Gi"}});
@@ -255,7 +255,7 @@ async fn register_both(running: &mut Running) {
     at_target(running).await;
 }
 
-/// The first executor says that it uses so much memory; a minute passes.
+/// Reports that the first executor uses `bytes` of memory, then waits a minute.
 async fn report_memory(running: &Running, bytes: u64) {
     let bytes = i64::try_from(bytes).expect("it fits");
     let result = running
@@ -282,7 +282,7 @@ async fn executor_low_on_memory_is_resized_in_place() {
     for (used, expected) in [
         (3 * GI, "4Gi"),
         (4 * GI, "6Gi"),
-        // Reported again, it is enough.
+        // The same usage again is below the threshold of the new limit.
         (4 * GI, "6Gi"),
         (6 * GI, "8Gi"),
         (8 * GI, "8Gi"),
@@ -296,7 +296,7 @@ async fn executor_low_on_memory_is_resized_in_place() {
     assert_eq!(restarts, 2, "nobody was replaced");
 }
 
-/// The server refuses a resize that changes a pod's quality of service.
+/// The API server rejects a resize that changes a pod's QoS class.
 #[tokio::test(start_paused = true)]
 async fn outdated_executor_is_resized_from_its_own_resources() {
     let cluster = healthy_cluster();
@@ -347,7 +347,7 @@ async fn removing_group_deletes_its_claims() {
         .expect("starts");
     at_target(&running).await;
     assert_eq!(claims(&cluster).len(), 2);
-    // Fewer executors keep their claims for the next.
+    // Scaling down keeps the claims for future executors.
     let fewer = GroupWish {
         target: 0,
         maximum: None,

@@ -1,4 +1,5 @@
-//! What the server answers to one group's creates, or to none, and what becomes of the others.
+//! API server faults that affect the creates of one group or of all, and their effect on the rest
+//! of the fleet.
 
 use crate::on_fake::{healthy_cluster, no_engine, start};
 use evenkeel::{

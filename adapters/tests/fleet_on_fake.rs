@@ -1,4 +1,4 @@
-//! Whole lives of fleets on the fake, through the shell, in virtual time.
+//! Full fleet lifecycles on the fake cluster, through the shell, in virtual time.
 
 use crate::on_fake::{at_target, healthy_cluster, no_engine, shut_down, start, template};
 use evenkeel::{
@@ -68,7 +68,7 @@ async fn shutdown_completes_even_if_lease_is_deleted() {
     fleet.handle.shutdown(Shutdown::Drain).expect("runs");
     let removed = cluster.world(|world| world.remove_lease("evenkeel-demo"));
     removed.expect("it is held");
-    // By then it was to be renewed.
+    // A lease renewal is due within this time.
     tokio::time::sleep(Duration::from_secs(20)).await;
     for executor in executors {
         fleet.handle.drained(executor).expect("runs");

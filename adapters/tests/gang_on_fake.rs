@@ -1,4 +1,4 @@
-//! Groups that are of no use with too few executors (GANG), on the fake.
+//! Groups that need a minimum number of executors (GANG), on the fake cluster.
 
 use crate::on_fake::{no_engine, shut_down, template};
 use evenkeel::{
@@ -13,10 +13,10 @@ use evenkeel::{
 use std::{sync::Arc, time::Duration};
 use tokio::time::{Instant, sleep, timeout};
 
-/// What the work of a fleet takes, once it has all its executors.
+/// How long a fleet's work takes once it has all its executors.
 const WORK: Duration = Duration::from_secs(600);
 
-/// A cluster with room for ten pods.
+/// Returns a cluster with capacity for ten pods.
 fn small() -> FakeCluster {
     let weather = Weather {
         nodes: 10,
@@ -45,8 +45,9 @@ fn start(cluster: &FakeCluster, name: &str) -> Running {
     builder.start(Arc::new(cluster)).expect("starts")
 }
 
-/// Works with all six, and ends; until it has them, its driver is another one after each `life`. When it was done, and whether it
-/// had to begin again.
+/// Waits for all six executors, does the work, and shuts down. While waiting, restarts the driver
+/// after every `driver_lifetime`. Returns when the work finished, and whether the gang had to be
+/// released and started over.
 async fn work(cluster: &FakeCluster, name: &str, driver_lifetime: Duration) -> (Instant, bool) {
     let (began, mut started_over) = (Instant::now(), false);
     let mut fleet = start(cluster, name);

@@ -1,4 +1,4 @@
-//! A fleet on the fake, served over HTTP: what is asked and heard by a client that knows no more than HTTP.
+//! The control API of a fleet on the fake cluster, tested with a plain HTTP client.
 
 use crate::valid;
 use evenkeel::{
@@ -35,7 +35,7 @@ pub async fn serve_on(cluster: FakeCluster, options: Options) -> TestServer {
     serve_through(Arc::new(cluster.clone()), cluster, options).await
 }
 
-/// The same, where the fleet sees the fake as something else.
+/// Like `serve_on`, but the fleet accesses the fake cluster through the wrapper `seen`.
 pub async fn serve_through(
     seen: Arc<dyn Cluster>,
     cluster: FakeCluster,
@@ -59,7 +59,7 @@ pub async fn serve_through(
 }
 
 impl TestServer {
-    /// Passes on what happens until both executors have started.
+    /// Forwards events to the server until both executors have started.
     pub async fn started(&mut self) -> Vec<ExecutorId> {
         let mut started = Vec::new();
         while started.len() < 2 {
@@ -83,7 +83,7 @@ impl TestServer {
         stream
     }
 
-    /// The status, the head and the body of the answer.
+    /// Sends a request, and returns the status code, head and body of the response.
     pub async fn request(&self, request: &str, headers: &str, body: &str) -> (u16, String, String) {
         let headers = format!("Connection: close\r\n{headers}");
         let mut stream = self.send(request, &headers, body).await;
@@ -97,7 +97,7 @@ impl TestServer {
         (code, head.to_ascii_lowercase(), body.to_owned())
     }
 
-    /// What is there, which is JSON, and as the document says.
+    /// Gets `path`, and checks that the response is JSON that conforms to the OpenAPI document.
     pub async fn get(&self, path: &str) -> Value {
         let (code, _, body) = self.request(&format!("GET {path}"), "", "").await;
         assert_eq!(code, 200, "{path}: {body}");
@@ -110,7 +110,7 @@ impl TestServer {
         response
     }
 
-    /// Says that, and it is done.
+    /// Sends a JSON request and asserts that it succeeds with 204.
     pub async fn send_ok(&self, request: &str, body: &Value) {
         assert_eq!(self.send_json(request, body).await, 204, "{request} {body}");
     }
@@ -126,7 +126,7 @@ impl TestServer {
     }
 }
 
-/// The next event's number and data.
+/// Returns the sequence number and data of the next event.
 pub async fn next(stream: &mut Lines<BufReader<TcpStream>>) -> (u64, Value) {
     let event = timeout(Duration::from_secs(20), event(stream));
     event.await.expect("in time")
@@ -162,7 +162,8 @@ async fn engine_reports_and_receives_notices_over_http() {
     assert!(timestamp <= api.running.handle.now().0);
     assert_eq!(next(&mut notices).await.0, 2);
 
-    // Who comes back goes on where it was, or begins anew. Who heard another server is told that there was more.
+    // A reconnecting client resumes or starts over. A client with another server's id gets a
+    // `missed` event.
     let mut other = api.listen("Last-Event-ID: 123-1\r\n").await;
     assert_eq!(next(&mut other).await, (0, json!({"notice": "missed"})));
     assert_eq!(next(&mut other).await.0, 1);
@@ -201,7 +202,7 @@ async fn engine_reports_and_receives_notices_over_http() {
         }
     }
 
-    // Those who listen hear the end.
+    // Subscribers receive the notices of the shutdown.
     let shutdown = json!({"executors": "delete"});
     api.send_ok("POST /v1/fleet/shutdown", &shutdown).await;
     while let Some(event) = api.running.events.recv().await {
@@ -238,7 +239,8 @@ async fn client_can_resume_before_receiving_any_notice() {
     assert_eq!(next(&mut back).await.0, 1);
 }
 
-/// Requests with their header and body; the status of the answer, and what it says.
+/// Invalid requests with their header and body, followed by the expected status code and part of
+/// the error detail.
 const INVALID_REQUESTS: &str = r#"
 GET /v2/fleet |  |  | 404 | /openapi.json
 POST /v1/fleet |  |  | 405 | other methods
@@ -302,7 +304,7 @@ async fn dashboard_needs_no_token_and_contains_no_data() {
             "{head}"
         );
         assert!(!body.contains("demo"), "{body}");
-        // All that it asks for is there.
+        // Every file that the page references is served.
         let (mut rest, mut files) = (&*body, 0);
         while let Some((_, after)) = rest.split_once("=\"/") {
             let (file, after) = after.split_once('"').expect("the end of it");
@@ -329,11 +331,11 @@ async fn openapi_document_matches_routes() {
     let responses = &document["paths"]["/v1/fleet"]["get"]["responses"];
     assert!(responses["200"].is_object() && responses["default"].is_object());
     assert_eq!(document["security"], json!([{"token": []}, {}]));
-    // Two types of one name would be one schema.
+    // Two types with the same name would collapse into one schema.
     let schemas = &document["components"]["schemas"];
     assert!(schemas["Shutdown"]["properties"]["executors"].is_object());
     assert!(schemas["End"]["properties"]["cause"].is_object());
-    // What stands there is there.
+    // Every documented route is served.
     for (path, methods) in paths {
         for method in methods.as_object().expect("methods").keys() {
             if path == "/v1/notices" || path == "/metrics" {
@@ -398,7 +400,8 @@ async fn executors_and_their_history_are_served() {
     let all = listed["executors"].as_array().expect("a list");
     assert!(all.len() == 2 && all.contains(&one), "{listed}");
 
-    // All are replaced, one after another; the first of them is gone then, and yet known.
+    // Replace all executors, one after another. The first one is then gone, but its history is
+    // still available.
     api.send_ok("POST /v1/groups/small/roll", &json!(null))
         .await;
     assert_eq!(
@@ -417,7 +420,7 @@ async fn executors_and_their_history_are_served() {
                 handle.drained(executor).expect("it runs");
             }
             Event::Notice(Notice::Lost { executor, .. }) if executor == started[0] => {
-                // It takes a second for all to be new.
+                // The history page is cached for a second.
                 tokio::time::sleep(Duration::from_millis(1100)).await;
                 break api.request(&path, "", "").await.2;
             }
@@ -482,7 +485,7 @@ async fn pending_reasons_quote_the_cluster() {
     );
 }
 
-/// The rows of the table of causes in docs/rules.md, as plain text.
+/// Returns the rows of the table of causes in docs/rules.md, as plain text.
 fn causes() -> Vec<Vec<String>> {
     let rules = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/rules.md");
     let rules = std::fs::read_to_string(rules).expect("the page");
@@ -494,7 +497,7 @@ fn causes() -> Vec<Vec<String>> {
         .collect()
 }
 
-/// The dashboard tells causes as docs/rules.md does.
+/// The dashboard must describe each cause exactly as docs/rules.md does.
 #[test]
 fn dashboard_cause_texts_match_the_docs() {
     let mut lines = Vec::new();

@@ -1,4 +1,5 @@
-//! What the Kubernetes adapter makes of a server that breaks off, stalls or is something else: a socket of our own plays it.
+//! How the Kubernetes adapter handles a server that disconnects, stalls, or is not an API server. A
+//! local socket acts as the server.
 
 use evenkeel::{
     api::pod::OwnerReference,
@@ -23,13 +24,15 @@ use std::{
 };
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
-/// Answers each request with these bytes, and closes the connection.
+/// Starts a mock server that sends one of `responses` per connection, and connects to it. Also
+/// returns the request counter.
 async fn server(responses: &[&str]) -> (KubeCluster, Arc<AtomicU64>) {
     let (port, requests) = slow_server(responses, Duration::ZERO);
     (connect(port).await, requests)
 }
 
-/// The same, and each answer takes so long.
+/// Starts a mock server that delays each response by `delay`. Returns its port and the request
+/// counter.
 fn slow_server(responses: &[&str], delay: Duration) -> (u16, Arc<AtomicU64>) {
     let listener = TcpListener::bind(("127.0.0.1", 0)).expect("a port");
     let port = listener.local_addr().expect("an address").port();
@@ -54,7 +57,8 @@ fn slow_server(responses: &[&str], delay: Duration) -> (u16, Arc<AtomicU64>) {
             counted.fetch_add(1, Ordering::SeqCst);
             thread::sleep(delay);
             stream.write_all(response.as_bytes()).expect("written");
-            // All that was sent must be read, or closing resets the connection before the answer is through.
+            // Read all remaining input. Otherwise closing would reset the connection before the
+            // client has the response.
             stream.shutdown(Shutdown::Write).expect("shut");
             while stream.read(&mut buffer).is_ok_and(|read| read > 0) {}
         }
@@ -62,13 +66,13 @@ fn slow_server(responses: &[&str], delay: Duration) -> (u16, Arc<AtomicU64>) {
     (port, requests)
 }
 
-/// The cluster at that port, as a kubeconfig leads there.
+/// Connects to the server on `port` through a temporary kubeconfig.
 async fn connect(port: u16) -> KubeCluster {
     let file = tempfile::NamedTempFile::new().expect("a file");
     connect_with_config(file.path(), port, "{}").await
 }
 
-/// Writes a kubeconfig that leads to that port, as that user.
+/// Writes a kubeconfig for the server on `port`, with the given `user` entry.
 fn write_config(path: &Path, port: u16, user: &str) {
     let cluster = format!("{{name: c, cluster: {{server: 'http://127.0.0.1:{port}'}}}}");
     let context = "{name: c, context: {cluster: c, user: u}}";
@@ -95,7 +99,7 @@ fn http_response(status: &str, headers: &str, body: &str) -> String {
     )
 }
 
-/// As an API server says it of an object that is not there.
+/// The API server's response body for a missing object.
 const ABSENT: &str = r#"{"kind":"Status","reason":"NotFound","code":404}"#;
 
 fn absent() -> String {
@@ -107,7 +111,7 @@ async fn create(cluster: &KubeCluster) -> Outcome {
     cluster.execute(Request::Create { name, manifest }).await
 }
 
-/// The outcome of one create, and how many requests it took.
+/// Returns the outcome of one create, and the number of requests that it took.
 async fn outcome_of(response: &str) -> (Outcome, u64) {
     let (cluster, requests) = server(&[response]).await;
     let outcome = create(&cluster).await;
@@ -126,7 +130,7 @@ async fn broken_connection_makes_outcome_unclear() {
     assert_eq!(outcome_of("").await, (unclear.clone(), 1));
     let half = "HTTP/1.1 201 Created\r\nContent-Length: 900\r\n\r\n{\"kind\":\"Pod\"";
     assert_eq!(outcome_of(half).await, (unclear.clone(), 1));
-    // A refusal whose words are lost may have been any.
+    // If the body of a rejection is cut off, its reason is unknown.
     let half = "HTTP/1.1 403 Forbidden\r\nContent-Length: 900\r\n\r\n{\"kind\":\"Status\"";
     assert_eq!(outcome_of(half).await, (unclear, 1));
 }
@@ -134,7 +138,7 @@ async fn broken_connection_makes_outcome_unclear() {
 #[tokio::test]
 async fn refused_connection_is_not_sent_and_not_counted() {
     let (cluster, _) = server(&[]).await;
-    // The listener is dropped with its thread, soon.
+    // The listener is closed shortly, when its thread exits.
     let not_sent = Outcome::Refused(Refusal::NotSent(Failure::Unreachable));
     let mut outcome = create(&cluster).await;
     for _ in 0..100 {
@@ -174,12 +178,12 @@ async fn server_errors_are_not_retried() {
     let retry_after_ms = Some(3000);
     let refused = Outcome::Refused(Refusal::Throttled { retry_after_ms });
     assert_eq!(outcome_of(&throttled).await, (refused.clone(), 1));
-    // As an API server says that shuts down: nothing was done.
+    // An API server that is shutting down responds like this, without applying the request.
     let shuts_down = http_response("503 Service Unavailable", "Retry-After: 3\r\n", "later");
     assert_eq!(outcome_of(&shuts_down).await, (refused, 1));
 }
 
-/// As an API server says whose store does not answer in time.
+/// An API server responds like this when its storage times out.
 #[tokio::test]
 async fn server_timeout_honors_retry_after() {
     let body = r#"{"kind":"Status","reason":"ServerTimeout","code":500,"details":{"retryAfterSeconds":1}}"#;
@@ -270,7 +274,8 @@ async fn list_with_mixed_revisions_is_expired() {
     let listing = cluster.list(ListWish::default()).await.expect("a listing");
     let ages: Vec<_> = listing.pods.iter().map(|pod| pod.age_ms / 1000).collect();
     assert_eq!((listing.revision, ages), (revision(8631), vec![2, 2]));
-    // The token has expired; the fresh one that comes along is of another listing.
+    // The continue token has expired. The fresh token in the response belongs to a different
+    // revision.
     let expired = http_response(
         "410 Gone",
         "",
@@ -303,7 +308,8 @@ async fn timeout_applies_per_page() {
     assert_eq!(listed(delay / 3).await, Err(Failure::TimedOut));
 }
 
-/// A plugin that takes that long, and whose credentials are good for one second more. Each run is a line in the file.
+/// Returns a kubeconfig user with an exec plugin that takes `delay` seconds, and whose credentials
+/// expire a second or two later. Each run appends a line to `runs`.
 fn plugin(runs: &Path, delay: f32) -> String {
     let script = format!(
         r#"sleep {delay}; echo >> {}; echo "{{status: {{token: t, expirationTimestamp: $(date -u -d '+2 seconds' +%Y-%m-%dT%H:%M:%SZ)}}}}""#,
@@ -315,7 +321,7 @@ fn plugin(runs: &Path, delay: f32) -> String {
     )
 }
 
-/// The worker has one thread, as the command has.
+/// The runtime is single-threaded, as in the CLI.
 #[tokio::test]
 async fn exec_plugin_does_not_block_the_runtime() {
     let dir = tempfile::tempdir().expect("a folder");
@@ -355,7 +361,7 @@ async fn canceled_request_does_not_cancel_exec_plugin() {
     let cluster = connect_with_config(&path, port, &plugin(&runs, 0.5)).await;
     let refused = cluster.lease(LeaseRequest::Get).await;
     assert_eq!(refused, Err(LeaseError::Failed(Failure::Unauthorized)));
-    // Each of them alone waits for less time than the plugin takes.
+    // Each attempt times out before the plugin finishes.
     let mut tries = 0;
     let last = loop {
         tries += 1;
@@ -375,7 +381,7 @@ async fn a_cluster_that_has_moved_is_found_again() {
     let closed_port =
         TcpListener::bind(("127.0.0.1", 0)).and_then(|listener| listener.local_addr());
     let closed_port = closed_port.expect("a free port").port();
-    // Or somebody breaks off each connection, as one who does not accept our certificate.
+    // A server that drops each connection, as one does that rejects the client's certificate.
     let (dropping_port, _) = slow_server(&[""], Duration::ZERO);
     for before in [closed_port, dropping_port] {
         let cluster = connect_with_config(&path, before, "{}").await;
@@ -390,7 +396,7 @@ async fn a_cluster_that_has_moved_is_found_again() {
     }
 }
 
-/// The same where it has another name by then.
+/// The kubeconfig is also reloaded if its context has been renamed.
 #[tokio::test]
 async fn a_context_may_be_renamed() {
     let dir = tempfile::tempdir().expect("a folder");
@@ -408,7 +414,8 @@ async fn a_context_may_be_renamed() {
     assert_eq!(cluster.lease(LeaseRequest::Get).await, absent);
 }
 
-/// The credentials are refused, and read again: by then kubectl's context is another cluster's.
+/// The credentials are rejected and reloaded. By then, kubectl's current context points to another
+/// cluster.
 #[tokio::test]
 async fn switching_context_does_not_switch_cluster() {
     let dir = tempfile::tempdir().expect("a folder");
@@ -465,7 +472,7 @@ async fn huge_pod_does_not_break_list() {
     let body = format!(r#"{{"metadata":{{"resourceVersion":"9"}},"items":[{giant},{POD}]}}"#);
     let (cluster, _) = server(&[&http_response("200 OK", "", &body)]).await;
     let listing = cluster.list(ListWish::default()).await.expect("a listing");
-    // One that no fleet can make sense of is told by its name; in no case does it cost the other.
+    // A pod that cannot be decoded is reported by name, and never hides the other pod.
     let names = listing.pods.iter().map(|pod| &pod.name);
     let all: Vec<_> = names.chain(&listing.undecodable).collect();
     assert_eq!(all.len(), 2, "{all:?}");
@@ -487,7 +494,7 @@ async fn watch_continues_after_undecodable_event_and_ends_once() {
     assert!(matches!(&whole[1], WatchEvent::Seen(view) if &*view.name == "p"));
     assert_eq!(whole[2..], [WatchEvent::Ended(WatchEnd::Closed)]);
 
-    // A proxy that cuts what is idle does not ask where.
+    // A proxy may close an idle connection at any byte.
     let closed = WatchEvent::Ended(WatchEnd::Closed);
     let midway = events(&http_response(
         "200 OK",
@@ -541,7 +548,8 @@ async fn burst_leaves_few_idle_connections() {
             open.fetch_add(1, Ordering::SeqCst);
             tokio::spawn(async move {
                 let mut request = [0; 4096];
-                // Each request is a connection of its own: nobody is answered before all are here.
+                // No request is answered until all have arrived, so each one needs its own
+                // connection.
                 while stream.read(&mut request).await.is_ok_and(|read| read > 0) {
                     arrived.wait().await;
                     let length = ABSENT.len();
@@ -583,7 +591,7 @@ async fn owner_is_gone_only_on_api_server_not_found() {
         uid: uid.to_owned(),
     };
     let recreated = http_response("200 OK", "", r#"{"metadata": {"uid": "second"}}"#);
-    // As a proxy says it of all.
+    // A proxy's generic 404 page.
     let proxy_404 = http_response("404 Not Found", "", "no such page");
     let (cluster, _) = server(&[&recreated, &absent(), &proxy_404]).await;
     for expected in [

@@ -1,4 +1,4 @@
-//! What executors write: from a Kubernetes API that a socket of our own plays, and over HTTP.
+//! Executor logs: read from a mock Kubernetes API server, and served over the control API.
 
 use crate::{
     http::{TestServer, serve, serve_through},
@@ -26,7 +26,8 @@ use tokio::{
 const POD: &str = r#"{"metadata": {"name": "p", "annotations": {"kubectl.kubernetes.io/default-container": "worker"}},
     "spec": {"nodeName": "n", "containers": [{"name": "sidecar"}, {"name": "worker"}]}}"#;
 
-/// Answers each request so, after that time; tells what was asked for.
+/// Starts a mock server that sends each response after its delay. The receiver yields the requested
+/// paths.
 async fn server(
     responses: Vec<(u16, &'static str, Duration)>,
 ) -> (KubeCluster, mpsc::Receiver<String>) {
@@ -81,7 +82,7 @@ async fn text(cluster: &KubeCluster, options: LogWish) -> Result<String, LogErro
 #[tokio::test]
 async fn a_pods_log_is_that_of_its_main_container() {
     let immediate = Duration::ZERO;
-    // A kubelet answers who follows with the first line, however late that comes.
+    // When following, a kubelet responds only with the first line, however late that is.
     let late = Duration::from_millis(1500);
     let responses = vec![
         (200, POD, immediate),
@@ -140,7 +141,7 @@ async fn log_errors_explain_the_reason() {
             matches!(log_error().await, LogError::Failed(reason) if reason.contains("pods/log") && reason.contains("driver-rights.yaml"))
         );
     }
-    // Who follows has an answer by then: it ends with the reason.
+    // When following, the stream is already open by then, so it ends with the error message.
     let options = LogWish {
         follow: true,
         tail: None,
@@ -171,7 +172,7 @@ async fn http_log_is_plain_text_with_note_if_missing() {
     let (code, head, body) = api
         .request(&format!("GET /v1/executors/{id}/log"), "", "")
         .await;
-    // As it is sent: in chunks, of which the last is empty.
+    // The body is chunked, so an empty log is only the terminating chunk.
     assert_eq!((code, body.trim_end()), (200, "0"), "{head}");
     for line in [
         "content-type: text/plain; charset=utf-8",
@@ -194,7 +195,8 @@ async fn http_log_is_plain_text_with_note_if_missing() {
     }
 }
 
-/// The fake, where executors have written something. Nobody can follow it, but for what goes on for ever.
+/// A fake cluster whose executors have the given log. Following is supported only for the `ENDLESS`
+/// log.
 struct ClusterWithLogs(FakeCluster, String);
 
 const ENDLESS: &str = "for ever";
@@ -218,7 +220,7 @@ delegate_to_fake!(ClusterWithLogs, 0, {
     }
 });
 
-/// Asks for the log of one of two such executors, as it goes on.
+/// Starts two executors with the log `written`, and requests to follow the log of the first.
 async fn follow(written: &str) -> (TestServer, String, UnixStream) {
     let fake = FakeCluster::new(World::new(WorldConfig::default()), "demo");
     let cluster = Arc::new(ClusterWithLogs(fake.clone(), written.to_owned()));
@@ -239,7 +241,7 @@ async fn follow(written: &str) -> (TestServer, String, UnixStream) {
 
 #[tokio::test(start_paused = true)]
 async fn slow_reader_gets_whole_log_and_note_if_not_followable() {
-    // More than a socket takes at once.
+    // Larger than the socket buffer.
     let (_api, _, mut stream) = follow(&"0123456789\n".repeat(50_000)).await;
     let mut response = String::new();
     stream.read_to_string(&mut response).await.expect("text");
@@ -254,7 +256,7 @@ async fn log_of_lost_executor_ends() {
     let hour = Duration::from_secs(3600);
     let all = timeout(hour, stream.read_to_end(&mut response)).await;
     assert!(all.is_err(), "it may go on");
-    // It never registers, and is given up.
+    // The executor never registers, so it is eventually lost.
     let is_lost = |event: &Event| matches!(event, Event::Notice(Notice::Lost { executor, .. }) if executor.to_string() == id);
     loop {
         let event = api.running.events.recv().await.expect("it runs");

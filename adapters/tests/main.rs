@@ -1,4 +1,5 @@
-//! All that is tried from outside this crate, in one program: each further one would be linked anew.
+//! All integration tests of this crate, in one binary, because each additional binary would have to
+//! be linked separately.
 
 #[cfg(feature = "fake")]
 mod autoscale;

@@ -1,4 +1,5 @@
-//! Which nodes executors go to, and what keeps autoscalers from them (GROW-7, SPOT), on the fake.
+//! Node avoidance, zone spreading, and annotations that protect busy executors from node
+//! autoscalers (GROW-7, SPOT), on the fake cluster.
 
 use crate::on_fake::{
     at_target, delegate_to_fake, healthy_cluster, no_engine, start, template_of, worker,
@@ -63,7 +64,7 @@ async fn node_with_repeated_failures_is_excluded() {
             .filter(|pod| pod.metadata.annotations.contains_key(labels::LEFT_OUT));
         assert!(with_exclusion.next().is_some());
     });
-    // They are of the group's template all the same.
+    // Pods that exclude the node still count as having the current template.
     assert_eq!(fleet.handle.status().borrow().groups["a"].outdated, 0);
     let mut config = no_engine();
     config.growing.avoid_nodes = None;
@@ -108,7 +109,7 @@ async fn only_busy_executors_have_autoscaler_annotations() {
     assert_eq!(protected(), [true, true]);
 }
 
-/// The fake, whose first PATCH of annotations is never answered.
+/// A fake cluster that never responds to the first annotation PATCH.
 struct FirstPatchHangs {
     fake: FakeCluster,
     patches: AtomicUsize,
@@ -185,6 +186,6 @@ async fn a_group_that_is_spread_over_zones_stays_even_as_it_shrinks() {
             .map(|pod| &pod.metadata.labels["topology.kubernetes.io/zone"]);
         zones.filter(|zone| *zone == "east").count()
     });
-    // One is on each node: eight in the one zone, two in the other.
+    // There was one pod per node: eight in the west and two in the east.
     assert_eq!(east, 2);
 }

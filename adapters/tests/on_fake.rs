@@ -1,4 +1,5 @@
-//! What the tests of fleets on the fake share: a calm cluster, plain pods, and how a fleet starts, gets there and ends.
+//! Shared helpers for fleet tests on the fake cluster: a fault-free cluster, simple pods, and
+//! starting and stopping a fleet.
 
 use evenkeel::{
     Fleet, PodTemplate, Running,
@@ -12,7 +13,7 @@ pub fn healthy_cluster() -> FakeCluster {
     FakeCluster::new(World::new(WorldConfig::default()), "demo")
 }
 
-/// A pod of one container.
+/// Returns a pod spec with one container.
 pub fn worker() -> Value {
     json!({"containers": [{"name": "main", "image": "worker:1"}]})
 }
@@ -25,7 +26,7 @@ pub fn template() -> PodTemplate {
     template_of(worker())
 }
 
-/// The defaults, but for an engine.
+/// Returns the default config without an engine, so executors need not register.
 pub fn no_engine() -> Config {
     Config {
         engine: EngineMode::None,
@@ -33,7 +34,7 @@ pub fn no_engine() -> Config {
     }
 }
 
-/// A fleet of plain pods, with so many in each group.
+/// Starts a fleet of simple pods with the given target for each group.
 pub fn start(cluster: &FakeCluster, config: Config, targets: &[(&str, u64)]) -> Running {
     let mut builder = Fleet::builder("demo").config(config);
     for (group, target) in targets {
@@ -53,7 +54,8 @@ pub async fn shut_down(fleet: &mut Running, mode: Shutdown) {
     fleet.finished().await.expect("an orderly end");
 }
 
-/// A type that has the fake in that field is a cluster: it does as the fake does, but for what is written there.
+/// Implements `Cluster` for a type by delegating to the fake cluster in the field `$fake`. The
+/// block adds the remaining methods.
 macro_rules! delegate_to_fake {
     ($cluster:ty, $fake:tt, { $($own:tt)* }) => {
         const _: () = {

@@ -1,4 +1,5 @@
-//! The OpenAPI document that is served is what the handlers say. What makes it takes long to build, so this is by a feature.
+//! Checks that the served OpenAPI document matches the handlers. The generator is slow to build, so
+//! this test is behind a feature.
 
 use std::{env, fs};
 

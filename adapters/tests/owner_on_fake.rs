@@ -1,4 +1,4 @@
-//! What becomes of a fleet whose owner is made anew, or is gone (LIVE-3), on the fake.
+//! A fleet on the fake cluster whose owner object is recreated or deleted (LIVE-3).
 
 use crate::on_fake::{at_target, delegate_to_fake, healthy_cluster, no_engine, template};
 use evenkeel::{
@@ -14,7 +14,7 @@ use std::{
 };
 use tokio::time::sleep;
 
-/// The fake, where the Deployment `app` has that UID.
+/// A fake cluster in which the Deployment `app` has the given UID, or does not exist.
 struct Owned {
     fake: FakeCluster,
     uid: Mutex<Option<&'static str>>,
@@ -40,7 +40,7 @@ fn app(uid: &str) -> OwnerReference {
 }
 
 impl Owned {
-    /// Somebody deletes the Deployment, and may make another one.
+    /// Deletes the Deployment, and recreates it if `uid` is given.
     fn replace_owner(&self, uid: Option<&'static str>) {
         let before = std::mem::replace(&mut *self.uid.lock().expect("no panic"), uid);
         self.fake.world(|world| {
@@ -49,7 +49,7 @@ impl Owned {
         });
     }
 
-    /// The owners that the pods name.
+    /// Returns the UIDs in the pods' owner references.
     fn owners(&self) -> Vec<String> {
         self.fake.world(|world| {
             let owners = world.pods().flat_map(|pod| &pod.metadata.owner_references);

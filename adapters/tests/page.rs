@@ -1,4 +1,4 @@
-//! Pages: what a flight record comes to as plain data, and that no text of it is markup.
+//! HTML report pages: the data extracted from a flight record, and the escaping of its text.
 
 use evenkeel::{
     core::{
@@ -19,7 +19,7 @@ fn revision(number: u64) -> Revision {
     Revision(number.try_into().expect("not 0"))
 }
 
-/// A controller of one group, and everything that goes in and comes out.
+/// Drives a controller with one group, and records all its inputs and outputs.
 struct Recording {
     head: Head,
     controller: Controller,
@@ -28,7 +28,7 @@ struct Recording {
 }
 
 impl Recording {
-    /// It leads, has a listing without pods, and wants so many.
+    /// Creates a controller that holds the lease, has listed no pods, and has the given target.
     fn started(group: &'static str, target: u64) -> Self {
         let config = defaults::config();
         let head = Head::new(config.clone(), "f".into());
@@ -97,7 +97,7 @@ impl Recording {
         self.steps.iter().flat_map(|step| &step.outputs)
     }
 
-    /// Answers the newest effect.
+    /// Completes the most recent action with `outcome`.
     fn complete_action(&mut self, at: u64, outcome: Outcome) {
         let action = self
             .outputs()
@@ -110,7 +110,7 @@ impl Recording {
         self.feed(at, Input::Answered { action, outcome });
     }
 
-    /// Its first executor's pod is seen.
+    /// Delivers a watch event for the first executor's pod.
     fn observe_pod(&mut self, at: u64, revision: u64, change: impl FnOnce(&mut PodView)) {
         let request = self
             .outputs()
@@ -137,7 +137,7 @@ impl Recording {
         );
     }
 
-    /// One executor comes, works, and fails with that message.
+    /// Records one executor that starts, registers, and fails with `message`.
     fn with_failed_executor(group: &'static str, message: &str) -> Self {
         let mut recording = Self::started(group, 1);
         let done = Outcome::Done {
@@ -179,7 +179,7 @@ impl Recording {
     }
 }
 
-/// The data of a page, as its script reads them.
+/// Extracts a page's embedded JSON data, as its script does.
 fn data(html: &str) -> Value {
     let begins = html.find("type=\"application/json\"").expect("data");
     let (_, rest) = html[begins..].split_once('>').expect("a tag");

@@ -1,4 +1,5 @@
-//! A pool on the fake, over HTTP: who may hire, and what each side is told. The simulator has the order and the crashes.
+//! A pool on the fake cluster, over HTTP: authorization, and the responses to executors and
+//! clients. The simulator covers ordering and crashes.
 
 use crate::{http::serve, on_fake::template};
 use evenkeel::{
@@ -14,13 +15,13 @@ use tokio::{
     time::timeout,
 };
 
-/// More than the control API has places for other clients.
+/// More connections than the control API has slots for ordinary clients.
 const MANY: u64 = 300;
 
 struct StreamingResponse(u16, Lines<BufReader<TcpStream>>);
 
 impl StreamingResponse {
-    /// Its next object; null at its end.
+    /// Returns the next JSON object of the response, or null at its end.
     async fn next(&mut self) -> Value {
         loop {
             let line = timeout(Duration::from_secs(120), self.1.next_line()).await;
@@ -46,7 +47,8 @@ async fn post(address: SocketAddr, token: &str, path: &str, body: &Value) -> Str
     StreamingResponse(first[9..12].parse().expect("a status"), lines)
 }
 
-/// A fleet with a pool of so many beside its other group, and their connections. Ada may hold two, Bob any number.
+/// Starts a fleet with an additional pool of `size` executors, and returns their standby
+/// connections. Ada may hold two executors, Bob any number.
 async fn pool(size: u64) -> (SocketAddr, Vec<StreamingResponse>) {
     let token = Some("all".to_owned());
     let mut api = serve(Options {
@@ -95,7 +97,7 @@ async fn executors_get_their_clients_arguments_and_limits_apply() {
     for executor in ["1-3", "1-4"] {
         assert_eq!(ada.next().await["executor"], executor);
     }
-    // Ada's third keeps nobody waiting.
+    // Ada's third executor, which exceeds her limit, does not block other users.
     let request = json!({"count": MANY - 3, "args": ["of bob"]});
     let _bob = post(address, "b", "hires", &request).await;
     let mut last = waiting.pop().expect("there are many");
@@ -142,7 +144,7 @@ async fn user_token_only_covers_that_users_executors() {
         assert_eq!(response.0, status, "{path} {body}: {detail}");
         assert!(detail.contains(expected), "{path} {body}: {detail}");
     }
-    // Her next connection takes it over, and the first one ends.
+    // Ada's next connection takes over the executor, and her first connection ends.
     let mut again = post(address, "a", "hires", &json!({"keep": [receipt]})).await;
     assert_eq!(again.next().await["notice"], "kept");
     assert_eq!(ada.next().await, Value::Null);

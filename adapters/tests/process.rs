@@ -27,14 +27,15 @@ use tempfile::TempDir;
 
 const TIMEOUT: Duration = Duration::from_secs(30);
 
-/// Each writes its own process and that of a child of its own into a file, and waits. (As in a container, `$$` is one `$`.)
+/// A worker that writes its own PID and its child's PID to a file, then waits. As in a container
+/// spec, `$$` is an escaped `$`.
 const WORKER: &str = "sleep 1000 & echo $$$$ $! > \"$DIR/$EVENKEEL_EXECUTOR_ID\"; wait";
 
 fn start(state: &Path, target: u64, script: &str) -> (ProcessCluster, Running) {
     start_with_grace(state, target, script, 1)
 }
 
-/// The same, with so many seconds of grace.
+/// Like `start`, with a grace period of `grace` seconds.
 fn start_with_grace(
     state: &Path,
     target: u64,
@@ -44,7 +45,7 @@ fn start_with_grace(
     start_with_container(state, target, script, grace, json!({}))
 }
 
-/// The same, with these keys of the container.
+/// Like `start_with_grace`, with extra container fields.
 fn start_with_container(
     state: &Path,
     target: u64,
@@ -57,7 +58,7 @@ fn start_with_container(
     (cluster, running)
 }
 
-/// The same, of the fleet that the cluster is seen from.
+/// Starts the fleet of `cluster` with one group that runs `script`.
 fn start_on(
     cluster: &ProcessCluster,
     state: &Path,
@@ -105,7 +106,7 @@ async fn shut_down(mut fleet: Running, mode: Shutdown) {
     ended.expect("in time").expect("an orderly end");
 }
 
-/// The processes that an executor wrote down.
+/// Waits for the two PIDs that an executor writes to its file.
 async fn processes(dir: &Path, executor: &str) -> Vec<Pid> {
     let deadline = Instant::now() + TIMEOUT;
     loop {
@@ -122,7 +123,8 @@ async fn processes(dir: &Path, executor: &str) -> Vec<Pid> {
     }
 }
 
-/// One that has ended has a number until its parent hears of it, which may be seconds later, and no words.
+/// Whether the process is running. A zombie keeps its PID until it is reaped, which may take
+/// seconds, but has an empty command line.
 fn is_alive(pid: &Pid) -> bool {
     let cmdline = fs::read(format!("/proc/{}/cmdline", pid.as_raw_nonzero()));
     test_kill_process(*pid).is_ok() && !cmdline.is_ok_and(|cmdline| cmdline.is_empty())
@@ -136,7 +138,7 @@ async fn wait_for_exit(processes: &[Pid]) {
     }
 }
 
-/// The next that was lost.
+/// Waits for the next `Lost` notice, and returns its executor, cause and message.
 async fn next_lost(fleet: &mut Running) -> (ExecutorId, Cause, Option<String>) {
     let next = async {
         loop {
@@ -186,7 +188,8 @@ async fn exit_code_and_last_output_are_reported() {
     shut_down(fleet, Shutdown::Delete).await;
 }
 
-/// By a child of its, and whoever stands over it when it is killed.
+/// The memory of child processes counts too, and the limit is enforced for both adopted and newly
+/// started executors.
 #[tokio::test]
 async fn executor_over_memory_limit_is_oom_killed() {
     let dir = temp_dir();
@@ -227,7 +230,8 @@ async fn executor_ignoring_sigterm_is_killed_after_grace_period() {
     );
 }
 
-/// A script dies of the signal at once, and the worker that it started has a job in hand.
+/// A script that dies of SIGTERM immediately, while the worker that it started still has a job to
+/// finish.
 const SCRIPT: &str = r#"
     sh -c 'trap "sleep 2; echo > $DIR/done-$EVENKEEL_EXECUTOR_ID; exit" TERM
         echo $$$$ $$$$ > "$DIR/$EVENKEEL_EXECUTOR_ID"; while :; do sleep 0.1; done'
@@ -250,7 +254,7 @@ async fn child_of_script_may_finish_its_job() {
         shut_down(fleet, Shutdown::Leave).await;
         all
     };
-    // The next driver lets them be, too.
+    // The next driver also lets the workers finish.
     let runtime = tokio::runtime::Runtime::new().expect("a runtime");
     let all = runtime.spawn(first).await.expect("no panic");
     runtime.shutdown_background();
@@ -269,7 +273,7 @@ async fn child_of_script_may_finish_its_job() {
     }
 }
 
-/// As with a pool of workers, whose main process lets each end its task.
+/// Models a worker pool whose main process handles SIGTERM and lets each worker finish its task.
 #[tokio::test]
 async fn children_of_sigterm_handler_are_not_signaled() {
     let dir = temp_dir();
@@ -290,7 +294,7 @@ async fn children_of_sigterm_handler_are_not_signaled() {
     );
 }
 
-/// The script ends when it is asked to.
+/// The script itself exits on SIGTERM, but its child ignores the signal.
 #[tokio::test]
 async fn child_of_script_is_killed_after_grace_period() {
     let dir = temp_dir();
@@ -331,7 +335,8 @@ async fn zero_grace_period_kills_immediately() {
     wait_for_exit(&all).await;
 }
 
-/// It is not taken for one that does well, and has what is left of its grace.
+/// The next driver must not treat a terminating executor as healthy, and must give it the rest of
+/// its grace period.
 #[tokio::test]
 async fn deletion_continues_under_next_driver() {
     let dir = temp_dir();
@@ -350,7 +355,7 @@ async fn deletion_continues_under_next_driver() {
         shut_down(fleet, Shutdown::Leave).await;
         (terminating, stays, requested_at)
     };
-    // With its runtime goes all that it had in mind.
+    // Dropping the first driver's runtime discards all its in-memory state.
     let runtime = tokio::runtime::Runtime::new().expect("a runtime");
     let (terminating, stays, requested_at) = runtime.spawn(first).await.expect("no panic");
     runtime.shutdown_background();
@@ -388,7 +393,7 @@ async fn lease_renewal_survives_write_failure() {
     let renewed = cluster.lease(replace(&taken, &spec)).await;
     let renewed = renewed.expect("renewed").expect("there");
     assert_eq!(renewed.spec, spec);
-    // The next driver must know of it.
+    // A new transition count must be persisted for the next driver, so this write has to fail.
     spec.transitions = 2;
     let failed = cluster.lease(replace(&renewed, &spec)).await;
     assert!(matches!(failed, Err(LeaseError::Failed(_))), "{failed:?}");
@@ -406,7 +411,7 @@ async fn next_driver_adopts_running_processes() {
     let (_, mut fleet) = start(dir.path(), 2, WORKER);
     at_target(&fleet).await;
     assert!(first.iter().chain(&second).all(is_alive));
-    // What becomes of them is seen, though they are no children of this driver.
+    // The new driver observes their exits, although they are not its children.
     kill_process(first[0], Signal::KILL).expect("ours");
     let (executor, cause, _) = next_lost(&mut fleet).await;
     assert_eq!(executor.to_string(), "1-1");
@@ -463,7 +468,8 @@ async fn missing_working_directory_keeps_executors_pending() {
     shut_down(fleet, Shutdown::Delete).await;
 }
 
-/// By a cleaner, or by hand: while a driver lives, and while none does.
+/// The state directory is removed, as by a temp file cleaner or by hand: first while a driver runs,
+/// then while none does.
 #[tokio::test]
 async fn removing_state_directory_loses_no_executor() {
     let dir = temp_dir();
@@ -493,7 +499,8 @@ async fn removing_state_directory_loses_no_executor() {
     wait_for_exit(&[first, third].concat()).await;
 }
 
-/// What stands there says which processes to end.
+/// The state directory determines which processes get killed, so it must not belong to another
+/// user.
 #[tokio::test]
 async fn state_directory_of_another_user_is_rejected() {
     let dir = temp_dir();
@@ -509,7 +516,7 @@ async fn state_directory_of_another_user_is_rejected() {
     }
 }
 
-/// As version 0.1 stood over a program.
+/// The supervisor script of version 0.1.
 const SUPERVISOR_0_1: &str = r#"
 read -r _ || exit 0
 ended=$1
@@ -522,7 +529,7 @@ echo "$?" >"$ended.new" && command -p mv "$ended.new" "$ended"
 end_others
 "#;
 
-/// Starts that script as version 0.1 did, for the pod of that folder.
+/// Starts `script` as version 0.1 did, for the pod whose state directory is `pod`.
 fn start_as_0_1(pod: &Path, dir: &Path, script: &str) -> std::process::Child {
     fs::create_dir_all(pod).expect("made");
     let log = fs::File::create(pod.join("log")).expect("made");
@@ -542,7 +549,7 @@ fn start_as_0_1(pod: &Path, dir: &Path, script: &str) -> std::process::Child {
     supervisor
 }
 
-/// Its overseer can't tell which pod it was.
+/// The supervisor of version 0.1 does not record which pod it belongs to.
 #[tokio::test]
 async fn version_0_1_process_is_not_duplicated_after_state_loss() {
     let dir = temp_dir();
@@ -604,7 +611,7 @@ async fn version_0_1_process_is_adopted() {
     shut_down(fleet, Shutdown::Delete).await;
 }
 
-/// What an adopted executor has started does not outlive it, though the one that stood over it was killed.
+/// An adopted executor's processes must not outlive it, even if its supervisor was killed.
 #[tokio::test]
 async fn executor_is_killed_when_its_supervisor_dies() {
     let dir = temp_dir();
@@ -624,7 +631,7 @@ async fn executor_is_killed_when_its_supervisor_dies() {
     let first = processes(dir.path(), "1-1").await;
     let second = processes(dir.path(), "1-2").await;
     shut_down(fleet, Shutdown::Leave).await;
-    // One while no driver is there, the other when it is adopted.
+    // Kill one supervisor while no driver runs, and the other after adoption.
     kill_process(supervisor("1-1"), Signal::KILL).expect("ours");
     wait_for_exit(&[supervisor("1-1")]).await;
     let (_, mut fleet) = start(dir.path(), 2, WORKER);
@@ -636,7 +643,8 @@ async fn executor_is_killed_when_its_supervisor_dies() {
     shut_down(fleet, Shutdown::Delete).await;
 }
 
-/// After a boot the numbers of processes are given out anew. (That of a group without its leader says least of all.)
+/// PIDs are reused after a reboot. A process group whose leader has exited is the hardest case to
+/// identify.
 #[tokio::test]
 async fn pid_from_another_boot_is_not_adopted() {
     let dir = temp_dir();
@@ -667,12 +675,12 @@ async fn pid_from_another_boot_is_not_adopted() {
     assert!(is_alive(&member), "a stranger's");
     shut_down(fleet, Shutdown::Delete).await;
     kill_process(member, Signal::KILL).expect("ours");
-    // With it goes what it started.
+    // Killing the worker also terminates its children.
     kill_process(pids[0], Signal::KILL).expect("ours");
     wait_for_exit(&pids).await;
 }
 
-/// A laptop gets another name from each network.
+/// A laptop's hostname can change with each network.
 #[tokio::test]
 async fn a_renamed_machine_keeps_its_executors() {
     let dir = temp_dir();
@@ -686,7 +694,7 @@ async fn a_renamed_machine_keeps_its_executors() {
     let machine = process["machine"].as_str().expect("a machine");
     let (_, boot) = machine.split_once(':').expect("a name and a boot");
     process["machine"] = format!("before:{boot}").into();
-    // As version 0.1 wrote it.
+    // Version 0.1 did not write this field.
     process.as_object_mut().expect("a map").remove("namespace");
     fs::write(&path, process.to_string()).expect("written");
     let (_, fleet) = start(dir.path(), 1, WORKER);
@@ -715,7 +723,8 @@ async fn a_second_driver_waits_for_the_first() {
     shut_down(second, Shutdown::Delete).await;
 }
 
-/// LIVE-2. The third driver is the first one again, which has seen nothing of the second.
+/// LIVE-2. The third driver reuses the first cluster object, which has not observed the second
+/// driver.
 #[tokio::test]
 async fn fleets_sharing_a_directory_never_reuse_ids() {
     let dir = temp_dir();

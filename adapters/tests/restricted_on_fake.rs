@@ -1,4 +1,5 @@
-//! Fleets where only pods as Pod Security's `restricted` asks are taken: those that can be made so are.
+//! Fleets in a namespace that enforces the `restricted` Pod Security Standard. Pods of generated
+//! templates are adjusted automatically.
 
 use crate::on_fake::{delegate_to_fake, healthy_cluster, no_engine, template};
 use evenkeel::{
@@ -22,10 +23,10 @@ use std::{
 };
 use tokio::time::{Instant, sleep};
 
-/// The fake, in a namespace that enforces `restricted`.
+/// A fake cluster whose namespace enforces `restricted`.
 struct Enforced {
     fake: FakeCluster,
-    /// How long each create takes.
+    /// Latency of each create.
     latency: Duration,
     refused: AtomicUsize,
 }
@@ -79,7 +80,7 @@ fn ordinary() -> PodTemplate {
     short.ordinary().expect("a good template")
 }
 
-/// How often each create was answered, and what was told beside.
+/// Drains the events. Returns the number of results for each create, and the warnings.
 fn drain_events(fleet: &mut Running) -> (Vec<usize>, Vec<String>) {
     let (mut results, mut warnings) = (BTreeMap::new(), Vec::new());
     while let Some(event) = fleet.events.try_recv() {
@@ -110,11 +111,11 @@ async fn generated_pods_are_restricted_automatically() {
     assert_eq!(results, [1; 40], "each create has its one answer");
     assert_eq!(warnings.len(), 1, "{warnings:?}");
     assert!(warnings[0].contains("restricted: true"), "{warnings:?}");
-    // Those that were under way when the first was refused (GROW-4), and none after.
+    // Only the creates in flight at the first rejection (GROW-4) are rejected.
     assert_eq!(cluster.refused.load(Ordering::SeqCst), 8);
 }
 
-/// What the first create is answered, and after how long.
+/// Returns the outcome of the first create, and how long it took.
 async fn first_outcome(latency: Duration, request_timeout: Span) -> (Outcome, Duration) {
     let (mut fleet, _) = start_within(request_timeout, latency, 1, ordinary());
     let mut began = Instant::now();
@@ -132,7 +133,7 @@ async fn both_attempts_share_one_request_timeout() {
     let (outcome, took) = first_outcome(Duration::from_secs(6), Span::seconds(10)).await;
     assert_eq!(outcome, Outcome::Unclear(Failure::TimedOut));
     assert_eq!(took.as_secs(), 10);
-    // The second does not begin when the effect may not any more (LIVE-1).
+    // The second attempt is not started after the action's deadline (LIVE-1).
     let (outcome, took) = first_outcome(Duration::from_secs(20), Span::seconds(30)).await;
     assert_eq!(outcome, Outcome::Refused(Refusal::TooLate));
     assert_eq!(took.as_secs(), 20);

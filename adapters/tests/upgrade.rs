@@ -1,5 +1,6 @@
-//! What one version leaves in a cluster, the next one takes over: labels, names and the lease's memory are pinned here as
-//! version 0.1 writes them. A change of theirs needs a reader for these, not another file.
+//! Each version must take over what the previous one left in the cluster. These tests pin the
+//! labels, names and lease annotations as version 0.1 writes them. If the format changes, add code
+//! that reads the old one; do not replace the fixture.
 
 use crate::on_fake;
 use evenkeel::{
@@ -14,14 +15,15 @@ use std::{collections::BTreeMap, time::Duration};
 
 const STATE_0_1: &str = include_str!("left-by/0.1.json");
 const LEASE: &str = "evenkeel-demo";
-/// When the lease in the file was written. The failure was a second before.
+/// When the fixture's lease was written. The recorded failure happened one second earlier.
 const WRITTEN: &str = "2026-12-17T12:00:00Z";
 
 fn start(cluster: &FakeCluster, target: u64) -> Running {
     on_fake::start(cluster, evenkeel::defaults::config(), &[("a", target)])
 }
 
-/// Registers whoever starts, until the fleet is at its target; how many of them were adopted.
+/// Registers executors as they start, until the fleet is at its target. Returns how many were
+/// adopted.
 async fn at_target(fleet: &mut Running) -> usize {
     let mut adopted = 0;
     let handle = fleet.handle.clone();
@@ -42,7 +44,7 @@ async fn at_target(fleet: &mut Running) -> usize {
     }
 }
 
-/// What a fleet has left: the labels of its pods, and its lease's memory.
+/// Returns a fleet's state in the cluster: its pods' labels and its lease's annotations.
 fn stored_state(cluster: &FakeCluster) -> Value {
     cluster.world(|world| {
         let pods: BTreeMap<String, Value> = world
@@ -51,7 +53,7 @@ fn stored_state(cluster: &FakeCluster) -> Value {
             .collect();
         let lease = world.api("test").get_lease(LEASE).expect("there is one");
         let mut annotations = lease.spec.annotations;
-        // That version passes over what it does not know.
+        // Version 0.1 ignores annotations that it does not know.
         let numbers = annotations.remove("evenkeel.dev/numbers");
         assert_eq!(
             numbers.as_deref(),
@@ -81,7 +83,7 @@ async fn stored_state_matches_version_0_1() {
         .expect("runs");
     tokio::time::sleep(Duration::from_secs(10)).await;
     at_target(&mut fleet).await;
-    // Its lease is written every five seconds.
+    // The lease is written every five seconds.
     tokio::time::sleep(Duration::from_secs(10)).await;
     let expected: Value = serde_json::from_str(STATE_0_1).expect("JSON");
     let actual = stored_state(&cluster);

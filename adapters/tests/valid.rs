@@ -1,4 +1,5 @@
-//! What OpenAPI 3.1 asks of a document, as far as ours has such things: generators refuse one that does not keep to it.
+//! Validates the parts of OpenAPI 3.1 that our document uses. Code generators reject a document
+//! that violates them.
 
 use serde_json::{Map, Value};
 use std::collections::BTreeSet;
@@ -7,7 +8,7 @@ const METHODS: [&str; 8] = [
     "get", "put", "post", "delete", "options", "head", "patch", "trace",
 ];
 
-/// All that a validator would object to.
+/// Returns all validation errors of `document`.
 pub fn validation_errors(document: &Value) -> Vec<String> {
     let mut found = Vec::new();
     let text = |location: &str| {
@@ -145,7 +146,7 @@ fn check_schemes(document: &Value, found: &mut Vec<String>) {
     }
 }
 
-/// How the answer to a GET is not as the document says.
+/// Returns the ways in which `response` violates the document's schema for a GET of `path`.
 pub fn schema_violations(path: &str, response: &Value) -> Vec<String> {
     let document = include_str!("../src/http/openapi.json");
     let document: Value = serde_json::from_str(document).expect("JSON");

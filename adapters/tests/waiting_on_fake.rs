@@ -1,4 +1,5 @@
-//! Fleets whose executors wait, for room or behind a gate (GROW-6), or end too soon (FAIL-2), on the fake.
+//! Fleets on the fake cluster whose executors wait for capacity or behind a scheduling gate
+//! (GROW-6), or exit too soon (FAIL-2).
 
 use crate::on_fake::{healthy_cluster, no_engine, template_of, worker};
 use evenkeel::{
@@ -19,7 +20,8 @@ fn start(cluster: &FakeCluster, spec: Value) -> Running {
     builder.start(Arc::new(cluster.clone())).expect("starts")
 }
 
-/// The one group waits for that, in these words; nobody was given up, and nobody was made anew.
+/// Asserts that all three executors are pending with the message `expected`, and that none has
+/// failed or was recreated.
 async fn assert_pending(fleet: &mut Running, cluster: &FakeCluster, expected: &str) {
     let status = fleet.handle.status().borrow().clone();
     let group = &status.groups["a"];
@@ -83,7 +85,8 @@ async fn queue_admits_pods_within_its_quota() {
         assert_eq!(group.failures, 0);
     };
     assert_counts(2, 1).await;
-    // Who is stopped for that comes back, as the last one.
+    // An executor that the queue preempts is replaced, and the replacement joins the end of the
+    // queue.
     cluster.world(|world| world.set_queue(Some(1)));
     assert_counts(1, 2).await;
     fleet.handle.scale("a", 1).expect("it runs");
@@ -138,7 +141,7 @@ async fn short_lived_workers_are_recreated_with_backoff() {
             }
         }
     };
-    // At once they would have ended 270 times by then.
+    // Without backoff, 270 executors would have exited by then.
     let ended = timeout(Duration::from_secs(1800), ends).await;
     assert!(ended.is_err(), "30 have ended in half an hour");
     let status = fleet.handle.status().borrow().clone();

@@ -1,13 +1,15 @@
-//! The one place where an API server's answers become what is known of an effect (FAIL-3, SEE-5).
+//! Classifies the API server's error responses into action outcomes (FAIL-3, SEE-5). This is the
+//! only place that does so.
 
 use evenkeel_core::input::{Failure, Outcome, Refusal};
 
-/// An answer that is not a success, as Kubernetes' `Status` and the HTTP head give it.
+/// An error response, built from the Kubernetes `Status` body and the HTTP headers.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Refused {
     /// The HTTP status code.
     pub code: u16,
-    /// `Status.reason`, as `AlreadyExists`, or `Unknown` where it gives none; empty where the body was no Status.
+    /// `Status.reason`, such as `AlreadyExists`, or `Unknown` if the `Status` has none. Empty if
+    /// the body was not a `Status`.
     pub reason: String,
     /// `Status.message`, or the body as text.
     pub message: String,
@@ -18,14 +20,15 @@ pub struct Refused {
 }
 
 impl Refused {
-    /// Whether the body was no `Status`: then something between gave the answer, or the server had not even read the request.
+    /// Returns `true` if the body was not a `Status`. Either a proxy sent the response, or the
+    /// server did not read the request.
     #[must_use]
     pub fn is_foreign(&self) -> bool {
         self.reason.is_empty()
     }
 
-    /// Whether what was asked for, or its namespace, is not there. What stands before an API server that is down may answer 404 to
-    /// all, too; it has no such reason.
+    /// Returns `true` if the requested object or its namespace does not exist. A proxy in front of
+    /// an unavailable API server may also return 404, but without the reason `NotFound`.
     #[must_use]
     pub fn is_absent(&self) -> bool {
         self.code == 404 && self.reason == "NotFound"
@@ -36,7 +39,7 @@ impl Refused {
     }
 }
 
-/// What a write asked for: some answers mean different things to different verbs.
+/// The kind of write request. The same response can mean different things for different verbs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Write {
     /// POST.
@@ -45,13 +48,14 @@ pub enum Write {
     Delete,
     /// PATCH.
     Patch,
-    /// PATCH of a pod's subresource `resize`.
+    /// PATCH of a pod's `resize` subresource.
     Resize,
 }
 
-/// What is known of a write's effect. Total: every answer is of some sort.
+/// Classifies the error response to a write. Every possible response maps to an outcome.
 ///
-/// `AlreadyExists` is answered `Exists(None)`: the adapter follows it with one GET and fills in what that shows (GROW-3).
+/// `AlreadyExists` maps to `Exists(None)`. The adapter then sends one GET and fills in the pod that
+/// it finds (GROW-3).
 #[must_use]
 pub fn outcome(write: Write, response: &Refused) -> Outcome {
     let message = || response.message.as_str().into();
@@ -60,36 +64,40 @@ pub fn outcome(write: Write, response: &Refused) -> Outcome {
     }
     match (response.code, write) {
         (401, _) => Outcome::Refused(Refusal::Unauthorized),
-        // A proxy's own page says nothing of the pod, unless that it is too large to pass.
+        // A proxy's own error page reveals nothing about the pod, except for 413 (too large) and
+        // 429 (throttled).
         (code @ 400..500, _) if response.is_foreign() && !matches!(code, 413 | 429) => {
             Outcome::Unclear(Failure::Server(code))
         }
         (403, _) => Outcome::Refused(classify_forbidden(write, response)),
-        // What stands before an API server that is down says so of everything.
+        // A proxy in front of an unavailable API server returns 404 for every request.
         (404, _) if !response.is_absent() => Outcome::Unclear(Failure::Server(404)),
-        // A POST is answered so where the namespace is missing.
+        // A POST returns 404 if the namespace is missing.
         (404, Write::Create) => Outcome::Refused(Refusal::NamespaceGone),
-        // An older server has no such subresource: that says nothing of the pod.
+        // Older servers have no `resize` subresource, so this 404 does not mean that the pod is
+        // gone.
         (404, Write::Resize) if !response.message.starts_with("pods ") => {
             Outcome::Refused(Refusal::Invalid(message()))
         }
         (404 | 410, _) => Outcome::Absent,
         (409, Write::Create) if response.reason == "AlreadyExists" => Outcome::Exists(None),
         (409, Write::Create) => Outcome::Refused(Refusal::QuotaRace),
-        // It met other writes again and again, and the server gave up repeating it: the object is there.
+        // The server gave up retrying the patch after repeated write conflicts. The object still
+        // exists.
         (409, Write::Patch | Write::Resize) if response.message.contains("has been modified;") => {
             Outcome::Refused(Refusal::QuotaRace)
         }
         (409, _) => Outcome::Changed,
-        // The server answers a PATCH over another UID so: the field can't be changed.
+        // A PATCH with a different UID fails this way, because the field is immutable.
         (422, Write::Patch | Write::Resize) if response.message.contains("metadata.uid") => {
             Outcome::Changed
         }
         (429, _) => Outcome::Refused(Refusal::Throttled {
             retry_after_ms: response.retry_after_ms,
         }),
-        // An API server that shuts down takes nothing, and says when to come back; so do proxies before one that is not there.
-        // With ServerTimeout, a server says that it could not do it at this time.
+        // An API server that is shutting down rejects all requests with Retry-After, and so do
+        // proxies in front of an unavailable one. ServerTimeout means that the server could not
+        // perform the request at this time.
         (code @ (500 | 503), _)
             if response.retry_after_ms.is_some()
                 && (code == 503 || response.reason == "ServerTimeout") =>
@@ -99,13 +107,15 @@ pub fn outcome(write: Write, response: &Refused) -> Outcome {
             })
         }
         (400..500, _) => Outcome::Refused(Refusal::Invalid(message())),
-        // Below 400 it is no answer of an API server; something between gave it.
+        // A 5xx may have taken effect. A code below 400 comes from a proxy, not from the API
+        // server.
         (code, _) => Outcome::Unclear(Failure::Server(code)),
     }
 }
 
-/// What those have against a request that are asked before it is carried out; None: it is not they who answer. A webhook's refusal
-/// may have any code, and says nothing of the object or of the server. One that can't be asked is a 500 (Kubernetes 1.36).
+/// Classifies a response from admission control, or returns `None` if the response has another
+/// source. A webhook's denial can have any status code, which then reveals nothing about the object
+/// or the server. An unreachable webhook yields a 500 (Kubernetes 1.36).
 fn admission_refusal(write: Write, response: &Refused) -> Option<Refusal> {
     let message = || response.message.as_str().into();
     let contains = |text: &str| response.message.contains(text);
@@ -127,13 +137,15 @@ fn admission_refusal(write: Write, response: &Refused) -> Option<Refusal> {
     }
 }
 
-/// What a 403 means: only its message tells (measured on Kubernetes 1.36).
+/// Classifies a 403 by its message, which is the only thing that distinguishes the cases (observed
+/// on Kubernetes 1.36).
 fn classify_forbidden(write: Write, response: &Refused) -> Refusal {
     let contains = |text: &str| response.message.contains(text);
     if response.has_cause("NamespaceTerminating") {
         return Refusal::NamespaceGone;
     }
-    // The last: pods of this priority class need a quota that names it, and there is none yet.
+    // The last message means that pods of this priority class need a matching quota, which does not
+    // exist yet.
     const QUOTA: [&str; 3] = [
         "exceeded quota",
         "status unknown for quota",
@@ -142,7 +154,7 @@ fn classify_forbidden(write: Write, response: &Refused) -> Refusal {
     if QUOTA.iter().any(|text| contains(text)) {
         return Refusal::Quota(response.message.as_str().into());
     }
-    // The service account of a new namespace is made a moment after it.
+    // The service account of a new namespace is created shortly after the namespace.
     if contains("serviceaccount") && contains("not found") {
         return Refusal::NamespaceGone;
     }
@@ -152,11 +164,13 @@ fn classify_forbidden(write: Write, response: &Refused) -> Refusal {
             _ => Refusal::QuotaRace,
         };
     }
-    // A server that has just started says so to all but administrators, until it has read its roles.
+    // A server that has just started denies everyone but administrators until it has loaded its
+    // roles.
     if write == Write::Create && contains("cannot create resource") {
         return Refusal::NotPermitted(response.message.as_str().into());
     }
-    // The node is gone, and its pods will be; or it has never as much. Nobody's rights are in question.
+    // The node is gone, and its pods will follow, or the node is too small for the new size.
+    // Neither is a permission problem.
     let no_node = contains("node ") && contains("not found");
     let too_small = response.has_cause("NodeCapacity");
     if write == Write::Resize && (no_node || too_small) {
@@ -165,8 +179,9 @@ fn classify_forbidden(write: Write, response: &Refused) -> Refusal {
     Refusal::Forbidden(response.message.as_str().into())
 }
 
-/// Whether a refusal, or a warning, is over a pod's security context, so that a pod as Pod Security's `restricted` asks may
-/// be taken: by that admission itself, or by a webhook or policy (Kyverno, Gatekeeper) that says as much.
+/// Returns `true` if a refusal or warning is about the pod's security context, so that a pod
+/// meeting the `restricted` Pod Security Standard might be accepted. The message may come from Pod
+/// Security admission, or from a webhook or policy (Kyverno, Gatekeeper) with similar rules.
 #[must_use]
 pub fn asks_for_restricted(message: &str) -> bool {
     const KEYWORDS: [&str; 6] = [
@@ -185,7 +200,7 @@ pub fn asks_for_restricted(message: &str) -> bool {
     by_policy && KEYWORDS.iter().any(|keyword| text.contains(keyword))
 }
 
-/// What a failed read or lease request means.
+/// Classifies the error response to a read or a lease request.
 #[must_use]
 pub fn failure(response: &Refused) -> Failure {
     match response.code {
@@ -193,7 +208,7 @@ pub fn failure(response: &Refused) -> Failure {
         410 => Failure::Expired,
         429 => Failure::Throttled,
         400..500 if response.is_foreign() => Failure::Undecodable,
-        // As where it is gone already: nothing is made there any more.
+        // Treat a terminating namespace as missing: nothing can be created in it any more.
         403 if response.has_cause("NamespaceTerminating") => Failure::Server(404),
         403 => Failure::Forbidden,
         404 if !response.is_absent() => Failure::Undecodable,
@@ -216,7 +231,8 @@ mod tests {
         }
     }
 
-    /// The server's own words, as Kubernetes 1.36.3 gave them; `kube_server` provokes them anew.
+    /// The messages were recorded from Kubernetes 1.36.3; `kube_server` reproduces them against a
+    /// real server.
     #[test]
     fn forbidden_is_classified_by_message() {
         let forbidden = |message: &str| outcome(Write::Create, &refused(403, "Forbidden", message));
@@ -260,7 +276,7 @@ mod tests {
         );
     }
 
-    /// The words are those of Kubernetes' source.
+    /// The messages are taken from the Kubernetes source.
     #[test]
     fn server_side_403_is_retryable() {
         for message in [
@@ -279,7 +295,8 @@ mod tests {
         }
     }
 
-    /// The words are those of Kubernetes 1.36.3, up to what the webhook and the network say.
+    /// The messages are those of Kubernetes 1.36.3, apart from the parts that the webhook and the
+    /// network supply.
     #[test]
     fn webhook_errors_are_not_blamed_on_server_or_pod() {
         let webhook_failed = r#"Internal error occurred: failed calling webhook "w.example.org": failed to call webhook: Post "https://127.0.0.1:1/?timeout=10s": context deadline exceeded"#;
@@ -336,7 +353,7 @@ mod tests {
                 ..with_retry_after(500)
             };
             assert_eq!(outcome(write, &timeout), throttled);
-            // Here it may have been carried out all the same.
+            // With these codes, the write may have taken effect despite Retry-After.
             for code in [500, 504] {
                 let unclear = Outcome::Unclear(Failure::Server(code));
                 assert_eq!(outcome(write, &with_retry_after(code)), unclear);
@@ -344,7 +361,7 @@ mod tests {
         }
     }
 
-    /// The words are those of Kubernetes 1.36.3 up to the policies' own.
+    /// The messages are those of Kubernetes 1.36.3, apart from the policies' own text.
     #[test]
     fn security_context_refusals_are_recognized() {
         for (message, expected) in [
@@ -399,7 +416,7 @@ mod tests {
                 assert_eq!(failure(&page(code)), Failure::Undecodable);
             }
         }
-        // These are about the request, whoever says so.
+        // These codes describe the request itself, so they apply even if a proxy sends them.
         let create = |code| outcome(Write::Create, &page(code));
         assert_eq!(create(401), Outcome::Refused(Refusal::Unauthorized));
         let throttled = Refusal::Throttled {
@@ -408,7 +425,7 @@ mod tests {
         assert_eq!(create(429), Outcome::Refused(throttled));
         let too_large = Outcome::Refused(Refusal::Invalid("RBAC: access denied".into()));
         assert_eq!(create(413), too_large);
-        // A webhook may refuse without a reason.
+        // A webhook may deny a request without giving a reason.
         let denied = outcome(Write::Create, &refused(403, "Unknown", "no"));
         assert_eq!(denied, Outcome::Refused(Refusal::Forbidden("no".into())));
     }
@@ -444,7 +461,8 @@ mod tests {
         assert_eq!(outcome(Write::Delete, &busy), Outcome::Changed);
     }
 
-    /// The server's own words, as Kubernetes 1.36.3 gave them; `kube_server` provokes them anew.
+    /// The messages were recorded from Kubernetes 1.36.3; `kube_server` reproduces them against a
+    /// real server.
     #[test]
     fn impossible_resize_does_not_mean_pod_is_absent() {
         let resize = |response: &Refused| outcome(Write::Resize, response);
@@ -506,7 +524,7 @@ mod tests {
             let refusal = Refusal::Throttled { retry_after_ms };
             assert_eq!(outcome(write, &throttled), Outcome::Refused(refusal));
         }
-        // What is known must never be more than the answer says.
+        // An outcome must never claim more than the response proves.
         for code in [302, 404] {
             assert_eq!(create(code), Outcome::Unclear(Failure::Server(code)));
         }

@@ -1,4 +1,4 @@
-//! A persistent volume claim: the part of it that a fleet looks at (CLAIM).
+//! The fields of a persistent volume claim that a fleet uses (CLAIM).
 
 use super::{
     labels,
@@ -12,18 +12,19 @@ use evenkeel_core::{
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-/// The volume by which an executor's pod uses its claim. A template has none of that name.
+/// The name of the volume through which an executor's pod uses its claim. Templates must not define
+/// a volume with this name.
 pub const VOLUME: &str = "evenkeel-claim";
-/// What holds a claim that is in use: it goes when no pod uses it any more.
+/// The finalizer that keeps a deleted claim until no pod uses it.
 pub const PROTECTION: &str = "kubernetes.io/pvc-protection";
 
 /// A persistent volume claim.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct Claim {
-    /// Who it is.
+    /// The claim's metadata.
     pub metadata: Metadata,
-    /// What it was asked to be.
+    /// The claim's desired state.
     pub spec: ClaimSpec,
 }
 
@@ -39,15 +40,15 @@ pub struct ClaimSpec {
 }
 
 impl Claim {
-    /// Whether it is that fleet's.
+    /// Returns `true` if the claim belongs to `fleet`.
     #[must_use]
     pub fn is_of(&self, fleet: &str) -> bool {
         let label = self.metadata.labels.get(labels::FLEET);
         label.is_some_and(|label| label == fleet)
     }
 
-    /// The answer to the making of a claim under this one's name: done, where it is that fleet's own and not on its way
-    /// out; else the name is not to be used.
+    /// Returns the outcome of a create that conflicted with this claim. It is `Done` if the claim
+    /// belongs to `fleet` and is not being deleted; otherwise the name cannot be used.
     #[must_use]
     pub fn taken(&self, fleet: &str) -> Outcome {
         let meta = &self.metadata;
@@ -62,8 +63,8 @@ impl Claim {
         }
     }
 
-    /// The view of it that its fleet keeps, at `server_now` by the server's own clock; None where it has no name, no
-    /// group or no size.
+    /// Converts the claim to the view that its fleet stores, or returns `None` if it has no name,
+    /// group or size. `server_now` is the current time on the server's clock.
     #[must_use]
     pub fn view(&self, server_now: Timestamp) -> Option<ClaimView> {
         let meta = &self.metadata;
@@ -72,7 +73,8 @@ impl Claim {
             name: Some(&*meta.name).filter(|name| !name.is_empty())?.into(),
             revision: meta.resource_version.parse().ok()?,
             group: meta.labels.get(labels::GROUP)?.as_str().into(),
-            // An empty one says that there is none, not that the default will do.
+            // An empty string means "no storage class", which is different from using the default
+            // class.
             class: self.spec.storage_class_name.as_deref().map(Name::from),
             bytes: size.parse::<Quantity>().ok()?.bytes()?,
             age_ms: meta.age_ms(server_now),

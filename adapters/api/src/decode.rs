@@ -1,4 +1,5 @@
-//! From the API's JSON to listings and events. What does not decode costs itself, never its neighbours.
+//! Decodes the API's JSON into list results and watch events. An object that fails to decode does
+//! not affect the others.
 
 use super::{answer, claim::Claim, pod::Pod, status::Status, view::view, waits::Known};
 use evenkeel_core::{
@@ -9,16 +10,16 @@ use jiff::Timestamp;
 use serde::Deserialize;
 use serde_json::{Value, value::RawValue};
 
-/// What a page of a list says beside its items.
+/// The metadata of one page of a list.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Page {
-    /// At which the list was read.
+    /// The revision at which the list was read.
     pub revision: Revision,
-    /// The token of the next page.
+    /// The continue token for the next page.
     pub next: Option<String>,
 }
 
-/// Reads a page whose items were cut out.
+/// Decodes a page whose items have been removed.
 pub fn page(without_items: &[u8]) -> Result<Page, Failure> {
     #[derive(Deserialize)]
     struct List {
@@ -39,7 +40,8 @@ pub fn page(without_items: &[u8]) -> Result<Page, Failure> {
     })
 }
 
-/// The view of one pod; its name, where it does not decode. What keeps it from running is `known` from then on.
+/// Decodes one pod, and records in `known` why it is not running. Returns the pod's name as the
+/// error if decoding fails.
 pub fn pod(
     json: &[u8],
     fleet: &str,
@@ -59,7 +61,8 @@ pub fn pod(
         })
 }
 
-/// The view of one claim; its name, where it does not decode, or is none that a fleet makes.
+/// Decodes one claim. Returns its name as the error if decoding fails or the claim lacks the fields
+/// that a fleet sets.
 pub fn claim(json: &[u8], server_now: Timestamp) -> Result<ClaimView, Name> {
     let claim = serde_json::from_slice::<Claim>(json);
     if let Some(mut view) = claim.ok().and_then(|claim| claim.view(server_now)) {
@@ -73,7 +76,7 @@ pub fn claim(json: &[u8], server_now: Timestamp) -> Result<ClaimView, Name> {
     Err(name)
 }
 
-/// Whether the claim's volume does not exist any more, with all that was in it.
+/// Returns `true` if the claim's volume, and its data, no longer exist.
 fn is_lost(claim: &[u8]) -> bool {
     #[derive(Deserialize)]
     struct Claim {
@@ -86,7 +89,8 @@ fn is_lost(claim: &[u8]) -> bool {
     serde_json::from_slice::<Claim>(claim).is_ok_and(|claim| claim.status.phase == "Lost")
 }
 
-/// Whether the claim that was there already is ours: made by an earlier try, and not on its way out.
+/// Returns the outcome of a create that found an existing claim: `Done` if an earlier attempt
+/// created it and it is not being deleted.
 pub fn own_claim(body: &[u8], fleet: &str) -> Outcome {
     match serde_json::from_slice::<Claim>(body) {
         Ok(claim) => claim.taken(fleet),
@@ -94,7 +98,7 @@ pub fn own_claim(body: &[u8], fleet: &str) -> Outcome {
     }
 }
 
-/// The name of an object that does not decode as what it should be.
+/// Extracts the name from an object that failed to decode.
 fn name_in(json: &[u8]) -> Name {
     let object = serde_json::from_slice::<Value>(json).unwrap_or_default();
     let name = object["metadata"]["name"].as_str();
@@ -108,9 +112,9 @@ struct Event<T> {
     object: T,
 }
 
-/// What a line of a watch says.
+/// Decodes one line of a watch.
 pub fn event(line: &[u8], fleet: &str, server_now: Timestamp, known: &mut Known) -> WatchEvent {
-    // Nearly all are of pods: those are read in one go.
+    // Fast path: almost all events are about pods, so decode those in a single pass.
     if let Ok(event) = serde_json::from_slice::<Event<Pod>>(line)
         && let "ADDED" | "MODIFIED" | "DELETED" = &*event.r#type
         && let Ok(view) = view(&event.object, fleet, server_now)
@@ -153,7 +157,7 @@ fn watch_error(json: &[u8]) -> WatchEnd {
     }
 }
 
-/// What a refused watch means, whether it says so by status code or by an event.
+/// Classifies a watch error, whether it arrived as an HTTP status or as an `ERROR` event.
 pub fn gone(refused: &answer::Refused) -> WatchEnd {
     match answer::failure(refused) {
         Failure::Expired => WatchEnd::Expired,
@@ -161,7 +165,8 @@ pub fn gone(refused: &answer::Refused) -> WatchEnd {
     }
 }
 
-/// What an object says of itself; a `Status` says it of another, in its details.
+/// The identifying fields of a response body. An object has them in `metadata`; a `Status` has
+/// those of the affected object in `details`.
 #[derive(Deserialize)]
 struct ResponseBody {
     kind: String,
@@ -176,7 +181,7 @@ struct ObjectIdentity {
     resource_version: String,
 }
 
-/// What a success says of a write's effect.
+/// Returns the outcome of a write from the body of its success response.
 pub fn done(body: &[u8]) -> Outcome {
     let identity = match serde_json::from_slice::<ResponseBody>(body) {
         Ok(response) if response.kind == "Status" => Some(response.details.unwrap_or_default()),
@@ -188,7 +193,7 @@ pub fn done(body: &[u8]) -> Outcome {
             revision: identity.resource_version.parse().ok(),
             uid: (!identity.uid.is_empty()).then(|| Uid::from(identity.uid.as_str())),
         },
-        // No answer of an API server; something between gave it.
+        // The API server never sends such a body, so it came from a proxy.
         None => Outcome::Unclear(Failure::Undecodable),
     }
 }

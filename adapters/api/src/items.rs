@@ -1,27 +1,29 @@
-//! The items of a list, cut out of its bytes as they arrive: no page is ever in memory as a whole.
+//! Extracts the items of a list response as its bytes arrive, so that a whole page is never held in
+//! memory.
 
 use super::lines::{MAX_LINE_BYTES, TooLong};
 
-/// What has come of a page so far.
+/// A streaming parser for one page of a list.
 #[derive(Default)]
 pub struct Items {
-    /// The item that has begun and not ended.
+    /// The bytes of the current, incomplete item.
     item: Vec<u8>,
     /// The page without its items.
     rest: Vec<u8>,
-    /// How many objects and arrays are open here.
+    /// The current nesting depth of objects and arrays.
     depth: usize,
-    /// The second of them is an array: the one of the items, as a list has no other there.
+    /// Whether the container at depth 2 is an array. It must then be `items`, because a list has no
+    /// other top-level array.
     in_items: bool,
     in_string: bool,
     escaped: bool,
 }
 
 impl Items {
-    /// Takes in what has come, and passes on each item that is whole with it.
+    /// Parses a received chunk, and calls `on_item` for each item that it completes.
     ///
     /// # Errors
-    /// An item, or what stands beside them all, is longer than any of an API server.
+    /// An item, or the rest of the page, exceeds the size limit.
     pub fn push(&mut self, chunk: &[u8], on_item: &mut dyn FnMut(&[u8])) -> Result<(), TooLong> {
         let mut from = 0;
         for (at, byte) in chunk.iter().enumerate() {
@@ -34,7 +36,7 @@ impl Items {
                 b'"' => self.in_string = true,
                 b'{' | b'[' => {
                     if self.depth == 2 && self.in_items {
-                        // What stands between items is of no use.
+                        // Discard the separators between items.
                         from = at;
                     }
                     self.depth += 1;
@@ -75,7 +77,7 @@ impl Items {
         }
     }
 
-    /// The page without its items, once all of it has come.
+    /// Returns the page without its items. Call this after the last chunk.
     pub fn rest(&self) -> &[u8] {
         &self.rest
     }
@@ -86,7 +88,7 @@ mod tests {
     use super::*;
     use serde_json::{Value, json};
 
-    /// What becomes of a text that comes in chunks of that size.
+    /// Parses `text` in chunks of `size` bytes, and returns the items and the rest of the page.
     fn parse_in_chunks(text: &str, size: usize) -> (Vec<Value>, Value) {
         let (mut items, mut found) = (Items::default(), Vec::new());
         for chunk in text.as_bytes().chunks(size) {

@@ -1,6 +1,6 @@
-//! The labels and annotations that pods carry, and what is made of a label's value.
+//! The labels and annotations on executor pods, and helpers for their values.
 
-/// The fleet that a pod belongs to: what listings and watches select by.
+/// The fleet that a pod belongs to. Lists and watches select on this label.
 pub const FLEET: &str = "evenkeel.dev/fleet";
 /// The group within the fleet.
 pub const GROUP: &str = "evenkeel.dev/group";
@@ -8,26 +8,29 @@ pub const GROUP: &str = "evenkeel.dev/group";
 pub const EXECUTOR: &str = "evenkeel.dev/executor";
 /// The hash of the template, in hexadecimal.
 pub const TEMPLATE: &str = "evenkeel.dev/template";
-/// `true` on a finished pod that is kept (END-2): out of the fleet's view.
+/// Set to `true` on a finished pod that is kept (END-2), which excludes it from lists and watches.
 pub const FINISHED: &str = "evenkeel.dev/finished";
-/// Kubernetes' own recommended label, and our value of it.
+/// The recommended Kubernetes `managed-by` label and Evenkeel's value for it.
 pub const MANAGED_BY: (&str, &str) = ("app.kubernetes.io/managed-by", "evenkeel");
-/// Kueue's: the queue that a pod waits in for its turn.
+/// Kueue's label for the queue that a pod is submitted to.
 pub const QUEUE: &str = "kueue.x-k8s.io/queue-name";
-/// The annotation that names the main container: kubectl's own, so that `kubectl logs` finds it too.
+/// The annotation that names the main container. It is kubectl's own, so `kubectl logs` uses the
+/// same container.
 pub const MAIN_CONTAINER: &str = "kubectl.kubernetes.io/default-container";
 
-/// The annotation that says since when executors are replaced by new ones of the same template (ROLL).
+/// The annotation that marks when a rollout of an unchanged template was requested (ROLL).
 pub const ROLLED: &str = "evenkeel.dev/rolled-at";
 
-/// The annotation by which a process begins in a folder of its own: `true`.
+/// The annotation that, if `true`, starts a process in its own working directory.
 pub const OWN_FOLDER: &str = "evenkeel.dev/own-folder";
-/// The annotation that says what a process inherits of its driver's environment: `all`, or names with commas between.
+/// The annotation that selects the environment variables that a process inherits from its driver:
+/// `all`, or a comma-separated list of names.
 pub const INHERIT_ENV: &str = "evenkeel.dev/inherit-env";
-/// The annotation that names the nodes which a pod was made not to go to (GROW-7).
+/// The annotation that lists the nodes that were excluded for a pod (GROW-7).
 pub const LEFT_OUT: &str = "evenkeel.dev/nodes-left-out";
 
-/// The label selector of everything that is in the fleet's view, or with `all` of the kept pods as well.
+/// Returns the label selector for the fleet's pods. Kept finished pods are included only if `all`
+/// is set.
 #[must_use]
 pub fn selector(fleet: &str, all: bool) -> String {
     if all {
@@ -37,13 +40,13 @@ pub fn selector(fleet: &str, all: bool) -> String {
     }
 }
 
-/// A template hash as the label's value.
+/// Formats a template hash as a label value.
 #[must_use]
 pub fn template_value(hash: u64) -> String {
     format!("{hash:016x}")
 }
 
-/// The template hash in a label's value.
+/// Parses a template hash from a label value.
 #[must_use]
 pub fn template_hash(value: &str) -> Option<u64> {
     u64::from_str_radix(value, 16).ok()

@@ -1,6 +1,7 @@
-//! The language of the Kubernetes API, as far as a fleet needs it: shared by the Kubernetes adapter and the fake.
+//! The subset of the Kubernetes API that a fleet needs, shared by the Kubernetes adapter and the
+//! fake.
 //!
-//! Types of our own, so that no client's types are in the public API.
+//! The crate defines its own types, so that no client library's types appear in the public API.
 
 #[doc(hidden)]
 pub mod answer;

@@ -1,24 +1,25 @@
-//! A stream of bytes, cut into lines: each byte is looked at once and copied at most once.
+//! Splits a byte stream into lines. Each byte is scanned once and copied at most once.
 
 use bytes::{Bytes, BytesMut};
 
-/// No event of an API server is longer: etcd takes objects of 1.5 MiB.
+/// Maximum line length in bytes. No watch event comes close, because etcd limits objects to 1.5
+/// MiB.
 pub(crate) const MAX_LINE_BYTES: usize = 32 << 20;
 
-/// What has come and is not yet a whole line.
+/// A buffer for received bytes that have not been returned as lines yet.
 #[derive(Default)]
 pub struct Lines {
     buffer: BytesMut,
-    /// No newline before this.
+    /// The buffer contains no newline before this offset.
     searched: usize,
 }
 
-/// The line is longer than any event.
+/// The error returned when a line or item exceeds the size limit.
 #[derive(Debug, PartialEq, Eq)]
 pub struct TooLong;
 
 impl Lines {
-    /// Takes in what has come.
+    /// Appends a received chunk to the buffer.
     pub fn push(&mut self, chunk: &[u8]) -> Result<(), TooLong> {
         if self.buffer.len().saturating_add(chunk.len()) > MAX_LINE_BYTES {
             return Err(TooLong);
@@ -27,7 +28,7 @@ impl Lines {
         Ok(())
     }
 
-    /// The next whole line that is not blank, without its end.
+    /// Returns the next complete, non-blank line, without its newline.
     pub fn next_line(&mut self) -> Option<Bytes> {
         loop {
             let Some(at) = self.buffer[self.searched..]
@@ -51,13 +52,13 @@ impl Lines {
 mod tests {
     use super::*;
 
-    /// All texts of up to nine letters and ends of lines, in chunks of each size.
+    /// Checks every text of up to nine letters and newlines, with every chunk size.
     #[test]
     fn result_is_independent_of_chunk_boundaries() {
         for bits in 1..1_usize << 10 {
             let letter = |at| [b"abcdefghi"[at], b'\n'][bits >> at & 1];
             let text: Vec<u8> = (0..bits.ilog2() as usize).map(letter).collect();
-            // The last one has no end yet.
+            // A trailing line without a newline is incomplete, so it is not expected.
             let expected = text.split_inclusive(|byte| *byte == b'\n');
             let expected = expected.filter_map(|line| line.strip_suffix(b"\n"));
             let expected: Vec<_> = expected.filter(|line| !line.is_empty()).collect();

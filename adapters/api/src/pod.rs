@@ -1,4 +1,4 @@
-//! The part of a pod that a fleet looks at; everything else is skipped while decoding.
+//! The fields of a pod that a fleet uses. All others are skipped during decoding.
 #![allow(missing_docs, reason = "the fields are Kubernetes' own")]
 
 use jiff::Timestamp;
@@ -9,11 +9,11 @@ use std::{collections::BTreeMap, sync::Arc};
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct Pod {
-    /// Who it is.
+    /// The pod's metadata.
     pub metadata: Metadata,
-    /// What it was asked to be.
+    /// The pod's desired state.
     pub spec: Arc<PodSpec>,
-    /// What it is.
+    /// The pod's observed state.
     pub status: PodStatus,
 }
 
@@ -42,7 +42,7 @@ pub struct Metadata {
 }
 
 impl Metadata {
-    /// How old the object is in milliseconds, at `server_now` by the server's own clock.
+    /// Returns the object's age in milliseconds at `server_now`, a time on the server's clock.
     pub fn age_ms(&self, server_now: Timestamp) -> u64 {
         self.creation_timestamp.map_or(0, |created| {
             u64::try_from(server_now.as_millisecond() - created.as_millisecond()).unwrap_or(0)
@@ -50,7 +50,7 @@ impl Metadata {
     }
 }
 
-/// Who an object is collected with.
+/// A reference to the owner with which an object is garbage-collected.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct OwnerReference {
@@ -61,10 +61,12 @@ pub struct OwnerReference {
 }
 
 impl OwnerReference {
-    /// Whether objects may name it as their controller: it is of a kind that has no pods of its own.
+    /// Returns `true` if objects may name this owner as their controller, which is safe only for
+    /// kinds that manage no pods directly.
     ///
-    /// Tools that empty a node ask whether somebody makes a pod anew, and take its controller for that one. But a Job or a
-    /// StatefulSet looks through the pods that it controls, and lets go, counts or deletes those that it did not make.
+    /// Tools that drain a node check for a controller to decide whether a pod will be recreated.
+    /// But a Job or a StatefulSet inspects the pods that it controls, and releases, counts or
+    /// deletes those that it did not create.
     pub fn may_be_controller(&self) -> bool {
         matches!(
             (&*self.api_version, &*self.kind),
@@ -95,7 +97,7 @@ pub struct Volume {
     pub persistent_volume_claim: Option<ClaimVolume>,
 }
 
-/// The claim that a volume is of.
+/// A volume's reference to a persistent volume claim.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct ClaimVolume {
@@ -160,7 +162,7 @@ pub struct Condition {
     pub message: Option<String>,
 }
 
-/// What a container does.
+/// The status of a container.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct ContainerStatus {
@@ -169,12 +171,13 @@ pub struct ContainerStatus {
     #[serde(skip_serializing_if = "is_zero")]
     pub restart_count: u32,
     pub state: ContainerState,
-    /// What it has, where its node says so: until a resize has been carried out, less than what the spec asks for.
+    /// The resources in effect, if the node reports them. They are lower than in the spec until a
+    /// resize completes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub resources: Option<Resources>,
 }
 
-/// A container's `state`: at most one of the three is there.
+/// A container's `state`. At most one of the three fields is set.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct ContainerState {
@@ -186,7 +189,7 @@ pub struct ContainerState {
     pub terminated: Option<Terminated>,
 }
 
-/// A container that waits.
+/// The state of a waiting container.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct Waiting {
@@ -195,14 +198,14 @@ pub struct Waiting {
     pub message: Option<String>,
 }
 
-/// A container that runs.
+/// The state of a running container.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct Running {
     pub started_at: Option<Timestamp>,
 }
 
-/// A container that ended.
+/// The state of a terminated container.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct Terminated {
@@ -217,7 +220,8 @@ fn is_zero(count: &u32) -> bool {
     *count == 0
 }
 
-/// Servers may write `null` where they mean nothing.
+/// Deserializes `null` as the default value, because servers may send `null` for an empty
+/// collection.
 fn or_default<'de, D, T>(deserializer: D) -> Result<T, D::Error>
 where
     D: serde::Deserializer<'de>,

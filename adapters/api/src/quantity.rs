@@ -2,25 +2,25 @@
 
 use std::{fmt, str::FromStr};
 
-/// An amount of a resource, in billionths of its unit, as Kubernetes counts them too.
+/// An amount of a resource, stored in billionths of its unit, the same precision as in Kubernetes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Quantity {
     nano: i128,
 }
 
-/// What was given is no quantity.
+/// The error returned when a string is not a valid quantity.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0:?} is no quantity; a quantity is a number with a unit or without, as 500m, 2, 1Gi")]
 pub struct NoQuantity(String);
 
 const NANO: i128 = 1_000_000_000;
-/// Units, from a billionth on, each 1000 of the one before.
+/// Decimal suffixes, starting at a billionth. Each is 1000 times the previous one.
 const DECIMAL: [&str; 10] = ["n", "u", "m", "", "k", "M", "G", "T", "P", "E"];
-/// Units from 1024 on, each 1024 of the one before.
+/// Binary suffixes, starting at 1024. Each is 1024 times the previous one.
 const BINARY: [&str; 6] = ["Ki", "Mi", "Gi", "Ti", "Pi", "Ei"];
 
 impl Quantity {
-    /// So many whole units.
+    /// Creates a quantity from a number of whole units.
     #[must_use]
     pub const fn units(units: u64) -> Self {
         Self {
@@ -28,25 +28,25 @@ impl Quantity {
         }
     }
 
-    /// In thousandths, rounded up: cores as `cpu` is counted.
+    /// Returns the amount in thousandths, rounded up, such as millicores of `cpu`.
     #[must_use]
     pub fn milli(self) -> i128 {
         self.in_units_of(NANO / 1000)
     }
 
-    /// In whole units, rounded up: bytes of `memory`.
+    /// Returns the amount in whole units, rounded up, such as bytes of `memory`.
     #[must_use]
     pub fn whole(self) -> i128 {
         self.in_units_of(NANO)
     }
 
-    /// The amount as a number of bytes, rounded up; None where it is negative, or beyond what can be counted.
+    /// Returns the amount in bytes, rounded up, or `None` if it is negative or exceeds `u64`.
     #[must_use]
     pub fn bytes(self) -> Option<u64> {
         u64::try_from(self.whole()).ok()
     }
 
-    /// Whether it is below nothing, which no resource can be.
+    /// Returns `true` if the amount is negative, which is invalid for any resource.
     #[must_use]
     pub fn is_negative(self) -> bool {
         self.nano < 0
@@ -58,10 +58,11 @@ impl Quantity {
     }
 }
 
-/// That quantity as Kubernetes writes it: `1024Mi` is `1Gi`, `0.5` is `500m`.
+/// Returns the quantity in the canonical form of Kubernetes: `1024Mi` becomes `1Gi`, and `0.5`
+/// becomes `500m`.
 ///
 /// # Errors
-/// It is no quantity.
+/// `text` is not a valid quantity.
 pub fn canonical(text: &str) -> Result<String, NoQuantity> {
     let Quantity { nano } = text.parse()?;
     if text.ends_with('i') && nano.abs() >= 1024 * NANO && nano % NANO == 0 {
@@ -81,7 +82,7 @@ pub fn canonical(text: &str) -> Result<String, NoQuantity> {
     ))
 }
 
-/// So many bytes as Kubernetes writes them: in the largest binary unit that they are whole in.
+/// Formats a number of bytes as Kubernetes does, in the largest binary unit that divides it evenly.
 #[must_use]
 pub fn binary(bytes: u64) -> String {
     match bytes.trailing_zeros() as usize / 10 {
@@ -131,7 +132,7 @@ fn parse(text: &str) -> Option<Quantity> {
     } else if power >= 0 {
         scaled.checked_mul(10i128.checked_pow(power.unsigned_abs())?)?
     } else {
-        // Finer than a billionth: rounded up, as Kubernetes does.
+        // Round anything finer than a billionth up, as Kubernetes does.
         10i128
             .checked_pow(power.unsigned_abs())
             .map_or(1, |divisor| {
@@ -143,7 +144,7 @@ fn parse(text: &str) -> Option<Quantity> {
     })
 }
 
-/// A unit as a factor and a power of ten.
+/// Parses a suffix into a multiplier and a power of ten.
 fn scale(unit: &str) -> Option<(i128, i32)> {
     let index_in = |units: &[&str]| {
         let mut indexed = units.iter().zip(0..);
@@ -156,7 +157,7 @@ fn scale(unit: &str) -> Option<(i128, i32)> {
         return Some((1024 << (10 * index), 0));
     }
     let exponent = unit.strip_prefix(['e', 'E'])?.parse().ok()?;
-    // Beyond this nothing could be counted anyway.
+    // Larger exponents could not be represented anyway.
     (-64..=64).contains(&exponent).then_some((1, exponent))
 }
 

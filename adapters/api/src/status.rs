@@ -1,9 +1,9 @@
-//! A `Status`: how the API says no, and ends a watch.
+//! The Kubernetes `Status` object, which reports failed requests and watch errors.
 
 use super::answer::Refused;
 use serde::Deserialize;
 
-/// As far as it matters.
+/// The fields of a Kubernetes `Status` that are needed to classify an error.
 #[derive(Default, Deserialize)]
 #[serde(default)]
 pub struct Status {
@@ -28,12 +28,13 @@ struct Cause {
 }
 
 impl Status {
-    /// With the HTTP status code where the body gives none.
+    /// Converts the status to an error response. Uses the HTTP status `code` unless it is 200, as
+    /// in a watch, where the body's code applies.
     pub fn refused(self, code: u16, retry_after_ms: Option<u64>) -> Refused {
         let details = self.details.unwrap_or_default();
         let reason = match (self.kind.as_deref(), self.reason) {
             (Some("Status"), Some(reason)) if !reason.is_empty() => reason,
-            // Webhooks may refuse without one.
+            // Webhooks may deny a request without a reason.
             (Some("Status"), _) => "Unknown".to_owned(),
             _ => String::new(),
         };

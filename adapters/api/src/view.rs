@@ -1,4 +1,4 @@
-//! From a pod as the API gives it to the compact view that the core keeps.
+//! Converts an API pod to the compact view that the core stores.
 
 use super::{
     claim, labels,
@@ -12,21 +12,23 @@ use evenkeel_core::{
 use jiff::Timestamp;
 use std::collections::BTreeMap;
 
-/// What makes a pod unreadable. The API server never sends such; something between may.
+/// Why a pod cannot be converted to a view. The API server never sends such pods, but a proxy
+/// might.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum NoView {
-    /// It has no name.
+    /// The pod has no name.
     #[error("the pod has no name")]
     Nameless,
-    /// It has no UID.
+    /// The pod has no UID.
     #[error("pod {0} has no uid")]
     NoUid(String),
-    /// Its resourceVersion is no positive number.
+    /// The pod's resourceVersion is not a positive integer.
     #[error("pod {0} has resourceVersion {1:?}, which is no positive number")]
     NoRevision(String, String),
 }
 
-/// The view of `pod` that the fleet of that name keeps, at `server_now` by the server's own clock.
+/// Converts `pod` to the view that `fleet` stores. `server_now` is the current time on the server's
+/// clock.
 pub fn view(pod: &Pod, fleet: &str, server_now: Timestamp) -> Result<PodView, NoView> {
     let meta = &pod.metadata;
     if meta.name.is_empty() {
@@ -81,14 +83,16 @@ pub fn view(pod: &Pod, fleet: &str, server_now: Timestamp) -> Result<PodView, No
     })
 }
 
-/// The main container's name: what the annotation says, else the first (SEE-1).
+/// Returns the main container's name: the one in the annotation, or else the first container
+/// (SEE-1).
 pub fn main_container(pod: &Pod) -> Option<&str> {
     let named = pod.metadata.annotations.get(labels::MAIN_CONTAINER);
     let first = || pod.spec.containers.first().map(|container| &container.name);
     named.or_else(first).map(String::as_str)
 }
 
-/// What its containers do, the main one first, and whether it is that.
+/// Returns the container statuses, the main container's first, each with a flag for whether it is
+/// the main one.
 pub(super) fn statuses_main_first(pod: &Pod) -> Vec<(&ContainerStatus, bool)> {
     let main = main_container(pod);
     let all = pod.status.container_statuses.iter();
@@ -123,7 +127,7 @@ fn phase(text: &str) -> Phase {
     }
 }
 
-/// The condition of that type, where it is true.
+/// Returns the condition of the given type if its status is `True`.
 fn true_condition<'a>(pod: &'a Pod, kind: &str) -> Option<&'a Condition> {
     pod.status
         .conditions
@@ -131,7 +135,7 @@ fn true_condition<'a>(pod: &'a Pod, kind: &str) -> Option<&'a Condition> {
         .find(|condition| condition.kind == kind && condition.status == "True")
 }
 
-/// Why it is put out: by the cluster, or by Kueue.
+/// Returns the pod's disruption condition, set by either the cluster or Kueue.
 fn disruption_condition(pod: &Pod) -> Option<&Condition> {
     true_condition(pod, "DisruptionTarget").or_else(|| true_condition(pod, "TerminationTarget"))
 }
@@ -154,7 +158,8 @@ fn container_state(status: &ContainerStatus) -> Option<ContainerView> {
     }
 }
 
-/// Why an init container keeps the main one from starting: that is what the main one waits for.
+/// Returns the waiting reason of an init container that blocks the main container, as the main
+/// container's own state.
 fn init_waiting_state(pod: &Pod) -> Option<ContainerView> {
     pod.status
         .init_container_statuses
@@ -165,8 +170,8 @@ fn init_waiting_state(pod: &Pod) -> Option<ContainerView> {
         })
 }
 
-/// The init container that failed, where the pod has failed for it and its main container was never started. Of several that
-/// ended, the last one is it: those before are sidecars that went with the pod.
+/// Returns the init container that made the pod fail before its main container started. If several
+/// failed, the last one is the cause; the earlier ones are sidecars that were stopped with the pod.
 fn failed_init<'a>(pod: &'a Pod, main: Option<&ContainerStatus>) -> Option<&'a ContainerStatus> {
     let started = |main: &ContainerStatus| main.state.waiting.is_none();
     if pod.status.phase != "Failed" || pod.status.reason.is_some() || main.is_some_and(started) {
@@ -181,7 +186,8 @@ fn failed_init<'a>(pod: &'a Pod, main: Option<&ContainerStatus>) -> Option<&'a C
     })
 }
 
-/// How an init container ended, as `kubectl get pods` words it: `Init:Error`.
+/// Returns an init container's terminated state, with the reason as `kubectl get pods` shows it,
+/// such as `Init:Error`.
 fn init_termination(status: &ContainerStatus) -> ContainerView {
     let terminated = status.state.terminated.clone().unwrap_or_default();
     ContainerView::Terminated {
@@ -193,8 +199,8 @@ fn init_termination(status: &ContainerStatus) -> ContainerView {
     }
 }
 
-/// What a kubelet says of why it ended the pod, or Kueue of why it stopped it. That stands in its condition alone where all
-/// containers ended with 0.
+/// Returns the kubelet's or Kueue's message about why it stopped the pod. If all containers exited
+/// with 0, only the condition has this message.
 fn disruption_message(pod: &Pod) -> Option<Name> {
     let target = disruption_condition(pod)?;
     let reason = target.reason.as_deref().unwrap_or_default();
@@ -202,17 +208,18 @@ fn disruption_message(pod: &Pod) -> Option<Name> {
     non_empty_name(target.message.as_deref().filter(|_| is_informative))
 }
 
-/// These reasons say that all is on its way.
+/// Waiting reasons that indicate a normal startup.
 pub(super) const STARTING_REASONS: [&str; 3] = ["", "ContainerCreating", "PodInitializing"];
 
-/// The container whose image is pulled. The kubelet says that all else is there, and then pulls it: since Kubernetes 1.36 it
-/// says so before, and not only after it.
+/// Returns the container whose image is being pulled. Since Kubernetes 1.36, the kubelet sets
+/// `PodReadyToStartContainers` before the pull rather than after it, so a container that still
+/// waits at that point is pulling.
 pub(super) fn pulling_container(pod: &Pod) -> Option<&str> {
     let status = &pod.status;
     if status.phase != "Pending" || true_condition(pod, "PodReadyToStartContainers").is_none() {
         return None;
     }
-    // Init containers come one after another, and are ready when the next one may.
+    // Init containers run in sequence, and each becomes ready when the next one may start.
     let next = match true_condition(pod, "Initialized") {
         None => status
             .init_container_statuses
@@ -229,7 +236,8 @@ pub(super) fn pulling_container(pod: &Pod) -> Option<&str> {
         .then_some(next.name.as_str())
 }
 
-/// What the scheduler says of nodes that would do, but for the pod's volume: it looks at room first.
+/// Scheduler messages for nodes that would fit except for the pod's volume. The scheduler checks
+/// capacity first.
 const VOLUME_CONFLICT_MESSAGES: [&str; 4] = [
     "node(s) didn't match PersistentVolume's node affinity",
     "node(s) had volume node affinity conflict",
@@ -237,21 +245,24 @@ const VOLUME_CONFLICT_MESSAGES: [&str; 4] = [
     "bound to non-existent pv(s)",
 ];
 
-/// What it says of nodes that a pod is not to go to. Of one that waits behind a gate it says nothing of nodes.
+/// The scheduler's message for nodes that the pod's affinity excludes. A gated pod gets no message
+/// about nodes.
 const NODE_AFFINITY_MESSAGE: &str = "didn't match Pod's node affinity";
 
-/// Why it has no node.
+/// Returns the `PodScheduled` condition if it is false.
 pub(super) fn unscheduled_condition(pod: &Pod) -> Option<&Condition> {
     let mut conditions = pod.status.conditions.iter();
     conditions.find(|condition| condition.kind == "PodScheduled" && condition.status == "False")
 }
 
-/// Whether that is since it may not have one yet: the API server says so of pods with scheduling gates.
+/// Returns `true` if the pod is unscheduled because of a scheduling gate. The API server sets this
+/// reason.
 pub(super) fn is_gated(unscheduled: &Condition) -> bool {
     unscheduled.reason.as_deref() == Some("SchedulingGated")
 }
 
-/// Why containers and init containers wait, each reason once, the main container's first (GROW-6).
+/// Returns the distinct waiting reasons of containers and init containers, the main container's
+/// first (GROW-6).
 fn waiting_reasons(pod: &Pod, containers: &[(&ContainerStatus, bool)]) -> Vec<Name> {
     let containers = containers.iter().map(|(status, _)| *status);
     let mut reasons: Vec<Name> = Vec::new();
@@ -289,7 +300,7 @@ fn waiting_reasons(pod: &Pod, containers: &[(&ContainerStatus, bool)]) -> Vec<Na
     reasons
 }
 
-/// The main container's memory, where the spec has both a request and a limit (SIZE).
+/// Returns the main container's memory limits, if its spec has both a request and a limit (SIZE).
 fn memory(pod: &Pod, main: Option<&ContainerStatus>) -> Option<MemoryView> {
     let (_, asked) = memory_in_spec(pod, main_container(pod)?)?;
     let effective_limit = main.and_then(|main| memory_bytes(&main.resources.as_ref()?.limits));
@@ -302,7 +313,7 @@ fn memory(pod: &Pod, main: Option<&ContainerStatus>) -> Option<MemoryView> {
     })
 }
 
-/// What the spec says of that container's memory: its request and its limit, where there are both.
+/// Returns the container's memory request and limit from the spec, if it has both.
 fn memory_in_spec(pod: &Pod, container: &str) -> Option<(u64, u64)> {
     let mut containers = pod.spec.containers.iter();
     let resources = &containers.find(|spec| spec.name == container)?.resources;
@@ -313,9 +324,12 @@ fn memory_bytes(amounts: &BTreeMap<String, String>) -> Option<u64> {
     amounts.get("memory")?.parse::<Quantity>().ok()?.bytes()
 }
 
-/// What a resize of the pod's memory to that limit asks for: its main container, and a request that keeps its own distance
-/// from the limit, since the server refuses one that changes the pod's quality of service. None where the pod has not both.
-/// Its template may be another by now, and a webhook may have had its say.
+/// Returns the main container's name and its new memory request for a resize to `limit`, or `None`
+/// unless it has both a request and a limit.
+///
+/// The request keeps its distance from the limit, because the server rejects a resize that changes
+/// the pod's QoS class. The values come from the pod itself, because the template may have changed
+/// or a webhook may have modified the pod.
 pub fn resized(pod: &Pod, limit: u64) -> Option<(Name, u64)> {
     let main = main_container(pod)?;
     let (current_request, current_limit) = memory_in_spec(pod, main)?;
@@ -323,7 +337,8 @@ pub fn resized(pod: &Pod, limit: u64) -> Option<(Name, u64)> {
     Some((main.into(), request))
 }
 
-/// The claims that the pod was given: its template may name others for itself, which are nobody's to count.
+/// Returns the claims that the controller assigned to the pod. Claims that the template itself
+/// references are not managed.
 fn claims(pod: &Pod) -> Vec<Name> {
     let volumes = pod.spec.volumes.iter();
     volumes
@@ -337,7 +352,7 @@ fn termination_message(status: &ContainerStatus) -> Option<Name> {
     non_empty_name(status.state.terminated.as_ref()?.message.as_deref())
 }
 
-/// A name where the text says something.
+/// Converts `text` to a name, treating an empty string as absent.
 fn non_empty_name(text: Option<&str>) -> Option<Name> {
     text.filter(|text| !text.is_empty()).map(Name::from)
 }

@@ -1,4 +1,4 @@
-//! What keeps a pod from running, in the cluster's words: from its status, and where that says nothing, from its Events.
+//! Explains why a pod is not running, from its status or, if that gives no reason, from its Events.
 
 use super::{
     labels,
@@ -10,23 +10,25 @@ use super::{
 use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-/// The API server gives a pod this label of its node as it is bound, since Kubernetes 1.35.
+/// The node's zone label, which the API server copies to a pod when it is bound (since Kubernetes
+/// 1.35).
 pub const ZONE: &str = "topology.kubernetes.io/zone";
 
-/// No sentence has more characters.
+/// Maximum length of a message, in characters.
 pub const LONGEST: usize = 240;
 
-/// What keeps a pod from running.
+/// The reason why a pod is not running.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Waits {
-    /// No node has it yet.
+    /// Whether the pod has not been assigned to a node yet.
     pub unscheduled: bool,
-    /// A sentence without its end, in the cluster's words.
+    /// A message based on what the cluster reported, without a final period.
     pub says: String,
 }
 
 impl Waits {
-    /// Nothing is wrong: its image is on its way, and may take its time.
+    /// Returns `true` if the pod is only waiting for an image pull, which is not an error and may
+    /// take long.
     #[must_use]
     pub fn is_pull(&self) -> bool {
         is_pull(&self.says)
@@ -40,8 +42,8 @@ impl Waits {
     }
 }
 
-/// What keeps that pod from running, as far as its status says it. Pods that wait for the same say the same: what is a pod's
-/// own, as its name, is left out.
+/// Returns why `pod` is not running, according to its status. Pod-specific details such as its name
+/// are removed, so that pods with the same problem get the same message.
 #[must_use]
 pub fn of_status(pod: &Pod) -> Option<Waits> {
     let pod_name = pod.metadata.name.as_str();
@@ -103,7 +105,7 @@ pub fn of_status(pod: &Pod) -> Option<Waits> {
     (!messages.is_empty()).then(|| Waits::scheduled(normalize(&messages.join("; "), pod_name)))
 }
 
-/// Whose image is on its way.
+/// Returns the message for a container whose image is being pulled.
 fn pulling_message(pod: &Pod, container: &str) -> String {
     let mut containers = pod.spec.containers.iter();
     let image = containers.find(|spec| spec.name == container);
@@ -113,22 +115,23 @@ fn pulling_message(pod: &Pod, container: &str) -> String {
     }
 }
 
-/// Whether it says no more than that an image is on its way.
+/// Returns `true` if `message` only reports that an image is being pulled.
 #[must_use]
 pub fn is_pull(message: &str) -> bool {
     message.ends_with(PULLING_SUFFIX)
 }
 
-/// How a sentence ends that tells of nothing wrong.
+/// Suffix of the message for an image pull in progress, which is not an error.
 const PULLING_SUFFIX: &str = "is being pulled";
 
-/// The same with whom it is about.
+/// Prefixes `message` with the container's kind and name.
 fn with_container_name(kind: &str, status: &ContainerStatus, message: &str) -> String {
     let colon = if message.starts_with(FAILS) { "" } else { ":" };
     format!("{kind} `{}`{colon} {message}", status.name)
 }
 
-/// In which queue it waits for its turn: Kueue's has a name.
+/// Returns the message for a pod behind a scheduling gate, with the name of its Kueue queue if it
+/// has one.
 fn queued_message(pod: &Pod) -> String {
     match pod.metadata.labels.get(labels::QUEUE) {
         Some(queue) => truncate(&format!("queued in `{queue}` (Kueue)")),
@@ -136,7 +139,7 @@ fn queued_message(pod: &Pod) -> String {
     }
 }
 
-/// What the scheduler says, without what it says of preemption.
+/// Shortens the scheduler's message to its first sentence, which drops the part about preemption.
 fn scheduler_message(message: &str) -> String {
     let (first, _) = message.split_once(". ").unwrap_or((message, ""));
     let first = first.trim_end_matches('.');
@@ -151,7 +154,8 @@ fn start_failure(status: &ContainerStatus) -> Option<&Terminated> {
     terminated.filter(|state| matches!(&*state.reason, "StartError" | "ContainerCannotRun"))
 }
 
-/// An init container may also have run, and failed.
+/// Returns why an init container blocks the pod. Unlike other containers, it may also have run and
+/// failed.
 fn init_container_message(status: &ContainerStatus) -> Option<String> {
     if let Some(terminated) = &status.state.terminated
         && terminated.exit_code != 0
@@ -172,13 +176,14 @@ fn init_container_message(status: &ContainerStatus) -> Option<String> {
         ));
     }
     match &status.state.running {
-        // It is tried again.
+        // The container is being retried after a failure.
         Some(_) if status.restart_count > 0 && !status.ready => Some(FAILS.to_owned()),
         _ => container_message(status),
     }
 }
 
-/// Why it fails is said while it is down, and kept from there: see [`Known`].
+/// The bare message for a failing container. The details are available only while it is terminated,
+/// so [`Known`] retains them.
 const FAILS: &str = "fails";
 
 fn container_message(status: &ContainerStatus) -> Option<String> {
@@ -213,12 +218,13 @@ fn container_message(status: &ContainerStatus) -> Option<String> {
     }
 }
 
-/// What stands between the first quotation marks.
+/// Returns the text between the first pair of double quotes.
 fn quoted(text: &str) -> Option<&str> {
     text.split('"').nth(1).filter(|text| !text.is_empty())
 }
 
-/// A failed pull: the image, and the innermost of what went wrong, which the kubelet and the runtime have wrapped.
+/// Returns the message for a failed pull: the image and the root cause, without the wrappers that
+/// the kubelet and the runtime add.
 fn pull_error_message(message: &str) -> String {
     const WRAPPER_PREFIXES: [&str; 8] = [
         "Back-off pulling image",
@@ -236,7 +242,7 @@ fn pull_error_message(message: &str) -> String {
         .find(|prefix| cause.starts_with(**prefix))
     {
         cause = cause[prefix.len()..].trim_start_matches([':', ' ']);
-        // Of which image, by which request, or with which code.
+        // Skip the wrapper's details: the RPC code, the HTTP request, or the image name.
         if let Some((_, rest)) = cause
             .split_once("desc = ")
             .filter(|_| *prefix == "rpc error")
@@ -254,7 +260,7 @@ fn pull_error_message(message: &str) -> String {
             cause = rest.trim_start_matches([':', ' ']);
         }
     }
-    // containerd names the image once more, in full.
+    // containerd repeats the full image name.
     if let Some((name, rest)) = cause.split_once(": ")
         && name.contains('/')
         && !name.contains(' ')
@@ -269,7 +275,8 @@ fn pull_error_message(message: &str) -> String {
     }
 }
 
-/// A container that could not be started: what the innermost says, which runc and containerd have wrapped.
+/// Returns the message for a container that could not be started: the root cause, without the
+/// wrappers that runc and containerd add.
 fn start_error_message(message: &str) -> String {
     let (_, cause) = message
         .rsplit_once("unable to start container process: ")
@@ -284,7 +291,7 @@ fn start_error_message(message: &str) -> String {
     }
 }
 
-/// An Event of a pod, as `events.k8s.io` has it: what is needed here.
+/// The relevant fields of a pod's Event, as in `events.k8s.io`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(default)]
 #[allow(missing_docs, reason = "the fields are Kubernetes' own")]
@@ -293,10 +300,11 @@ pub struct PodEvent {
     pub note: String,
 }
 
-/// What keeps that pod from running, by its Events of the type `Warning`, the oldest first.
+/// Returns why `pod` is not running, according to its `Warning` Events, which must be ordered
+/// oldest first.
 #[must_use]
 pub fn of_events<'a>(pod: &str, events: impl IntoIterator<Item = &'a PodEvent>) -> Option<Waits> {
-    // These sum up others, or tell what the status has.
+    // These Events only summarize others or repeat the pod's status.
     let is_generic = |event: &PodEvent| {
         matches!(&*event.reason, "Failed" | "BackOff" | "FailedScheduling")
             || event.note.starts_with("Unable to attach or mount volumes")
@@ -316,7 +324,7 @@ pub fn of_events<'a>(pod: &str, events: impl IntoIterator<Item = &'a PodEvent>) 
     Some(Waits::scheduled(normalize(&message, pod)))
 }
 
-/// Whose image is pulled, where that is what this Event tells.
+/// Returns a message that names the image being pulled, if `event` is a `Pulling` Event.
 #[must_use]
 pub fn of_pull(event: &PodEvent) -> Option<Waits> {
     let image = quoted(&event.note).filter(|_| event.reason == "Pulling")?;
@@ -325,7 +333,7 @@ pub fn of_pull(event: &PodEvent) -> Option<Waits> {
     ))))
 }
 
-/// What the API server says as it refuses to make a pod, without that pod's name.
+/// Returns the API server's message for a refused create, without the pod's name.
 #[must_use]
 pub fn of_refusal(message: &str) -> String {
     let stripped = message.strip_prefix("pods \"");
@@ -333,9 +341,9 @@ pub fn of_refusal(message: &str) -> String {
     truncate(stripped.map_or(message, |(_, cause)| cause))
 }
 
-/// One line of a stated length, without what only this pod has in it.
+/// Returns `text` as one line of limited length, without details that are specific to `pod`.
 fn normalize(text: &str, pod: &str) -> String {
-    // `(pod: "NAME_NAMESPACE(UID)", container: main)`
+    // Remove `(pod: "NAME_NAMESPACE(UID)", container: main)`.
     let text = match text.split_once(" (pod: \"") {
         Some((before, after)) => {
             let (_, rest) = after.split_once("container: ").unwrap_or_default();
@@ -348,7 +356,7 @@ fn normalize(text: &str, pod: &str) -> String {
         "" => text,
         pod => text.replace(pod, "…"),
     };
-    // UIDs, and what a runtime numbers its sandboxes by.
+    // Replace UIDs and the runtime's sandbox ids with an ellipsis.
     let is_id_char = |c: char| c == '-' || c.is_ascii_hexdigit();
     let mut normalized = String::new();
     let mut rest = &*text;
@@ -363,7 +371,8 @@ fn normalize(text: &str, pod: &str) -> String {
     truncate(&(normalized + rest))
 }
 
-/// A message as one line of plain text: it may hold anything, and a terminal shows it.
+/// Collapses whitespace and control characters to single spaces, so that an untrusted message is
+/// safe to print on a terminal.
 #[must_use]
 pub fn one_line(text: &str) -> String {
     let words = text.split(|c: char| c.is_whitespace() || c.is_control());
@@ -382,22 +391,24 @@ fn truncate(text: &str) -> String {
     }
 }
 
-/// What is known of a fleet's pods that do not run, by their names. Where a status says less than the one before it, as when a
-/// container waits to be tried again, the words before it stay.
+/// A cache of the reasons why a fleet's pods are not running, by pod name. If a new status is less
+/// informative than the previous one, as when a container waits for a retry, the previous message
+/// is kept.
 #[derive(Debug, Default)]
 pub struct Known {
     reasons: BTreeMap<String, Waits>,
-    /// Those that have left, the oldest first: somebody may still ask what kept them.
+    /// Pods that are gone, oldest first. Their reasons are kept for a while, because callers may
+    /// still ask for them.
     removed: VecDeque<String>,
-    /// The zones of nodes that pods are on.
+    /// The zone of each node that has hosted a pod.
     zones: BTreeMap<String, String>,
 }
 
 impl Known {
-    /// So many that have left are remembered.
+    /// Maximum number of removed pods whose reasons are kept.
     const MAX_REMOVED: usize = 256;
 
-    /// Takes note of how a pod is.
+    /// Updates the cache from a pod's current state.
     pub fn see(&mut self, pod: &Pod) {
         if let (Some(node), Some(zone)) = (&pod.spec.node_name, pod.metadata.labels.get(ZONE))
             && self.zones.get(node) != Some(zone)
@@ -407,18 +418,18 @@ impl Known {
         let (name, current) = (&pod.metadata.name, of_status(pod));
         match (current, self.reasons.get_mut(name)) {
             (Some(current), Some(known)) if known.says.starts_with(&current.says) => {}
-            // It is tried once more.
+            // The pull is being retried, so keep the earlier error.
             (Some(current), Some(known)) if current.is_pull() && !known.unscheduled => {}
             (Some(current), Some(known)) => *known = current,
             (Some(current), None) => drop(self.reasons.insert(name.clone(), current)),
-            // On its way out it says nothing of what kept it.
+            // A terminating pod no longer reports why it was blocked, so keep the earlier reason.
             (None, Some(_)) if pod.metadata.deletion_timestamp.is_some() => {}
             (None, Some(_)) => drop(self.reasons.remove(name)),
             (None, None) => {}
         }
     }
 
-    /// That pod is gone.
+    /// Records that `pod` is gone.
     pub fn leave(&mut self, pod: &str) {
         if self.reasons.contains_key(pod) {
             self.removed.push_back(pod.to_owned());
@@ -430,7 +441,7 @@ impl Known {
         }
     }
 
-    /// There are only these.
+    /// Records that all pods other than `existing` are gone.
     pub fn keep<'a>(&mut self, existing: impl IntoIterator<Item = &'a str>) {
         let existing: BTreeSet<_> = existing.into_iter().collect();
         let gone = self
@@ -446,13 +457,13 @@ impl Known {
         }
     }
 
-    /// The zone of that node.
+    /// Returns the zone of `node`, if known.
     #[must_use]
     pub fn zone_of(&self, node: &str) -> Option<&str> {
         self.zones.get(node).map(String::as_str)
     }
 
-    /// What keeps that pod from running.
+    /// Returns why `pod` is not running, if known.
     #[must_use]
     pub fn of(&self, pod: &str) -> Option<&Waits> {
         self.reasons.get(pod)
@@ -475,7 +486,7 @@ mod tests {
             pull_error_message(whole),
             "image `docker.io/library/shop:2` can't be pulled: not found"
         );
-        // Older kubelets say no more; what was known before stays.
+        // Older kubelets give no details here; the cache then keeps the earlier message.
         let bare = pull_error_message("Back-off pulling image \"shop:2\"");
         assert_eq!(bare, "image `shop:2` can't be pulled");
         assert_eq!(pull_error_message(""), "its image can't be pulled");

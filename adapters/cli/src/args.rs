@@ -1,4 +1,4 @@
-//! What can be said on the command line.
+//! Command-line arguments and help text.
 
 use crate::{complete, hire, log, manage::args as manage};
 use clap::{
@@ -151,168 +151,176 @@ Examples:
   evenkeel completions fish | source
 ";
 
-/// Keeps a fleet of executor pods at the state its engine asks for
+/// Keep a fleet of executor pods at the state that its engine requests
 #[derive(Debug, Parser)]
 #[command(name = "evenkeel", version, after_help = EXIT_HELP)]
 pub struct Cli {
-    /// What to do.
+    /// The subcommand to run.
     #[command(subcommand)]
     pub command: Command,
-    /// What to log.
+    /// Logging options.
     #[command(flatten)]
     pub log: LogArgs,
 }
 
-/// What is logged, whatever is done.
+/// Logging options shared by all subcommands.
 #[derive(Debug, Args)]
 #[command(next_help_heading = "Log")]
 pub struct LogArgs {
-    /// Log from this level on: off, error, warn, info, debug or trace; or by a filter, as evenkeel=debug,kube=warn
-    /// [default: $EVENKEEL_LOG, else $RUST_LOG]
+    /// Log level (off, error, warn, info, debug, trace) or filter, e.g. evenkeel=debug,kube=warn
+    /// [default: $EVENKEEL_LOG, then $RUST_LOG]
     #[arg(long, global = true, value_name = "LEVEL-OR-FILTER", value_parser = log::parse)]
     pub log: Option<Targets>,
-    /// How standard error is written [default: $EVENKEEL_LOG_FORMAT, else text]
+    /// Format of standard error [default: $EVENKEEL_LOG_FORMAT, then text]
     #[arg(long, global = true, value_enum, value_name = "FORMAT")]
     pub log_format: Option<LogFormat>,
 }
 
-/// How standard error is written.
+/// Format of log lines and diagnostics on standard error.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum LogFormat {
-    /// For people
+    /// Human-readable text
     Text,
-    /// A JSON object a line, for log collectors
+    /// One JSON object per line, for log collectors
     Json,
 }
 
-/// What to do.
+/// The subcommands of `evenkeel`.
 #[derive(Debug, Subcommand)]
 pub enum Command {
-    /// Run the fleet that a file describes
+    /// Run a fleet from a fleet file
     #[command(after_help = format!("{RUN_HELP}{EXIT_HELP}"))]
     Run(RunArgs),
-    /// Check a fleet file, and run nothing
+    /// Check a fleet file without running it
     #[command(after_help = format!("{VALIDATE_HELP}{EXIT_HELP}"))]
     Validate(ValidateArgs),
-    /// Tell the keys of a fleet file: rule, default and meaning
+    /// Describe the keys of a fleet file: rule, default and meaning
     #[command(after_help = format!("{CONFIG_HELP}{EXIT_HELP}"))]
     Config(ConfigArgs),
-    /// Make a fleet file of what another tool has: settings of Spark, a SparkApplication, DaskCluster, RayCluster, Deployment or Job
+    /// Generate a fleet file from Spark settings or a Kubernetes manifest
     #[command(after_help = IMPORT_HELP)]
     Import(ImportArgs),
-    /// Make a fleet file of a spark-defaults.conf
+    /// Generate a fleet file from a spark-defaults.conf
     #[command(after_help = SPARK_HELP)]
     ImportSpark(SparkArgs),
-    /// Play a flight record again, and compare
+    /// Replay a flight record and compare the results
     #[command(after_help = format!("{REPLAY_HELP}{EXIT_HELP}"))]
     Replay(ReplayArgs),
-    /// Make a page of a flight record, to look at in a browser
+    /// Generate an HTML report from a flight record
     #[command(after_help = format!("{REPORT_HELP}{EXIT_HELP}"))]
     Report(ReportArgs),
-    /// Show how a fleet that runs stands
+    /// Show the status of a running fleet
     #[command(after_help = format!("{}{EXIT_HELP}", manage::STATUS_HELP))]
     Status(manage::StatusArgs),
-    /// Say why a fleet that runs is not at its target
+    /// Explain why a running fleet is not at its target
     #[command(after_help = format!("{EXPLAIN_HELP}{EXIT_HELP}"))]
     Explain(ExplainArgs),
-    /// Set how many executors groups are to have
+    /// Set the number of executors in one or more groups
     #[command(after_help = format!("{}{EXIT_HELP}", manage::SCALE_HELP), override_usage = manage::SCALE_USAGE)]
     Scale(manage::ScaleArgs),
-    /// Replace the executors of a group by new ones, one after another
+    /// Replace the executors of a group, one at a time
     #[command(after_help = format!("{}{EXIT_HELP}", manage::ROLL_HELP), override_usage = manage::ROLL_USAGE)]
     Roll(manage::RollArgs),
-    /// End executors, which are replaced
+    /// Terminate executors; the fleet replaces them
     #[command(after_help = format!("{}{EXIT_HELP}", manage::KILL_HELP), override_usage = manage::KILL_USAGE)]
     Kill(manage::KillArgs),
-    /// Print what an executor writes
+    /// Print the logs of an executor
     #[command(after_help = format!("{}{EXIT_HELP}", manage::LOGS_HELP), override_usage = manage::LOGS_USAGE)]
     Logs(manage::LogsArgs),
-    /// Let all executors of a fleet go for a while
+    /// Suspend a fleet and release all of its executors
     #[command(after_help = format!("{}{EXIT_HELP}", manage::SUSPEND_HELP))]
     Suspend(manage::FleetSelector),
-    /// Let a fleet that is suspended or halted go on
+    /// Resume a suspended or halted fleet
     #[command(after_help = format!("{}{EXIT_HELP}", manage::RESUME_HELP))]
     Resume(manage::FleetSelector),
-    /// End a fleet that runs
+    /// Shut down a running fleet
     #[command(after_help = format!("{}{EXIT_HELP}", manage::STOP_HELP))]
     Stop(manage::StopArgs),
-    /// Run something on an executor that waits in a pool
+    /// Run a job on an idle executor from a pool
     #[command(after_help = hire::HELP)]
     Hire(hire::Args),
-    /// Print a script that completes this command in a shell
+    /// Generate a shell completion script
     #[command(after_help = COMPLETIONS_HELP)]
     Completions(CompletionsArgs),
 }
 
-/// `evenkeel run`.
+/// Arguments of `evenkeel run`.
 #[derive(Debug, Args)]
 pub struct RunArgs {
-    /// The fleet file
+    /// Path to the fleet file
     #[arg(value_parser = path_parser())]
     pub file: PathBuf,
-    /// Where to run it, whatever the file says
+    /// Cluster to run on (overrides the fleet file)
     #[arg(long, value_enum)]
     pub cluster: Option<Cluster>,
-    /// End after this time, as 60s or 10m; the file's own `for` where this is not given
+    /// Shut down after this duration, e.g. 60s or 10m [default: `for` in the fleet file]
     #[arg(long = "for", value_name = "DURATION", value_parser = parse_duration)]
     pub run_for: Option<Span>,
-    /// End as soon as the fleet is at its target, or is halted and will not get there
+    /// Shut down as soon as the fleet reaches its target or is halted
     #[arg(long)]
     pub until_converged: bool,
-    /// What chance is drawn from, on the fake cluster and in the waits between repeats
+    /// Random seed for the fake cluster and for retry jitter
     #[arg(long, value_name = "N")]
     pub seed: Option<u64>,
-    /// Write a flight record to this file, for `evenkeel replay`; one that is there is kept, as flight.before.jsonl for flight.jsonl
+    /// Write a flight record for `evenkeel replay`; an existing record is renamed, e.g.
+    /// flight.jsonl to flight.before.jsonl
     #[arg(long, value_name = "FILE", value_parser = path_parser())]
     pub record: Option<PathBuf>,
-    /// Say which executors would be made, kept, replaced and released, with the reason, and do nothing
+    /// Print which executors would be created, kept, replaced or released, and why, without
+    /// changing anything
     #[arg(long, conflicts_with_all = ["record", "listen", "with_parent"])]
     pub dry_run: bool,
-    /// How to tell what happens
+    /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text)]
     pub format: Format,
-    /// Serve the dashboard and the control API there, as 127.0.0.1:7370; other machines can ask only with --token-file
+    /// Serve the dashboard and control API on this address, e.g. 127.0.0.1:7370; a non-loopback
+    /// address requires --token-file
     #[arg(long, value_name = "ADDRESS:PORT", value_parser = parse_address)]
     pub listen: Option<SocketAddr>,
-    /// Where executors find the control API, as http://driver:7370 [default: the address of --listen]
+    /// URL at which executors reach the control API, e.g. http://driver:7370 [default: the --listen
+    /// address]
     #[arg(long, value_name = "URL", requires = "listen")]
     pub advertise: Option<String>,
-    /// Who asks the control API must have the bearer token in this file
+    /// File containing the bearer token that control API clients must send
     #[arg(long, value_name = "FILE", requires = "listen", value_parser = path_parser())]
     pub token_file: Option<PathBuf>,
-    /// Who may hire executors of a pool: a line `NAME TOKEN LIMIT` for each; edits take effect within seconds
+    /// File listing the users allowed to hire pool executors, one `NAME TOKEN LIMIT` per line;
+    /// edits take effect within seconds
     #[arg(long, value_name = "FILE", requires = "token_file", value_parser = path_parser())]
     pub users_file: Option<PathBuf>,
-    /// Which cluster.
+    /// Kubernetes connection options.
     #[command(flatten)]
     pub kube: KubeArgs,
-    /// With `cluster: process`: where processes and their output are kept [default: ~/.local/state/evenkeel/FLEET]
+    /// Directory for process state and output, with `cluster: process` [default:
+    /// ~/.local/state/evenkeel/FLEET]
     #[arg(long, value_name = "FOLDER", value_parser = path_parser())]
     pub state: Option<PathBuf>,
-    /// End, as `shutdown` says, when standard input closes: when the program that holds the other end of that pipe is gone
+    /// Shut down, following the file's `shutdown` policy, when standard input closes because the
+    /// parent process has exited
     #[arg(long)]
     pub with_parent: bool,
-    /// Give up a shutdown that takes longer than this, with status 1
+    /// Abandon a shutdown that takes longer than this and exit with status 1
     #[arg(long, value_name = "DURATION", value_parser = parse_duration, default_value = "10m")]
     pub shutdown_timeout: Span,
 }
 
-/// Which Kubernetes cluster, and where in it.
+/// Options that select the Kubernetes cluster and namespace.
 #[derive(Debug, Args)]
 pub struct KubeArgs {
-    /// The kubeconfig file [default: as kubectl finds it]
+    /// Path to the kubeconfig file [default: same as kubectl]
     #[arg(long, value_name = "FILE", value_parser = path_parser())]
     pub kubeconfig: Option<PathBuf>,
-    /// The context in the kubeconfig [default: its current one]
+    /// Kubeconfig context to use [default: the current context]
     #[arg(long)]
     pub context: Option<String>,
-    /// The namespace, whatever the file says
+    /// Namespace to use (overrides the fleet file)
     #[arg(long)]
     pub namespace: Option<String>,
 }
 
 impl KubeArgs {
-    /// The same for the library, where the fleet's file says the rest.
+    /// Converts the flags to the library's options. The namespace defaults to the one in the fleet
+    /// file.
     pub fn options(&self, file: &FleetFile) -> KubeOptions {
         KubeOptions {
             kubeconfig: self.kubeconfig.clone(),
@@ -322,137 +330,137 @@ impl KubeArgs {
     }
 }
 
-/// `evenkeel validate`.
+/// Arguments of `evenkeel validate`.
 #[derive(Debug, Args)]
 pub struct ValidateArgs {
-    /// The fleet file
+    /// Path to the fleet file
     #[arg(value_parser = path_parser())]
     pub file: PathBuf,
-    /// Check it for this cluster, whatever the file says
+    /// Cluster to validate for (overrides the fleet file)
     #[arg(long, value_enum)]
     pub cluster: Option<Cluster>,
-    /// Ask no cluster
+    /// Do not contact the cluster
     #[arg(long)]
     pub offline: bool,
-    /// Which cluster.
+    /// Kubernetes connection options.
     #[command(flatten)]
     pub kube: KubeArgs,
 }
 
-/// `evenkeel config`.
+/// Arguments of `evenkeel config`.
 #[derive(Debug, Args)]
 pub struct ConfigArgs {
-    /// The key, as `config.max_pending` or `max_pending` [default: all]
+    /// Key to describe, e.g. `config.max_pending` or `max_pending` [default: all keys]
     pub key: Option<String>,
-    /// How to print them
+    /// Output format
     #[arg(long, value_enum, default_value_t = ConfigFormat::Text)]
     pub format: ConfigFormat,
 }
 
-/// How keys are printed.
+/// Output format of `evenkeel config`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum ConfigFormat {
-    /// A few lines for each
+    /// A short description of each key
     Text,
-    /// A fleet file with every key at its default
+    /// A fleet file with every key set to its default
     Yaml,
     /// An array of objects
     Json,
-    /// The page docs/config.md
+    /// The reference page docs/config.md
     Markdown,
 }
 
-/// `evenkeel import`.
+/// Arguments of `evenkeel import`.
 #[derive(Debug, Args)]
 pub struct ImportArgs {
-    /// The file; - reads standard input
+    /// File to import, or - for standard input
     #[arg(value_parser = path_parser())]
     pub file: PathBuf,
-    /// A setting of Spark's over those of the file, as spark-submit's --conf; may be given more than once
+    /// Override a Spark setting, like --conf of spark-submit; can be repeated
     #[arg(long, value_name = "KEY=VALUE", value_parser = parse_setting)]
     pub set: Vec<(String, String)>,
-    /// Where to.
+    /// Output options.
     #[command(flatten)]
     pub to: OutputArgs,
 }
 
-/// Where a fleet file is written.
+/// Options that select where a generated fleet file is written.
 #[derive(Debug, Args)]
 pub struct OutputArgs {
-    /// Write the fleet file here [default: standard output]
+    /// Write the fleet file to FILE [default: standard output]
     #[arg(short, long, value_name = "FILE", value_parser = path_parser())]
     pub output: Option<PathBuf>,
-    /// Write over a file that is there
+    /// Overwrite the output file if it exists
     #[arg(long, requires = "output")]
     pub force: bool,
 }
 
-/// `evenkeel import-spark`.
+/// Arguments of `evenkeel import-spark`.
 #[derive(Debug, Args)]
 pub struct SparkArgs {
-    /// The spark-defaults.conf; - reads standard input
+    /// Path to spark-defaults.conf, or - for standard input
     #[arg(required_unless_present = "keys", value_parser = path_parser())]
     pub conf: Option<PathBuf>,
-    /// A setting over those of the file, as spark-submit's --conf; may be given more than once
+    /// Override a Spark setting, like --conf of spark-submit; can be repeated
     #[arg(long, value_name = "KEY=VALUE", value_parser = parse_setting)]
     pub set: Vec<(String, String)>,
-    /// Keep Spark's batches: so many creates per interval, in place of as many as the API server takes
+    /// Create pods in fixed batches like Spark, instead of as fast as the API server accepts them
     #[arg(long)]
     pub keep_ramp: bool,
-    /// Where to.
+    /// Output options.
     #[command(flatten)]
     pub to: OutputArgs,
-    /// Show what becomes of each key of Spark's, as a table, and read nothing
+    /// Print a table of how each Spark key is imported, without reading a file
     #[arg(long)]
     pub keys: bool,
 }
 
-/// `evenkeel replay`.
+/// Arguments of `evenkeel replay`.
 #[derive(Debug, Args)]
 pub struct ReplayArgs {
-    /// The flight record
+    /// Path to the flight record
     #[arg(value_parser = path_parser())]
     pub flight: PathBuf,
 }
 
-/// `evenkeel report`.
+/// Arguments of `evenkeel report`.
 #[derive(Debug, Args)]
 pub struct ReportArgs {
-    /// The flight record
+    /// Path to the flight record
     #[arg(value_parser = path_parser())]
     pub flight: PathBuf,
-    /// Write the page here [default: beside the record, with the ending .html]
+    /// Write the report to FILE [default: the record's path with the extension .html]
     #[arg(short, long, value_name = "FILE", value_parser = path_parser())]
     pub output: Option<PathBuf>,
 }
 
-/// `evenkeel explain`.
+/// Arguments of `evenkeel explain`.
 #[derive(Debug, Args)]
 pub struct ExplainArgs {
-    /// Which fleet.
+    /// The fleet to explain.
     #[command(flatten)]
     pub whom: manage::FleetSelector,
-    /// Only this group
+    /// Explain only this group
     #[arg(add = ArgValueCandidates::new(complete::groups_or_executors))]
     pub group: Option<String>,
 }
 
-/// `evenkeel completions`.
+/// Arguments of `evenkeel completions`.
 #[derive(Debug, Args)]
 pub struct CompletionsArgs {
-    /// Which shell
+    /// Shell to generate the script for
     #[arg(value_enum)]
     pub shell: clap_complete::Shell,
 }
 
-/// Where pods live.
+/// The kind of cluster that executors run on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Cluster {
-    /// In memory; nothing runs
+    /// An in-memory simulation that runs nothing
     Fake,
-    /// In a Kubernetes cluster
+    /// Pods in a Kubernetes cluster
     Kube,
-    /// On this machine, as processes
+    /// Processes on this machine
     Process,
 }
 
@@ -466,16 +474,17 @@ impl From<Cluster> for ClusterKind {
     }
 }
 
-/// How to tell what happens.
+/// Output format of `evenkeel run`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Format {
-    /// For people: live on a terminal, else a line for each event
+    /// Human-readable: a live view on a terminal, otherwise one line per event
     Text,
-    /// A JSON object a line, each with a `type`; the last one is the summary
+    /// One JSON object per line, each with a `type`; the last one is the summary
     Json,
 }
 
-/// A file or a folder: `~` and variables reach us where nobody has put anything in their place, as in `--state=~/fleets`.
+/// Returns a parser for file and directory paths. It expands `~` and variables that the shell left
+/// unexpanded, as in `--state=~/fleets`.
 pub fn path_parser() -> impl TypedValueParser<Value = PathBuf> {
     PathBufValueParser::new().try_map(file::found)
 }

@@ -1,4 +1,4 @@
-//! `evenkeel config`: the keys of a fleet file, or one of them.
+//! `evenkeel config`: describes one or all of the keys of a fleet file.
 
 use crate::{
     args::{ConfigArgs, ConfigFormat},
@@ -7,7 +7,7 @@ use crate::{
 };
 use evenkeel::file::keys::{self, Key};
 
-/// Prints what was asked for.
+/// Prints the description of the requested key, or of all keys.
 pub fn config(args: &ConfigArgs) -> Result<Exit, CliError> {
     match &args.key {
         None => Ok(print_all(args.format)),
@@ -25,7 +25,7 @@ fn print_all(format: ConfigFormat) -> Exit {
     })
 }
 
-/// One key, with those below it; a name may mean several.
+/// Prints one key and the keys nested in it. A short name may match several keys.
 fn print_key(name: &str, format: ConfigFormat) -> Result<Exit, CliError> {
     let found = keys::find(name);
     if found.is_empty() {

@@ -1,22 +1,22 @@
-//! How the command ends.
+//! Exit statuses and the command's error type.
 
 use evenkeel::file::FileError;
 use std::process::ExitCode;
 
-/// How the command ends.
+/// The exit status of the command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Exit {
-    /// All is well.
+    /// The command succeeded.
     Success,
-    /// The fleet was halted or failed, or never at its target in the time that it had; a replay differs.
+    /// The fleet halted, failed or did not reach its target in time, or a replay diverged.
     Failed,
-    /// Wrong usage, or a file that is missing or no good.
+    /// Invalid usage, or a missing or invalid file.
     Usage,
-    /// The cluster can't be reached.
+    /// The cluster is unreachable.
     Unreachable,
-    /// Stopped at once, as a second Ctrl-C asks.
+    /// The run was aborted by a second Ctrl-C.
     Interrupted,
-    /// As another program did, which this stands for.
+    /// The exit code of another program that this command stands in for, such as a hired executor.
     Code(u8),
 }
 
@@ -33,11 +33,11 @@ impl From<Exit> for ExitCode {
     }
 }
 
-/// Why what was asked for can't be done, and how the command ends for it.
+/// A fatal error: the exit status to return and the message to print.
 pub struct CliError(pub Exit, pub String);
 
 impl From<String> for CliError {
-    /// It was asked for wrongly, or what it takes is missing or no good.
+    /// Creates a usage error: the invocation was invalid, or an input is missing or invalid.
     fn from(message: String) -> Self {
         Self(Exit::Usage, message)
     }

@@ -1,4 +1,4 @@
-//! `evenkeel explain`: why a fleet is not at its target, and what can be done about it.
+//! `evenkeel explain`: reports why a fleet is not at its target and how to fix that.
 
 use crate::{
     args::ExplainArgs,
@@ -14,10 +14,10 @@ use evenkeel::{
 use serde::Deserialize;
 use std::{cmp::Reverse, fmt::Write};
 
-/// So many of a group's last failures are told.
+/// Maximum number of recent failures shown per group.
 const MAX_FAILURES_SHOWN: usize = 3;
 
-/// What it has on record: of the report's page, what is needed here.
+/// The fleet's recorded history: the part of the report page's data that this command needs.
 #[derive(Default, Deserialize)]
 struct History {
     groups: Vec<Group>,
@@ -29,7 +29,7 @@ struct Group {
     name: String,
 }
 
-/// An executor.
+/// The history of one executor.
 #[derive(Deserialize)]
 struct Lane {
     id: String,
@@ -46,7 +46,7 @@ struct End {
 }
 
 impl History {
-    /// How a group's executors failed, the newest first.
+    /// Returns the failed executors of a group and how they ended, newest first.
     fn failures(&self, group: &str) -> Vec<(&str, &End)> {
         let group = self.groups.iter().position(|entry| entry.name == group);
         let is_in_group = |lane: &&Lane| Some(lane.group) == group;
@@ -58,16 +58,16 @@ impl History {
     }
 }
 
-/// Whether a group stands still because of what went wrong before.
+/// Returns whether earlier failures block the group, that is, it is backing off or halted.
 fn is_blocked_by_failures(group: &GroupView) -> bool {
     let unmet = &group.unmet;
     unmet.contains_key(&Unmet::BackingOff) || unmet.contains_key(&Unmet::Halted)
 }
 
-/// Asks the fleet, and says it.
+/// Queries the fleet and prints the explanation.
 pub fn explain(args: &ExplainArgs) -> Result<Exit, CliError> {
     let (fleet, api, only_group) = fetch_status(args)?;
-    // Without a record in memory there is none to be told.
+    // The history is empty if the run keeps no flight record in memory.
     let history = match fleet.groups.values().any(is_blocked_by_failures) {
         true => api.get("past").unwrap_or_default(),
         false => History::default(),
@@ -97,7 +97,8 @@ pub fn explain(args: &ExplainArgs) -> Result<Exit, CliError> {
     }
 }
 
-/// The fleet, where it was asked, and the only group that is to be told.
+/// Returns the fleet's status, the client that fetched it, and the group to restrict the output to,
+/// if any.
 fn fetch_status(args: &ExplainArgs) -> Result<(FleetStatus, Api, Option<String>), CliError> {
     let fetch = |api: Api| Ok((api.get::<FleetStatus>("fleet")?, api, args.group.clone()));
     let not_found = match args.whom.api() {
@@ -107,19 +108,19 @@ fn fetch_status(args: &ExplainArgs) -> Result<(FleetStatus, Api, Option<String>)
     let Some(name) = args.whom.fleet.as_ref().filter(|name| local::is_name(name)) else {
         return Err(not_found);
     };
-    // Who leaves the only fleet out has named a group in its place.
+    // If the fleet was omitted, the first argument is a group of the only local fleet.
     if args.group.is_none()
         && let Ok((fleet, api, _)) = Api::resolve(None, None).and_then(fetch)
         && fleet.groups.contains_key(&**name)
     {
         return Ok((fleet, api, Some(name.clone())));
     }
-    // A name that is no fleet's here may be a machine's.
+    // A name that matches no local fleet may be a host name.
     let host = Api::from_url(name, args.whom.token_file.as_ref());
     host.and_then(fetch).map_err(|_| not_found)
 }
 
-/// How a group stands, and a line for each reason.
+/// Formats the state of a group, with one line for each reason that it is not at its target.
 fn explain_group(name: &str, group: &GroupView, now: Span, history: &History) -> String {
     let (target, current) = (group.target, group.counting);
     if group.unmet.is_empty() && current == target {
@@ -132,7 +133,7 @@ fn explain_group(name: &str, group: &GroupView, now: Span, history: &History) ->
         let messages = unfilled.says.iter();
         let (failed, waiting): (Vec<_>, Vec<_>) = messages.partition(|detail| detail.failed);
         failures_reported |= !failed.is_empty();
-        // What they wait for says more than that they wait.
+        // The cluster's specific reason for the wait replaces the generic line.
         let mut unexplained = unfilled.executors;
         let mut details = failed;
         if matches!(unmet, Unmet::Starting | Unmet::WaitingForSchedule) {

@@ -1,5 +1,5 @@
-//! `evenkeel hire`: stands for one executor of a pool. It writes what that writes, and ends as that ends: so another fleet can keep
-//! hired executors as it keeps any processes.
+//! `evenkeel hire`: a local proxy for one executor of a pool. It prints the executor's output and
+//! exits with its exit code, so another fleet can manage hired executors like any other process.
 
 use crate::{
     args::path_parser,
@@ -34,29 +34,31 @@ Exit status: the executor's, and where it has none:
   2    wrong usage, or the pool refuses
   3    the pool can't be reached";
 
-/// A pool says something every 15 s.
+/// Maximum time without data before the connection counts as lost. A pool sends a heartbeat every
+/// 15 s.
 const READ_TIMEOUT: Duration = Duration::from_secs(45);
-/// How long a pool may be away, as for a restart of its driver; and how often it is tried meanwhile.
+/// How long to keep reconnecting to an unreachable pool, for example while its driver restarts.
 const RECONNECT_TIMEOUT: Duration = Duration::from_secs(120);
+/// Delay between reconnection attempts.
 const RECONNECT_DELAY: Duration = Duration::from_millis(500);
-/// A longer wait for an executor is explained.
+/// How long to wait for an executor before printing a waiting message.
 const WAIT_MESSAGE_DELAY: Duration = Duration::from_secs(2);
 
-/// `evenkeel hire`.
+/// Arguments of `evenkeel hire`.
 #[derive(Clone, Debug, clap::Args)]
 pub struct Args {
-    /// The pool: its fleet's name on this machine, or the URL of its control API
+    /// Name of a local pool fleet, or the URL of its control API
     pool: String,
-    /// Which group [default: the only one that is a pool]
+    /// Group to hire from [default: the only pool group]
     #[arg(long)]
     group: Option<String>,
-    /// The file that has your token for the pool
+    /// File containing your bearer token for the pool
     #[arg(long, value_name = "FILE", value_parser = path_parser())]
     token_file: Option<PathBuf>,
-    /// A variable for the executor; without a value, as it is here
+    /// Set an environment variable for the executor; without VALUE, use its current value
     #[arg(long, value_name = "NAME[=VALUE]")]
     env: Vec<String>,
-    /// The arguments for the executor
+    /// Arguments to pass to the executor
     #[arg(last = true)]
     args: Vec<String>,
 }
@@ -67,7 +69,7 @@ struct Hired {
     receipt: String,
 }
 
-/// Hires an executor, and follows it to its end.
+/// Hires an executor and streams its output until it exits.
 pub fn hire(args: &Args) -> Result<Exit, CliError> {
     let hired = Arc::new(OnceLock::new());
     release_on_signal(args.clone(), hired.clone())
@@ -90,7 +92,8 @@ pub fn hire(args: &Args) -> Result<Exit, CliError> {
             Err(error) if hired.get().is_none() => return Err(error),
             Err(_) => {}
         }
-        // Where nothing was told, an executor may have got the arguments all the same: they are not to run twice.
+        // Only resume with a receipt. Without one, an executor may still have received the
+        // arguments, and a retry could run the job twice.
         let Some(Hired { receipt, .. }) = hired
             .get()
             .filter(|_| last_contact.elapsed() < RECONNECT_TIMEOUT)
@@ -121,7 +124,8 @@ impl Args {
     }
 }
 
-/// Passes on what the pool says, until the executor is lost; None: the connection broke off before.
+/// Relays the pool's notices until the executor ends, and returns its `lost` notice. Returns `None`
+/// if the connection drops first.
 fn relay_notices(
     mut stream: ResponseStream<'_>,
     hired: &OnceLock<Hired>,
@@ -154,7 +158,7 @@ fn relay_notices(
                 })),
                 Some("log") => {
                     let mut out = io::stdout();
-                    // It runs on if nobody reads.
+                    // Ignore write errors: the job keeps running even if standard output is closed.
                     let _ = write!(out, "{}", text("text")).and_then(|()| out.flush());
                     *wrote_output = true;
                 }
@@ -170,7 +174,7 @@ fn relay_notices(
     }
 }
 
-/// Ends as that executor did.
+/// Derives this command's exit status from the executor's `lost` notice.
 fn exit_like_executor(lost: &Value, wrote_output: bool) -> Result<Exit, CliError> {
     let (cause, evidence) = (&lost["cause"], &lost["evidence"]);
     let detailed = cause.as_object().and_then(|cause| cause.keys().next());
@@ -184,7 +188,7 @@ fn exit_like_executor(lost: &Value, wrote_output: bool) -> Result<Exit, CliError
     let cause = match cause.unwrap_or("unknown") {
         "completed" | "app_failed" => return Ok(exit),
         "oom_killed" => "it ran out of memory".to_owned(),
-        // All else is no fault of what it ran.
+        // Any other cause is a disruption, not a failure of the job.
         cause => {
             let is_known_reason = matches!(cause, "preempted" | "node_lost");
             report_disruption(if is_known_reason { cause } else { "evicted" }, Some(0));
@@ -196,18 +200,20 @@ fn exit_like_executor(lost: &Value, wrote_output: bool) -> Result<Exit, CliError
     Err(CliError(exit, reason))
 }
 
-/// Where this process is an executor of a fleet here, that fleet drains it, and does not take its end for a failure (SPOT).
+/// Reports a disruption if this process is itself an executor of a local fleet. That fleet then
+/// drains it and does not count its exit as a failure (SPOT).
 fn report_disruption(reason: &str, within_ms: Option<u64>) {
     if let (Ok(fleet), Ok(id)) = (env::var("EVENKEEL_FLEET"), env::var("EVENKEEL_EXECUTOR_ID"))
         && let Ok(api) = Api::resolve(Some(&fleet), None)
     {
         let body = json!({"reason": reason, "within_ms": within_ms});
-        // If it does not hear that, it sees the end.
+        // Best effort: if the report is lost, the fleet still sees this process exit.
         let _ = api.send_json(Method::POST, &format!("executors/{id}/disrupted"), &body);
     }
 }
 
-/// A signal ends this command, and its executor goes at once: not only when the pool has waited for this to come back.
+/// On SIGINT or SIGTERM, kills the hired executor and exits. Otherwise the pool would keep the
+/// executor while it waits for this client to reconnect.
 fn release_on_signal(args: Args, hired: Arc<OnceLock<Hired>>) -> io::Result<()> {
     let runtime = runtime()?;
     let (mut term, mut interrupt) = {

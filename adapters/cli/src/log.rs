@@ -1,4 +1,5 @@
-//! What is logged: which messages of the library go to standard error, in which form, and from which level on a run tells its lines.
+//! Logging setup: the filter and format of the library's log on standard error, and the level for
+//! the output of `evenkeel run`.
 
 use crate::{
     args::{LogArgs, LogFormat},
@@ -19,12 +20,14 @@ use tracing_subscriber::{
     registry,
 };
 
-/// What a filter calls the lines of a run.
+/// The log target that filters use to select the output lines of `evenkeel run`.
 const RUN_TARGET: &str = "evenkeel::run";
-/// Who logs in this program. A word alone that is none of them, and no level, is a slip.
+/// The crates that log in this program. A bare word in a filter that is neither one of these nor a
+/// level is treated as a typo.
 const KNOWN_TARGETS: [&str; 4] = ["evenkeel", "kube", "hyper", "tower"];
 
-/// Begins to log as is asked for by the arguments, else by the environment. Says from which level on a run tells its lines.
+/// Initializes logging from the arguments, falling back to the environment. Returns the level
+/// filter for the output of `evenkeel run`.
 pub fn init(args: LogArgs) -> LevelFilter {
     let mut warnings = Vec::new();
     let json = args
@@ -33,12 +36,12 @@ pub fn init(args: LogArgs) -> LevelFilter {
         == LogFormat::Json;
     let filter = args.log.or_else(|| filter_from_env(&mut warnings));
     let run_level = filter.as_ref().map_or(LevelFilter::INFO, run_output_level);
-    // A live view has its terminal for itself.
+    // Suppress the log while it would overwrite the live view.
     let stderr = io::stderr.with_filter(|_| !show::is_log_suppressed());
     if json {
         let layer = fmt::layer().json().flatten_event(true);
         let layer = layer.with_span_list(false).with_writer(stderr);
-        // What the command itself has to say there is said at any level.
+        // The command's own warnings and errors are printed at every level.
         let filter = filter.unwrap_or_default();
         let filter = filter.with_target(print::TARGET, LevelFilter::TRACE);
         registry().with(layer.with_filter(filter)).init();
@@ -61,10 +64,11 @@ pub fn init(args: LogArgs) -> LevelFilter {
     run_level
 }
 
-/// `debug`, or `evenkeel=debug,kube=warn`.
+/// Parses a level such as `debug` or a filter such as `evenkeel=debug,kube=warn`.
 ///
 /// # Errors
-/// It is no filter, or one that nothing here answers to.
+/// Fails if the text is empty or malformed, or has a bare word that is neither a level nor a known
+/// target.
 pub fn parse(text: &str) -> Result<Targets, String> {
     let words = text.split(',').map(str::trim);
     let typo = words.clone().find(|word| {
@@ -82,7 +86,7 @@ pub fn parse(text: &str) -> Result<Targets, String> {
     parse_targets(text)
 }
 
-/// Takes any target, for others may be meant, too.
+/// Parses a filter and accepts any target, because `RUST_LOG` may also be meant for other programs.
 fn parse_targets(text: &str) -> Result<Targets, String> {
     let trimmed = |part: &str| part.split('=').map(str::trim).collect::<Vec<_>>().join("=");
     let parts = text.split(',').map(trimmed);
@@ -96,12 +100,12 @@ fn parse_targets(text: &str) -> Result<Targets, String> {
     filter.map_err(|error| error.to_string())
 }
 
-/// A variable that is set to something.
+/// Returns the value of an environment variable unless it is unset or blank.
 fn non_empty_var(name: &str) -> Option<String> {
     env::var(name).ok().filter(|text| !text.trim().is_empty())
 }
 
-/// The filter by the environment.
+/// Reads the filter from `EVENKEEL_LOG`, or else `RUST_LOG`. An invalid value adds a warning.
 fn filter_from_env(warnings: &mut Vec<String>) -> Option<Targets> {
     if let Some(text) = non_empty_var("EVENKEEL_LOG") {
         return Some(parse(&text).unwrap_or_else(|error| {
@@ -114,7 +118,7 @@ fn filter_from_env(warnings: &mut Vec<String>) -> Option<Targets> {
     parse_targets(&text).map_err(warn).ok()
 }
 
-/// The form by the environment.
+/// Reads the format from `EVENKEEL_LOG_FORMAT`. An invalid value adds a warning.
 fn format_from_env(warnings: &mut Vec<String>) -> LogFormat {
     let Some(text) = non_empty_var("EVENKEEL_LOG_FORMAT") else {
         return LogFormat::Text;
@@ -127,7 +131,8 @@ fn format_from_env(warnings: &mut Vec<String>) -> LogFormat {
     })
 }
 
-/// From which level on the filter lets the lines of a run through: all, where it does not speak of them.
+/// Returns the level that the filter sets for the output of `evenkeel run`. All lines are shown if
+/// the filter does not apply to them.
 fn run_output_level(filter: &Targets) -> LevelFilter {
     let mut targets = filter.iter();
     if filter.default_level().is_none()

@@ -1,4 +1,5 @@
-//! Lines to the user. That nobody reads them is no trouble; that they can't be written is.
+//! Prints results and diagnostics. A closed pipe on standard output is not an error, but any other
+//! write failure is.
 
 use crate::exit::Exit;
 use std::{
@@ -7,29 +8,30 @@ use std::{
     sync::atomic::{AtomicBool, Ordering::Relaxed},
 };
 
-/// What the log calls the lines on standard error, where they are part of it.
+/// The log target of diagnostics when they are written through the JSON log.
 pub const TARGET: &str = "evenkeel::say";
 
 static USE_JSON_LOG: AtomicBool = AtomicBool::new(false);
 
-/// From now on what is said on standard error goes there by the log, which is JSON.
+/// Sends all later diagnostics through the JSON log instead of printing them as text.
 pub fn use_json_log() {
     USE_JSON_LOG.store(true, Relaxed);
 }
 
-/// A line of what was asked for.
+/// Prints one line to standard output.
 #[must_use]
 pub fn line(line: &str) -> Exit {
     text(&format!("{line}\n"))
 }
 
-/// Lines of what was asked for, each with its end. Says so where they can't be written.
+/// Prints newline-terminated text to standard output. If the write fails, prints an error and
+/// returns a failure status.
 #[must_use]
 pub fn text(lines: &str) -> Exit {
     let mut out = io::stdout().lock();
     match out.write_all(lines.as_bytes()).and_then(|()| out.flush()) {
         Ok(()) => Exit::Success,
-        // The reader has seen enough.
+        // The reader closed the pipe, as `head` does.
         Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Exit::Success,
         Err(write_error) => {
             error(&format!("standard output can't be written: {write_error}"));
@@ -38,13 +40,14 @@ pub fn text(lines: &str) -> Exit {
     }
 }
 
-/// What others have written, such as a server, is text, and never a command to the terminal.
+/// Replaces control characters, so that untrusted text such as a server's message cannot send
+/// escape sequences to the terminal.
 fn sanitize(message: &impl Display) -> String {
     let is_unsafe = |c: char| c.is_control() && c != '\n' && c != '\t';
     message.to_string().replace(is_unsafe, " ")
 }
 
-/// A line about something that is probably not meant.
+/// Prints a warning to standard error.
 pub fn warning(message: &impl Display) {
     if USE_JSON_LOG.load(Relaxed) {
         tracing::warn!("{message}");
@@ -53,7 +56,7 @@ pub fn warning(message: &impl Display) {
     }
 }
 
-/// A line about why it can't be done.
+/// Prints an error to standard error.
 pub fn error(message: &impl Display) {
     if USE_JSON_LOG.load(Relaxed) {
         tracing::error!("{message}");
@@ -62,7 +65,7 @@ pub fn error(message: &impl Display) {
     }
 }
 
-/// More about an error, or what is good to know.
+/// Prints an informational message, or details of an error, to standard error.
 pub fn info(message: &impl Display) {
     if USE_JSON_LOG.load(Relaxed) {
         tracing::info!("{message}");

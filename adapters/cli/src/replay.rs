@@ -1,4 +1,4 @@
-//! `evenkeel replay`: a flight record is played again, and what comes out is compared.
+//! `evenkeel replay`: replays a flight record and compares the outputs with the recorded ones.
 
 use crate::{
     args::ReplayArgs,
@@ -15,7 +15,7 @@ use std::{
     path::Path,
 };
 
-/// Plays the record, and says what came of it.
+/// Replays the record and prints the result.
 pub fn replay(args: &ReplayArgs) -> Result<Exit, CliError> {
     let name = args.flight.display();
     let replayed = play(open(&args.flight)?).map_err(|error| match &error {
@@ -44,7 +44,7 @@ pub fn open(flight: &Path) -> Result<BufReader<File>, CliError> {
     Ok(BufReader::new(File::open(flight).map_err(open_error)?))
 }
 
-/// Says that a record breaks off, as after a SIGKILL.
+/// Warns that a record is truncated, for example because the run was killed with SIGKILL.
 pub fn warn_truncated(flight: &Path) {
     print::warning(&format!(
         "{}: the record ends in the middle of a line, which is left out",

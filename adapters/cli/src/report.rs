@@ -1,4 +1,4 @@
-//! `evenkeel report`: a page of a flight record is made, to look at in a browser.
+//! `evenkeel report`: generates an HTML report from a flight record.
 
 use crate::{
     args::ReportArgs,
@@ -7,7 +7,7 @@ use crate::{
 };
 use evenkeel::page::{self, Standing};
 
-/// Makes the page, and says what it is of.
+/// Writes the report and prints its path and a one-line summary.
 pub fn report(args: &ReportArgs) -> Result<Exit, CliError> {
     let record = replay::open(&args.flight)?;
     let name = args.flight.file_name().unwrap_or(args.flight.as_os_str());

@@ -1,9 +1,10 @@
-//! What carries a run, and all that asks a cluster.
+//! The Tokio runtime for running a fleet and for requests to a cluster.
 
 use std::io;
 use tokio::runtime::{Builder, Runtime};
 
-/// One thread beside this one has time for tens of thousands of executors; each more would have a heap of its own.
+/// Builds a runtime with one worker thread. One is enough for tens of thousands of executors, and
+/// each further thread would get its own heap.
 pub fn runtime() -> io::Result<Runtime> {
     let mut runtime = Builder::new_multi_thread();
     runtime.worker_threads(1).enable_all().build()

@@ -1,4 +1,4 @@
-//! Who may ask the control API for what; and a fleet is looked after, whatever is asked, and by however many.
+//! Access control of the control API, and the fleet's responsiveness under abusive load.
 
 use crate::kit::evenkeel;
 use serde_json::{Value, json};
@@ -21,7 +21,7 @@ groups: {small: {target: 1000, image: worker}}
 simulation: {start: 100ms, stop: 50ms}
 ";
 
-/// A run that is ended with the test.
+/// A running `evenkeel run` process, killed on drop.
 struct Run {
     child: Child,
     address: String,
@@ -73,7 +73,7 @@ impl Run {
         stream
     }
 
-    /// The status of the answer, and what it says.
+    /// Sends a request, and returns the response's status code and body.
     fn request(&self, request: &str, body: &str) -> (u16, String) {
         let mut response = String::new();
         let mut stream = self.send(request, body);
@@ -88,7 +88,7 @@ impl Run {
         serde_json::from_str(&body).expect("JSON")
     }
 
-    /// The most memory that it had so far, in MiB.
+    /// Returns the process's peak memory usage so far, in MiB.
     fn peak_memory_mib(&self) -> u64 {
         let status = fs::read_to_string(format!("/proc/{}/status", self.child.id()));
         let status = status.expect("it runs");
@@ -98,7 +98,7 @@ impl Run {
     }
 }
 
-/// Waits until there is something; how long that took.
+/// Polls until `condition` returns `Some`, and returns how long that took.
 #[track_caller]
 fn until(timeout: Duration, condition: impl FnMut() -> Option<()>) -> Duration {
     let (began, mut condition) = (Instant::now(), condition);
@@ -109,7 +109,7 @@ fn until(timeout: Duration, condition: impl FnMut() -> Option<()>) -> Duration {
     began.elapsed()
 }
 
-/// Ends those who go on until then, also where the test fails.
+/// Sets the stop flag on drop, so that the background threads exit even if the test fails.
 struct StopOnDrop<'a>(&'a AtomicBool);
 
 impl Drop for StopOnDrop<'_> {
@@ -235,7 +235,7 @@ fn executor_token_only_allows_own_reports() {
 
 const NOBODY: u32 = 65534;
 
-/// Only who is root can be somebody else: any other one tries this with root's help, or not at all.
+/// Switching to another user requires root, so the test is skipped otherwise.
 #[test]
 fn other_user_can_only_read_health_and_metrics() {
     if !rustix::process::geteuid().is_root() {

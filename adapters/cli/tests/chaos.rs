@@ -1,7 +1,9 @@
-//! A machine that takes away what a fleet of processes stands on, at random, and kills its driver: in the end exactly the target
-//! runs, no executor was blamed for anything but its own death, and nothing is left after the fleet's end.
+//! Chaos test for a fleet of processes: randomly removes the files and resources that it depends
+//! on, and kills its driver. Afterwards, exactly the target number of executors must run, only
+//! killed executors may count as failures, and no process may remain after shutdown.
 //!
-//! `CHAOS_SECONDS=3600 CHAOS_SEED=7 cargo test -p evenkeel -p evenkeel-cli --test command -- --ignored --nocapture chaos`
+//! `CHAOS_SECONDS=3600 CHAOS_SEED=7 cargo test -p evenkeel -p evenkeel-cli --test command --
+//! --ignored --nocapture chaos`
 
 use rustix::process::{Pid, Resource, Rlimit, Signal, getrlimit, kill_process, prlimit};
 use serde_json::Value;
@@ -18,10 +20,10 @@ use std::{
 use tempfile::TempDir;
 
 const TARGET: usize = 6;
-/// After the last trouble, all is well within this.
+/// Time within which the fleet must recover after the last fault.
 const RECOVERY_TIMEOUT: Duration = Duration::from_secs(120);
 
-/// Chance that comes out the same for the same seed.
+/// A seeded pseudo-random number generator (SplitMix64).
 struct Rng(u64);
 
 impl Rng {
@@ -40,9 +42,9 @@ impl Rng {
 
 struct Machine {
     dir: TempDir,
-    /// How long workers sleep: no others of this machine do so.
+    /// The workers' `sleep` argument, which is unique on this machine and identifies them.
     marker: String,
-    /// The states have a small disk of their own.
+    /// Whether the state directories are on their own small tmpfs.
     has_disk: bool,
     driver: Option<Child>,
     drivers: usize,
@@ -101,7 +103,8 @@ impl Machine {
         command
     }
 
-    /// Starts the next driver, where none runs: one may have found no room to begin.
+    /// Starts a new driver unless one is running. The previous one may have failed to start on a
+    /// full disk.
     fn start(&mut self) {
         let has_ended = |driver: &mut Child| driver.try_wait().is_ok_and(|status| status.is_some());
         if self.driver.as_mut().is_none_or(has_ended) {
@@ -127,7 +130,7 @@ impl Machine {
         Pid::from_raw(id.cast_signed())
     }
 
-    /// All processes whose words are such.
+    /// Returns all processes whose command line satisfies `predicate`.
     fn processes(predicate: impl Fn(&[&str]) -> bool) -> Vec<Pid> {
         let all = fs::read_dir("/proc").expect("there").flatten();
         let all = all.filter_map(|entry| {
@@ -143,7 +146,7 @@ impl Machine {
         Self::processes(|argv| *argv == ["sleep", &*self.marker])
     }
 
-    /// Whoever was started for the fleet: its workers, and those who stand over them.
+    /// Returns all processes started for the fleet: the workers and their supervisors.
     fn all_processes(&self) -> Vec<Pid> {
         Self::processes(|argv| argv.contains(&&*self.marker))
     }
@@ -160,7 +163,7 @@ impl Machine {
         let _ = kill_process(worker, Signal::KILL);
     }
 
-    /// Does one thing to it, and says which.
+    /// Injects one random fault, and returns its description.
     fn inject_fault(&mut self, rng: &mut Rng) -> &'static str {
         let pods = self.state().join("pods");
         match rng.below(12) {
@@ -224,7 +227,7 @@ impl Machine {
                     ..all
                 };
                 let pid = self.pid().filter(|pid| {
-                    // One that is being loaded can't be without.
+                    // A process that is still being loaded cannot cope without file descriptors.
                     let files = fs::read_dir(format!("/proc/{pid}/fd"));
                     files.is_ok_and(|files| files.count() > 8)
                 });
@@ -251,7 +254,8 @@ impl Machine {
         }
     }
 
-    /// What each driver said was lost, but for those that were killed here, and for what no executor is blamed for.
+    /// Returns the executors that any driver reported as failed, although this test did not kill
+    /// them.
     fn false_failures(&self) -> BTreeMap<String, Value> {
         let mut false_failures = BTreeMap::new();
         for driver in 0..self.drivers {
@@ -295,7 +299,7 @@ impl Drop for Machine {
     }
 }
 
-/// As cleaners of temporary files do it, file by file.
+/// Removes files older than `before` one by one, as temp file cleaners do.
 fn remove_old(dir: &Path, before: SystemTime) {
     for entry in fs::read_dir(dir).into_iter().flatten().flatten() {
         let changed = entry.metadata().and_then(|metadata| metadata.modified());
@@ -322,7 +326,7 @@ fn chaos_on_processes() {
     let mut round = 0;
     while began.elapsed() < Duration::from_secs(seconds) {
         round += 1;
-        // Some troubles come one upon the other, and then there is time to mend it.
+        // Inject several faults in a row, then give the fleet time to recover.
         for _ in 0..=rng.below(6) {
             machine.start();
             let at = began.elapsed().as_secs();

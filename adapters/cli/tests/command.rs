@@ -1,4 +1,4 @@
-//! The command as it is used: arguments in, lines and an exit status out.
+//! End-to-end tests of the CLI: arguments in, output and exit status out.
 
 use crate::{
     kit::{self, assert_contains, decode_output, evenkeel},
@@ -25,7 +25,7 @@ fn run_cli(args: &[&str]) -> (i32, String, String) {
     kit::run_with_input(args, "")
 }
 
-/// A folder with a fleet file in it.
+/// Creates a directory with a fleet file. Returns the directory and the file's path.
 fn fleet(text: &str) -> (TempDir, PathBuf) {
     let dir = tempfile::tempdir().expect("a folder");
     let path = dir.path().join("fleet.yaml");
@@ -304,7 +304,7 @@ fn signal_shuts_down_with_the_files_policy() {
 
 #[test]
 fn second_signal_exits_immediately() {
-    // Pods that take an hour to stop: the shutdown would not end.
+    // These pods take an hour to stop, so a normal shutdown would not finish.
     let text = FLEET.replace("image: worker", "template: {spec: {terminationGracePeriodSeconds: 7200, containers: [{name: a, image: i}]}}");
     let (dir, path) = fleet(&text.replace("stop: 50ms", "stop: 1h"));
     let run = Run::start(dir.path(), &["run", path_str(&path)]);
@@ -400,7 +400,8 @@ fn flight_record_never_overwrites_files() {
     };
     let (status, _, err) = run();
     assert!(status != 2 && err.is_empty(), "{err}");
-    // It may be of a crash, which is looked into after the next start.
+    // The previous record is kept, because it may be needed to investigate a crash after the
+    // restart.
     let first_record = fs::read(&record).expect("a record");
     let (status, _, err) = run();
     let before = dir.path().join("flight.before.jsonl");
@@ -420,6 +421,6 @@ fn flight_record_never_overwrites_files() {
     other.signal("-KILL");
     other.wait_for_exit(SOON);
     assert!(link.is_symlink());
-    // It is not locked by the dead.
+    // A killed run does not keep the record locked.
     assert_ne!(run().0, 2);
 }

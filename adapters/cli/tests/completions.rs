@@ -1,4 +1,4 @@
-//! What shells offer after the words that are typed.
+//! Shell completion of commands, fleets, groups and executors.
 
 use crate::{
     kit::decode_output,
@@ -12,7 +12,8 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// In an interactive bash, TAB sets these: the words split at = and :, and of the last one what is behind them.
+/// Simulates pressing TAB in an interactive bash, which splits words at `=` and `:` and completes
+/// only the part after them.
 const TAB: &str = r#"
 source <(evenkeel completions bash)
 COMP_WORDS=("$@") COMP_CWORD=$(($# - 1)) COMP_TYPE=9
@@ -22,7 +23,7 @@ _clap_complete_evenkeel evenkeel "$last" "${COMP_WORDS[COMP_CWORD - 1]}"
 printf '%s\n' "${COMPREPLY[@]}"
 "#;
 
-/// What bash offers after those words. Nothing goes wrong in it.
+/// Returns bash's completions after `words`, and asserts that there is no error output.
 #[track_caller]
 fn completions(machine: &Machine, words: &[&str]) -> Vec<String> {
     let program = machine.command(&[]);
@@ -43,7 +44,8 @@ fn completions(machine: &Machine, words: &[&str]) -> Vec<String> {
     offered.map(str::to_owned).collect()
 }
 
-/// It offers that, on a busy machine at a later try.
+/// Asserts that the completions are `expected`, retrying because a lookup may time out on a busy
+/// machine.
 #[track_caller]
 fn assert_completions(machine: &Machine, words: &[&str], expected: &[&str]) {
     let deadline = Instant::now() + Duration::from_secs(30);
@@ -72,7 +74,7 @@ fn groups_and_executors_are_those_of_the_fleet_that_is_named() {
     ] {
         assert_completions(&machine, words, expected);
     }
-    // A number is to follow, or has begun.
+    // Nothing is completed where a number is expected.
     for words in [
         &["scale", "small", "="][..],
         &["scale", "demo", "small", "="],
@@ -82,7 +84,7 @@ fn groups_and_executors_are_those_of_the_fleet_that_is_named() {
         assert!(completions(&machine, words).is_empty(), "{words:?}");
     }
 
-    // Another machine is not asked, nor the fleet here in its place.
+    // Completion contacts no remote server, and does not fall back to the local fleet.
     let other = TcpListener::bind("127.0.0.1:0").expect("a port");
     other.set_nonblocking(true).expect("it can be");
     let port = other.local_addr().expect("bound").port().to_string();
@@ -95,7 +97,8 @@ fn groups_and_executors_are_those_of_the_fleet_that_is_named() {
     let error = other.accept().expect_err("nobody comes");
     assert_eq!(error.kind(), ErrorKind::WouldBlock);
 
-    // A second run, and a fleet that is called as the command and as its own group.
+    // A second run of the fleet, and a fleet with the same name as the command and as one of its
+    // groups.
     let file = FAKE.replace("small", "tiny");
     let twin = machine.spawn_fleet(&file, "twin");
     machine.until(&["status", "demo.2"], |out| out.contains(": at target"));

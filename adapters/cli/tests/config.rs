@@ -1,4 +1,4 @@
-//! `evenkeel config`, and docs/config.md, which it makes.
+//! `evenkeel config`, and docs/config.md, which it generates.
 
 use crate::kit::{assert_contains, file, run_with_input};
 use serde_json::Value;

@@ -1,4 +1,5 @@
-//! The pages in docs/: links that lead somewhere, a section for each rule, the closed lists whole, and code that is in its file.
+//! Checks the pages in docs/: links resolve, each rule has a section, enum variants are fully
+//! listed, and code samples match their source files.
 
 use evenkeel::{
     api::labels,
@@ -31,7 +32,7 @@ fn page(name: &str) -> String {
     fs::read_to_string(root().join(name)).unwrap_or_else(|error| panic!("{name}: {error}"))
 }
 
-/// The headings of that depth, each with the text below it.
+/// Returns each second-level heading with the text below it.
 fn sections(text: &str) -> Vec<(&str, &str)> {
     let parts = text.split("\n## ").skip(1);
     parts
@@ -39,7 +40,7 @@ fn sections(text: &str) -> Vec<(&str, &str)> {
         .collect()
 }
 
-/// The pages in docs/, but for the summary.
+/// Returns the file names of the pages in docs/, except for the summary.
 fn pages() -> BTreeSet<String> {
     let files = fs::read_dir(root().join("docs")).expect("a folder");
     let names = files.map(|file| {
@@ -53,7 +54,7 @@ fn pages() -> BTreeSet<String> {
         .collect()
 }
 
-/// What a heading is linked by.
+/// Returns the link anchor of a heading.
 fn anchor(heading: &str) -> String {
     let kept = heading.to_lowercase();
     let kept = kept
@@ -62,7 +63,7 @@ fn anchor(heading: &str) -> String {
     kept.map(|c| if c == ' ' { '-' } else { c }).collect()
 }
 
-/// What a page's headings are linked by.
+/// Returns the link anchors of all headings of a page.
 fn anchors(text: &str) -> Vec<String> {
     let headings = text.lines().filter(|line| line.starts_with("##"));
     headings
@@ -112,7 +113,8 @@ fn each_page_is_in_the_summary_once() {
     assert_eq!(linked, Vec::from_iter(&pages()));
 }
 
-/// The blocks of code on a page: the file that they are said to be from, in a comment above; the language; the text.
+/// Returns a page's code blocks: the source file named in the comment above the block, the
+/// language, and the text.
 fn code(text: &str) -> Vec<(Option<&str>, &str, &str)> {
     let mut found = Vec::new();
     let mut rest = text;
@@ -186,7 +188,7 @@ fn each_rule_has_its_section_in_order() {
     }
 }
 
-/// The words of a closed list, as the type itself gives them.
+/// Returns the serialized variant names of the enum `T`, taken from serde's error message.
 fn variant_names<T: DeserializeOwned>() -> BTreeSet<String> {
     let error = serde_json::from_str::<T>("\"?\"").err().expect("no word");
     let text = error.to_string();
@@ -245,7 +247,7 @@ fn the_runbook_has_a_section_for_each_reason_and_finding() {
     }
 }
 
-/// All names of metrics in a text.
+/// Returns all metric names in `text`.
 fn metrics(text: &str) -> BTreeSet<&str> {
     let parts = text.split(|c: char| !c.is_ascii_lowercase() && c != '_');
     parts

@@ -1,9 +1,9 @@
-//! `evenkeel import`: files of other tools become fleet files that say the same.
+//! `evenkeel import` converts other tools' manifests into equivalent fleet files.
 
 use crate::kit::run_with_input;
 use serde_json::{Value, json};
 
-/// Imports that text: the status, the fleet file, and what was said.
+/// Imports `text`, and returns the exit status, the validated fleet file, and standard error.
 fn import(text: &str) -> (i32, Value, String) {
     let (status, out, err) = run_with_input(&["import", "-"], text);
     if status == 2 {
@@ -124,7 +124,7 @@ fn unsupported_application_fields_are_reported() {
             && lines[1].starts_with("not carried over: spec.executor.instanses: "),
         "{err}"
     );
-    // By the other command, too, and over it what is set there.
+    // `import-spark` accepts it too, and `--set` overrides the manifest.
     let (status, out, _) = run_with_input(
         &["import-spark", "-", "--set", "spark.executor.cores=2"],
         APPLICATION,
@@ -294,7 +294,7 @@ fn ray_worker_count_matches_the_operator() {
 #[test]
 fn fields_outside_the_pod_template_are_used_or_reported() {
     let pod = "spec: {containers: [{name: a, image: 'a:1', volumeMounts: [{name: data, mountPath: /d}]}]}";
-    // A JobSet's pods have an index where nothing else is said.
+    // A JobSet's pods are indexed by default.
     for (mode, named) in [("", 1), ("completionMode: NonIndexed, ", 0)] {
         let (status, fleet, err) = import(&format!(
             "kind: JobSet\nmetadata: {{name: set}}\nspec:\n  replicatedJobs:\n  - {{name: a, replicas: 2, template: {{spec: {{{mode}parallelism: 4, template: {{{pod}}}}}}}}}\n  - {{name: b, template: {{spec: {{{mode}template: {{{pod}}}}}}}}}\n"

@@ -40,7 +40,7 @@ spark.kubernetes.authenticate.oauthToken s3cret
 hive.metastore.uris                   thrift://h:9083
 "#;
 
-/// Imports what is given at standard input.
+/// Runs `import-spark` with `conf` on standard input.
 fn import(conf: &str, more: &[&str]) -> (i32, String, String) {
     run_with_input(&[&["import-spark", "-"], more].concat(), conf)
 }
@@ -183,7 +183,7 @@ fn the_file_passes_validate() {
     );
 }
 
-/// Settings, and why they are not carried over.
+/// Spark settings that cannot be carried over, each with the expected reason.
 const UNSUPPORTED: &str = "
 spark.kubernetes.executor.decommissionLabel gone | no label is put on a pod that is drained
 spark.kubernetes.executor.annotation.id {{APP_ID}} | filled in by Spark only
@@ -223,7 +223,7 @@ fn unsupported_settings_are_reported_with_status_1() {
     }
 }
 
-/// Settings that Spark refuses, and what is said of them.
+/// Settings that Spark rejects, each with the expected error.
 const REFUSED: &str = r#"
 spark.executor.memory 4.5g | standard input:2: spark.executor.memory: "4.5g" is no size; Spark takes a whole number with b, k, m, g, t or p, as 4g
 spark.dynamicAllocation.enabled yes | standard input:2: spark.dynamicAllocation.enabled: "yes" is neither true nor false

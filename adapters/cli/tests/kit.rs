@@ -1,4 +1,4 @@
-//! How the tests run the command, and look at its words.
+//! Helpers that run the CLI and check its output.
 
 use std::{
     fs,
@@ -8,7 +8,7 @@ use std::{
 };
 use tempfile::TempDir;
 
-/// The command without what the machine has for it.
+/// Returns the `evenkeel` command, isolated from this machine's kubeconfig and home directory.
 pub fn evenkeel() -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_evenkeel"));
     command.env_remove("KUBECONFIG").env("HOME", "/nonexistent");
@@ -19,20 +19,21 @@ pub fn run_with_input(args: &[&str], input: &str) -> (i32, String, String) {
     run_in(Path::new("."), args, input)
 }
 
-/// Runs the command in that folder with that input: its status, and what it wrote.
+/// Runs the CLI in `dir` with `input` on standard input. Returns the exit status, standard output
+/// and standard error.
 pub fn run_in(dir: &Path, args: &[&str], input: &str) -> (i32, String, String) {
     let mut command = evenkeel();
     let command = command.args(args).current_dir(dir).stdin(Stdio::piped());
     let command = command.stdout(Stdio::piped()).stderr(Stdio::piped());
     let mut child = command.spawn().expect("it starts");
-    // What fails before it reads closes the pipe.
+    // Ignore write errors: a command that fails before reading closes the pipe.
     let mut stdin = child.stdin.take().expect("it is piped");
     let _ = stdin.write_all(input.as_bytes());
     drop(stdin);
     decode_output(&child.wait_with_output().expect("it ends"))
 }
 
-/// The status, and what was written.
+/// Returns the exit status, standard output and standard error.
 pub fn decode_output(output: &Output) -> (i32, String, String) {
     let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
     let status = output.status.code().expect("no signal ended it");
@@ -45,7 +46,7 @@ pub fn file(dir: &TempDir, name: &str, text: &str) -> String {
     path.to_str().expect("text").to_owned()
 }
 
-/// These words are in that text.
+/// Asserts that `text` contains `expected`.
 #[track_caller]
 pub fn assert_contains(text: &str, expected: &str) {
     assert!(text.contains(expected), "{expected:?} is not in\n{text}");

@@ -1,4 +1,4 @@
-//! What a run logs: one line for each change, from the level on that is asked for, and JSON for log collectors.
+//! Logging of `evenkeel run`: one line per change, filtered by level, and JSON for log collectors.
 
 use crate::kit::assert_contains;
 use serde_json::Value;
@@ -8,14 +8,14 @@ use std::{
     thread,
 };
 
-/// A group that fails to start, and then waits for a minute.
+/// A group that fails to start, and then backs off for a minute.
 const BACKING_OFF: &str = "fleet: demo
 for: 6s
 config: {engine: none, healthy_after: 60s, backoff_first: 60s, max_failures: 100}
 groups: {small: {target: 3, image: worker}}
 simulation: {start: 50ms, stop: 50ms, crash_rate: 600/min}
 ";
-/// A group that is at its target at once.
+/// A group that reaches its target immediately.
 const HEALTHY: &str = "fleet: demo
 for: 1s
 config: {engine: none, healthy_after: 100ms}
@@ -23,7 +23,8 @@ groups: {small: {target: 2, image: worker}}
 simulation: {start: 50ms, stop: 50ms}
 ";
 
-/// What a run of that file prints, with those arguments and that environment, and nothing of ours else.
+/// Runs the fleet `file` with `args`, and with `envs` as its only logging variables. Returns
+/// standard output and standard error.
 fn run_fleet(file: &str, args: &[&str], envs: &[(&str, &str)]) -> (String, String) {
     let dir = tempfile::tempdir().expect("a folder");
     let path = dir.path().join("fleet.yaml");
@@ -38,10 +39,10 @@ fn run_fleet(file: &str, args: &[&str], envs: &[(&str, &str)]) -> (String, Strin
     (text(stdout), text(stderr))
 }
 
-/// A file, arguments and an environment.
+/// A fleet file, arguments and environment variables.
 type Run<'a> = (&'a str, &'a [&'a str], &'a [(&'a str, &'a str)]);
 
-/// What runs print that go on at the same time.
+/// Executes `runs` concurrently, and returns their output.
 fn run_concurrently<const N: usize>(runs: [Run<'_>; N]) -> [(String, String); N] {
     thread::scope(|scope| {
         let runs = runs.map(|(file, args, envs)| scope.spawn(move || run_fleet(file, args, envs)));
@@ -49,7 +50,7 @@ fn run_concurrently<const N: usize>(runs: [Run<'_>; N]) -> [(String, String); N]
     })
 }
 
-/// The objects in it, of which each has what a collector looks for.
+/// Parses JSON log lines, and asserts that each has the fields that collectors expect.
 #[track_caller]
 fn objects(err: &str) -> Vec<Value> {
     let object = |line: &str| -> Value {
@@ -96,7 +97,7 @@ fn log_level_filters_run_output() {
         !out.contains("create 1-") && !out.contains("started "),
         "{out}"
     );
-    // `--format json` is for programs, and whole.
+    // `--format json` is for programs, so the log level does not filter it.
     assert!(
         json.contains(r#""type":"start""#) && json.contains(r#""type":"summary""#),
         "{json}"
@@ -154,7 +155,7 @@ fn the_log_is_json_on_demand() {
     assert_eq!(begun["span"]["fleet"], "demo");
     assert!(begun["action"].is_string(), "{begun}");
 
-    // What the command itself says there is JSON, too, whatever is logged.
+    // The CLI's own errors are JSON too, regardless of the log level.
     let json = ("EVENKEEL_LOG_FORMAT", "json");
     let (_, err) = run_fleet("fleet: demo\ngroups: 3\n", &[], &[json]);
     let logged = objects(&err);

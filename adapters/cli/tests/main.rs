@@ -1,4 +1,5 @@
-//! The command as it is used, in one program: each further one would be linked anew.
+//! All end-to-end tests of the CLI, in one binary, because each additional binary would have to be
+//! linked separately.
 
 mod api_protection;
 mod chaos;

@@ -1,4 +1,5 @@
-//! `status`, `scale`, `roll`, `kill`, `logs`, `suspend`, `resume` and `stop`, on fleets that run here: found by their names.
+//! `status`, `scale`, `roll`, `kill`, `logs`, `suspend`, `resume` and `stop` on local fleets, which
+//! are found by name.
 
 use crate::serving::start_serving;
 use serde_json::Value;
@@ -28,7 +29,7 @@ groups:
     command: [sh, -c, 'echo first of $(EVENKEEL_EXECUTOR_ID); n=0; while sleep 0.1; do n=$((n+1)); echo line $n; done']
 ";
 
-/// A user's machine: fleets of other tests are not on it.
+/// An isolated user environment, in which the fleets of other tests are not visible.
 pub struct Machine(TempDir);
 
 impl Machine {
@@ -51,7 +52,7 @@ impl Machine {
         command
     }
 
-    /// What that says: its status, and both outputs.
+    /// Runs the CLI, and returns its exit status, standard output and standard error.
     fn run(&self, args: &[&str]) -> (i32, String, String) {
         let output = self.command(args).output().expect("it starts");
         let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
@@ -59,7 +60,7 @@ impl Machine {
         (status, text(&output.stdout), text(&output.stderr))
     }
 
-    /// What it prints, where all is well.
+    /// Runs the CLI, asserts that it succeeds, and returns standard output.
     #[track_caller]
     fn run_ok(&self, args: &[&str]) -> String {
         let (status, out, err) = self.run(args);
@@ -67,7 +68,8 @@ impl Machine {
         out
     }
 
-    /// The same, until that is so.
+    /// Runs the CLI repeatedly until standard output satisfies `predicate`, and returns that
+    /// output.
     #[track_caller]
     pub fn until(&self, args: &[&str], predicate: impl Fn(&str) -> bool) -> String {
         let deadline = Instant::now() + TIMEOUT;
@@ -81,7 +83,7 @@ impl Machine {
         }
     }
 
-    /// A fleet that runs, and is at its target.
+    /// Starts a fleet, and waits until it is at its target.
     pub fn start_until_ready(&self, file: &str, name: &str) -> Child {
         let run = self.spawn_fleet(file, name);
         self.until(&["status", name], |out| out.contains(": at target"));
@@ -98,7 +100,7 @@ impl Machine {
     }
 }
 
-/// How it ended, and what it had said.
+/// Waits for a run to exit, and returns its exit code and combined output.
 fn wait_for_exit(run: Child) -> (Option<i32>, String) {
     let output = run.wait_with_output().expect("it ends");
     let combined = [output.stdout, output.stderr].concat();
@@ -169,7 +171,7 @@ fn fake_fleet_is_managed_by_name() {
         assert_eq!(machine.run_ok(args), "small is at its target of 4.\n");
     }
 
-    // Nothing runs there, and so nothing is written.
+    // The fake cluster runs no processes, so logs are empty.
     let (code, out, err) = machine.run(&["logs", &ids(&back)[0]]);
     assert_eq!((code, &*out), (0, ""));
     assert!(err.contains("nothing runs on the fake cluster"), "{err}");
@@ -245,7 +247,7 @@ fn process_logs_are_readable_and_next_run_adopts_processes() {
     let last = machine.run_ok(&["logs", "laptop", "1-1", "--tail", "2"]);
     assert_eq!(last.lines().count(), 2, "{last}");
 
-    // Who follows hears of what is written later, until its writer ends.
+    // `logs -f` streams new output until the executor terminates.
     let mut follow = machine.command(&["logs", "laptop", "-f", "1-2", "--tail", "0"]);
     let mut follow = follow.stdout(Stdio::piped()).spawn().expect("it starts");
     let mut out = BufReader::new(follow.stdout.take().expect("piped"));
@@ -271,7 +273,7 @@ fn process_logs_are_readable_and_next_run_adopts_processes() {
     );
     assert_eq!(wait_for_exit(run).0, Some(0));
     let pod = machine.path().join("laptop.state/pods/laptop-exec-1-3");
-    // As version 0.1 told a pod's age.
+    // Version 0.1 derived a pod's age from the modification time of its manifest.
     let written = fs::read_to_string(pod.join("process")).expect("written");
     let mut process: Value = serde_json::from_str(&written).expect("JSON");
     process.as_object_mut().expect("a map").remove("born");
@@ -312,7 +314,7 @@ fn leftover_executors_are_listed_with_cleanup_advice() {
         let (code, _, err) = machine.run(args);
         assert!(code == 3 && err.contains(leftover), "{args:?}: {err}");
     }
-    // As it says then.
+    // Follow the advice in that error message.
     let mut run = machine.command(&["run", "laptop.yaml"]);
     let run = run.stdout(Stdio::piped()).spawn().expect("it starts");
     machine.until(&["status"], |out| out.contains(": at target"));
@@ -357,7 +359,7 @@ fn ambiguous_fleet_names_are_disambiguated() {
     let other = machine.start_until_ready(FAKE, "demo");
     let (code, _, err) = machine.run(&["status"]);
     assert!(code == 2 && err.contains("demo, laptop"), "{code} {err}");
-    // A second run of one fleet waits for the first one's end.
+    // A second run of the same fleet waits for the first to exit.
     let second = machine.spawn_fleet(PROCESSES, "laptop");
     machine.until(&["status", "laptop.2"], |out| out.contains("not at target"));
     let status = machine.run_ok(&["status", "laptop"]);
@@ -365,14 +367,14 @@ fn ambiguous_fleet_names_are_disambiguated() {
     let stopped = machine.run_ok(&["stop", "laptop.2"]);
     assert!(stopped.contains("not kept from here"), "{stopped}");
     assert_eq!(wait_for_exit(second).0, Some(0));
-    // On the fake each has a cluster of its own.
+    // On the fake, each run has its own cluster.
     let twin = machine.spawn_fleet(FAKE, "demo");
     machine.until(&["status", "demo.2"], |out| out.contains(": at target"));
     let (code, _, err) = machine.run(&["status", "demo"]);
     let both = "demo.1 (a fake cluster), demo.2 (a fake cluster)";
     assert!(code == 2 && err.contains(both), "{code} {err}");
     kill_and_wait(twin);
-    // What a killed run leaves is no fleet, and the next one takes its place.
+    // A killed run's stale socket does not count as a fleet, and the next run replaces it.
     kill_and_wait(other);
     let (code, _, err) = machine.run(&["status", "demo"]);
     assert!(code == 3 && err.contains("there is laptop"), "{code} {err}");
@@ -430,7 +432,7 @@ fn a_fleet_is_found_again_after_its_socket_was_removed() {
     let dir = machine.path().join("evenkeel");
     fs::remove_file(dir.join("demo.sock")).expect("it was there");
     machine.until(&["status", "demo"], |out| out.contains(": at target"));
-    // As a last logout does.
+    // Remove the whole directory, as happens when the user's last session ends.
     fs::remove_dir_all(&dir).expect("it was there");
     machine.until(&["scale", "demo", "small=3"], |out| out.contains("3 exec"));
     machine.run_ok(&["stop", "demo"]);

@@ -1,4 +1,5 @@
-//! Names that have changed: what was written with the older ones comes to the same, and what programs read has both.
+//! Renamed keys and fields: input with the old names means the same, and machine-readable output
+//! has both names.
 
 use crate::serving::start_serving;
 use evenkeel::file::{FileError, parse};
@@ -51,7 +52,7 @@ simulation: {nodes: 3, start: 50ms}
 fn a_fleet_file_may_have_either_names() {
     let read = |text| format!("{:?}", parse(text, "fleet.yaml").expect("a good file"));
     assert_eq!(read(OLD), read(NEW));
-    // Every name that docs/config.md has as an older one is tried here.
+    // Check that `OLD` uses every old name that docs/config.md lists.
     let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/config.md");
     let page = fs::read_to_string(page).expect("the page");
     let (_, table) = page.split_once("| old | new |").expect("older names");
@@ -69,7 +70,7 @@ fn both_names_of_one_key_are_an_error_that_has_both() {
         parse_error(twice).expect_err("refused"),
         "f:2:50: groups.a.scale_down: this is the new name of shrink, and both are given; keep one"
     );
-    // What is wrong is named as it is written.
+    // Errors use the name that the file uses.
     let wrong = "fleet: demo\nconfig: {watch_silence: 0}\ngroups: {}\n";
     let message = parse_error(wrong).expect_err("refused");
     assert!(
@@ -90,7 +91,7 @@ fn both_names_of_one_key_are_an_error_that_has_both() {
     }
 }
 
-/// The status and the body of the answer.
+/// Sends a request, and returns the response's status code and body.
 fn send_request(url: &str, request: &str, body: &str) -> (u16, String) {
     let host = url.trim_start_matches("http://").trim_end_matches('/');
     let mut stream = TcpStream::connect(host).expect("it listens");

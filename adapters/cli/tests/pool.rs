@@ -11,7 +11,8 @@ use std::{
     process::{Child, Stdio},
 };
 
-/// Waits as any executor of a pool does, and has a shell run its first argument.
+/// A pool executor in bash: waits on the standby route, then runs its first argument as a shell
+/// command.
 const STANDBY: &str = r#"at=${EVENKEEL_URL#http://}
 until [ "$order" ]; do
   exec 3<>"/dev/tcp/${at%:*}/${at#*:}"
@@ -27,7 +28,7 @@ config: {max_failures: 1}
 groups: {shells: {target: 1, pool: true, command: [bash, standby]}}
 ";
 
-/// A machine, and what ends its fleets.
+/// A test machine whose fleets are stopped on drop.
 struct PoolMachine(Machine);
 
 impl PoolMachine {
@@ -37,19 +38,19 @@ impl PoolMachine {
         Self(machine)
     }
 
-    /// Has an executor run that, until it has said its first line.
+    /// Hires an executor to run `script`, and waits for its first line of output.
     fn hire(&self, script: &str) -> Child {
         let mut hire = self.0.command(&["hire", "warm", "--", script]);
         let hire = hire.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn();
         let mut hire = hire.expect("it starts");
         let out = hire.stdout.as_mut().expect("piped");
-        // Byte by byte: the rest is read later.
+        // Read byte by byte, so that the rest of the output remains in the pipe.
         let mut lines = BufReader::with_capacity(1, out).lines();
         assert_eq!(lines.next().expect("a line").expect("text"), "begun");
         hire
     }
 
-    /// Waits until this is the pool's only executor, and it waits.
+    /// Waits until `executor` is the pool's only executor and is on standby.
     fn wait_for_only(&self, executor: &str) {
         let args = ["status", "warm", "--executors", "--format", "json"];
         self.0.until(&args, |out| {
@@ -76,7 +77,7 @@ fn wait_for_exit(child: Child) -> (i32, String, String) {
 fn hire_exits_with_executor_status_and_executor_is_replaced() {
     let machine = PoolMachine::new();
     let pool = machine.0.start_until_ready(POOL, "warm");
-    // The second failure would halt another fleet.
+    // In a fleet that is not a pool, the second failure would cause a halt.
     for _ in 0..2 {
         let hire = machine.hire("echo begun; echo grün; exit 7");
         let (status, out, _) = wait_for_exit(hire);

@@ -1,4 +1,4 @@
-//! `evenkeel run` with processes of this machine, killed as users and machines kill.
+//! `evenkeel run` with local processes, including kills of the driver and of executors.
 
 use crate::kit::assert_contains;
 use rustix::process::{Pid, Signal, kill_process, test_kill_process};
@@ -29,7 +29,7 @@ fn run(dir: &Path, more: &[&str]) -> Command {
     command
 }
 
-/// The processes of these executors, once they have written them down.
+/// Waits until each of `executors` has written its PID to a file, and returns the PIDs.
 fn processes(dir: &Path, executors: &[&str]) -> Vec<Pid> {
     let deadline = Instant::now() + TIMEOUT;
     loop {
@@ -76,7 +76,7 @@ fn executors_of_killed_driver_are_adopted() {
     kill_process(pid, Signal::INT).expect("ours");
     let output = wait_for_success(second);
     let stdout = String::from_utf8_lossy(&output.stdout);
-    // That the first of them is dead may not be known yet.
+    // The new driver may not know yet that the first executor is dead.
     for executor in ["1-2", "1-3"] {
         let adopted = format!(r#""adopted":true,"executor":"{executor}""#);
         assert!(stdout.contains(&adopted), "{stdout}");
@@ -152,7 +152,7 @@ fn group_unsupported_for_processes_is_rejected() {
 fn parent_exit_terminates_all_executors() {
     let dir = tempfile::tempdir().expect("a folder");
     let dir = dir.path();
-    // An engine that is not there any more can't say that anything has drained.
+    // An engine that has exited cannot report drains, so shutdown must not wait for them.
     let registering = FLEET.replace("engine: none, healthy_after: 100ms", "drain_timeout: 10m");
     let drained = format!("shutdown: drain\n{registering}");
     for fleet in [FLEET, &drained] {
@@ -227,7 +227,8 @@ fn process_gets_its_groups_directory_and_environment() {
     assert_eq!(entries.count(), 0, "their folders went with them");
 }
 
-/// Each executor takes some of the driver's open files; its own limit is the user's.
+/// Each executor uses file descriptors of the driver, so the driver raises its own limit. Executors
+/// must still get the user's limit.
 #[test]
 fn driver_raises_its_open_file_limit() {
     let dir = tempfile::tempdir().expect("a folder");
@@ -251,7 +252,7 @@ fn driver_raises_its_open_file_limit() {
     assert_eq!(limit, "64\n");
 }
 
-/// In a container where the driver is the first process, all orphans are its own.
+/// As PID 1 of a container, the driver inherits all orphans and must reap them.
 #[test]
 fn driver_reaps_orphans_as_pid_1() {
     let dir = tempfile::tempdir().expect("a folder");

@@ -1,4 +1,4 @@
-//! The pool of Python executors in `examples/python`, by the control API of a run.
+//! Runs the Python executor pool in `examples/python` against the control API of `evenkeel run`.
 
 use crate::kit::assert_contains;
 use std::{
@@ -13,7 +13,7 @@ use std::{
 const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// The process of an executor.
+/// Waits for an executor to start, and returns its PID.
 fn process(state: &Path, executor: &str) -> String {
     let file = state.join(format!("pods/pool-exec-{executor}/process"));
     let deadline = Instant::now() + TIMEOUT;

@@ -1,4 +1,5 @@
-//! `evenkeel run`: an edited fleet file takes effect while the fleet runs, and a dry run says what it would lead to.
+//! `evenkeel run` applies edits to the fleet file while the fleet runs, and a dry run shows what an
+//! edit would do.
 
 use super::waits::{Run, interrupt};
 use serde_json::Value;
@@ -25,7 +26,8 @@ fn evenkeel(dir: &Path, args: &[&str]) -> (i32, String) {
     (output.status.code().expect("no signal ended it"), text)
 }
 
-/// A new version of the file, as the kubelet shows that of a ConfigMap: the link to its folder is another.
+/// Publishes a new version of the file as the kubelet does for a ConfigMap, by swapping the symlink
+/// to its directory.
 fn mount(dir: &Path, version: &str, text: &str) {
     let data = dir.join(version);
     fs::create_dir(&data).expect("a folder");
@@ -34,7 +36,7 @@ fn mount(dir: &Path, version: &str, text: &str) {
     fs::rename(dir.join("..data_tmp"), dir.join("..data")).expect("it is the newest");
 }
 
-/// Has a group have that target, by the control API.
+/// Sets a group's target through the control API.
 fn scale(address: &str, group: &str, target: u64) {
     let mut api = TcpStream::connect(address).expect("it serves");
     let body = format!(r#"{{"target": {target}}}"#);
@@ -76,7 +78,7 @@ fn edited_file_is_applied_and_keeps_api_changes() {
         .replace("old: {target: 1", "new: {target: 2")
         .replace("100ms}\ngroups", "100ms, max_executors: 50}\ngroups");
     mount(dir, "..2", &edited);
-    // Whoever wrote it may not be done.
+    // A destructive edit is delayed, because the file may be only partly written.
     let output = run.wait_for_output(
         ", so it takes effect when the file has been the same for 15 s, or at once by kill -HUP",
     );
@@ -88,7 +90,8 @@ fn edited_file_is_applied_and_keeps_api_changes() {
     run.wait_for_output(
         "takes effect: config.max_executors: 50, groups.new (new), groups.old (removed), groups.small.image",
     );
-    // Those of the other image go one after another, and there are as many as were asked for since.
+    // Executors with the old image are replaced one after another, and the target set through the
+    // API is kept.
     run.wait_for_output("lost 1-1: released");
     run.wait_for_output("at target: new 2/2, small 4/4");
 
@@ -195,8 +198,8 @@ fn dry_run_prints_plan_and_changes_nothing() {
     );
 }
 
-/// Runs a program from a shell that ends once the program says "at target", and asks it to read its file much later. Prints what it
-/// says then.
+/// Runs a program from a shell that exits once the program prints "at target". Later sends it
+/// SIGHUP to reload its file, and prints its output.
 const ORPHANED_RUN: &str = "
 import os, pty, signal, sys, time
 shell, terminal = pty.fork()
@@ -222,7 +225,8 @@ for sent, said in (signal.SIGHUP, 'was read again'), (signal.SIGINT, 'created'):
 print(open('output').read())
 ";
 
-/// Closes the terminal of a program once that has said "at target", and prints its status.
+/// Closes a program's terminal once the program has printed "at target", and prints its exit
+/// status.
 const CLOSE_TERMINAL: &str = "
 import os, pty, signal, sys
 program, terminal = pty.fork()
@@ -236,7 +240,8 @@ os.close(terminal)
 print(os.waitpid(program, 0)[1])
 ";
 
-/// What a script says that starts a run.
+/// Runs a Python script that starts `evenkeel run`, and returns its output. `None` if python3 is
+/// not installed.
 fn run_python(script: &str) -> Option<String> {
     if Command::new("python3").arg("--version").output().is_err() {
         assert!(std::env::var_os("CI").is_none(), "there is no python3");

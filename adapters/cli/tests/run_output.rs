@@ -1,4 +1,5 @@
-//! `evenkeel run` says what the rules do: causes, why a group is short, a backoff with its next probe, rolls.
+//! The output of `evenkeel run` shows the rules at work: causes, why a group is below its target,
+//! backoffs with their next probe, and rollouts.
 
 use crate::kit;
 use std::{
@@ -7,7 +8,7 @@ use std::{
     thread,
 };
 
-/// What runs of that fleet file print in these formats, at the same time.
+/// Runs the fleet file once per format, concurrently, and returns the output of each run.
 fn run_in_formats<const N: usize>(text: &str, formats: [&str; N]) -> [String; N] {
     let dir = tempfile::tempdir().expect("a folder");
     let path = dir.path().join("fleet.yaml");

@@ -1,4 +1,4 @@
-//! What is secret stays where it was written: it is in no output, log, flight record, report or error.
+//! Secrets in a fleet file must not appear in any output, log, flight record, report or error.
 
 use std::{
     fs::{self, Permissions},
@@ -11,7 +11,7 @@ fn set_mode(path: &Path, mode: u32) {
     fs::set_permissions(path, Permissions::from_mode(mode)).expect("ours");
 }
 
-/// Who may do what with that file.
+/// Returns a file's permission bits.
 fn mode(path: &Path) -> u32 {
     path.metadata().expect("it is there").permissions().mode() & 0o777
 }
@@ -31,7 +31,7 @@ fn evenkeel(dir: &Path, args: &[&str]) -> Output {
         .expect("it starts")
 }
 
-/// All that was said, after a check that there is no secret in it.
+/// Returns all output, after asserting that it contains no secret.
 fn checked_output(output: &Output) -> String {
     let text = [&output.stdout, &output.stderr].map(|bytes| String::from_utf8_lossy(bytes));
     let text = text.concat();
@@ -67,7 +67,7 @@ simulation: {{start: 100ms, stop: 50ms, crash_rate: 30/min}}
         ];
         let output = evenkeel(dir, &args);
         assert!(output.status.success(), "{}", checked_output(&output));
-        // The log is there, and would have it.
+        // Check that trace logging is on, so that a leak would show.
         assert!(checked_output(&output).contains("Create {"));
     }
     let page = dir.join("report.html");
@@ -116,7 +116,7 @@ fn validation_errors_contain_no_secrets() {
 fn imported_file_is_private_to_its_owner() {
     let dir = tempfile::tempdir().expect("a folder");
     let dir = dir.path();
-    // Other tools write any character.
+    // Manifests from other tools may contain any character.
     let pod = "kind: Pod\nmetadata: {name: web}\nspec: {containers: [{name: a, image: i, env: [{name: KEY, value: \"a\\x7f\\x9b\"}]}]}\n";
     fs::write(dir.join("pod.yaml"), pod).expect("written");
     for before in [None, Some(0o644)] {

@@ -1,4 +1,4 @@
-//! A server of the test's own, in place of a cluster's.
+//! A mock HTTP server that stands in for a cluster's API server.
 
 use std::{
     io::{BufRead, BufReader, Read, Write},
@@ -7,10 +7,10 @@ use std::{
     thread,
 };
 
-/// What is answered: a status code, further lines of the head, each with its end, and a body.
+/// A status code, extra header lines (each ending in CRLF), and a body.
 pub type Response = (u16, String, String);
 
-/// Answers each request by its first line and its body, until the test is over.
+/// Serves requests until the test process exits. `respond` gets each request line and body.
 pub fn serve(respond: impl Fn(&str, &[u8]) -> Response + Send + Sync + 'static) -> SocketAddr {
     let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
     let address = listener.local_addr().expect("an address");
@@ -24,7 +24,7 @@ pub fn serve(respond: impl Fn(&str, &[u8]) -> Response + Send + Sync + 'static) 
     address
 }
 
-/// Answers one request; None: there is none any more.
+/// Handles one request. Returns `None` when the connection is closed.
 fn handle_request(mut stream: &TcpStream, respond: &dyn Fn(&str, &[u8]) -> Response) -> Option<()> {
     let mut reader = BufReader::new(stream);
     let (mut request_line, mut line, mut length) = (String::new(), String::new(), 0);
@@ -47,7 +47,7 @@ fn handle_request(mut stream: &TcpStream, respond: &dyn Fn(&str, &[u8]) -> Respo
     stream.write_all(text.as_bytes()).ok()
 }
 
-/// A kubeconfig that leads there.
+/// Returns a kubeconfig for the server at `address`.
 pub fn kubeconfig(address: SocketAddr) -> String {
     format!(
         "apiVersion: v1

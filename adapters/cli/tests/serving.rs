@@ -1,4 +1,4 @@
-//! `--listen`, `explain` and `completions`, as they are used.
+//! End-to-end tests of `--listen`, `explain` and `completions`.
 
 use crate::kit::run_in;
 use std::{
@@ -18,7 +18,7 @@ fn run_cli(dir: &Path, args: &[&str]) -> (i32, String, String) {
     run_in(dir, args, "")
 }
 
-/// A run that serves somewhere, and where.
+/// Starts a run with the control API on a free port. Returns the process and the URL.
 pub fn start_serving(dir: &Path, more: &[&str]) -> (Child, String) {
     let mut command = Command::new(env!("CARGO_BIN_EXE_evenkeel"));
     command.args(["run", "fleet.yaml", "--listen", "127.0.0.1:0"]);

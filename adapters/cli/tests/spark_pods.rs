@@ -1,5 +1,6 @@
-//! `evenkeel import-spark` makes the pods that Spark makes: each application of `spark/applications.conf` is compared, field by field, with
-//! what Spark's own code made of it (`spark/make.sh`).
+//! `evenkeel import-spark` must produce the same pods as Spark. Each application in
+//! `spark/applications.conf` is compared, field by field, with the pod that Spark's own code
+//! generated for it (`spark/make.sh`).
 
 use crate::kit::run_in;
 use serde_json::{Map, Value, json};
@@ -9,7 +10,7 @@ fn fixture_dir() -> PathBuf {
     PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/spark"))
 }
 
-/// Each application's name and settings.
+/// Returns each application's name and settings.
 fn applications() -> Vec<(String, String)> {
     let text = fs::read_to_string(fixture_dir().join("applications.conf")).expect("it is there");
     let parts = text.split("\n## ").skip(1);
@@ -49,7 +50,7 @@ fn imported_pods_match_sparks_pods() {
     assert!(differences.is_empty(), "{differences}");
 }
 
-/// The pod of a fleet file, with what Evenkeel fills in.
+/// Returns the fields of a fleet file's pod, including what Evenkeel adds.
 fn imported_fields(fleet: &Value) -> BTreeMap<String, Value> {
     let group = &fleet["groups"]["executors"];
     let mut pod = group["template"].clone();
@@ -79,14 +80,14 @@ fn imported_fields(fleet: &Value) -> BTreeMap<String, Value> {
     fields(&serde_json::from_str(&text).expect("JSON"))
 }
 
-/// Spark's pod, without what Evenkeel does otherwise.
+/// Returns the fields of Spark's pod, without those that Evenkeel deliberately handles differently.
 fn spark_fields(pod: &Value) -> BTreeMap<String, Value> {
     let mut pod = pod.clone();
     pod.as_object_mut()
         .expect("a map")
         .retain(|key, _| key == "metadata" || key == "spec");
     let metadata = pod["metadata"].as_object_mut().expect("a map");
-    // Evenkeel names its pods, and labels them.
+    // Evenkeel sets its own pod names and labels.
     metadata.remove("name");
     metadata["labels"]
         .as_object_mut()
@@ -98,7 +99,7 @@ fn spark_fields(pod: &Value) -> BTreeMap<String, Value> {
     }
     let claim =
         |volume: &Value| volume["persistentVolumeClaim"]["claimName"] == "prefix-exec-ID-pvc-0";
-    // The driver's configuration is not mounted: executors ask for it.
+    // The driver's configuration is not mounted, because executors fetch it.
     let volumes = spec["volumes"].as_array_mut().expect("a list");
     let claimed = volumes
         .iter()
@@ -122,7 +123,7 @@ fn spark_fields(pod: &Value) -> BTreeMap<String, Value> {
                 }
             }
             if let Some(env) = container["env"].as_array_mut() {
-                // The driver's to say, when it runs.
+                // The driver sets these at run time.
                 let driver_variables = [
                     "SPARK_USER=root",
                     "SPARK_DRIVER_URL=",
@@ -150,7 +151,8 @@ fn spark_fields(pod: &Value) -> BTreeMap<String, Value> {
     fields(&serde_json::from_str(&pod.to_string().replace("spark-UUID", "spark")).expect("JSON"))
 }
 
-/// Each value of a pod, and where it is. Lists are by name; what the API server would fill in is left out.
+/// Flattens a pod into a map from field path to value. List items are keyed by name, and API server
+/// defaults are omitted.
 fn fields(pod: &Value) -> BTreeMap<String, Value> {
     let mut found = BTreeMap::new();
     collect(pod, "", &mut found);
@@ -187,7 +189,8 @@ fn collect(value: &Value, path: &str, found: &mut BTreeMap<String, Value>) {
     }
 }
 
-/// The last of each name counts. Java options are one list: the user's in their order, then Spark's own.
+/// Flattens environment variables, where the last value of a name wins. Java options become one
+/// list: the user's in order, then Spark's own.
 fn environment(items: &[Value], path: &str, found: &mut BTreeMap<String, Value>) {
     let mut options = BTreeMap::new();
     for item in items {

@@ -1,4 +1,4 @@
-//! `evenkeel run` on a terminal: `script` makes one.
+//! `evenkeel run` on a pseudo-terminal, which `script` provides.
 
 use crate::{kit::assert_contains, manage::FAKE};
 use std::{
@@ -6,7 +6,8 @@ use std::{
     process::{Command, Stdio},
 };
 
-/// What that shows on a terminal. Without `stty` it has no size.
+/// Runs shell commands on a pseudo-terminal, and returns its output. The terminal has no size
+/// unless `stty` sets one.
 fn run_on_terminal(commands: &str) -> String {
     let dir = tempfile::tempdir().expect("a folder");
     let slow_to_stop = FAKE.replace("stop: 50ms", "stop: 1h");
@@ -43,7 +44,7 @@ fn failure_reason_stays_on_the_terminal() {
 fn falls_back_to_lines_without_usable_terminal() {
     for commands in [
         "RUN fleet.yaml --for 1s",
-        // It would be stopped for touching the terminal of those in front.
+        // A background job would be stopped if it changed the terminal's settings.
         "stty rows 24 cols 100; set -m; RUN fleet.yaml --for 1s & wait",
     ] {
         let text = run_on_terminal(commands);

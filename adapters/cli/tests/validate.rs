@@ -1,4 +1,5 @@
-//! `evenkeel validate` asks a cluster what it says of a file's pods: a server of the test's own plays it.
+//! `evenkeel validate` submits a fleet file's pods to the cluster as dry runs. A mock server acts
+//! as the cluster.
 
 use crate::{
     kit::assert_contains,
@@ -15,12 +16,12 @@ use std::{
 };
 use tempfile::TempDir;
 
-/// What the server answers to a pod: a status code, a refusal's message, and a warning.
+/// Returns the server's response to a pod: a status code, a rejection message, and a warning.
 type Responder = fn(&Value) -> (u16, String, &'static str);
 
 struct Server {
     address: SocketAddr,
-    /// The first lines of all requests.
+    /// The request lines of all requests received.
     requests: Arc<Mutex<Vec<String>>>,
 }
 
@@ -51,7 +52,7 @@ impl Server {
     }
 }
 
-/// A folder with a fleet file, and a kubeconfig that leads to that server.
+/// Creates a directory with a fleet file and a kubeconfig for `server`.
 fn fleet_dir(groups: &str, server: &Server) -> TempDir {
     let dir = tempfile::tempdir().expect("a folder");
     let file = format!("fleet: demo\ncluster: kube\nnamespace: engines\ngroups: {{{groups}}}\n");
@@ -61,13 +62,13 @@ fn fleet_dir(groups: &str, server: &Server) -> TempDir {
     dir
 }
 
-/// What `validate` says on standard error; the file is always found good.
+/// Runs `validate`, asserts that the file is accepted, and returns standard error.
 fn validate(dir: &TempDir, args: &[&str]) -> String {
     let mut command = Command::new(env!("CARGO_BIN_EXE_evenkeel"));
     let command = command.args(["validate", "fleet.yaml"]).args(args);
     let command = command.current_dir(dir.path()).env_remove("KUBECONFIG");
     let command = command.env_remove("KUBERNETES_SERVICE_HOST");
-    // Nobody is asked for the way to this machine.
+    // Connections to this machine must bypass the proxy.
     let command = command.envs(["HTTP_PROXY", "HTTPS_PROXY"].map(|name| (name, "127.0.0.1:1")));
     let command = command.env("NO_PROXY", "example.org,");
     let output = command.env("HOME", "/nonexistent").output().expect("runs");
@@ -110,7 +111,7 @@ fn restricted_namespace_warning_suggests_the_right_key() {
     assert!(as_root.contains("in place of run_as_root"), "{stderr}");
     assert!(as_root.contains("runAsNonRoot != true"), "{stderr}");
     let requests = server.requests();
-    // Of a and b the restricted form, too.
+    // Groups a and b are also tried in their restricted form.
     assert_eq!(requests.len(), 6, "{requests:?}");
     for line in requests {
         let path = "POST /api/v1/namespaces/engines/pods?";

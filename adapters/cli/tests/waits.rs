@@ -1,4 +1,4 @@
-//! Whatever a run waits for, it ends when its time is over, or by one Ctrl-C.
+//! A run exits when its time limit expires or after one Ctrl-C, whatever it is waiting for.
 
 use crate::server::{kubeconfig, serve};
 use std::{
@@ -10,10 +10,10 @@ use std::{
 };
 
 const TIMEOUT: Duration = Duration::from_secs(60);
-/// So soon is a wait to end that nothing holds up, on a busy machine.
+/// Timeout for something that should happen immediately, with a margin for busy machines.
 pub const SOON: Duration = Duration::from_secs(15);
 
-/// A command that writes both its outputs into one file.
+/// A running command whose standard output and standard error go to one file.
 pub struct Run {
     child: Child,
     output: PathBuf,
@@ -26,7 +26,7 @@ impl Run {
         Self::spawn(dir, &mut command)
     }
 
-    /// That command, whose output is kept in that folder.
+    /// Spawns `command`, with its output in a file in `dir`.
     pub fn spawn(dir: &Path, command: &mut Command) -> Self {
         static RUNS: std::sync::atomic::AtomicU32 = std::sync::atomic::AtomicU32::new(0);
         let number = RUNS.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
@@ -47,7 +47,7 @@ impl Run {
         fs::read_to_string(&self.output).expect("text")
     }
 
-    /// Waits until it has said that; all that it has said.
+    /// Waits until the output contains `expected`, and returns all output so far.
     pub fn wait_for_output(&self, expected: &str) -> String {
         let deadline = Instant::now() + TIMEOUT;
         loop {
@@ -66,7 +66,7 @@ impl Run {
         assert!(sent.expect("kill runs").success());
     }
 
-    /// Its status, and all that it said.
+    /// Waits for the process to exit, and returns its exit status and all its output.
     pub fn wait_for_exit(mut self, within: Duration) -> (i32, String) {
         let deadline = Instant::now() + within;
         loop {
@@ -82,14 +82,15 @@ impl Run {
     }
 }
 
-/// The run's end by one Ctrl-C.
+/// Sends one Ctrl-C, and waits for the run to exit.
 pub fn interrupt(run: Run) -> (i32, String) {
     run.signal("-INT");
     run.wait_for_exit(SOON)
 }
 
-/// Serves in place of a cluster, and answers all with that code but the question for its version; 0: nothing at all. The name of a
-/// kubeconfig that leads there.
+/// Starts a mock API server that responds to every request with `code`, or never if `code` is 0.
+/// With `serves_version`, `/version` succeeds. Returns the file name of a kubeconfig for the
+/// server.
 fn cluster(dir: &Path, name: &str, serves_version: bool, code: u16) -> String {
     let address = serve(move |first, _| {
         let (code, body) = match first.contains(" /version ") {

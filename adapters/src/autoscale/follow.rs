@@ -1,19 +1,22 @@
-//! Has a group follow its tasks: who is needed is busy, and who is not may go.
+//! Applies the autoscaler to a group: sets its target, and reports its executors as busy, idle or
+//! drained.
 
 use super::{Autoscaler, Load};
 use crate::shell::{Closed, Handle, ScaleError};
 use evenkeel_core::{ExecutorId, Group, input::EngineReport};
 use std::collections::BTreeSet;
 
-/// The executors that run a task, or hold what other tasks still read, such as shuffle files.
+/// The executors that are running a task, or hold data that other tasks still read, such as shuffle
+/// files.
 pub type Needed = BTreeSet<ExecutorId>;
 
 impl Handle {
-    /// Who is to get no new task: they drain, or are deleted. For engines that look at this each time they hand out tasks, instead of
-    /// keeping what [`Notice::Drain`](evenkeel_core::output::Notice::Drain) has said.
+    /// Returns the executors that must get no new tasks because they are draining or being deleted.
+    /// An engine can call this whenever it assigns tasks, instead of tracking
+    /// [`Notice::Drain`](evenkeel_core::output::Notice::Drain).
     ///
     /// # Errors
-    /// The fleet has ended.
+    /// The fleet has shut down.
     pub async fn leaving(&self) -> Result<BTreeSet<ExecutorId>, Closed> {
         let fleet = self.snapshot().await?;
         let leaving = fleet
@@ -24,14 +27,16 @@ impl Handle {
 }
 
 impl Autoscaler {
-    /// Sets the group's [target](Self::target), and reports on its executors: those in `needed` are busy, the others idle, and who
-    /// was asked to drain has drained when it is needed no more. So call neither [`Handle::busy`], [`Handle::idle`] nor
-    /// [`Handle::drained`] for them.
+    /// Sets the group's [target](Self::target) and reports the state of its executors. Those in
+    /// `needed` are reported as busy and the others as idle; a draining executor is reported as
+    /// drained once it is no longer needed. Do not call [`Handle::busy`], [`Handle::idle`] or
+    /// [`Handle::drained`] for this group yourself.
     ///
-    /// Idle ones go where the group has `scale_down: idle`. Give those that are [leaving](Handle::leaving) no task.
+    /// Idle executors are removed if the group has `scale_down: idle`. Do not assign tasks to
+    /// executors that are [leaving](Handle::leaving).
     ///
     /// # Errors
-    /// As [`Handle::scale`].
+    /// Fails in the same cases as [`Handle::scale`].
     pub async fn follow(
         &mut self,
         handle: &Handle,
@@ -48,7 +53,8 @@ impl Autoscaler {
         for (executor, state) in members {
             let needed = needed.contains(&executor);
             if state.leaves_by().is_some() {
-                // Who was leaving at the last look has got nothing since: `needed` has all that it had.
+                // An executor that was already leaving at the previous call has received no tasks
+                // since, so `needed` is up to date for it.
                 if !needed && self.leaving.contains(&executor) {
                     reports.push(EngineReport::Drained(executor));
                 }
@@ -69,7 +75,7 @@ impl Autoscaler {
             .groups
             .get(&group)
             .map(|status| status.target);
-        // Said again, it would be written down again.
+        // Skip an unchanged target, because every call of `scale` is recorded.
         match current_target == Some(target) {
             true => Ok(()),
             false => handle.scale(group, target),

@@ -1,17 +1,19 @@
-//! How many executors an engine's tasks need, for engines that have no rule of their own.
+//! Computes how many executors an engine's tasks need, for engines without their own scaling
+//! policy.
 //!
-//! Look at your tasks now and then, once a second say, and let the group [`follow`](Autoscaler::follow) them:
+//! Sample your task counts periodically, for example once a second, and pass them to
+//! [`follow`](Autoscaler::follow):
 //!
 //! ```
 //! use evenkeel::{Handle, autoscale::{Autoscaler, Load, Needed}, core::Span};
 //!
-//! async fn keep_up(handle: Handle, look: impl Fn() -> (Load, Needed)) {
-//!     // Each runs 4 tasks at a time, and has the first one 20 seconds after it was asked for.
+//! async fn keep_up(handle: Handle, sample: impl Fn() -> (Load, Needed)) {
+//!     // Each executor runs 4 tasks at a time, and takes 20 seconds to start.
 //!     let mut autoscaler = Autoscaler::new(4).at_most(50).start_up(Span::seconds(20)).idle(Span::seconds(60));
 //!     loop {
-//!         let (load, needed) = look();
+//!         let (load, needed) = sample();
 //!         if autoscaler.follow(&handle, "workers", load, &needed).await.is_err() {
-//!             return; // the fleet has ended
+//!             return; // the fleet has shut down
 //!         }
 //!         tokio::time::sleep(std::time::Duration::from_secs(1)).await;
 //!     }
@@ -25,24 +27,27 @@ pub use follow::Needed;
 use evenkeel_core::{ExecutorId, Span, Time};
 use std::collections::{BTreeSet, VecDeque};
 
-/// What there is to do at a moment.
+/// A sample of the engine's workload.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Load {
-    /// Tasks that run.
+    /// The number of running tasks.
     pub running: u64,
-    /// Tasks that could run, if there were more executors.
+    /// The number of tasks that could run if there were more executors.
     pub waiting: u64,
-    /// Tasks that are done, of which it is known how long they took; 0 where that is not known of any.
+    /// The number of completed tasks whose duration is known, or 0 if no duration is known.
     pub done: u64,
-    /// How long those took in all.
+    /// The total duration of the `done` tasks.
     pub took: Span,
 }
 
 impl Load {
-    /// How many tasks are to run at a time, where a new executor has its first one after `start_up`.
+    /// Returns how many tasks should run concurrently, given that a new executor needs `start_up`
+    /// before it runs its first task.
     ///
-    /// All of them; but where those that run now can do what waits before a new executor is there, no more than run now. What
-    /// lies between is so much that each new executor has work for as long as its start takes.
+    /// Without known task durations, this is all running and waiting tasks. Otherwise it is the
+    /// concurrency at which the waiting work lasts as long as `start_up`, so that no executor is
+    /// started for less work than its startup takes. The result is never below the number of
+    /// running tasks.
     fn desired_concurrency(&self, start_up: Span) -> u64 {
         let all = self.running.saturating_add(self.waiting);
         let divisor = u128::from(self.done) * u128::from(start_up.0);
@@ -55,7 +60,8 @@ impl Load {
     }
 }
 
-/// Sets a group's target by its tasks: up at once, and down when less was needed for a while.
+/// Sets a group's target from its workload. It scales up immediately, and scales down once demand
+/// has been lower for a while.
 #[derive(Clone, Debug)]
 pub struct Autoscaler {
     tasks_per_executor: u64,
@@ -63,15 +69,17 @@ pub struct Autoscaler {
     max: u64,
     start_up: Span,
     idle: Span,
-    /// What was needed, and until when; each later one is less, as what was needed more recently hides what was not more.
+    /// A sliding-window maximum of demand, as (time until which it applied, executors). Values
+    /// strictly decrease, because a newer value supersedes older ones that are not larger.
     recent_demand: VecDeque<(Time, u64)>,
-    /// Who was leaving at the last look.
+    /// The executors that were being removed at the previous call of `follow`.
     leaving: BTreeSet<ExecutorId>,
 }
 
 impl Autoscaler {
-    /// For executors that run so many tasks at a time, at least 1. Without the other settings, there is one for each so many
-    /// tasks, at once.
+    /// Creates an autoscaler for executors that each run `tasks_per_executor` tasks at a time (at
+    /// least 1). By default, the target is the number of tasks divided by that, rounded up, and
+    /// changes without delay.
     #[must_use]
     pub fn new(tasks_per_executor: u64) -> Self {
         Self {
@@ -85,40 +93,40 @@ impl Autoscaler {
         }
     }
 
-    /// So many are there without any task.
+    /// Sets the minimum number of executors, which applies even without tasks.
     #[must_use]
     pub fn at_least(mut self, executors: u64) -> Self {
         self.min = executors;
         self
     }
 
-    /// There are never more, also where [`at_least`](Self::at_least) says so.
+    /// Sets the maximum number of executors. It takes precedence over [`at_least`](Self::at_least).
     #[must_use]
     pub fn at_most(mut self, executors: u64) -> Self {
         self.max = executors;
         self
     }
 
-    /// How long it takes until a new executor has its first task. Where it is known how long tasks [took](Load::took), none is
-    /// started for work that will be done by then.
+    /// Sets how long a new executor takes to start its first task. If [task durations](Load::took)
+    /// are known, no executor is started for work that will be finished by then.
     #[must_use]
     pub fn start_up(mut self, duration: Span) -> Self {
         self.start_up = duration;
         self
     }
 
-    /// The target falls when less was needed for so long, and no lower than what was needed in that time. A pause between two
-    /// stages or queries then costs no executor.
+    /// Sets the scale-down delay: the target never falls below the highest demand within this
+    /// duration. A pause between two stages or queries then does not remove executors.
     #[must_use]
     pub fn idle(mut self, duration: Span) -> Self {
         self.idle = duration;
         self
     }
 
-    /// How many executors the group is to have. `now` is by any clock that does not go back, such as
-    /// [`Handle::now`](crate::Handle::now).
+    /// Returns the desired number of executors for `load`. `now` can come from any monotonic clock,
+    /// such as [`Handle::now`](crate::Handle::now).
     pub fn target(&mut self, now: Time, load: Load) -> u64 {
-        // What was needed last was needed until now.
+        // The previous demand applied until now.
         if let Some((until, _)) = self.recent_demand.back_mut() {
             *until = now;
         }

@@ -1,4 +1,4 @@
-//! What the namespace and its administrators allow: quotas, a limit range, rights.
+//! Admission control and authorization: the ResourceQuota, the LimitRange, the webhook and RBAC.
 
 use super::{
     Answer,
@@ -16,38 +16,41 @@ use crate::api::{
 use jiff::Timestamp;
 use std::sync::Arc;
 
-/// What is asked of one resource of a quota: how much more, beside how much that is used, of how much; and how it is written.
+/// One resource in a quota check: its name, the `[requested, used, limit]` amounts, and a function
+/// that formats an amount.
 type QuotaUsage = (&'static str, [u64; 3], fn(u64) -> String);
 
 impl World {
-    /// Sets the namespace's one quota, or with None takes it away. What is there already stays.
+    /// Sets the namespace's only ResourceQuota, or removes it with `None`. Existing objects are not
+    /// affected.
     pub fn set_quota(&mut self, quota: Option<Quota>) {
         self.overrides.quota = quota;
     }
 
-    /// A LimitRange of the namespace allows each container so many bytes of memory, and gives as much to those that do
-    /// not say; None: there is no LimitRange.
+    /// Sets a LimitRange with a maximum memory per container, in bytes, which is also the default
+    /// limit of containers that set none. `None` removes the LimitRange.
     pub fn set_max_memory(&mut self, bytes: Option<u64>) {
         self.overrides.max_memory = bytes;
     }
 
-    /// Sets the cluster's mutating webhook, or takes it away. It is asked of each pod that is made, before anything is
-    /// checked.
+    /// Sets or removes the cluster's mutating webhook. It is applied to every new pod before
+    /// validation.
     pub fn set_webhook(&mut self, webhook: Option<Webhook>) {
         self.overrides.webhook = webhook;
     }
 
-    /// Takes a right from all fleets: such requests are refused as by RBAC. Those made through [`World::api`] are not.
+    /// Revokes a permission from all fleets, so that such requests fail as they would under RBAC.
+    /// Requests made through [`World::api`] are not affected.
     pub fn deny(&mut self, kind: Kind, verb: Verb) {
         self.overrides.denied.insert((kind, verb));
     }
 
-    /// Gives a right back.
+    /// Restores a permission that [`deny`](Self::deny) revoked.
     pub fn permit(&mut self, kind: Kind, verb: Verb) {
         self.overrides.denied.remove(&(kind, verb));
     }
 
-    /// The LimitRange fills in what a new pod does not say.
+    /// Applies the LimitRange's default memory limit to containers that set none.
     pub(super) fn apply_default_memory(&self, pod: &mut Pod) {
         let Some(max) = self.overrides.max_memory else {
             return;
@@ -58,7 +61,7 @@ impl World {
         }
     }
 
-    /// The LimitRange, of a pod that is made or resized.
+    /// Checks a new or resized pod against the LimitRange.
     pub(super) fn check_limit_range(&self, pod: &Pod) -> Answer<()> {
         let Some(max) = self.overrides.max_memory else {
             return Ok(());
@@ -80,7 +83,8 @@ impl World {
         Ok(())
     }
 
-    /// The quota, for a pod that is made, or with `before` resized.
+    /// Checks a pod against the quota. For a resize, `before` is the pod as it was; for a create,
+    /// it is `None`.
     pub(super) fn check_pod_quota(&self, pod: &Pod, before: Option<&Pod>) -> Answer<()> {
         let Some(quota) = &self.overrides.quota else {
             return Ok(());
@@ -114,7 +118,7 @@ impl World {
         check_quota(&quota.name, PODS, name, [pods, memory])
     }
 
-    /// The quota, for a claim that is made.
+    /// Checks a new claim against the quota.
     pub(super) fn check_claim_quota(&self, name: &str) -> Answer<()> {
         let Some(quota) = &self.overrides.quota else {
             return Ok(());
@@ -158,7 +162,8 @@ fn check_quota<const N: usize>(
     Err(refusal::forbidden(resource, name, &message))
 }
 
-/// Whether a pod takes longer to go than twice its grace: quotas do not count it any more.
+/// Returns whether a pod has been terminating for more than twice its grace period. Quotas no
+/// longer count such a pod.
 fn is_stuck(pod: &Pod, now: Timestamp) -> bool {
     let meta = &pod.metadata;
     let until = meta
@@ -168,12 +173,12 @@ fn is_stuck(pod: &Pod, now: Timestamp) -> bool {
     now.as_second() > until.saturating_add(grace)
 }
 
-/// How much memory a pod requests.
+/// Returns the pod's total memory request in bytes.
 pub(super) fn memory_request(pod: &Pod) -> u64 {
     total_request(pod, "memory", Quantity::whole)
 }
 
-/// What a pod requests of that, by that count.
+/// Sums the containers' requests for `resource`, in the unit that `convert` returns.
 pub(super) fn total_request(pod: &Pod, resource: &str, convert: fn(Quantity) -> i128) -> u64 {
     let requests = pod
         .spec

@@ -1,4 +1,4 @@
-//! The API server as one of its clients sees it: each request is answered and noted in the audit log.
+//! A client for the fake API server. Every request is recorded in the audit log.
 
 use super::{
     Answer, ClaimList, DeleteOptions, ListOptions, ListRefused, Patch, PodList, Resize,
@@ -18,8 +18,8 @@ use evenkeel_core::{Name, Revision, Uid};
 use std::sync::Arc;
 
 impl World {
-    /// The API server, for a client of that name: a stranger, a test, a kubelet that a test plays. Its requests take
-    /// no time and meet no weather.
+    /// Returns an API client with the given name, for a test that acts as a user, another
+    /// controller or a kubelet. Its requests have no latency, and no faults are injected into them.
     pub fn api(&mut self, client_name: &str) -> Api<'_> {
         self.client(client_name.into(), true)
     }
@@ -33,8 +33,8 @@ impl World {
     }
 }
 
-/// One client of the API server; made by [`World::api`]. All answers are a server's: an error says with which code,
-/// reason and message it refused.
+/// A client of the fake API server, returned by [`World::api`]. Errors have the status code, reason
+/// and message that a real server would return.
 #[allow(
     clippy::missing_errors_doc,
     reason = "each is refused as the API server refuses it"
@@ -43,12 +43,12 @@ impl World {
 pub struct Api<'a> {
     world: &'a mut World,
     client_name: Name,
-    /// Whether it gets the answers.
+    /// Whether responses reach the client. This is false while a lost response is simulated.
     pub(super) delivered: bool,
 }
 
 impl Api<'_> {
-    /// Notes a request: with the revision in its answer, or the code of the refusal.
+    /// Records a request in the audit log, with the revision of its response or its error code.
     pub(super) fn log(
         &mut self,
         kind: Kind,
@@ -100,8 +100,8 @@ impl Api<'_> {
         self.log_result(Kind::Pods, Verb::Get, name, result, pod_revision)
     }
 
-    /// DELETE of a pod. The answer is the pod as it was last written; where it went at once, at the revision of its
-    /// going.
+    /// DELETE of a pod. Returns the pod as it was last written, with the revision of its removal if
+    /// it was removed immediately.
     pub fn delete(&mut self, name: &str, options: &DeleteOptions) -> Answer<Arc<Pod>> {
         let result = self.world.delete_pod(name, options);
         self.log_result(Kind::Pods, Verb::Delete, name, result, pod_revision)
@@ -125,14 +125,15 @@ impl Api<'_> {
         self.log_result(Kind::Pods, Verb::Create, name, result, pod_revision)
     }
 
-    /// POST of an eviction: the condition `DisruptionTarget`, and in the next revision the deletion timestamp.
+    /// POST of an eviction. Sets the `DisruptionTarget` condition, and the deletion timestamp in
+    /// the next revision.
     pub fn evict(&mut self, name: &str, options: &DeleteOptions) -> Answer<Arc<Pod>> {
         let (reason, message) = super::Disruption::Eviction.reason_and_message();
         let result = self.world.disrupt_pod(name, reason, message, options);
         self.log_result(Kind::Pods, Verb::Create, name, result, pod_revision)
     }
 
-    /// GET of the pods: one page of them.
+    /// GET of one page of the pod list.
     pub fn list(&mut self, options: &ListOptions) -> Result<PodList, ListRefused> {
         let result = self.world.list_pods(options);
         let logged = result.as_ref().map(|list| Some(list.revision));
@@ -141,14 +142,15 @@ impl Api<'_> {
         result
     }
 
-    /// Opens a watch on what changes after `from`. Too old a revision is not refused, but told as the first event;
-    /// one that is still to come is waited for in silence. Read it with [`World::watch_event`].
+    /// Opens a watch for changes after the revision `from`. If `from` is too old, the request
+    /// succeeds and the first event is an error. If it is in the future, the watch stays silent
+    /// until that revision is reached. Read events with [`World::watch_event`].
     pub fn watch(&mut self, selector: &str, from: u64) -> Answer<WatchId> {
         let result = self.world.open_watch(selector, from);
         self.log_result(Kind::Pods, Verb::Watch, "", result, |_| None)
     }
 
-    /// PATCH of a pod's subresource `resize`: of one container's memory.
+    /// PATCH of a pod's `resize` subresource, which changes one container's memory.
     pub fn resize(&mut self, name: &str, resize: &Resize) -> Answer<Arc<Pod>> {
         let result = self.world.resize_pod(name, resize);
         self.log_result(Kind::PodResize, Verb::Patch, name, result, pod_revision)
@@ -171,13 +173,13 @@ impl Api<'_> {
         self.log_result(Kind::Claims, Verb::Get, name, result, claim_revision)
     }
 
-    /// DELETE of a persistent volume claim. The answer is the claim on its way out.
+    /// DELETE of a persistent volume claim. Returns the terminating claim.
     pub fn delete_claim(&mut self, name: &str) -> Answer<Arc<Claim>> {
         let result = self.world.delete_claim(name);
         self.log_result(Kind::Claims, Verb::Delete, name, result, claim_revision)
     }
 
-    /// GET of the persistent volume claims, on one page.
+    /// GET of all persistent volume claims that match `selector`, in a single page.
     pub fn list_claims(&mut self, selector: &str) -> Answer<ClaimList> {
         let result = self.world.list_claims(selector);
         let revision = |list: &ClaimList| Some(list.revision);
@@ -208,7 +210,7 @@ impl Api<'_> {
         self.log_result(Kind::Leases, Verb::Update, name, result, lease_revision)
     }
 
-    /// DELETE of a Lease with preconditions. The answer is the Lease as it was.
+    /// DELETE of a Lease with preconditions. Returns the deleted Lease.
     pub fn delete_lease(&mut self, name: &str, uid: &Uid, revision: Revision) -> Answer<Lease> {
         let result = self.world.delete_lease(name, uid, revision);
         self.log_result(Kind::Leases, Verb::Delete, name, result, lease_revision)

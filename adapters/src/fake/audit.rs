@@ -1,4 +1,4 @@
-//! The audit log: what was asked of the API server, by whom, and how it answered, so that tests can count from outside.
+//! The audit log of requests and their responses, which lets tests verify what clients sent.
 
 use evenkeel_core::{Name, Time};
 
@@ -7,7 +7,7 @@ use evenkeel_core::{Name, Time};
 pub enum Kind {
     /// `pods`.
     Pods,
-    /// `pods/resize`: the subresource, of which there is only PATCH.
+    /// `pods/resize`, a subresource that only supports PATCH.
     PodResize,
     /// `persistentvolumeclaims`.
     Claims,
@@ -16,7 +16,7 @@ pub enum Kind {
 }
 
 impl Kind {
-    /// Kubernetes' name of the resource.
+    /// Returns the Kubernetes resource name.
     #[must_use]
     pub const fn resource(self) -> &'static str {
         match self {
@@ -28,7 +28,7 @@ impl Kind {
     }
 }
 
-/// What may be asked of the API server.
+/// The verb of an API request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[allow(missing_docs, reason = "the verbs are Kubernetes' own")]
 pub enum Verb {
@@ -42,7 +42,7 @@ pub enum Verb {
 }
 
 impl Verb {
-    /// Kubernetes' name of it.
+    /// Returns the verb as Kubernetes spells it, such as `create`.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -57,23 +57,23 @@ impl Verb {
     }
 }
 
-/// One request, as the server saw and answered it.
+/// An audit log entry: one request and the server's response.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Entry {
-    /// When.
+    /// When the server handled the request.
     pub at: Time,
-    /// Who asked: a fleet's name, or the one given to [`World::api`](super::World::api).
+    /// The client: a fleet's name, or the name passed to [`World::api`](super::World::api).
     pub by: Name,
-    /// Of what kind of object.
+    /// The kind of object.
     pub kind: Kind,
-    /// What was asked.
+    /// The request's verb.
     pub verb: Verb,
     /// The object's name; empty for lists and watches.
     pub name: Name,
-    /// The HTTP status code of the answer. Where the reply was lost, of the one that nobody got.
+    /// The HTTP status code of the response, even if the response was lost.
     pub code: u16,
-    /// The revision in the answer.
+    /// The revision in the response.
     pub revision: Option<u64>,
-    /// Whether the answer reached the one who asked.
+    /// Whether the response reached the client.
     pub delivered: bool,
 }

@@ -1,38 +1,38 @@
-//! The room on a node, and what a pod takes of it.
+//! A node's capacity and usage, and the runtime state of a pod.
 
 use super::{overrides::StartTrouble, placement::Placement};
 use evenkeel_core::{Name, Span, Time};
 use std::sync::Arc;
 
-/// What a node has, and what is taken of it.
+/// A node's capacity, usage and health.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Room {
-    /// CPU in thousandths.
+    /// CPU capacity in millicores.
     pub cpu: u64,
-    /// Memory in bytes.
+    /// Memory capacity in bytes.
     pub memory: u64,
-    /// The most pods.
+    /// Maximum number of pods.
     pub pods: u32,
-    /// CPU asked for by pods that have not finished.
+    /// CPU requested by unfinished pods, in millicores.
     pub cpu_taken: u64,
-    /// Memory asked for by pods that have not finished.
+    /// Memory requested by unfinished pods, in bytes.
     pub memory_taken: u64,
-    /// How many pods are there that have not finished.
+    /// Number of unfinished pods on the node.
     pub pods_taken: u32,
-    /// Nothing more is to be scheduled there: `spec.unschedulable`.
+    /// Whether the node is cordoned (`spec.unschedulable`).
     pub cordoned: bool,
-    /// Its kubelet says nothing.
+    /// Whether the node's kubelet has stopped reporting.
     pub silent: bool,
-    /// It has been silent for so long that the control plane has noticed.
+    /// Whether the control plane has marked the silent node as unreachable.
     pub unreachable: bool,
-    /// The zone that it is in.
+    /// The node's zone.
     pub(super) zone: Option<Name>,
-    /// Which outage it was silent in last.
+    /// The number of the node's most recent outage.
     pub(super) outage: u64,
 }
 
 impl Room {
-    /// What there is too little of for such a pod, in the scheduler's words.
+    /// Returns the scheduler's message for why the node cannot take the pod, or `None` if it can.
     pub(super) fn unfit_reason(&self, pod: &PodRuntime) -> Option<&'static str> {
         if self.unreachable {
             Some("node(s) had untolerated taint {node.kubernetes.io/unreachable: }")
@@ -50,33 +50,33 @@ impl Room {
     }
 }
 
-/// What a pod does not show.
+/// The simulation's state for a pod, which is not visible in its API object.
 #[derive(Clone, Debug)]
 pub(super) struct PodRuntime {
-    /// Its place in the order of creation.
+    /// The pod's sequence number in order of creation.
     pub number: u64,
     pub cpu: u64,
     pub memory: u64,
-    /// Where it may go; None: anywhere.
+    /// The pod's scheduling constraints, if any.
     pub placement: Option<Arc<Placement>>,
-    /// The node on which it holds room.
+    /// The node on which the pod has reserved capacity.
     pub reserved_node: Option<Name>,
-    /// The kubelet has heard of it.
+    /// Whether the kubelet has started processing the pod.
     pub seen_by_kubelet: bool,
-    /// When its containers will have ended.
+    /// When the containers of the terminating pod will have exited.
     pub stop_at: Option<Time>,
-    /// When they are killed, if they have not.
+    /// When the containers are killed if they are still running.
     pub killed_at: Time,
-    /// How long it takes to start, once its image is there, by chance alone.
+    /// The randomly generated startup time after the image pull, before `slowness` is applied.
     pub base_start_time: Span,
-    /// It takes so many times as long.
+    /// Multiplier for the startup time.
     pub slowness: u32,
-    /// How many tries to pull its image will fail; None: all.
+    /// Number of image pulls that fail, or `None` if all fail.
     pub failing_pulls: Option<u32>,
     pub pulls: u8,
-    /// Why its containers can't be made, where they can't.
+    /// The fault that prevents the containers from being created, if any.
     pub blocked: Option<StartTrouble>,
-    /// Which trouble with starting has struck it last.
+    /// The generation of the start fault that was last applied to the pod.
     pub start_fault_generation: u64,
 }
 
@@ -87,12 +87,12 @@ impl PodRuntime {
             .is_some_and(|placement| placement.gated)
     }
 
-    /// How long it takes to start.
+    /// Returns the startup time, including `slowness`.
     pub fn start_time(&self) -> Span {
         Span(self.base_start_time.0.saturating_mul(self.slowness.into()))
     }
 
-    /// The same pod, on no node and known to no kubelet.
+    /// Returns this state with the node reservation and the kubelet's progress reset.
     pub fn unbound(self) -> Self {
         Self {
             reserved_node: None,
@@ -103,7 +103,7 @@ impl PodRuntime {
     }
 }
 
-/// An amount as nodes count it: what is beyond that is as much as can be counted.
+/// Converts an amount to `u64`, clamping it to the valid range.
 pub(super) fn clamp_to_u64(amount: i128) -> u64 {
     u64::try_from(amount.max(0)).unwrap_or(u64::MAX)
 }

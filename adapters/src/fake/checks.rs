@@ -1,4 +1,4 @@
-//! What the API server checks of a pod or a claim before it is made, and what it fills in.
+//! The API server's validation and defaulting of new pods and claims.
 
 use super::{
     Answer, fields,
@@ -36,7 +36,7 @@ const KEY: &str = "name part must consist of alphanumeric characters, '-', '_' o
 const QUANTITY: &str = "quantities must match the regular expression \
     '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'";
 
-/// Decodes a manifest, strictly; with all that it says.
+/// Decodes a manifest with strict field validation. Returns the typed object and the complete JSON.
 pub(super) fn decode<T: DeserializeOwned>(kind: &str, manifest: &str) -> Answer<(T, Value)> {
     let to_refused = |error: serde_json::Error| decode_error(kind, &error.to_string());
     let json = serde_json::from_str(manifest).map_err(to_refused)?;
@@ -54,7 +54,7 @@ fn decode_error(kind: &str, message: &str) -> Refused {
     ))
 }
 
-/// Checks the pod, and fills in what the server fills in.
+/// Validates a new pod and fills in the server's defaults.
 pub(super) fn validate_pod(pod: &mut Pod, namespace: &str) -> Answer<()> {
     for container in &mut Arc::make_mut(&mut pod.spec).containers {
         canonicalize_quantities(POD, &mut container.resources)?;
@@ -70,7 +70,7 @@ pub(super) fn validate_pod(pod: &mut Pod, namespace: &str) -> Answer<()> {
         *grace = 1;
     }
     for container in &mut spec.containers {
-        // Where only a limit is given, the request is as large.
+        // A resource with only a limit gets an equal request.
         let Resources { requests, limits } = &mut container.resources;
         for (resource, limit) in limits {
             let request = requests.entry(resource.clone());
@@ -80,7 +80,7 @@ pub(super) fn validate_pod(pod: &mut Pod, namespace: &str) -> Answer<()> {
     Ok(())
 }
 
-/// Checks a claim.
+/// Validates a new claim.
 pub(super) fn validate_claim(claim: &mut Claim, namespace: &str) -> Answer<()> {
     canonicalize_quantities(CLAIM, &mut claim.spec.resources)?;
     assign_namespace(&mut claim.metadata, namespace)?;
@@ -112,7 +112,7 @@ pub(super) fn validate_claim(claim: &mut Claim, namespace: &str) -> Answer<()> {
     Err(refusal::invalid(CLAIM, &claim.metadata.name, &errors))
 }
 
-/// Writes each amount as the server does.
+/// Rewrites each quantity in the server's canonical form.
 fn canonicalize_quantities(kind: &str, resources: &mut Resources) -> Answer<()> {
     let amounts = resources.requests.values_mut();
     for text in amounts.chain(resources.limits.values_mut()) {
@@ -121,7 +121,7 @@ fn canonicalize_quantities(kind: &str, resources: &mut Resources) -> Answer<()> 
     Ok(())
 }
 
-/// Puts a new object into its namespace.
+/// Validates a new object's namespace and resource version, and sets its namespace.
 fn assign_namespace(meta: &mut Metadata, namespace: &str) -> Answer<()> {
     if !meta.namespace.is_empty() && meta.namespace != namespace {
         return Err(refusal::bad_request(
@@ -140,7 +140,7 @@ fn assign_namespace(meta: &mut Metadata, namespace: &str) -> Answer<()> {
     Ok(())
 }
 
-/// What is wrong with the name of a new object.
+/// Validates the name of a new object.
 fn name_error(name: &str) -> Option<FieldError> {
     let field = "metadata.name";
     if name.is_empty() {
@@ -213,7 +213,7 @@ fn container_errors(path: &str, container: &Container) -> Vec<FieldError> {
     errors
 }
 
-/// What is wrong with an object's labels.
+/// Validates an object's labels.
 pub(super) fn label_errors(meta: &Metadata) -> Vec<FieldError> {
     let mut errors = Vec::new();
     let field = "metadata.labels";

@@ -1,4 +1,5 @@
-//! Persistent volume claims: made, listed, and held as long as a pod on a node uses them.
+//! Persistent volume claims: create, list and delete, including PVC protection while a scheduled
+//! pod uses the claim.
 
 use super::{
     Answer, audit::Kind, checks, refusal, selector::Selector, timers::ObjectKey, timers::Timer,
@@ -12,7 +13,7 @@ use evenkeel_core::{Name, Span};
 use std::sync::Arc;
 
 const CLAIMS: &str = Kind::Claims.resource();
-/// The controller that protects claims in use takes about this long.
+/// Approximate reaction time of the PVC protection controller.
 const PROTECTION_DELAY: Span = Span(50);
 
 /// A list of claims.
@@ -69,7 +70,7 @@ impl World {
         existing.ok_or_else(|| refusal::not_found(CLAIMS, name))
     }
 
-    /// The claim is shown with a deletion timestamp, and goes when no pod on a node uses it any more.
+    /// Sets the claim's deletion timestamp. The claim is removed once no scheduled pod uses it.
     pub(super) fn delete_claim(&mut self, name: &str) -> Answer<Arc<Claim>> {
         let existing = self.get_claim(name)?;
         if existing.metadata.deletion_timestamp.is_some() {
@@ -93,7 +94,7 @@ impl World {
         })
     }
 
-    /// What the pod's volumes lack, in the scheduler's words.
+    /// Returns the scheduler's message if one of the pod's claims is missing or being deleted.
     pub(super) fn missing_claim_message(&self, pod: &Pod) -> Option<String> {
         claims_of(pod).find_map(|name| {
             let problem = match self.claims.get(name) {
@@ -105,7 +106,7 @@ impl World {
         })
     }
 
-    /// A pod is gone, and uses no claims any more.
+    /// Rechecks the protection of the claims that a removed pod used.
     pub(super) fn forget_claim_user(&mut self, pod: &Pod) {
         for claim in claims_of(pod) {
             self.plan_protection_check(claim);
@@ -121,7 +122,8 @@ impl World {
         }
     }
 
-    /// A claim on its way out goes, where no pod on a node uses it: that of a finished pod is in use as well.
+    /// Removes a terminating claim unless a scheduled pod uses it. A finished pod still counts as a
+    /// user.
     pub(super) fn remove_claim_if_unused(&mut self, key: &ObjectKey) {
         let existing = self.claims.get(&key.name);
         let Some(claim) = existing
@@ -145,7 +147,7 @@ impl World {
     }
 }
 
-/// The claims that a pod's volumes are of.
+/// Returns the names of the claims that the pod's volumes refer to.
 fn claims_of(pod: &Pod) -> impl Iterator<Item = &str> {
     let volumes = pod.spec.volumes.iter();
     volumes.filter_map(|volume| Some(volume.persistent_volume_claim.as_ref()?.claim_name.as_str()))

@@ -1,4 +1,4 @@
-//! The world as a [`Cluster`]: its clock is tokio's.
+//! Implements [`Cluster`] for a [`World`], driven by tokio's clock.
 
 use super::{
     Patch,
@@ -34,10 +34,11 @@ use tokio::{
     time::{Instant, sleep, sleep_until},
 };
 
-/// A fake cluster, seen from one fleet. Clones are the same cluster and fleet.
+/// One fleet's handle to a fake cluster. Clones refer to the same cluster and fleet.
 ///
-/// The world's time is tokio's since this was made: real time, or with tokio's clock paused, virtual. The world moves
-/// on whenever anyone looks at it.
+/// The world's time follows tokio's clock from the moment the cluster is created: real time, or
+/// virtual time if that clock is paused. The world catches up with the clock whenever it is
+/// accessed.
 #[derive(Clone)]
 pub struct FakeCluster {
     shared: Arc<Shared>,
@@ -46,9 +47,9 @@ pub struct FakeCluster {
 
 struct Shared {
     world: Mutex<World>,
-    /// When the world was at time 0.
+    /// The instant that corresponds to the world's time 0.
     origin: Instant,
-    /// Tells watches that there may be something to show.
+    /// Wakes watches when they may have new events.
     changed: Notify,
 }
 
@@ -57,7 +58,7 @@ impl Shared {
         lock(&self.world)
     }
 
-    /// Brings the world to the present, and lets `act` act on it.
+    /// Advances the world to the current time, then calls `act` on it.
     fn with_world<R>(&self, act: impl FnOnce(&mut World) -> R) -> R {
         let mut world = self.lock();
         let before = world.signals;
@@ -78,7 +79,8 @@ impl Shared {
 }
 
 impl FakeCluster {
-    /// A cluster of this world, seen from the fleet of that name. The world goes on from the time that it has.
+    /// Creates a cluster from `world` for the named fleet. The world's clock continues from its
+    /// current time.
     #[must_use]
     pub fn new(world: World, fleet: &str) -> Self {
         let elapsed = Duration::from_millis(world.now().0);
@@ -93,7 +95,7 @@ impl FakeCluster {
         }
     }
 
-    /// The same cluster, seen from another fleet.
+    /// Returns a handle to the same cluster for another fleet.
     #[must_use]
     pub fn for_fleet(&self, fleet: &str) -> Self {
         Self {
@@ -102,12 +104,12 @@ impl FakeCluster {
         }
     }
 
-    /// Looks at the world, as it is at this moment, or changes it.
+    /// Advances the world to the current time and calls `act`, which can inspect or change it.
     pub fn world<R>(&self, act: impl FnOnce(&mut World) -> R) -> R {
         self.shared.with_world(act)
     }
 
-    /// One request: it takes its time on the way there and back.
+    /// Runs `act` as one request, with simulated latency before and after it.
     async fn request<R>(&self, act: impl FnOnce(&mut World) -> R) -> R {
         let (request_latency, response_latency) = self.world(World::latency);
         pause(request_latency).await;
@@ -148,7 +150,7 @@ impl Cluster for FakeCluster {
     }
 
     async fn watch(&self, from: Revision) -> Result<BoxStream<'static, WatchEvent>, WatchEnd> {
-        // From there on the watch is closed when it is dropped.
+        // Wrap the id immediately, so that the watch is closed even if this future is dropped.
         let open = |world: &mut World| {
             let id = world.watch_open(&self.fleet, from)?;
             let (cluster, ended) = (self.clone(), false);
@@ -224,7 +226,7 @@ impl Cluster for FakeCluster {
     }
 }
 
-/// A watch that someone reads.
+/// The state of a watch stream. Dropping it closes the watch.
 struct OpenWatch {
     cluster: FakeCluster,
     id: WatchId,
@@ -238,7 +240,7 @@ impl OpenWatch {
         }
         let shared = Arc::clone(&self.cluster.shared);
         loop {
-            // Listened for before looking, so that nothing is missed between.
+            // Register for notifications before polling, so that no change in between is missed.
             let changed = shared.changed.notified();
             tokio::pin!(changed);
             changed.as_mut().enable();
@@ -251,7 +253,7 @@ impl OpenWatch {
                 self.ended = matches!(event, WatchEvent::Ended(_));
                 return Some((event, self));
             }
-            // What is due is always later than now, so this never spins.
+            // The next timer is always in the future, so this loop never spins.
             match due.and_then(|at| shared.instant(at)) {
                 Some(at) => tokio::select! {
                     () = sleep_until(at) => {}

@@ -1,4 +1,5 @@
-//! The garbage collectors: of pods whose node is gone, and of pods and claims whose owners are gone.
+//! The garbage collectors: PodGC for pods whose node was deleted, and the one for pods and claims
+//! whose owners were deleted.
 
 use super::{
     DeleteOptions,
@@ -14,9 +15,9 @@ use crate::api::{
 use evenkeel_core::{Name, Span, Time};
 use std::sync::Arc;
 
-/// PodGC looks at all pods this often.
+/// Interval between PodGC's scans of all pods.
 const POD_GC_INTERVAL: Span = Span::seconds(20);
-/// The garbage collector takes about this long to notice that an owner is gone.
+/// Approximate time the garbage collector takes to notice a deleted owner.
 const OWNER_GC_DELAY: Span = Span(500);
 
 impl World {
@@ -25,7 +26,8 @@ impl World {
         self.set_timer(after, Timer::CollectOrphans(node.into()));
     }
 
-    /// PodGC: the pods of a node that is gone are marked failed, without a reason or an exit code, then deleted.
+    /// PodGC: marks the pods of a deleted node as failed, without a reason or exit code, and then
+    /// deletes them.
     pub(super) fn collect_orphans(&mut self, node: &str) {
         if self.nodes.contains_key(node) {
             return;
@@ -42,25 +44,27 @@ impl World {
         }
     }
 
-    /// A pod that never was on a node is on its way out, and held.
+    /// Plans PodGC's next scan for a terminating pod that was never scheduled and is held by a
+    /// finalizer.
     pub(super) fn plan_unscheduled_collection(&mut self, pod: &Pod) {
         let next = (self.now.0 / POD_GC_INTERVAL.0 + 1) * POD_GC_INTERVAL.0;
         self.plan_pod_step(Time(next).since(self.now), pod, PodStep::Collect);
     }
 
-    /// PodGC marks it failed: no kubelet will. Its deletion is under way already.
+    /// PodGC: marks an unscheduled, terminating pod as failed, because no kubelet will.
     pub(super) fn collect_unscheduled(&mut self, pod: &Arc<Pod>) {
         if pod.spec.node_name.is_none() && !containers::is_finished(pod) {
             self.update_pod(pod, |pod| "Failed".clone_into(&mut pod.status.phase));
         }
     }
 
-    /// Makes an owner: an object of which only the UID matters, such as a driver or a Deployment.
+    /// Adds an object that can own pods and claims, such as a driver or a Deployment. Only its UID
+    /// is stored.
     pub fn add_owner(&mut self, uid: &str) {
         self.owners.insert(uid.into());
     }
 
-    /// Takes an owner away: pods and claims that have no other are deleted.
+    /// Deletes an owner. Pods and claims that have no other owner are garbage-collected.
     pub fn delete_owner(&mut self, uid: &str) {
         self.owners.remove(uid);
         for (kind, name) in self.dependents.remove(uid).unwrap_or_default() {
@@ -78,7 +82,8 @@ impl World {
         }
     }
 
-    /// A new pod or claim may have owners.
+    /// Indexes a new pod or claim under its owners, and plans garbage collection if an owner does
+    /// not exist.
     pub(super) fn register_dependent(&mut self, kind: Kind, object: &Metadata) {
         let owners = &object.owner_references;
         for owner in owners {
@@ -91,7 +96,7 @@ impl World {
         }
     }
 
-    /// An object is gone, and depends on nobody any more.
+    /// Removes a deleted object from its owners' dependents.
     pub(super) fn unregister_dependent(&mut self, kind: Kind, object: &Metadata) {
         let name = (kind, Name::from(object.name.as_str()));
         for owner in &object.owner_references {
@@ -112,7 +117,8 @@ impl World {
         self.set_timer(OWNER_GC_DELAY, Timer::CollectDependent(kind, key));
     }
 
-    /// Strikes those owners of an object out that are gone. One of whose owners none is there is deleted.
+    /// Removes an object's references to deleted owners, or deletes the object if none of its
+    /// owners exists.
     pub(super) fn collect_dependent(&mut self, kind: Kind, key: &ObjectKey) {
         let existing = self.metadata(kind, &key.name);
         let is_live = |metadata: &&Metadata| {

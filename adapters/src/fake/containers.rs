@@ -1,4 +1,4 @@
-//! What a pod's status says of its containers, and what follows from it.
+//! Helpers that update container statuses, and the pod phase and conditions that follow from them.
 
 use crate::api::pod::{
     Condition, Container, ContainerState, ContainerStatus, Pod, PodSpec, PodStatus, Running,
@@ -6,21 +6,21 @@ use crate::api::pod::{
 };
 use jiff::Timestamp;
 
-/// How a container ends.
+/// How a container exits.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Exit {
-    /// Which; None for the main one.
+    /// The container's name, or `None` for the main container.
     pub container: Option<String>,
-    /// With this exit code.
+    /// The exit code.
     pub exit_code: i32,
-    /// The reason, as `OOMKilled`; None for the usual one: `Completed` or `Error`.
+    /// The reason, such as `OOMKilled`. `None` means the default: `Completed` or `Error`.
     pub reason: Option<String>,
-    /// What it leaves as its termination message.
+    /// The container's termination message.
     pub message: Option<String>,
 }
 
 impl Exit {
-    /// The main container ends with that exit code.
+    /// An exit of the main container with the given code.
     #[must_use]
     pub fn with_code(exit_code: i32) -> Self {
         Self {
@@ -31,7 +31,7 @@ impl Exit {
         }
     }
 
-    /// The main container goes over its memory limit.
+    /// An OOM kill of the main container.
     #[must_use]
     pub fn out_of_memory() -> Self {
         Self {
@@ -41,7 +41,7 @@ impl Exit {
     }
 }
 
-/// What each container that runs has is what it asks for.
+/// Sets the allocated resources of each running container to those in its spec.
 pub(super) fn allocate_resources(pod: &mut Pod) {
     for status in &mut pod.status.container_statuses {
         let mut spec = pod.spec.containers.iter();
@@ -53,12 +53,12 @@ pub(super) fn allocate_resources(pod: &mut Pod) {
     }
 }
 
-/// Whether a pod's phase is final.
+/// Returns whether the pod is in a terminal phase.
 pub(super) fn is_finished(pod: &Pod) -> bool {
     matches!(pod.status.phase.as_str(), "Succeeded" | "Failed")
 }
 
-/// The statuses of a pod's containers, each in the state that is given for it.
+/// Builds a status for each container of `spec`, with the state that `state` returns.
 pub(super) fn statuses(
     spec: &PodSpec,
     ready: bool,
@@ -74,7 +74,7 @@ pub(super) fn statuses(
     containers.map(status).collect()
 }
 
-/// The state of a container that runs.
+/// Returns the state of a container that started running at `now`.
 pub(super) fn running_since(now: Timestamp) -> ContainerState {
     let started_at = Some(now);
     ContainerState {
@@ -102,7 +102,8 @@ pub(super) fn set_terminated(status: &mut ContainerStatus, exit: &Exit) {
     };
 }
 
-/// The phase that follows from the containers; they are never restarted. One that lost a container is not ready.
+/// Derives the pod's phase from its containers, which are never restarted. A pod with an exited
+/// container is not ready.
 pub(super) fn update_phase(pod: &mut Pod) {
     let exit_code =
         |status: &ContainerStatus| status.state.terminated.as_ref().map(|t| t.exit_code);
@@ -114,7 +115,7 @@ pub(super) fn update_phase(pod: &mut Pod) {
         }
         return;
     }
-    // A pod that ends with no container ever made has failed.
+    // A pod that ends before any container was created has failed.
     let succeeded = !exit_codes.is_empty() && exit_codes.iter().all(|code| *code == Some(0));
     let (phase, reason) = match succeeded {
         true => ("Succeeded", "PodCompleted"),
@@ -130,13 +131,13 @@ pub(super) fn set_not_ready(status: &mut PodStatus, reason: &str) {
     }
 }
 
-/// Sets the condition that a pod is put out.
+/// Sets the `DisruptionTarget` condition.
 pub(super) fn set_disrupted(status: &mut PodStatus, reason: &str, message: &str) {
     let kind = "DisruptionTarget";
     set_condition(status, kind, "True", Some(reason), Some(message));
 }
 
-/// Sets a condition.
+/// Adds a condition, or replaces the existing one of that type.
 pub(super) fn set_condition(
     status: &mut PodStatus,
     kind: &str,
@@ -156,7 +157,8 @@ pub(super) fn set_condition(
     }
 }
 
-/// Makes all containers that run ready, or unready. A pod can't become ready where not all of them run.
+/// Marks all running containers and the pod as ready or not ready. A pod cannot become ready unless
+/// all its containers are running.
 pub(super) fn set_readiness(status: &mut PodStatus, ready: bool) {
     let mut statuses = status.container_statuses.iter();
     if ready && !statuses.all(|container| container.state.running.is_some()) {

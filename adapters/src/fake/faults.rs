@@ -1,25 +1,26 @@
-//! How a request goes wrong.
+//! Faults that can be injected into a request.
 
 use super::refusal;
 use crate::api::answer::Refused;
 
-/// What becomes of a request.
+/// A way in which a request fails.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Fault {
-    /// It is answered so, and has no effect.
+    /// The request fails with this error and has no effect.
     Answer(Refused),
-    /// It takes effect, and is answered so none the less.
+    /// The request takes effect, but still fails with this error.
     AnswerAfterEffect(Refused),
-    /// It takes effect, and the connection breaks before the answer.
+    /// The request takes effect, but the connection breaks before the response arrives.
     LostReply,
-    /// The connection breaks after it was sent and before the server has it: no effect, and nobody can tell.
+    /// The connection breaks before the server receives the request. It has no effect, but the
+    /// client cannot know that.
     LostRequest,
-    /// No connection: certainly no effect.
+    /// The client cannot connect, so it knows that the request had no effect.
     NotSent,
 }
 
 impl Fault {
-    /// That answer, with a `Retry-After` of so many seconds or without.
+    /// Builds an error response. `retry` is its `Retry-After` in seconds, if any.
     fn error_response(code: u16, reason: &str, message: &str, retry: Option<u32>) -> Self {
         Self::Answer(Refused {
             retry_after_ms: retry.map(|seconds| u64::from(seconds) * 1000),
@@ -41,14 +42,15 @@ impl Fault {
         Self::error_response(503, "ServiceUnavailable", message, None)
     }
 
-    /// 503 with a `Retry-After` of so many seconds, without effect: a server that shuts down.
+    /// 503 with a `Retry-After` of `seconds`, without effect, as from a server that is shutting
+    /// down.
     #[must_use]
     pub fn unavailable_for(seconds: u32) -> Self {
         let message = "apiserver is shutting down";
         Self::error_response(503, "ServiceUnavailable", message, Some(seconds))
     }
 
-    /// 500, since the webhook of that name does not answer. It is asked before anything takes effect.
+    /// 500 because the named admission webhook does not respond, without effect.
     #[must_use]
     pub fn webhook_fails(name: &str) -> Self {
         let message = format!(
@@ -64,7 +66,8 @@ impl Fault {
         Self::throttled_for(1)
     }
 
-    /// 429 with a `Retry-After` of so many seconds. It is plain text, not a Status: the wait is only in the header.
+    /// 429 with a `Retry-After` of `seconds`. The body is plain text instead of a Status, so the
+    /// delay is only in the header.
     #[must_use]
     pub fn throttled_for(seconds: u32) -> Self {
         let message = "Too many requests, please try again later.\n";
@@ -85,25 +88,27 @@ impl Fault {
         Self::error_response(500, "ServerTimeout", message, Some(1))
     }
 
-    /// 409 `Conflict` on the quota of that name: what a create is answered where two API servers settle it at once.
+    /// 409 `Conflict` on the named quota. A create gets this when two API servers update the quota
+    /// concurrently.
     #[must_use]
     pub fn quota_race(quota: &str) -> Self {
         Self::Answer(refusal::modified("resourcequotas", quota))
     }
 
-    /// 400 with that message.
+    /// 400 with the given message.
     #[must_use]
     pub fn bad_request(message: &str) -> Self {
         Self::error_response(400, "BadRequest", message, None)
     }
 
-    /// 422 with that message.
+    /// 422 with the given message.
     #[must_use]
     pub fn invalid(message: &str) -> Self {
         Self::error_response(422, "Invalid", message, None)
     }
 
-    /// The same, but the request takes effect: its answer misleads. What has no answer stays as it is.
+    /// Makes the request take effect although it returns this error. Faults without a response are
+    /// returned unchanged.
     #[must_use]
     pub fn after_effect(self) -> Self {
         match self {

@@ -1,10 +1,10 @@
-//! `fieldValidation=Strict`: the fields that a pod and a claim have in any version of Kubernetes from 1.34 to 1.37, as far down
-//! as a container. What is below that is not looked into.
+//! Implements `fieldValidation=Strict` with the pod and claim fields of Kubernetes 1.34 to 1.37.
+//! Fields are checked down to those of a container, but not deeper.
 
 use crate::template::known::{field, fields_of};
 use serde_json::Value;
 
-/// The first field that an object with such a spec does not have, by its path.
+/// Returns the path of the first unknown field of `object`, whose spec has the type named `spec`.
 pub(super) fn unknown(object: &Value, spec: &str) -> Option<String> {
     let top = "apiVersion kind metadata spec status";
     let meta = fields_of("ObjectMeta")?;
@@ -25,7 +25,7 @@ fn unknown_container_field(spec: &Value) -> Option<String> {
     })
 }
 
-/// The first field of that map that is not among those that are known, below that path.
+/// Returns the first key of `map` that is not in `known`, prefixed with `path`.
 fn first_unknown_key(map: &Value, known: &str, path: &str) -> Option<String> {
     let mut keys = map.as_object()?.keys();
     let key = keys.find(|key| field(known, key).is_none())?;

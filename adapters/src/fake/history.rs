@@ -1,4 +1,4 @@
-//! Looking back: what truly happened, and how things were. For judges outside, and for API servers that are behind.
+//! Access to the cluster's history, for invariant checkers and for simulating a stale API server.
 
 use super::{
     audit::{Kind, Verb},
@@ -13,23 +13,25 @@ use crate::{
 use evenkeel_core::{Revision, input::Listing};
 use std::sync::Arc;
 
-/// One change of one pod, as it is in etcd.
+/// One change to a pod, as stored in etcd.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct PodChange<'a> {
-    /// Its revision.
+    /// The revision of the change.
     pub revision: u64,
-    /// The pod before it; None where it was made.
+    /// The pod before the change, or `None` if the change created it.
     pub before: Option<&'a Arc<Pod>>,
-    /// The pod from then on; where it went, as it was last, at the revision of its going.
+    /// The pod after the change. For a removal, this is its last state with the revision of the
+    /// removal.
     pub now: &'a Arc<Pod>,
-    /// Whether it went.
+    /// Whether the change removed the pod.
     pub removed: bool,
 }
 
 impl World {
-    /// What truly happened to pods after that revision, in order: also what no watch shows, because its event was lost
-    /// or the history was forgotten. It goes back as far as [`WorldConfig::history`](super::WorldConfig::history). After
-    /// a [`restore`](Self::restore) it tells only what has happened since: what was undone never was.
+    /// Returns all pod changes after `revision`, in order. This includes changes that no watch
+    /// shows because the event was lost or the server discarded its history. At most
+    /// [`WorldConfig::history`](super::WorldConfig::history) changes are kept. Changes that a
+    /// [`restore`](Self::restore) undid are not included.
     pub fn changes_after(&self, revision: u64) -> impl Iterator<Item = PodChange<'_>> {
         self.store
             .pods
@@ -42,10 +44,10 @@ impl World {
             })
     }
 
-    /// The listing that an API server answers which has seen no more than `revision`: whole, and of that revision. None
-    /// where that is still to come, or so long ago that nobody remembers.
+    /// Returns the complete list that a stale API server at `revision` would return. Returns `None`
+    /// if that revision is in the future or older than the history.
     ///
-    /// No fault meets this request; it is counted, and noted as one list.
+    /// No faults are injected. The request is counted and audited as a single list.
     pub fn listing_at(&mut self, fleet: &str, options: ListWish, revision: u64) -> Option<Listing> {
         let selector = Selector::parse(&labels::selector(fleet, options.all)).ok()?;
         let pods = self.store.kept_at(revision)?;

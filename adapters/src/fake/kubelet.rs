@@ -1,4 +1,4 @@
-//! The kubelets: how pods start, run and end on their nodes.
+//! The simulated kubelets, which start, run and stop the pods on their nodes.
 
 use super::{
     Endings, admission,
@@ -18,17 +18,17 @@ use crate::api::{
 use evenkeel_core::{Span, Time};
 use std::sync::Arc;
 
-/// How long a kubelet waits before it tries to pull an image again: doubling up to five minutes.
+/// A kubelet's initial delay before it retries an image pull. The delay doubles up to five minutes.
 const PULL_BACKOFF: Span = Span::seconds(10);
 const MAX_PULL_BACKOFF: Span = Span::seconds(300);
 
-/// How long a kubelet waits before it looks again for a volume that is not there.
+/// A kubelet's delay before it retries mounting a missing volume.
 const MOUNT_RETRY: Span = Span::seconds(2);
 
-/// What a pod's containers wait for first.
+/// The initial waiting reason of a pod's containers.
 const CREATING: &str = "ContainerCreating";
 
-/// How often it is tried to tell what happened on a node that says nothing.
+/// Retry interval for reporting a container exit on a silent node.
 const REPORT_RETRY: Span = Span::seconds(10);
 
 impl World {
@@ -70,7 +70,7 @@ impl World {
         self.config.kubelet && node.is_some_and(is_responsive)
     }
 
-    /// The kubelet starts over with a pod, as after a restart of its own.
+    /// Makes the kubelet process a pod from scratch, as it does after a kubelet restart.
     pub(super) fn kubelet_resync(&mut self, pod: &Arc<Pod>) {
         if let Some(runtime) = self.runtimes.get_mut(pod.metadata.name.as_str()) {
             runtime.seen_by_kubelet = false;
@@ -82,7 +82,8 @@ impl World {
         self.kubelet_sync(pod);
     }
 
-    /// The kubelet learns how a pod is now, and plans what it will do.
+    /// Shows the kubelet a pod's current state, so that it plans the next step: setup for a new
+    /// pod, or the stop of a deleted one.
     pub(super) fn kubelet_sync(&mut self, pod: &Arc<Pod>) {
         if !self.is_kubelet_running(pod) {
             return;
@@ -98,7 +99,8 @@ impl World {
             }
             let mut until = World::time_of(until);
             if until < now {
-                // One that hears of it too late gives the whole grace all the same.
+                // A kubelet that sees the deletion after its deadline still grants the full grace
+                // period.
                 let grace = meta.deletion_grace_period_seconds.unwrap_or(0);
                 until = now.after(Span::seconds(grace.unsigned_abs()));
             }
@@ -127,7 +129,8 @@ impl World {
         }
     }
 
-    /// It is that pod's turn. Nothing comes of it where its node is silent, or it has gone on without.
+    /// Runs a planned step of a pod. The step is skipped if the node is silent or the pod is no
+    /// longer in the state that the step expects.
     pub(super) fn run_pod_step(&mut self, pod: &Arc<Pod>, step: PodStep) {
         let kubelet_running = self.is_kubelet_running(pod);
         let is_live = kubelet_running && pod.metadata.deletion_timestamp.is_none();
@@ -144,7 +147,7 @@ impl World {
             }
             PodStep::Start if is_starting => self.start_containers(pod),
             PodStep::Reject(rejection) if is_starting => self.reject_pod(pod, rejection),
-            // The kubelet of a silent node tells when it is back.
+            // The kubelet of a silent node reports the exit once it is back.
             PodStep::Exit(_) if self.is_silent(pod) => self.plan_pod_step(REPORT_RETRY, pod, step),
             PodStep::Exit(exit) => self.exit_container(pod, &exit),
             PodStep::Restart(container) if is_running => self.restart_in_place(pod, &container),
@@ -167,7 +170,7 @@ impl World {
 
     fn prepare_pod(&mut self, pod: &Arc<Pod>) {
         if self.missing_claim_message(pod).is_some() {
-            // There is nothing to mount.
+            // The volume cannot be mounted yet.
             self.plan_pod_step(MOUNT_RETRY, pod, PodStep::Prepare);
             return self.set_containers_waiting(pod, CREATING, "");
         }
@@ -195,8 +198,9 @@ impl World {
         self.set_containers_waiting(pod, "ErrImagePull", message);
     }
 
-    /// The containers wait for that reason, with that message, where IMAGE stands for the image of each. Of a pod that it said nothing of
-    /// so far, a kubelet says first that it makes them.
+    /// Sets all containers to waiting with `reason` and `message`, in which `IMAGE` is replaced by
+    /// each container's image. If the pod has no container statuses yet, `ContainerCreating` is
+    /// reported first, as by a real kubelet.
     pub(super) fn set_containers_waiting(
         &mut self,
         current: &Arc<Pod>,
@@ -248,7 +252,7 @@ impl World {
         }
     }
 
-    /// A container ends by itself.
+    /// Makes a running container exit on its own.
     pub(super) fn exit_container(&mut self, pod: &Pod, exit: &Exit) {
         if !self.is_kubelet_running(pod) {
             return;
@@ -265,8 +269,8 @@ impl World {
         }
     }
 
-    /// The kubelet tells that containers have ended by themselves. Where it is the last one, a real kubelet says so first,
-    /// with the phase as it was, and gives the final phase when it has cleared up.
+    /// Reports that containers exited on their own. After the last one exits, a real kubelet first
+    /// reports the exit with the old phase, and sets the terminal phase after cleanup.
     pub(super) fn report_exit(&mut self, mut ended: Pod) {
         let phase = ended.status.phase.clone();
         update_phase(&mut ended);
@@ -278,7 +282,7 @@ impl World {
         self.write_pod(ended);
     }
 
-    /// The containers of a terminating pod have ended: it goes.
+    /// Reports that a terminating pod's containers have stopped, and removes the pod.
     fn stop_pod(&mut self, pod: &Arc<Pod>) {
         let runtime = self.runtimes.get(&*pod.metadata.name);
         let due = |runtime: &&PodRuntime| runtime.stop_at.is_some_and(|at| at <= self.now);
@@ -288,7 +292,7 @@ impl World {
         let was_killed = runtime.killed_at <= self.now;
         if self.config.endings == Endings::Kubelet && !is_finished(pod) {
             if pod.status.phase == "Pending" && !pod.status.container_statuses.is_empty() {
-                // A kubelet forgets first what a container that never ran was waiting for.
+                // A real kubelet first resets the waiting reason of a container that never ran.
                 self.set_containers_waiting(pod, CREATING, "");
             }
             let mut ended = Pod::clone(pod);
@@ -298,7 +302,8 @@ impl World {
                 if status.state.running.is_some() {
                     set_terminated(status, &Exit::with_code(code));
                 } else if status.state.terminated.is_none() {
-                    // It never ran: what a kubelet says of a container that it knows nothing of.
+                    // The container never ran. This is the status that a kubelet reports for a
+                    // container it does not know.
                     let reason = Some("ContainerStatusUnknown".to_owned());
                     let unknown_exit = Exit::with_code(137);
                     set_terminated(

@@ -1,4 +1,4 @@
-//! Leases: compare and swap on revisions, as the API server does it.
+//! Leases, with the API server's compare-and-swap on revisions.
 
 use super::{Answer, audit::Kind, refusal, world::World};
 use crate::port::{Lease, LeaseSpec};
@@ -6,11 +6,11 @@ use evenkeel_core::{Name, Revision, Uid};
 use std::sync::Arc;
 
 const LEASES: &str = Kind::Leases.resource();
-/// The kind as it stands in the words about preconditions.
+/// The kind as it appears in precondition error messages.
 const LEASE: &str = "Lease.coordination.k8s.io";
 
 impl World {
-    /// The name of a fleet's Lease (LIVE-1).
+    /// Returns the name of a fleet's Lease (LIVE-1).
     #[must_use]
     pub fn lease_name(fleet: &str) -> Name {
         format!("evenkeel-{fleet}").into()
@@ -37,7 +37,7 @@ impl World {
         revision: Revision,
         spec: &LeaseSpec,
     ) -> Answer<Lease> {
-        // A PUT may make a Lease, but not one that has a UID already.
+        // A PUT can create a Lease, but not if the request specifies a UID.
         let existing = self.get_lease(name).ok();
         let actual_uid = existing
             .as_ref()
@@ -80,10 +80,10 @@ impl World {
         Ok(existing)
     }
 
-    /// Somebody removes a Lease, whatever it says.
+    /// Deletes a Lease unconditionally, as another client might.
     ///
     /// # Errors
-    /// There is none.
+    /// Returns 404 if the Lease does not exist.
     pub fn remove_lease(&mut self, name: &str) -> Answer<()> {
         let existing = Arc::new(self.get_lease(name)?);
         let revision = self.store.next_revision();

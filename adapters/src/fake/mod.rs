@@ -1,25 +1,32 @@
-//! An in-memory Kubernetes: [`World`], a pure value with a virtual clock, and [`FakeCluster`], which makes a
-//! [`Cluster`](crate::port::Cluster) of it. A test kit for engines, the demo's cluster, and the simulator's world.
+//! An in-memory Kubernetes cluster. [`World`] is a plain value with a virtual clock, and
+//! [`FakeCluster`] implements [`Cluster`](crate::port::Cluster) for it. Engine tests, the demo and
+//! the simulator all use it.
 //!
-//! # Expected flow
-//! An engine's test makes a `FakeCluster` under `#[tokio::test(start_paused = true)]` and gives it to what it tests:
-//! virtual time is tokio's clock, so hours pass in milliseconds. Through [`FakeCluster::world`] it looks behind the
-//! scenes and makes things go wrong: at once ([`World::kill_container`], [`World::end_as`], [`World::lose_node`],
-//! [`World::fail_next`], [`World::restart_api_server`]), or until it is put right ([`World::cordon_all`], [`World::set_start_trouble`],
-//! [`World::silence_node`], [`World::set_namespace`]), and others; or it lets the [`Weather`] do so. What truly
-//! happened, [`World::changes_after`] tells. Without a runtime, use `World` alone:
-//! [`World::advance`] moves time, and [`World::execute`], [`World::listing`], [`World::watch_open`],
-//! [`World::watch_poll`] and [`World::lease`] are the requests of the port.
+//! # Usage
+//! In a `#[tokio::test(start_paused = true)]`, create a `FakeCluster` and pass it to the code under
+//! test. Virtual time follows tokio's clock, so hours pass in milliseconds. Use
+//! [`FakeCluster::world`] to inspect the cluster and inject faults:
 //!
-//! # A driver's crash
-//! With a runtime goes all that runs in it, and nobody gives up the lease. (Dropping a fleet's last handle is an orderly end.) The
-//! next driver has a runtime of its own, whose clock is another: it gets the world as a new cluster.
+//! - once: [`World::kill_container`], [`World::end_as`], [`World::lose_node`],
+//!   [`World::fail_next`], [`World::restart_api_server`];
+//! - until they are cleared: [`World::cordon_all`], [`World::set_start_trouble`],
+//!   [`World::silence_node`], [`World::set_namespace`] and others;
+//! - at random, with the rates in [`Weather`].
+//!
+//! [`World::changes_after`] returns what really happened. Without an async runtime, use `World`
+//! directly: [`World::advance`] moves the clock, and [`World::execute`], [`World::listing`],
+//! [`World::watch_open`], [`World::watch_poll`] and [`World::lease`] implement the port's requests.
+//!
+//! # Simulating a driver crash
+//! Dropping a tokio runtime stops all its tasks without releasing the lease, whereas dropping a
+//! fleet's last handle shuts it down cleanly. The next driver has its own runtime with a different
+//! clock, so wrap the world in a new `FakeCluster` for it.
 //!
 //! ```
 //! use evenkeel::{Fleet, PodTemplate, fake::{FakeCluster, World, WorldConfig}};
 //! use std::{error::Error, sync::Arc, time::Duration};
 //!
-//! /// The world after a minute with a driver that crashes then.
+//! /// Runs a driver for a minute, crashes it, and returns the world.
 //! fn after_a_crash(world: World, target: u64) -> Result<World, Box<dyn Error>> {
 //!     let mut runtime = tokio::runtime::Builder::new_current_thread();
 //!     runtime.enable_all().start_paused(true).build()?.block_on(async {
@@ -40,25 +47,33 @@
 //! ```
 //!
 //! # Guarantees
-//! - It does what an API server of Kubernetes 1.36 was measured to do with pods, their watches, leases and claims: the
-//!   tests in `tests/fake` have it line by line.
-//! - All chance comes from [`Weather::seed`]: the same requests at the same moments give the same world.
-//! - A clone of a world costs next to nothing, whatever its size; clones share nothing that changes.
-//! - Memory is bounded by the objects there are, [`WorldConfig::history`] and [`WorldConfig::audit`].
+//! - Pods, watches, leases and claims behave as measured on a Kubernetes 1.36 API server. The tests
+//!   in `tests/fake` check each behavior.
+//! - All randomness derives from [`Weather::seed`], so the same requests at the same times produce
+//!   the same world.
+//! - Cloning a world is cheap regardless of its size, and clones share no mutable state.
+//! - Memory use is bounded by the existing objects, [`WorldConfig::history`] and
+//!   [`WorldConfig::audit`].
 //!
-//! # Left out
-//! - Admission but for one quota, one maximum of memory ([`World::set_quota`], [`World::set_max_memory`]), rights taken
-//!   away ([`World::deny`]), one webhook ([`World::set_webhook`]), one that fails for a group ([`World::set_group_fault`]), and how the namespace is. Unknown fields are refused
-//!   down to a container's, not below.
-//! - Volumes behind claims: each claim is good as soon as it is there, on any node, and lists of claims have one page.
-//! - Resizing of anything but one container's memory. What a node has deferred, its scheduler does not count.
-//! - Disruption budgets: every eviction is granted.
-//! - Init containers and priorities: a test has [`Disruption::Preemption`] instead. Probes fail and containers are
-//!   started again in place only where a test says so ([`World::set_ready`], [`World::restart_container`]).
-//! - Waits between two steps of a kubelet's, as the up to two seconds before a final phase: both come at once.
-//! - Node objects: they have a name and room, and are not to be listed. PodGC acts after [`Weather::pod_gc`].
-//! - A second API server with a view of another age, but for what it lists ([`World::listing_at`]). Events reach a watch
-//!   at once.
+//! # Not simulated
+//! - Admission control, except for one quota ([`World::set_quota`]), one memory maximum
+//!   ([`World::set_max_memory`]), revoked permissions ([`World::deny`]), one mutating webhook
+//!   ([`World::set_webhook`]), a webhook that fails for one group ([`World::set_group_fault`]), and
+//!   the namespace's state. Unknown fields are rejected down to those of a container, but not
+//!   deeper.
+//! - Persistent volumes. A claim is usable on any node as soon as it exists, and claim lists have a
+//!   single page.
+//! - Resizing anything other than one container's memory. The scheduler ignores deferred resizes.
+//! - Disruption budgets. Every eviction is granted.
+//! - Init containers and priorities. Use [`Disruption::Preemption`] instead. Probes fail and
+//!   containers restart in place only on request ([`World::set_ready`],
+//!   [`World::restart_container`]).
+//! - Delays between a kubelet's status updates, such as the up to two seconds before a terminal
+//!   phase. Both updates arrive together.
+//! - Node objects. Nodes have only a name and a capacity, and cannot be listed. PodGC acts after
+//!   [`Weather::pod_gc`].
+//! - A second API server with a stale view, except for lists ([`World::listing_at`]). Watches
+//!   receive events immediately.
 
 mod admission;
 mod api;
@@ -117,22 +132,22 @@ use crate::api::{answer::Refused, pod::Pod};
 use evenkeel_core::{Revision, Uid};
 use std::{collections::BTreeMap, sync::Arc};
 
-/// An API server's answer.
+/// The API server's response to a request.
 pub type Answer<T> = Result<T, Refused>;
 
 /// Options of a DELETE.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct DeleteOptions {
-    /// Only the object with this UID.
+    /// Precondition: the object must have this UID.
     pub uid: Option<Uid>,
-    /// Only at this revision.
+    /// Precondition: the object must be at this revision.
     pub revision: Option<Revision>,
-    /// Grace in seconds; None for the pod's own.
+    /// The grace period in seconds, or `None` to use the pod's own.
     pub grace: Option<u32>,
 }
 
 impl DeleteOptions {
-    /// Without any grace.
+    /// Options with a grace period of zero.
     fn immediate() -> Self {
         Self {
             grace: Some(0),
@@ -144,28 +159,29 @@ impl DeleteOptions {
 /// A merge patch of a pod's metadata.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Patch {
-    /// The UID in the patch: refused where it is not the object's.
+    /// If set, the patch is rejected unless the object has this UID.
     pub uid: Option<Uid>,
-    /// The revision in the patch: refused where it is not the object's.
+    /// If set, the patch is rejected unless the object is at this revision.
     pub revision: Option<Revision>,
-    /// Labels to set, or with None to remove.
+    /// Labels to set. A value of `None` removes the label.
     pub labels: BTreeMap<String, Option<String>>,
-    /// Annotations to set, or with None to remove.
+    /// Annotations to set. A value of `None` removes the annotation.
     pub annotations: BTreeMap<String, Option<String>>,
-    /// All finalizers from now on.
+    /// If set, replaces the object's finalizers.
     pub finalizers: Option<Vec<String>>,
 }
 
 /// Options of a list.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ListOptions {
-    /// The label selector: `k=v`, `k!=v`, `k` or `!k`, all of those given with commas between; empty for all.
+    /// The label selector: comma-separated requirements of the form `k=v`, `k!=v`, `k` or `!k`. An
+    /// empty selector matches everything.
     pub selector: String,
-    /// At most so many on one page.
+    /// Maximum number of items per page.
     pub limit: Option<usize>,
-    /// Where the last page left off.
+    /// The continue token from the previous page.
     pub continue_token: Option<String>,
-    /// Not older than this.
+    /// The minimum revision of the result.
     pub resource_version: Option<u64>,
 }
 
@@ -180,12 +196,13 @@ pub struct PodList {
     pub next: Option<String>,
 }
 
-/// Why a list was refused.
+/// The error of a list request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ListRefused {
-    /// The answer.
+    /// The server's response.
     pub answer: Refused,
-    /// With a 410 for a further page: a token that goes on at the newest revision, which is not the same list any more.
+    /// After a 410 for an expired continue token: a token that continues at the newest revision,
+    /// which makes the list inconsistent.
     pub fresh: Option<String>,
 }
 

@@ -1,4 +1,4 @@
-//! Nodes, the room on them, and the scheduler.
+//! Nodes, their capacity, and the scheduler.
 
 use super::{
     audit::Kind,
@@ -12,13 +12,14 @@ use evenkeel_core::Name;
 use std::{collections::BTreeMap, sync::Arc};
 
 impl World {
-    /// The next node, `node-1`, `node-2`, …, as large as the weather says.
+    /// Adds the next numbered node: `node-1`, `node-2`, and so on.
     pub(super) fn add_next_node(&mut self) {
         self.nodes_created += 1;
         self.add_node(&format!("node-{}", self.nodes_created));
     }
 
-    /// Adds a node of the usual size, or brings one back by its name: then the pods still bound to it go on.
+    /// Adds a node of the configured size. If a lost node had this name, the pods that are still
+    /// bound to it resume.
     pub fn add_node(&mut self, name: &str) {
         let weather = &self.config.weather;
         let node_state = Room {
@@ -50,7 +51,7 @@ impl World {
             .collect()
     }
 
-    /// Makes the record of a pod that was not there before, and hands it to the scheduler.
+    /// If the pod is new, creates its runtime state and queues it for scheduling.
     pub(super) fn admit(&mut self, pod: &Arc<Pod>) {
         let name: Name = pod.metadata.name.as_str().into();
         if !self.runtimes.contains_key(&name) {
@@ -58,7 +59,8 @@ impl World {
         }
     }
 
-    /// The same for a pod of which there is such a record already.
+    /// Registers a pod and queues it for scheduling, reusing the runtime state `known` if there is
+    /// one.
     pub(super) fn admit_with(&mut self, pod: &Arc<Pod>, known: Option<PodRuntime>) {
         let name: Name = pod.metadata.name.as_str().into();
         let runtime = known.unwrap_or_else(|| {
@@ -76,7 +78,7 @@ impl World {
         }
     }
 
-    /// Follows a pod that was bound or has finished.
+    /// Reserves node capacity for a newly bound pod, or releases it if the pod has finished.
     pub(super) fn update_reservation(&mut self, pod: &Arc<Pod>) {
         let Some(node) = pod.spec.node_name.as_deref() else {
             return;
@@ -128,7 +130,8 @@ impl World {
         self.retry_unschedulable();
     }
 
-    /// The first of the pods that found no room, and that finds some now, is taken again.
+    /// Called when capacity may have become available. Retries deferred resizes, and requeues the
+    /// first unschedulable pod that now fits.
     pub(super) fn retry_unschedulable(&mut self) {
         self.retry_resizes();
         let mut failed_sizes: Vec<(u64, u64)> = Vec::new();
@@ -157,7 +160,7 @@ impl World {
         }
     }
 
-    /// A pod that found no place is tried again.
+    /// Moves an unschedulable pod back into the scheduling queue.
     pub(super) fn unpark(&mut self, pod: &Name) {
         let Some(number) = self.runtimes.get(pod).map(|runtime| runtime.number) else {
             return;
@@ -175,7 +178,8 @@ impl World {
         }
     }
 
-    /// The scheduler takes the oldest pod: to the node with the fewest pods that has room.
+    /// Schedules the oldest queued pod on the node that has the fewest pods among those where it
+    /// fits.
     pub(super) fn schedule_next(&mut self) {
         self.scheduler_busy = false;
         if !self.config.scheduler {
@@ -216,7 +220,7 @@ impl World {
             }
         }
         if let Some(node) = best.map(|(_, node)| node.clone()) {
-            // The pod is neither bound nor going, so the server agrees.
+            // The pod is neither bound nor terminating, so the binding cannot fail.
             let bound = self.bind_pod(name, &node);
             debug_assert!(bound.is_ok(), "{bound:?}");
             self.retry_unschedulable();
@@ -229,7 +233,8 @@ impl World {
         self.park(number, &pod, &format!("{}.", explanation.join(", ")));
     }
 
-    /// Why that node won't do for such a pod, in the scheduler's words.
+    /// Returns the scheduler's message for why the pod does not fit on the node, or `None` if it
+    /// fits.
     fn unfit_reason(
         &self,
         node: &str,
@@ -248,7 +253,7 @@ impl World {
         }
     }
 
-    /// The pod finds no place, for that reason, until something changes.
+    /// Marks the pod unschedulable with `explanation`, and sets it aside until something changes.
     fn park(&mut self, number: u64, pod: &Arc<Pod>, explanation: &str) {
         let name = pod.metadata.name.as_str().into();
         self.parked.insert(number, name);
@@ -259,9 +264,9 @@ impl World {
         });
     }
 
-    /// Takes a node away: its pods stay as they are until PodGC finds them.
+    /// Deletes a node. Its pods stay unchanged until PodGC collects them.
     ///
-    /// Returns whether there was such a node.
+    /// Returns whether the node existed.
     pub fn lose_node(&mut self, name: &str) -> bool {
         let existed = self.nodes.remove(name).is_some();
         if existed {
@@ -270,7 +275,7 @@ impl World {
         existed
     }
 
-    /// The nodes, and what is taken of them.
+    /// Returns the nodes with their capacity and usage.
     #[must_use]
     pub fn nodes(&self) -> &im::OrdMap<Name, Room> {
         &self.nodes

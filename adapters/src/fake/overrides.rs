@@ -1,4 +1,4 @@
-//! What holds in a cluster until a test changes it: trouble that lasts, and what the namespace allows.
+//! Cluster state that lasts until a test changes it: persistent faults and admission settings.
 
 use super::{
     audit::{Kind, Verb},
@@ -10,24 +10,25 @@ use evenkeel_core::{Name, Span, Time};
 use im::{OrdMap, OrdSet, Vector};
 use std::{collections::BTreeMap, sync::Arc};
 
-/// The troubles that last until they are put right.
+/// The persistent faults and admission settings that are currently active.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Overrides {
-    /// How kubelets reject pods, and how many more of them; None: all.
+    /// The reason with which kubelets reject pods, and the number of pods still to reject (`None`
+    /// for all).
     pub rejection: Option<(Rejection, Option<u32>)>,
     pub start_fault: Option<StartTrouble>,
-    /// Numbers the troubles with starting: each strikes a pod once.
+    /// Incremented whenever `start_fault` is set, so that each fault is applied to a pod only once.
     pub start_fault_generation: u64,
-    /// Pods take so many times as long to start; 0 as 1.
+    /// Multiplier for the startup time of pods. 0 is treated as 1.
     pub slowness: u32,
     pub never_ready: bool,
     pub stopping: Stopping,
-    /// Others take all the room.
+    /// Whether other workloads use up all free capacity.
     pub crowded: bool,
-    /// New pods get a scheduling gate.
+    /// Whether new pods get a scheduling gate.
     pub gating: bool,
     pub queue: Option<Queue>,
-    /// Pods that the scheduler leaves alone.
+    /// Pods that the scheduler ignores.
     pub held: OrdSet<Name>,
     pub namespace: Namespace,
     pub no_service_account: bool,
@@ -35,33 +36,34 @@ pub(super) struct Overrides {
     pub max_memory: Option<u64>,
     pub denied: OrdSet<(Kind, Verb)>,
     pub webhook: Option<Webhook>,
-    /// Fleets find no API server.
+    /// Whether the API server is unreachable for fleets.
     pub api_unreachable: bool,
-    /// How the next requests go wrong, and all after them.
+    /// One-time faults for the next requests, in order. `faults` applies to all requests after
+    /// them.
     pub next_faults: OrdMap<(Kind, Verb), Vector<Fault>>,
     pub faults: OrdMap<(Kind, Verb), Fault>,
-    /// By which creates of a group's pods go wrong.
+    /// The fault for pod creates, by group.
     pub group_faults: OrdMap<Name, Fault>,
 }
 
-/// Why kubelets reject pods that were bound to them. The pod is Failed with that reason at once, and no container of it
-/// was ever made.
+/// The reason why a kubelet rejects a pod that was bound to its node. The pod fails immediately
+/// with this reason, and no container is created.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Rejection {
-    /// `UnexpectedAdmissionError`: a device could not be given.
+    /// `UnexpectedAdmissionError`: a device could not be allocated.
     UnexpectedAdmissionError,
-    /// `OutOfcpu`: others have come to the node before it.
+    /// `OutOfcpu`: other pods reached the node first and used up its CPU.
     OutOfCpu,
     /// `OutOfmemory`.
     OutOfMemory,
     /// `OutOfpods`.
     OutOfPods,
-    /// `NodeAffinity`: the node's labels were changed after the scheduler looked at them.
+    /// `NodeAffinity`: the node's labels changed after the pod was scheduled.
     NodeAffinity,
 }
 
 impl Rejection {
-    /// The reason and the message in the pod's status.
+    /// Returns the reason and message for the pod's status.
     pub(super) const fn reason_and_message(self) -> (&'static str, &'static str) {
         match self {
             Self::UnexpectedAdmissionError => (
@@ -88,20 +90,21 @@ impl Rejection {
     }
 }
 
-/// How containers end once they are asked to.
+/// How long containers take to exit after SIGTERM.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Stopping {
-    /// After [`Weather::stop`](super::Weather::stop).
+    /// They exit after about [`Weather::stop`](super::Weather::stop).
     #[default]
     Usual,
-    /// By themselves, with the very last of their grace.
+    /// They exit just before the grace period ends.
     WholeGrace,
-    /// Not by themselves: they are killed when their grace is over.
+    /// They ignore SIGTERM and are killed when the grace period ends.
     Never,
 }
 
 impl Stopping {
-    /// When they will have ended, where their grace is over at `until`; None: when the weather says.
+    /// Returns when the containers exit if the grace period ends at `until`, or `None` to use a
+    /// random time around `Weather::stop`.
     pub(super) fn exit_time(self, until: Time) -> Option<Time> {
         match self {
             Self::Usual => None,
@@ -111,58 +114,60 @@ impl Stopping {
     }
 }
 
-/// Why pods don't start.
+/// A fault that keeps pods from starting.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StartTrouble {
-    /// The image can't be pulled: `ErrImagePull`, then `ImagePullBackOff` until the next try.
+    /// The image cannot be pulled: `ErrImagePull`, then `ImagePullBackOff` until the next attempt.
     ImagePull {
-        /// How many tries fail; None: all, until it is healed.
+        /// Number of attempts that fail. With `None`, all fail until the fault is healed.
         tries: Option<u32>,
     },
-    /// The image's name is none: `InvalidImageName`, until it is healed.
+    /// The image name is invalid: `InvalidImageName`, until the fault is healed.
     ImageName,
-    /// The container's configuration refers to what is not there: `CreateContainerConfigError`, until it is healed.
+    /// The container's configuration refers to a missing object: `CreateContainerConfigError`,
+    /// until the fault is healed.
     ContainerConfig,
 }
 
-/// How the namespace is.
+/// The state of the namespace.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Namespace {
-    /// As it must be.
+    /// The namespace exists and accepts new objects.
     #[default]
     Active,
-    /// On its way out: nothing more can be made in it. What is there goes when somebody deletes it.
+    /// The namespace is being deleted and rejects new objects. Existing objects stay until a client
+    /// deletes them.
     Terminating,
-    /// Not there: nothing can be made in it.
+    /// The namespace does not exist, so creates fail with 404.
     Missing,
 }
 
-/// What a mutating webhook does to each new pod, whoever makes it.
+/// The changes that a mutating webhook makes to every new pod, from any client.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Webhook {
-    /// A container that it adds, unless there is one of that name.
+    /// A container to add, unless the pod already has one of that name.
     pub sidecar: Option<Sidecar>,
-    /// Labels that it adds or overwrites.
+    /// Labels to add or overwrite.
     pub labels: BTreeMap<String, String>,
-    /// Annotations that it adds or overwrites.
+    /// Annotations to add or overwrite.
     pub annotations: BTreeMap<String, String>,
-    /// An owner that it adds.
+    /// An owner reference to add.
     pub owner: Option<OwnerReference>,
 }
 
 /// A container that a webhook adds.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Sidecar {
-    /// Its name, as `istio-proxy`.
+    /// The container's name, such as `istio-proxy`.
     pub name: String,
-    /// Whether it comes before the others.
+    /// Whether the container is inserted first instead of last.
     pub first: bool,
-    /// What it needs.
+    /// The container's requests and limits.
     pub resources: Resources,
 }
 
 impl Webhook {
-    /// One that adds a container of that name behind the others.
+    /// Returns a webhook that appends a container with the given name.
     #[must_use]
     pub fn with_sidecar(name: &str) -> Self {
         let sidecar = Sidecar {
@@ -198,14 +203,14 @@ impl Webhook {
     }
 }
 
-/// What a ResourceQuota of the namespace allows in all; None: no bound.
+/// The totals that the namespace's ResourceQuota allows. `None` means no limit.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Quota {
-    /// Its name.
+    /// The quota's name.
     pub name: String,
-    /// `pods`: those that have not finished, nor are stuck on their way out.
+    /// `pods`: the number of pods that are neither finished nor stuck terminating.
     pub pods: Option<u64>,
-    /// `requests.memory` in bytes: of pods that have not finished.
+    /// `requests.memory`: the sum for unfinished pods, in bytes.
     pub memory: Option<u64>,
     /// `persistentvolumeclaims`.
     pub claims: Option<u64>,

@@ -1,4 +1,4 @@
-//! Where a pod may go by its own spec: scheduling gates, node selector and node affinity.
+//! A pod's scheduling constraints: scheduling gates, node selector and node affinity.
 
 use serde_json::Value;
 use std::sync::Arc;
@@ -6,7 +6,8 @@ use std::sync::Arc;
 const HOSTNAME: &str = "kubernetes.io/hostname";
 const REQUIRED: &str = "requiredDuringSchedulingIgnoredDuringExecution";
 
-/// What a pod's spec says of it. Of a node's labels there is only that of its name.
+/// The scheduling constraints in a pod's spec. The only label that fake nodes have is their
+/// hostname.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct Placement {
     pub gated: bool,
@@ -14,12 +15,12 @@ pub(super) struct Placement {
     node_selector_terms: Value,
 }
 
-/// The entries of a list that may not be there.
+/// Iterates over a JSON array. A missing array counts as empty.
 fn entries(list: &Value) -> impl Iterator<Item = &Value> {
     list.as_array().into_iter().flatten()
 }
 
-/// Whether a requirement of an affinity holds, where what it is about has that value.
+/// Returns whether a node selector requirement is met by a label or field with `value`.
 fn is_satisfied(requirement: &Value, value: Option<&str>) -> bool {
     let is_listed =
         || value.is_some_and(|value| entries(&requirement["values"]).any(|entry| entry == value));
@@ -28,13 +29,13 @@ fn is_satisfied(requirement: &Value, value: Option<&str>) -> bool {
         Some("NotIn") => !is_listed(),
         Some("Exists") => value.is_some(),
         Some("DoesNotExist") => value.is_none(),
-        // Names are no numbers.
+        // `Gt` and `Lt` never match, because node names are not numbers.
         _ => false,
     }
 }
 
 impl Placement {
-    /// That of a pod's manifest; None where it may go anywhere, and at once.
+    /// Extracts the constraints from a pod's manifest. Returns `None` if it has none.
     pub fn of(manifest: &Value) -> Option<Arc<Self>> {
         let spec = &manifest["spec"];
         let affinity = &spec["affinity"]["nodeAffinity"][REQUIRED];
@@ -46,7 +47,7 @@ impl Placement {
         (placement != Self::default()).then(|| Arc::new(placement))
     }
 
-    /// Whether the pod may be on that node.
+    /// Returns whether the node satisfies the pod's node selector and node affinity.
     pub fn allows_node(&self, node: &str) -> bool {
         let label = |key: &str| (key == HOSTNAME).then_some(node);
         let selector = self.node_selector.as_object();
@@ -59,7 +60,7 @@ impl Placement {
             let fields = entries(&term["matchFields"])
                 .map(|requirement| is_satisfied(requirement, value(requirement, "metadata.name")));
             let mut results = labels.chain(fields).peekable();
-            // A term without requirements is no node's.
+            // A term without requirements matches no node.
             results.peek().is_some() && results.all(|satisfied| satisfied)
         };
         selector.all(|(key, value)| label(key).is_some_and(|label| value == label))

@@ -1,4 +1,4 @@
-//! What the API server does with pods, verb by verb.
+//! The API server's handlers for pods, one per verb.
 
 use super::{
     Answer, DeleteOptions, ListOptions, ListRefused, Patch, PodList, audit::Kind, checks,
@@ -15,11 +15,11 @@ use serde_json::Value;
 use std::{collections::BTreeMap, sync::Arc};
 
 const PODS: &str = Kind::Pods.resource();
-/// The kind as it stands in the words about its fields and preconditions.
+/// The kind as it appears in validation and precondition error messages.
 const POD: &str = "Pod";
 
 impl World {
-    /// Makes a pod from its manifest, decoded already.
+    /// Creates a pod. `pod` is the decoded form of `manifest`.
     pub(super) fn create_pod(&mut self, mut pod: Pod, manifest: &Value) -> Answer<Arc<Pod>> {
         let name = pod.metadata.name.clone();
         let mut placement = Placement::of(manifest);
@@ -56,7 +56,7 @@ impl World {
         Ok(self.write_pod(pod))
     }
 
-    /// Gives a new object what the server gives it.
+    /// Sets the metadata that the server assigns to a new object.
     pub(super) fn init_metadata(&mut self, meta: &mut Metadata) {
         meta.uid = self.rng.names.uuid();
         meta.creation_timestamp = Some(self.wall_second());
@@ -64,7 +64,7 @@ impl World {
         meta.deletion_grace_period_seconds = None;
     }
 
-    /// The pod was there before this world: it was made so many seconds ago.
+    /// Sets the pod's creation time to `seconds` ago, for a pod that is older than this world.
     #[cfg(feature = "process")]
     pub(crate) fn backdate_pod(&mut self, name: &str, seconds: i64) {
         let created = self.wall_second_in(-seconds);
@@ -75,7 +75,7 @@ impl World {
         }
     }
 
-    /// Writes the pod with that change, where it is one: a write that changes nothing makes no revision.
+    /// Applies `change` to the pod and writes it. If nothing changed, no new revision is created.
     pub(super) fn update_pod(
         &mut self,
         existing: &Arc<Pod>,
@@ -97,8 +97,8 @@ impl World {
             .ok_or_else(|| refusal::not_found(PODS, name))
     }
 
-    /// The steps of a deletion, as `rest.BeforeDelete` takes them. The answer is the object as it was last written:
-    /// where it went at once, at the revision of its going.
+    /// Deletes a pod, following the steps of Kubernetes' `rest.BeforeDelete`. Returns the pod as it
+    /// was last written, with the revision of its removal if it was removed immediately.
     pub(super) fn delete_pod(&mut self, name: &str, options: &DeleteOptions) -> Answer<Arc<Pod>> {
         let existing = self.get_pod(name)?;
         let meta = &existing.metadata;
@@ -117,14 +117,15 @@ impl World {
                 let grace = meta.deletion_grace_period_seconds.unwrap_or(0);
                 let shorter = options.grace.map(i64::from);
                 let Some(shorter) = shorter.filter(|shorter| *shorter < grace) else {
-                    // Only a shorter grace changes a deletion that is under way.
+                    // Only a shorter grace period changes a deletion in progress.
                     return Ok(existing);
                 };
                 let now = self.wall_second();
                 let moved = until.as_second() - grace + shorter;
                 match jiff::Timestamp::from_second(moved) {
                     Ok(moved) if moved >= now => (moved, shorter),
-                    // Its time has passed already: as little as is still graceful.
+                    // The new deadline has already passed, so use the shortest grace period that is
+                    // still graceful.
                     _ => (now, shorter.min(1)),
                 }
             }
@@ -142,7 +143,7 @@ impl World {
         Ok(pod)
     }
 
-    /// Deletes a pod that is there, without any grace.
+    /// Deletes an existing pod with a grace period of zero.
     pub(super) fn delete_immediately(&mut self, name: &str) {
         let deleted = self.delete_pod(name, &DeleteOptions::immediate());
         debug_assert!(deleted.is_ok(), "{deleted:?}");
@@ -180,12 +181,13 @@ impl World {
             && meta.deletion_grace_period_seconds.unwrap_or(0) == 0
             && pod.metadata.finalizers.is_empty();
         if is_removable {
-            // The object goes with its last finalizer; the answer has a revision older than its going.
+            // Removing the last finalizer removes the pod. The response has the revision from
+            // before the removal.
             self.drop_pod(name);
             return Ok(Arc::new(pod));
         }
         if pod == *existing {
-            // A write that changes nothing makes no revision.
+            // A write that changes nothing creates no revision.
             return Ok(existing);
         }
         Ok(self.write_pod(pod))
@@ -222,7 +224,8 @@ impl World {
         Ok(self.write_pod(pod))
     }
 
-    /// Sets the condition that such a reason stands in, and in the next revision the deletion timestamp.
+    /// Sets the disruption condition that belongs to `reason`, and the deletion timestamp in the
+    /// next revision.
     pub(super) fn disrupt_pod(
         &mut self,
         name: &str,
@@ -283,7 +286,8 @@ impl World {
             .map(|(_, pod)| Arc::clone(pod))
             .take(limit.unwrap_or(usize::MAX))
             .collect();
-        // Whatever comes after the last one: whether it is selected is found out when the next page is asked for.
+        // Any remaining pod means that there is another page. Whether it matches the selector is
+        // only checked for that page.
         let has_more = pods.next().is_some();
         let next = items
             .last()

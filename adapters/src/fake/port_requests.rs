@@ -1,5 +1,5 @@
-//! The front door: the requests of the `Cluster` port against a world, without time. What the async wrapper and the
-//! simulator share, so that nothing is decided twice.
+//! Synchronous implementations of the `Cluster` port's requests, without latency. The async
+//! `FakeCluster` and the simulator share them, so that both behave the same.
 
 use super::{
     DeleteOptions, ListOptions, Patch, Resize,
@@ -24,12 +24,13 @@ use evenkeel_core::{
 };
 use std::sync::Arc;
 
-/// Clients ask for lists in pages of this many.
+/// The page size that clients use for lists.
 const PAGE_SIZE: usize = 500;
 
 impl World {
-    /// Carries out one effect of that fleet, and says what is known of it: [`send_effect`](Self::send_effect), and
-    /// where the name is taken, [`look_after`](Self::look_after).
+    /// Executes one write for the fleet and returns its outcome. Calls
+    /// [`send_effect`](Self::send_effect), and then [`look_after`](Self::look_after) if the name is
+    /// already taken.
     pub fn execute(&mut self, fleet: &str, request: &Request) -> Outcome {
         match self.send_effect(fleet, request) {
             Outcome::Exists(None) => self.look_after(fleet, request),
@@ -37,17 +38,19 @@ impl World {
         }
     }
 
-    /// The GET after `AlreadyExists`, and what it makes of that answer.
+    /// Sends the GET that follows an `AlreadyExists` error, and returns the resulting outcome of
+    /// `request`.
     pub fn look_after(&mut self, fleet: &str, request: &Request) -> Outcome {
         match request {
             Request::Create { name, .. } => self.look(fleet, name),
             Request::CreateClaim { name, .. } => self.get_existing_claim(fleet, name),
-            // Nothing else is answered so.
+            // Only creates can fail with `AlreadyExists`.
             _ => Outcome::Exists(None),
         }
     }
 
-    /// Sends one effect. A name that is taken is answered `Exists(None)`: who it is, [`look`](Self::look) says.
+    /// Sends one write. If the name is already taken, returns `Exists(None)`; [`look`](Self::look)
+    /// fetches the existing pod.
     pub fn send_effect(&mut self, fleet: &str, request: &Request) -> Outcome {
         let client_name: Name = fleet.into();
         let pod_done = |pod: Arc<Pod>| done(&pod.metadata);
@@ -108,7 +111,7 @@ impl World {
             Request::DeleteClaim { name } => {
                 let target = (Kind::Claims, Verb::Get, &**name);
                 let existing = self.send(&client_name, target, |api| api.get_claim(name));
-                // Only one of the fleet's own.
+                // Only delete a claim that belongs to this fleet.
                 if existing.as_ref().is_ok_and(|claim| !claim.is_of(fleet)) {
                     return Outcome::Absent;
                 }
@@ -126,7 +129,8 @@ impl World {
         }
     }
 
-    /// The GET after `AlreadyExists` (GROW-3): `Exists` with what it showed, or `Unclear` where it failed.
+    /// Fetches the existing pod after an `AlreadyExists` error (GROW-3). Returns `Exists` with the
+    /// pod, or `Unclear` if the GET failed.
     pub fn look(&mut self, fleet: &str, name: &str) -> Outcome {
         let client_name: Name = fleet.into();
         let target = (Kind::Pods, Verb::Get, name);
@@ -138,17 +142,18 @@ impl World {
         outcome.unwrap_or_else(outcome_of_failed_get)
     }
 
-    /// The same for a claim: `Done` where it is the fleet's own and stays, `Exists(None)` where the name is not to be used.
+    /// Fetches the existing claim after an `AlreadyExists` error. Returns `Done` if it belongs to
+    /// the fleet and is not terminating, and `Exists(None)` if the name cannot be used.
     fn get_existing_claim(&mut self, fleet: &str, name: &str) -> Outcome {
         let target = (Kind::Claims, Verb::Get, name);
         let claim = self.send(&fleet.into(), target, |api| api.get_claim(name));
         claim.map_or_else(outcome_of_failed_get, |claim| claim.taken(fleet))
     }
 
-    /// All pages of a listing, at this moment.
+    /// Lists the fleet's pods, reading all pages at the current time.
     ///
     /// # Errors
-    /// A page failed; there is no listing then.
+    /// Returns an error, and no partial result, if any page fails.
     pub fn listing(&mut self, fleet: &str, options: ListWish) -> Result<Listing, Failure> {
         let mut pages = Pages::new(fleet, options);
         while !pages.next(self)? {}
@@ -158,7 +163,8 @@ impl World {
     /// Opens a watch on the fleet's pods.
     ///
     /// # Errors
-    /// It could not be opened. That its revision is too old is told by the watch itself.
+    /// Returns an error if the watch cannot be opened. An expired revision is instead reported as
+    /// an event on the watch.
     pub fn watch_open(&mut self, fleet: &str, from: Revision) -> Result<WatchId, WatchEnd> {
         let client_name: Name = fleet.into();
         let selector = labels::selector(fleet, false);
@@ -170,7 +176,8 @@ impl World {
             })
     }
 
-    /// The next event of a fleet's watch, if there is one by now. After `Ended` the watch is closed.
+    /// Returns the next event of a fleet's watch, if one is available. The watch is closed after
+    /// `Ended`.
     pub fn watch_poll(&mut self, fleet: &str, id: WatchId) -> Option<WatchEvent> {
         let event = self.watch_event(id)?;
         let mut to_event = |pod: &Arc<Pod>, event: fn(_) -> WatchEvent| {
@@ -191,10 +198,10 @@ impl World {
         })
     }
 
-    /// One step with the fleet's Lease.
+    /// Executes one request on the fleet's Lease.
     ///
     /// # Errors
-    /// It did not take effect, or that is not known.
+    /// Returns an error if the request had no effect or its outcome is unknown.
     pub fn lease(
         &mut self,
         fleet: &str,
@@ -225,7 +232,7 @@ impl World {
             }
         };
         result.map_err(|error| match &error {
-            // Where it was to be made, the namespace is missing.
+            // For a create, 404 means that the namespace is missing, not the Lease.
             RequestError::Refused(refused) if refused.code == 404 && !is_create => {
                 LeaseError::Absent
             }
@@ -234,7 +241,7 @@ impl World {
         })
     }
 
-    /// How long a request takes: before its effect, and after it.
+    /// Generates a request's latency: the time before and the time after it takes effect.
     pub fn latency(&mut self) -> (Span, Span) {
         let total = self.rng.api.around(self.config.weather.api_latency);
         let before = Span(self.rng.api.between(0, total.0));
@@ -249,7 +256,7 @@ pub(super) fn done(object: &Metadata) -> Outcome {
     }
 }
 
-/// What is known of the one under a name, where the GET shows nobody.
+/// Returns the outcome of a create whose follow-up GET did not return the existing object.
 fn outcome_of_failed_get(error: RequestError) -> Outcome {
     match error {
         RequestError::Refused(refused) if refused.code == 404 => Outcome::Exists(None),
@@ -264,19 +271,20 @@ fn failure(error: &RequestError) -> Failure {
     }
 }
 
-/// A listing under way, page by page.
+/// A paginated list in progress.
 #[derive(Clone, Debug)]
 pub struct Pages {
     fleet: Name,
     options: ListWish,
     token: Option<String>,
-    /// What was read so far: the pods, then the claims.
+    /// The results so far. Pods are read first, then claims.
     partial: Option<Listing>,
     is_complete: bool,
 }
 
 impl Pages {
-    /// A listing of that fleet's pods and what is wished for beside, of which no page was asked for yet.
+    /// Prepares a list of the fleet's pods, and of whatever else `options` selects. No request is
+    /// sent yet.
     #[must_use]
     pub fn new(fleet: &str, options: ListWish) -> Self {
         Self {
@@ -288,10 +296,10 @@ impl Pages {
         }
     }
 
-    /// Asks for the next page, and says whether it was the last.
+    /// Requests the next page and returns whether it was the last.
     ///
     /// # Errors
-    /// The page failed; there is no listing then.
+    /// Returns an error if the request fails, which invalidates the whole list.
     pub fn next(&mut self, world: &mut World) -> Result<bool, Failure> {
         let failed = |error| failure(&error);
         if let Some(listing) = self.partial.as_mut().filter(|_| self.token.is_none()) {
@@ -311,7 +319,7 @@ impl Pages {
         let target = (Kind::Pods, Verb::List, "");
         let page = world.send(&self.fleet, target, |api| api.list(&page_options));
         let page = page.map_err(failed)?;
-        // A token goes on at the revision of the first page, or is refused.
+        // A continue token either keeps the revision of the first page or is rejected.
         let revision = Revision::new(page.revision).ok_or(Failure::Undecodable)?;
         let listing = self
             .partial
@@ -323,10 +331,10 @@ impl Pages {
         Ok(self.is_complete)
     }
 
-    /// The whole, once the last page is there.
+    /// Returns the complete list.
     ///
     /// # Errors
-    /// It is not yet.
+    /// Returns an error if the last page has not been read yet.
     pub fn listing(self) -> Result<Listing, Failure> {
         let complete = self.partial.filter(|_| self.is_complete);
         complete.ok_or(Failure::Undecodable)

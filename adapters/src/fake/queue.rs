@@ -1,39 +1,42 @@
-//! A queue with a quota of pods, as Kueue is one: each waits behind a scheduling gate until it is let in.
+//! An admission queue with a pod quota, modeled on Kueue. Each pod waits behind a scheduling gate
+//! until it is admitted.
 
 use super::{Patch, containers::is_finished, timers::Timer, world::World};
 use crate::api::pod::Pod;
 use evenkeel_core::{Name, Span};
 use std::sync::Arc;
 
-/// Kueue's label of the pods that it looks after, and its finalizer.
+/// The label that Kueue puts on the pods it manages, which is also the name of its finalizer.
 const MANAGED: &str = "kueue.x-k8s.io/managed";
-/// It takes about this long to see what has changed.
+/// Approximate time the queue takes to react to a change.
 const REACTION_TIME: Span = Span(100);
 
-/// A queue that is there, or was.
+/// The state of the admission queue, which is kept after the queue is disabled.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Queue {
-    /// So many pods are let in at a time; None: all, and new ones don't come to it.
+    /// Maximum number of admitted pods. `None` admits all waiting pods, and new pods bypass the
+    /// queue.
     pub quota: Option<u64>,
     busy: bool,
 }
 
 impl World {
-    /// A queue lets so many pods in at a time, the oldest first: new ones wait for that behind a scheduling gate. Where that is
-    /// fewer than before, it stops the newest. None: it lets all in, and new pods don't come to it.
+    /// Sets up a queue that admits at most `quota` pods at a time, oldest first. New pods wait
+    /// behind a scheduling gate. Lowering the quota evicts the newest admitted pods. `None` admits
+    /// all waiting pods, and new pods bypass the queue.
     pub fn set_queue(&mut self, quota: Option<u64>) {
         self.overrides.queue.get_or_insert_default().quota = quota;
         self.wake_queue();
     }
 
-    /// Whether new pods come to a queue.
+    /// Returns whether new pods go through the queue.
     pub(super) fn has_queue(&self) -> bool {
         self.overrides
             .queue
             .is_some_and(|queue| queue.quota.is_some())
     }
 
-    /// Something has changed that the queue may look at.
+    /// Plans a run of the queue after a change, unless one is already planned.
     pub(super) fn wake_queue(&mut self) {
         if let Some(queue) = self.overrides.queue.as_mut().filter(|queue| !queue.busy) {
             queue.busy = true;
@@ -41,7 +44,7 @@ impl World {
         }
     }
 
-    /// The queue lets go of what is over, and lets in as many as it may.
+    /// Releases finished and terminating pods, then admits or evicts pods to match the quota.
     pub(super) fn run_queue(&mut self) {
         let Some(queue) = self.overrides.queue.as_mut() else {
             return;
@@ -53,7 +56,7 @@ impl World {
             let managed = pod.metadata.labels.contains_key(MANAGED);
             managed.then(|| (runtime.is_gated(), runtime.number, name.clone()))
         });
-        // Those that were let in come first.
+        // Sort admitted pods before gated ones, each by age.
         let mut managed_pods: Vec<(bool, u64, Name)> = managed_pods.collect();
         managed_pods.sort_unstable();
         for (gated, _, name) in managed_pods {
@@ -82,7 +85,7 @@ impl World {
         }
     }
 
-    /// It holds the pod no longer.
+    /// Removes the queue's finalizer from the pod.
     fn remove_queue_finalizer(&mut self, pod: &Pod) {
         let mut finalizers = pod.metadata.finalizers.clone();
         finalizers.retain(|finalizer| finalizer != MANAGED);
@@ -97,7 +100,7 @@ impl World {
     }
 }
 
-/// The queue takes a new pod.
+/// Adds the queue's label and finalizer to a new pod.
 pub(super) fn mark_managed(pod: &mut Pod) {
     let meta = &mut pod.metadata;
     Arc::make_mut(&mut meta.labels).insert(MANAGED.to_owned(), "true".to_owned());

@@ -1,14 +1,15 @@
-//! Chance, reproducible: integers only, from a seed, with a state that is cloned with the world.
+//! A reproducible random number generator that uses only integer arithmetic. Its state is cloned
+//! with the world.
 
 use evenkeel_core::Span;
 
-/// A stream of draws (splitmix64). Each concern of the world has its own, so that one more draw in one place does not
-/// change what is drawn in another.
+/// A stream of random numbers (splitmix64). Each subsystem of the world has its own stream, so that
+/// an extra sample in one does not change the others.
 #[derive(Clone, Debug)]
 pub(super) struct Random(u64);
 
 impl Random {
-    /// Stream number `stream` of that seed.
+    /// Creates the stream with the number `stream` for `seed`.
     pub fn new(seed: u64, stream: u64) -> Self {
         let mut first = Self(seed);
         let mixed = first.next();
@@ -24,30 +25,32 @@ impl Random {
         z ^ (z >> 31)
     }
 
-    /// One of 0 … `bound` - 1, and 0 where there is none.
+    /// Returns a number in `0..bound`, or 0 if `bound` is 0.
     pub fn below(&mut self, bound: u64) -> u64 {
         ((u128::from(self.next()) * u128::from(bound)) >> 64) as u64
     }
 
-    /// One of `low` … `high`, both included.
+    /// Returns a number in `low..=high`.
     pub fn between(&mut self, low: u64, high: u64) -> u64 {
         low + self.below(high.saturating_sub(low) + 1)
     }
 
-    /// True `percent` times in a hundred.
+    /// Returns true with a probability of `percent` percent.
     pub fn percent(&mut self, percent: u8) -> bool {
         self.below(100) < u64::from(percent)
     }
 
-    /// Between half and one and a half of `mean`.
+    /// Returns a duration between 0.5 and 1.5 times `mean`.
     pub fn around(&mut self, mean: Span) -> Span {
         Span(self.between(mean.0 / 2, mean.0.saturating_add(mean.0 / 2)))
     }
 
-    /// How long until the next of events that come by chance, `count` in `per` on average; at least a millisecond.
+    /// Returns the time until the next event of a Poisson process that averages `count` events in
+    /// `per`. The result is at least one millisecond.
     ///
-    /// An exponential draw by von Neumann's method, which needs only comparisons: runs of falling draws are counted
-    /// until one of odd length is met; its first draw is the fraction.
+    /// This samples the exponential distribution with von Neumann's method, which needs only
+    /// comparisons. The number of decreasing runs before the first run of odd length is the integer
+    /// part, and that run's first sample is the fraction.
     pub fn until_next(&mut self, count: u32, per: Span) -> Span {
         let mut integer_part: u64 = 0;
         let fraction = loop {
@@ -70,7 +73,7 @@ impl Random {
         Span(u64::try_from(wait).unwrap_or(u64::MAX).max(1))
     }
 
-    /// A UUID of version 4, as text.
+    /// Returns a version 4 UUID as a string.
     pub fn uuid(&mut self) -> String {
         let number = u128::from(self.next()) << 64 | u128::from(self.next());
         let fixed = number & !(0xf << 76) | 0x4 << 76;

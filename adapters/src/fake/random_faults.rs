@@ -1,4 +1,4 @@
-//! How the weather strikes.
+//! Injects random faults at the rates that the [`Weather`] specifies.
 
 use super::{
     DeleteOptions, Rate, Weather,
@@ -23,20 +23,21 @@ const RANDOM_FAULTS: [RandomFault; 5] = [
     RandomFault::Expiry,
 ];
 
-/// So many draws are tried before all pods are gone through for one that runs.
+/// Number of random picks before falling back to a scan of all pods to find a running one.
 const MAX_PICKS: u32 = 32;
 
-/// Exit codes of containers that crash: errors, an abort, a kill, a fault, a termination.
+/// Exit codes of crashing containers: two generic errors, SIGABRT, SIGKILL, SIGSEGV and SIGTERM.
 const CRASH_EXIT_CODES: [i32; 6] = [1, 2, 134, 137, 139, 143];
 
 impl World {
-    /// Changes the weather from now on. The seed, and how many nodes there are, stay as they were.
+    /// Replaces the simulation settings from now on. The seed and the number of nodes do not
+    /// change.
     pub fn set_weather(&mut self, weather: Weather) {
         self.config.weather = weather;
         self.restart_random_faults();
     }
 
-    /// The weather as it is.
+    /// Returns the current simulation settings.
     #[must_use]
     pub fn weather(&self) -> &Weather {
         &self.config.weather
@@ -121,7 +122,7 @@ impl World {
             let code = rng.below(CRASH_EXIT_CODES.len() as u64) as usize;
             Exit::with_code(CRASH_EXIT_CODES[code])
         };
-        // Where there are sidecars, any of the containers may be hit.
+        // If the pod has sidecars, any of its containers may crash.
         let containers = &pod.spec.containers;
         if containers.len() > 1 {
             let index = rng.below(containers.len() as u64) as usize;
@@ -155,7 +156,8 @@ impl World {
         debug_assert!(deleted.is_ok(), "{deleted:?}");
     }
 
-    /// A node ends a pod that runs, in one of the ways in which nodes do that.
+    /// Makes the node terminate a running pod, in a random one of the ways in which real nodes do
+    /// so.
     fn terminate_by_node(&mut self, pod: &Pod) {
         let examples = ends::examples().filter(|(end, example)| {
             end.by == By::Node && (example.reason.is_some() || example.main.is_some())

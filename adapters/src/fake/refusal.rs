@@ -1,4 +1,4 @@
-//! The API server's refusals, in its own codes, reasons and words (Kubernetes 1.36).
+//! The API server's error responses, with the codes, reasons and messages of Kubernetes 1.36.
 
 use super::{
     Answer,
@@ -33,8 +33,9 @@ pub(super) fn already_exists(resource: &str, name: &str, deleting: bool) -> Refu
     refused(409, "AlreadyExists", message)
 }
 
-/// The preconditions of a write: the UID and the revision that it names, each with that of the object. `kind` as the server puts it
-/// there: `Pod`.
+/// Checks a write's preconditions. `uid` and `revision` each pair the expected value, if any, with
+/// the object's actual value. `kind` is the name that the server uses in the message, such as
+/// `Pod`.
 pub(super) fn preconditions(
     kind: &str,
     name: &str,
@@ -61,7 +62,7 @@ pub(super) fn preconditions(
     Ok(())
 }
 
-/// A write carried a revision that is not the object's any more.
+/// 409 for a write with an outdated revision.
 pub(super) fn modified(resource: &str, name: &str) -> Refused {
     conflict(
         resource,
@@ -70,7 +71,8 @@ pub(super) fn modified(resource: &str, name: &str) -> Refused {
     )
 }
 
-/// An update's UID is not the object's, or there is none: `is` is empty. The words are those of the store.
+/// 409 for an update whose UID differs from the object's. `actual` is empty if the object does not
+/// exist. The message is that of the storage layer.
 pub(super) fn uid_mismatch(
     resource: &str,
     namespace: &str,
@@ -94,13 +96,13 @@ pub(super) fn conflict(resource: &str, name: &str, explanation: &str) -> Refused
     refused(409, "Conflict", message)
 }
 
-/// A field that is not as it must be.
+/// A validation error in one field.
 pub(super) struct FieldError {
     /// The field's path.
     pub field: String,
-    /// What is wrong with it, as the server puts it.
+    /// The error message, worded as by the server.
     pub explanation: String,
-    /// The cause's reason, as `FieldValueInvalid`.
+    /// The reason in the status cause, such as `FieldValueInvalid`.
     pub cause: &'static str,
 }
 
@@ -125,7 +127,7 @@ impl FieldError {
         Self::new(field, "FieldValueInvalid", explanation)
     }
 
-    /// A patch names another UID than the object's.
+    /// Returns an error if a patch specifies a UID that differs from the object's.
     pub fn changed_uid(requested: Option<&Uid>, actual: &Metadata) -> Option<Self> {
         let uid = requested?.to_string();
         (uid != actual.uid).then(|| Self::invalid("metadata.uid", &uid, "field is immutable"))
@@ -141,13 +143,13 @@ impl FieldError {
     }
 }
 
-/// 403, by admission.
+/// 403 from admission control.
 pub(super) fn forbidden(resource: &str, name: &str, explanation: &str) -> Refused {
     let message = format!("{resource} {name:?} is forbidden: {explanation}");
     refused(403, "Forbidden", message)
 }
 
-/// 403: the namespace is on its way out.
+/// 403 because the namespace is terminating.
 pub(super) fn terminating(resource: &str, name: &str, namespace: &str) -> Refused {
     let explanation = format!(
         "unable to create new content in namespace {namespace} because it is being terminated"
@@ -158,7 +160,8 @@ pub(super) fn terminating(resource: &str, name: &str, namespace: &str) -> Refuse
     }
 }
 
-/// 403, by RBAC. Requests that name no object are for all of them; the name of one that is made is in its body.
+/// 403 from RBAC. The message names no object for a list, a watch or a create, because the name of
+/// a new object is only in the request body.
 pub(super) fn not_permitted(
     user: &str,
     (kind, verb, name): (Kind, Verb, &str),
@@ -180,7 +183,7 @@ pub(super) fn not_permitted(
     refused(403, "Forbidden", message)
 }
 
-/// 422; `wrong` is not empty.
+/// 422 for the given field errors. `errors` must not be empty.
 pub(super) fn invalid(kind: &str, name: &str, errors: &[FieldError]) -> Refused {
     let details: Vec<String> = errors
         .iter()
@@ -200,13 +203,13 @@ pub(super) fn invalid(kind: &str, name: &str, errors: &[FieldError]) -> Refused 
     }
 }
 
-/// 410 for a watch: the history from `from` is forgotten; it begins after `oldest`.
+/// 410 for a watch that starts at `from`, when the history only begins after `oldest`.
 pub(super) fn too_old(from: u64, oldest: u64) -> Refused {
     let message = format!("too old resource version: {from} ({oldest})");
     refused(410, "Expired", message)
 }
 
-/// 410 for a further page of a list.
+/// 410 for a list whose continue token has expired.
 pub(super) fn continue_expired() -> Refused {
     let message = "The provided continue parameter is too old to display a consistent list result. \
         You can start a new list without the continue parameter, or use the continue token in this \
@@ -216,7 +219,7 @@ pub(super) fn continue_expired() -> Refused {
     refused(410, "Expired", message.to_owned())
 }
 
-/// 504 for a list from a revision that is still to come.
+/// 504 for a list that requests a future revision.
 pub(super) fn too_new(requested: u64, current: u64) -> Refused {
     Refused {
         causes: vec!["ResourceVersionTooLarge".to_owned()],

@@ -1,4 +1,5 @@
-//! The subresource `resize`: more memory for a container where it runs, as far as its node has it.
+//! The `resize` subresource, which changes a running container's memory if its node has the
+//! capacity.
 
 use super::{
     Answer, admission, audit::Kind, containers, refusal, refusal::FieldError, timers::PodStep,
@@ -12,21 +13,22 @@ use crate::api::{
 use evenkeel_core::{Name, Span, Uid};
 use std::sync::Arc;
 
-/// A kubelet takes about this long to carry a resize out, or to say that it can't.
+/// Approximate time a kubelet takes to apply a resize or report that it cannot.
 const RESIZE_DELAY: Span = Span(200);
-/// The condition of a pod whose node can't give what is asked for: not now (`Deferred`), or never (`Infeasible`).
+/// The condition of a pod whose node cannot grant a resize, either for now (`Deferred`) or ever
+/// (`Infeasible`).
 const PENDING: &str = "PodResizePending";
 
-/// What a resize asks for.
+/// A request to resize one container's memory.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Resize {
-    /// The UID in the patch: refused where it is not the object's.
+    /// If set, the patch is rejected unless the pod has this UID.
     pub uid: Option<Uid>,
-    /// The container.
+    /// The container's name.
     pub container: String,
-    /// The memory that it is to request, in bytes.
+    /// The new memory request, in bytes.
     pub request: u64,
-    /// The memory that it is to be limited to, in bytes.
+    /// The new memory limit, in bytes.
     pub limit: u64,
 }
 
@@ -89,7 +91,7 @@ impl World {
         Ok(pod)
     }
 
-    /// The pod's node is there, and would have as much if it had nothing else.
+    /// Checks that the pod's node exists and that its total memory covers the pod's request.
     fn check_node_capacity(&self, pod: &Pod) -> Answer<()> {
         let Some(node) = pod.spec.node_name.as_deref() else {
             return Ok(());
@@ -112,12 +114,12 @@ impl World {
         })
     }
 
-    /// The kubelet looks at what the pod asks for, and what it has.
+    /// Plans the kubelet's check of the pod's requested resources against its allocated ones.
     pub(super) fn plan_resize(&mut self, pod: &Pod) {
         self.plan_pod_step(RESIZE_DELAY, pod, PodStep::Resize);
     }
 
-    /// Room came free: what had to wait for it is looked at again.
+    /// Retries the deferred resizes after capacity has become available.
     pub(super) fn retry_resizes(&mut self) {
         for name in std::mem::take(&mut self.deferred) {
             if let Some(pod) = self.store.pods.get(&name).cloned() {
@@ -183,7 +185,7 @@ impl World {
         }
     }
 
-    /// From here on the pod holds so much of its node's memory.
+    /// Changes the pod's memory reservation on its node to `requested` bytes.
     fn reserve_memory(&mut self, name: &Name, requested: u64) {
         let Some(runtime) = self.runtimes.get_mut(name) else {
             return;
@@ -202,14 +204,15 @@ impl World {
     }
 }
 
-/// Whether the pod's node does not say what its containers have: then it is taken for one that can't resize.
+/// Returns whether a running container's status has no resources. The API server takes that to mean
+/// that the node does not support resizing.
 fn lacks_resize_support(pod: &Pod) -> bool {
     let mut running = pod.status.container_statuses.iter();
     let running = running.find(|status| status.state.running.is_some());
     running.is_some_and(|status| status.resources.is_none())
 }
 
-/// A pod's quality of service.
+/// Returns the pod's QoS class.
 fn qos_class(pod: &Pod) -> &'static str {
     let containers = &pod.spec.containers;
     let all = |test: fn(&Container) -> bool| containers.iter().all(test);

@@ -1,14 +1,15 @@
-//! Label selectors, as far as fleets and strangers use them: `k=v`, `k==v`, `k!=v`, `k`, `!k`.
+//! The subset of label selectors that fleets and tests use: `k=v`, `k==v`, `k!=v`, `k`, `!k`.
 
 use super::refusal;
 use crate::api::answer::Refused;
 use std::collections::BTreeMap;
 
-/// What a list or a watch is limited to. The empty one selects everything.
+/// The label selector of a list or watch. An empty selector matches everything.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Selector(Vec<Requirement>);
 
-/// That a label is there, with that value where one is given; or that it is not so.
+/// Requires that a label exists, with `value` if one is given. If `positive` is false, the
+/// requirement is negated.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Requirement {
     key: String,
@@ -47,10 +48,10 @@ impl Requirement {
 }
 
 impl Selector {
-    /// Reads a selector.
+    /// Parses a selector.
     ///
     /// # Errors
-    /// 400 where it makes no sense.
+    /// Returns 400 if the selector is malformed.
     pub fn parse(text: &str) -> Result<Self, Refused> {
         if text.trim().is_empty() {
             return Ok(Self::default());
@@ -66,7 +67,7 @@ impl Selector {
             .map(Self)
     }
 
-    /// Whether an object with these labels is selected.
+    /// Returns whether an object with these labels matches.
     pub fn matches(&self, labels: &BTreeMap<String, String>) -> bool {
         self.0.iter().all(|requirement| {
             let actual = labels.get(&requirement.key);

@@ -1,4 +1,4 @@
-//! What etcd and the watch cache keep of the pods, with one counter of revisions for all kinds.
+//! The pods in etcd and in the watch cache, and the revision counter that all kinds share.
 
 use super::versioned_store::VersionedStore;
 use crate::api::pod::Pod;
@@ -10,13 +10,13 @@ use std::sync::Arc;
 pub(super) struct Store {
     revision: u64,
     pub pods: VersionedStore<Arc<Pod>>,
-    /// What the API server shows of the history begins after this revision.
+    /// The API server has discarded its history up to this revision.
     discarded: u64,
-    /// Watches go on from this revision or later: the watch cache holds what came after it.
+    /// The oldest revision from which the watch cache can resume a watch.
     cached: u64,
-    /// etcd has compacted what was before this revision.
+    /// etcd has compacted all revisions before this one.
     compacted: u64,
-    /// Pods whose next event is lost.
+    /// Pods whose next watch event will be lost.
     to_lose: OrdSet<Name>,
 }
 
@@ -36,12 +36,12 @@ impl Store {
         self.revision
     }
 
-    /// The revision from which on watches can be resumed.
+    /// Returns the oldest revision from which a watch can resume.
     pub fn cached(&self) -> u64 {
         self.cached.max(self.pods.history_start())
     }
 
-    /// Whether the API server still knows all that happened after this revision.
+    /// Returns whether the API server still has all changes after `revision`.
     pub fn has_history_after(&self, revision: u64) -> bool {
         revision >= self.discarded.max(self.pods.history_start())
     }
@@ -57,7 +57,7 @@ impl Store {
         stored
     }
 
-    /// Removes the pod at the next revision: what is left of it carries that revision.
+    /// Removes the pod at the next revision. Returns its last state, with that revision.
     pub fn remove(&mut self, name: &str) -> Option<Arc<Pod>> {
         let mut last = Pod::clone(self.pods.get(name)?);
         let revision = self.next_revision();
@@ -68,50 +68,52 @@ impl Store {
         Some(last)
     }
 
-    /// The revision of the next change, of whatever kind.
+    /// Advances the revision for a change to an object of any kind, and returns it.
     pub fn next_revision(&mut self) -> u64 {
         self.revision += 1;
         self.revision
     }
 
-    /// All pods as they were at that revision, if the API server can still tell.
+    /// Returns all pods as they were at `revision`, if the API server can still serve that
+    /// revision.
     pub fn at(&self, revision: u64) -> Option<OrdMap<Name, Arc<Pod>>> {
         let readable = revision >= self.compacted || revision >= self.cached();
         let can_serve = readable && self.has_history_after(revision);
         can_serve.then(|| self.kept_at(revision)).flatten()
     }
 
-    /// All pods as they were at that revision, if it is not still to come, and the history goes back so far.
+    /// Returns all pods as they were at `revision`, ignoring compaction. Returns `None` if the
+    /// revision is in the future or older than the history.
     pub fn kept_at(&self, revision: u64) -> Option<OrdMap<Name, Arc<Pod>>> {
         let pods = self.pods.at(revision);
         pods.filter(|_| revision <= self.revision)
     }
 
-    /// The next event of that pod is lost.
+    /// Makes the pod's next watch event get lost.
     pub fn lose_next(&mut self, name: &str) {
         self.to_lose.insert(name.into());
     }
 
-    /// etcd is compacted. The watch cache of a running server does not mind.
+    /// Compacts etcd. The watch cache of a running server is not affected.
     pub fn compact(&mut self) {
         self.compacted = self.revision;
     }
 
-    /// The server starts anew: its cache begins with now. It makes some objects of its own while it starts, so what
-    /// was newest before is too old even where no pod has changed.
+    /// Restarts the API server with an empty watch cache. A starting server creates some objects of
+    /// its own, so the previously newest revision is too old even if no pod has changed.
     pub fn restart(&mut self) {
         self.revision += 4;
         self.cached = self.revision;
     }
 
-    /// The watch cache has wrapped around.
+    /// Discards the history, as when the watch cache wraps around.
     pub fn discard_history(&mut self) {
         self.discarded = self.revision;
         self.cached = self.revision;
     }
 
-    /// Goes back to how the pods were at that revision, its number included: what came after it never was. Returns
-    /// the pods as they were last; None where that revision is still to come, or the history does not go back so far.
+    /// Rolls the pods and the revision counter back to `revision`. Returns the pods as they were
+    /// before the rollback, or `None` if the revision is in the future or older than the history.
     pub fn roll_back(&mut self, revision: u64) -> Option<OrdMap<Name, Arc<Pod>>> {
         if revision > self.revision {
             return None;

@@ -1,4 +1,4 @@
-//! The controls of a test: what it does behind the API server's back.
+//! Methods with which a test inspects and changes the world directly, bypassing the API server.
 
 use super::{
     Answer, DeleteOptions,
@@ -9,20 +9,20 @@ use crate::api::{claim::Claim, pod::Pod, view::NoView};
 use evenkeel_core::{Span, input::PodView};
 use std::sync::Arc;
 
-/// Ways in which a pod is put out: each sets the condition `DisruptionTarget`, and in the next revision the deletion
-/// timestamp. There is no warning.
+/// The ways in which a pod can be disrupted. Each sets the `DisruptionTarget` condition, and the
+/// deletion timestamp in the next revision, without advance notice.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Disruption {
     /// Through the eviction API, as `kubectl drain` does.
     Eviction,
     /// By the scheduler, for a pod of higher priority.
     Preemption,
-    /// By a taint of its node.
+    /// By a `NoExecute` taint on the pod's node.
     Taint,
 }
 
 impl Disruption {
-    /// The condition's reason and message.
+    /// Returns the condition's reason and message.
     pub(super) const fn reason_and_message(self) -> (&'static str, &'static str) {
         match self {
             Self::Eviction => ("EvictionByEvictionAPI", "Eviction API: evicting"),
@@ -43,35 +43,36 @@ impl Disruption {
     reason = "each is refused as the API server refuses it: 404 where there is no such pod"
 )]
 impl World {
-    /// All pods, by name.
+    /// Returns all pods, sorted by name.
     pub fn pods(&self) -> impl Iterator<Item = &Arc<Pod>> {
         self.store.pods.current().values()
     }
 
-    /// The pod of that name.
+    /// Returns the pod with this name.
     #[must_use]
     pub fn pod(&self, name: &str) -> Option<&Arc<Pod>> {
         self.store.pods.get(name)
     }
 
-    /// All persistent volume claims, by name.
+    /// Returns all persistent volume claims, sorted by name.
     pub fn claims(&self) -> impl Iterator<Item = &Arc<Claim>> {
         self.claims.current().values()
     }
 
-    /// The persistent volume claim of that name.
+    /// Returns the persistent volume claim with this name.
     #[must_use]
     pub fn claim(&self, name: &str) -> Option<&Arc<Claim>> {
         self.claims.get(name)
     }
 
-    /// The newest revision.
+    /// Returns the newest revision.
     #[must_use]
     pub fn revision(&self) -> u64 {
         self.store.revision()
     }
 
-    /// The main container ends now. Without a reason the usual one is given: `Completed` or `Error`.
+    /// Makes the pod's main container exit now. `reason` defaults to `Completed` or `Error`,
+    /// depending on the exit code.
     pub fn kill_container(
         &mut self,
         name: &str,
@@ -85,20 +86,21 @@ impl World {
         self.end_container(name, &exit)
     }
 
-    /// A container ends now: any, with all that it leaves. Nothing happens where it does not run.
+    /// Makes any container of the pod exit now, as `exit` describes. Does nothing if that container
+    /// is not running.
     pub fn end_container(&mut self, name: &str, exit: &Exit) -> Answer<()> {
         let pod = self.get_pod(name)?;
         self.exit_container(&pod, exit);
         Ok(())
     }
 
-    /// The pod of that name that starts next has a container end so long after it has started.
+    /// Makes a container of the next pod that starts under this name exit `after` its start.
     pub fn plan_exit(&mut self, name: &str, after: Span, exit: Exit) {
         let planned = self.exits.entry(name.into()).or_default();
         planned.push_back((after, exit));
     }
 
-    /// Puts a pod out.
+    /// Disrupts a pod and deletes it with its own grace period.
     pub fn disrupt(&mut self, name: &str, disruption: Disruption) -> Answer<()> {
         let (reason, message) = disruption.reason_and_message();
         self.disrupt_with(name, reason, message)
@@ -109,7 +111,8 @@ impl World {
             .map(drop)
     }
 
-    /// The kubelet evicts the pod for want of memory: phase Failed, reason Evicted.
+    /// Makes the kubelet evict the pod under memory pressure, with phase `Failed` and reason
+    /// `Evicted`.
     pub fn evict_by_kubelet(&mut self, name: &str) -> Answer<()> {
         let mut pod = Pod::clone(&*self.get_pod(name)?);
         let message = "The node was low on resource: memory.";
@@ -128,37 +131,38 @@ impl World {
         Ok(())
     }
 
-    /// etcd is compacted. As long as the API server runs, nobody notices: it answers from its watch cache.
+    /// Compacts etcd. Clients notice nothing until the API server restarts, because it serves them
+    /// from its watch cache.
     pub fn compact(&mut self) {
         self.store.compact();
     }
 
-    /// The API server forgets its history: what was not read yet can't be any more, and every resume from before now
-    /// is 410.
+    /// Makes the API server discard its history. Unread events are lost, and resuming from an
+    /// earlier revision fails with 410.
     pub fn forget_history(&mut self) {
         self.store.discard_history();
         self.signals += 1;
     }
 
-    /// The API server is stopped and started: all watches are closed, and every resume from before is 410, also where
-    /// nothing was lost.
+    /// Restarts the API server. All watches are closed, and resuming from an earlier revision fails
+    /// with 410 even if no event was missed.
     pub fn restart_api_server(&mut self) {
         self.close_watches();
         self.store.restart();
     }
 
-    /// The next event of that pod is shown by no watch: it is lost for good.
+    /// Drops the pod's next event, so that no watch ever shows it.
     pub fn lose_next_event(&mut self, name: &str) {
         self.store.lose_next(name);
     }
 
-    /// Stops the scheduler, or lets it go on.
+    /// Pauses or resumes the scheduler.
     pub fn set_scheduler(&mut self, runs: bool) {
         self.config.scheduler = runs;
         self.wake_scheduler();
     }
 
-    /// Stops the kubelets, or lets them go on with the pods as they find them.
+    /// Pauses or resumes the kubelets. On resuming, they process the pods in their current state.
     pub fn set_kubelet(&mut self, runs: bool) {
         let is_resuming = runs && !self.config.kubelet;
         self.config.kubelet = runs;
@@ -170,10 +174,10 @@ impl World {
         }
     }
 
-    /// The view that a fleet has of a pod of this world now.
+    /// Converts a pod to the view that the fleet's controller would get now.
     ///
     /// # Errors
-    /// It has none.
+    /// Returns an error if the pod cannot be converted to a view.
     pub fn view(&mut self, pod: &Arc<Pod>, fleet: &str) -> Result<PodView, NoView> {
         let now = self.wall_second();
         self.views.view(pod, fleet, now)

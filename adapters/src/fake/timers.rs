@@ -1,11 +1,12 @@
-//! What is to happen later, in order of time, then of being planned.
+//! Timers for future simulated events, ordered by due time and then by insertion order.
 
 use super::{audit::Kind, containers::Exit, overrides::Rejection, watch::WatchId};
 use crate::api::pod::{Metadata, PodStatus};
 use evenkeel_core::{Name, Time};
 use im::OrdMap;
 
-/// One pod or claim, not just whoever bears its name.
+/// Identifies one pod or claim by name and UID, so that a later object with the same name does not
+/// match.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct ObjectKey {
     pub name: Name,
@@ -21,61 +22,62 @@ impl ObjectKey {
     }
 }
 
-/// Something that is to happen.
+/// An event that fires at a planned time.
 #[derive(Clone, Debug)]
 pub(super) enum Timer {
-    /// The scheduler takes its next pod.
+    /// The scheduler processes its next pod.
     Schedule,
-    /// The queue looks at its pods.
+    /// The admission queue reconciles its pods.
     Queue,
-    /// Something becomes of a pod.
+    /// The next step in a pod's lifecycle.
     Pod(ObjectKey, PodStep),
-    /// The controller that protects claims looks at one on its way out.
+    /// The PVC protection controller checks whether a terminating claim is still in use.
     Unprotect(ObjectKey),
-    /// The garbage collector of pods finds those of a node that is gone.
+    /// PodGC collects the pods of a deleted node.
     CollectOrphans(Name),
-    /// The garbage collector finds a pod or a claim whose owners are gone.
+    /// The garbage collector processes a pod or claim whose owners were deleted.
     CollectDependent(Kind, ObjectKey),
-    /// The control plane notices that a node says nothing, if it is still in that outage.
+    /// The control plane marks a silent node unreachable, if it is still in the outage with this
+    /// number.
     Unreachable(Name, u64),
-    /// Its pods tolerate that no longer.
+    /// The pods' toleration of the unreachable node expires.
     TolerationExpired(Name, u64),
-    /// A new node takes the place of a lost one.
+    /// A new node replaces a lost one.
     NodeReturn,
-    /// A watch gets a bookmark.
+    /// The server sends a bookmark on a watch.
     Bookmark(WatchId),
     /// The server closes a watch.
     WatchEnd(WatchId),
-    /// The weather strikes, if it is still that one.
+    /// A random fault is injected, unless the fault profile with this generation has been replaced.
     RandomFault(RandomFault, u64),
 }
 
-/// What becomes of a pod.
+/// A step in a pod's lifecycle.
 #[derive(Clone, Debug)]
 pub(super) enum PodStep {
-    /// The kubelet has heard of it, or tries to pull its image again.
+    /// The kubelet starts setting up the pod, or retries the image pull.
     Prepare,
-    /// The kubelet waits before it pulls again.
+    /// The kubelet reports `ImagePullBackOff` until the next pull.
     BackOff,
     /// The containers start.
     Start,
-    /// The kubelet rejects it.
+    /// The kubelet rejects the pod.
     Reject(Rejection),
-    /// A container ends.
+    /// A container exits.
     Exit(Exit),
-    /// A container that has ended is started again.
+    /// An exited container is restarted.
     Restart(Name),
-    /// The kubelet tells how it is, as far as it knows.
+    /// The kubelet reports this status, which it knows from before an etcd restore.
     ReportStatus(Box<PodStatus>),
-    /// Its containers have ended, since it was deleted.
+    /// The containers of a deleted pod have exited.
     Stop,
-    /// The kubelet looks at what it asks for, and what it has.
+    /// The kubelet compares the pod's requested resources with its allocated ones.
     Resize,
-    /// The garbage collector of pods finds it held on its way out, and it never was on a node.
+    /// PodGC processes a terminating pod that a finalizer holds and that was never scheduled.
     Collect,
 }
 
-/// What the weather brings by chance.
+/// The kinds of faults that are injected at random.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum RandomFault {
     Crash,
@@ -100,7 +102,7 @@ impl TimerQueue {
         self.timers.insert((at, self.sequence), timer);
     }
 
-    /// Takes the first thing due at `until` or earlier.
+    /// Removes and returns the earliest timer that is due at or before `until`.
     pub fn pop_due(&mut self, until: Time) -> Option<(Time, Timer)> {
         let key = *self.timers.get_min().map(|(key, _)| key)?;
         if key.0 > until {

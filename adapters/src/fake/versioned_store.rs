@@ -1,16 +1,16 @@
-//! What etcd keeps of one kind: its objects, and how they were at earlier revisions.
+//! The etcd storage for one kind of object: the current objects and their change history.
 
 use evenkeel_core::Name;
 use im::{OrdMap, Vector};
 
-/// The objects of one kind, by name.
+/// The objects of one kind by name, with a bounded history of changes.
 #[derive(Clone, Debug)]
 pub(super) struct VersionedStore<T> {
     current: OrdMap<Name, T>,
     history: Vector<Change<T>>,
-    /// The most changes kept.
+    /// Maximum number of changes in `history`.
     max_history: usize,
-    /// Changes up to this revision are not in `history` any more.
+    /// Changes up to and including this revision have been dropped from `history`.
     history_start: u64,
 }
 
@@ -19,17 +19,17 @@ pub(super) struct VersionedStore<T> {
 pub(super) struct Change<T> {
     pub revision: u64,
     pub name: Name,
-    /// None: it was made.
+    /// The object before the change, or `None` if the change created it.
     pub before: Option<T>,
-    /// As it is from this revision on; where it was removed, as it was last.
+    /// The object after the change, or its last state if it was removed.
     pub after: T,
     pub removed: bool,
-    /// No watch shows it: its event was lost for good.
+    /// Whether the change's event was lost, so that no watch ever shows it.
     pub lost: bool,
 }
 
 impl<T: Clone> VersionedStore<T> {
-    /// An empty one. Like a real etcd it does not start at revision 0.
+    /// Creates an empty store. Like a real etcd, it does not start at revision 0.
     pub fn new(max_history: usize) -> Self {
         Self {
             current: OrdMap::new(),
@@ -39,7 +39,7 @@ impl<T: Clone> VersionedStore<T> {
         }
     }
 
-    /// All of them as they are.
+    /// Returns the current objects.
     pub fn current(&self) -> &OrdMap<Name, T> {
         &self.current
     }
@@ -48,12 +48,12 @@ impl<T: Clone> VersionedStore<T> {
         self.current.get(name)
     }
 
-    /// The revision from which on all changes are remembered.
+    /// Returns the revision after which the history is complete.
     pub fn history_start(&self) -> u64 {
         self.history_start
     }
 
-    /// Writes the object; the change has that revision.
+    /// Writes the object and records the change at `revision`.
     pub fn write(&mut self, revision: u64, name: Name, object: T, lost: bool) {
         let before = self.current.insert(name.clone(), object.clone());
         self.record(Change {
@@ -66,7 +66,7 @@ impl<T: Clone> VersionedStore<T> {
         });
     }
 
-    /// Removes the object, which was `last` so; the change has that revision.
+    /// Removes the object and records the change at `revision`, with `last` as its final state.
     pub fn remove(&mut self, revision: u64, name: &str, last: T, lost: bool) {
         if let Some((name, before)) = self.current.remove_with_key(name) {
             self.record(Change {
@@ -89,9 +89,9 @@ impl<T: Clone> VersionedStore<T> {
         }
     }
 
-    /// All changes after that revision that are still kept.
+    /// Returns all retained changes after `revision`.
     pub fn changes_after(&self, revision: u64) -> impl Iterator<Item = &Change<T>> {
-        // Skipping would walk over all that came before.
+        // Use indices, because `skip` would iterate over all earlier changes.
         let after = self.index_after(revision)..self.history.len();
         after.filter_map(|index| self.history.get(index))
     }
@@ -104,7 +104,8 @@ impl<T: Clone> VersionedStore<T> {
         }
     }
 
-    /// All of them as they were at that revision, if the history goes back so far.
+    /// Returns the objects as they were at `revision`, or `None` if the history does not reach back
+    /// that far.
     pub fn at(&self, revision: u64) -> Option<OrdMap<Name, T>> {
         if revision < self.history_start {
             return None;
@@ -120,8 +121,8 @@ impl<T: Clone> VersionedStore<T> {
         Some(past)
     }
 
-    /// Goes back to how they were at that revision: what came after it never was. Returns them as they were last; None
-    /// where the history does not go back so far.
+    /// Rolls back to `revision` and discards all later changes. Returns the objects as they were
+    /// before the rollback, or `None` if the history does not reach back that far.
     pub fn roll_back(&mut self, revision: u64) -> Option<OrdMap<Name, T>> {
         let past = self.at(revision)?;
         self.history.truncate(self.index_after(revision));

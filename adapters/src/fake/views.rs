@@ -1,4 +1,4 @@
-//! The pods' views as they were made last, so that a listing need not decode anew what has not changed.
+//! A cache of pod views, so that lists do not convert unchanged pods again.
 
 use super::world::World;
 use crate::api::{
@@ -13,17 +13,19 @@ use evenkeel_core::{
 use jiff::Timestamp;
 use std::{collections::HashMap, sync::Arc};
 
-/// No more are kept. Those of pods that are gone are forgotten, but an API server that is behind may show such again.
+/// Maximum number of cached views. Views of removed pods are evicted, but a stale list can add them
+/// again.
 const MAX_CACHED: usize = 10_000;
 
-/// For one fleet, the one that looked last: worlds seldom have several.
+/// The view cache. It holds only the views of the fleet that used it last, because a world rarely
+/// has several fleets.
 #[derive(Debug, Default)]
 pub(super) struct ViewCache {
     fleet: Name,
     cache: HashMap<Name, (Arc<Pod>, PodView)>,
 }
 
-/// A clone begins without any: it is made to be cheap, and they are soon made again.
+/// A clone starts empty, which keeps cloning cheap. The views are soon rebuilt.
 impl Clone for ViewCache {
     fn clone(&self) -> Self {
         Self::default()
@@ -31,7 +33,7 @@ impl Clone for ViewCache {
 }
 
 impl ViewCache {
-    /// What [`view`] says of that pod.
+    /// Returns the result of [`view`] for the pod, from the cache if the pod is unchanged.
     pub fn view(
         &mut self,
         pod: &Arc<Pod>,
@@ -56,14 +58,14 @@ impl ViewCache {
         Ok(pod_view)
     }
 
-    /// That pod is gone.
+    /// Evicts the view of a removed pod.
     pub fn evict(&mut self, name: &str) {
         self.cache.remove(name);
     }
 }
 
 impl World {
-    /// Adds what the fleet sees of those pods to a listing.
+    /// Adds the fleet's views of `pods` to `listing`.
     pub(super) fn add_pod_views<'a>(
         &mut self,
         pods: impl Iterator<Item = &'a Arc<Pod>>,
@@ -79,7 +81,7 @@ impl World {
         }
     }
 
-    /// The same for claims.
+    /// Adds the views of `claims` to `listing`.
     pub(super) fn add_claim_views<'a>(
         &self,
         claims: impl Iterator<Item = &'a Arc<Claim>>,
@@ -97,7 +99,7 @@ impl World {
     }
 }
 
-/// A listing with nothing in it yet.
+/// Returns an empty list at `revision`.
 pub(super) fn empty_listing(revision: Revision) -> Listing {
     Listing {
         revision,

@@ -1,28 +1,29 @@
-//! A watch, and what it shows.
+//! The state of a watch, and its events.
 
 use super::selector::Selector;
 use crate::api::{answer::Refused, pod::Pod};
 use evenkeel_core::Time;
 use std::sync::Arc;
 
-/// Names a watch that is open.
+/// Identifies an open watch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct WatchId(pub(super) u64);
 
 /// One event of a watch, as the API server sends it.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Event {
-    /// It is there, or came to be selected.
+    /// The pod was created or started to match the selector.
     Added(Arc<Pod>),
-    /// It changed.
+    /// The pod changed.
     Modified(Arc<Pod>),
-    /// It is gone, or is selected no longer: then it is shown as it was before, at the revision of the change.
+    /// The pod was removed or no longer matches the selector. In the latter case, the event has its
+    /// previous state with the revision of the change.
     Deleted(Arc<Pod>),
-    /// Nothing that is selected changed up to this revision.
+    /// The watch has delivered all matching changes up to this revision.
     Bookmark(u64),
-    /// The server can't go on; nothing more comes.
+    /// The server ended the watch with an error. No more events follow.
     Error(Refused),
-    /// The stream ended; nothing more comes.
+    /// The stream ended. No more events follow.
     Closed,
 }
 
@@ -32,10 +33,10 @@ pub(super) struct Watch {
     pub from: u64,
     pub cursor: u64,
     pub deadline: Time,
-    /// A bookmark that was not yet taken.
+    /// The revision of a bookmark that the client has not read yet.
     pub bookmark: Option<u64>,
-    /// It says nothing any more, not even that it ended.
+    /// Whether the watch delivers nothing any more, not even its end.
     pub stalled: bool,
-    /// How it ended, and the last revision that it still shows.
+    /// Set once the watch has ended: the last revision that it still delivers, and its final event.
     pub end: Option<(u64, Event)>,
 }

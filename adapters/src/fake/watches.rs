@@ -1,4 +1,4 @@
-//! Watches: history from a revision on, bookmarks, and how they end.
+//! The API server's watches: event delivery from a revision, bookmarks, and timeouts.
 
 use super::{
     refusal,
@@ -14,13 +14,14 @@ use std::sync::Arc;
 
 /// A server sends a bookmark about once a minute (measured: 59.1 to 60.6 s).
 const BOOKMARK_INTERVAL_MS: (u64, u64) = (59_100, 60_600);
-/// The last bookmark comes this long before a watch's own time-out.
+/// The last bookmark is sent this long before a watch's timeout.
 const LAST_BOOKMARK: Span = Span::seconds(1);
-/// A watch is closed after 5 to 10 minutes: what clients ask for.
+/// A watch is closed after 5 to 10 minutes, the timeout that clients request.
 const WATCH_TIMEOUT: (u64, u64) = (300_000, 600_000);
 
 impl World {
-    /// Opens a watch on what changes after `from`. Too old a revision is told as an event: the stream itself is a 200.
+    /// Opens a watch for changes after `from`. An expired revision is reported as an event, because
+    /// the request itself returns 200.
     pub(super) fn open_watch(&mut self, selector: &str, from: u64) -> Result<WatchId, Refused> {
         let selector = Selector::parse(selector)?;
         self.last_watch += 1;
@@ -47,7 +48,8 @@ impl World {
         Ok(id)
     }
 
-    /// The next event, if there is one by now. A watch that ended, or was never opened, is closed.
+    /// Returns the next event, if one is available. A watch that has ended or was never opened
+    /// returns [`Event::Closed`].
     pub fn watch_event(&mut self, id: WatchId) -> Option<Event> {
         let Some(watch) = self.watches.get_mut(&id) else {
             return Some(Event::Closed);
@@ -56,7 +58,8 @@ impl World {
             return None;
         }
         if !self.store.has_history_after(watch.cursor) {
-            // Expired from the start, or too slow a reader: servers cut such off.
+            // The watch was expired from the start, or its reader is too slow. Servers disconnect
+            // both.
             let end = watch
                 .end
                 .take()
@@ -84,12 +87,12 @@ impl World {
         Some(end)
     }
 
-    /// The client closes the watch.
+    /// Closes a watch from the client's side.
     pub fn watch_close(&mut self, id: WatchId) {
         self.watches.remove(&id);
     }
 
-    /// How many watches are open.
+    /// Returns the number of open watches.
     #[must_use]
     pub fn open_watches(&self) -> usize {
         self.watches.len()
@@ -112,7 +115,7 @@ impl World {
         let Some(watch) = self.watches.get_mut(&id) else {
             return;
         };
-        // One from a revision still to come stays silent until that is reached.
+        // A watch from a future revision stays silent until that revision is reached.
         if revision >= watch.from {
             watch.bookmark = Some(revision);
             self.signals += 1;
@@ -131,8 +134,8 @@ impl World {
         }
     }
 
-    /// All open watches say nothing any more, not even a bookmark or that they end: as where a connection is dead and
-    /// nobody has noticed. Watches opened later are well.
+    /// Stalls all open watches, like dead connections that neither side has noticed. They deliver
+    /// no events, no bookmarks and no end. Watches opened later work normally.
     pub fn stall_watches(&mut self) {
         for id in self.watches.keys().copied().collect::<Vec<_>>() {
             if let Some(watch) = self.watches.get_mut(&id) {
@@ -141,20 +144,20 @@ impl World {
         }
     }
 
-    /// All watches are closed, as by a proxy between.
+    /// Closes all watches, as a proxy between client and server might.
     pub fn close_watches(&mut self) {
         for id in self.watches.keys().copied().collect::<Vec<_>>() {
             self.close_watch(id);
         }
     }
 
-    /// Ends the one watch, as the server would.
+    /// Closes one watch from the server's side.
     pub fn close_watch(&mut self, id: WatchId) {
         self.end_watch(id, Event::Closed);
     }
 }
 
-/// How a change looks through a selector.
+/// Returns the event that a watch with `selector` gets for `change`, if any.
 fn event_for(selector: &Selector, change: &Change<Arc<Pod>>) -> Option<Event> {
     if change.lost {
         return None;

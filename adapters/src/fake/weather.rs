@@ -1,5 +1,5 @@
-//! The weather: what goes wrong by chance, how large the cluster is, and how long things take. The key `simulation` of a
-//! fleet file.
+//! The simulation settings: cluster size, timing and random fault rates. This is the `simulation`
+//! key of a fleet file.
 
 use crate::api::quantity::Quantity;
 use evenkeel_core::Span;
@@ -7,16 +7,18 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error as _};
 use serde_json::Value;
 use std::{fmt, str::FromStr};
 
-/// How the cluster is, and what goes wrong in it. The default is calm: small delays, no faults.
+/// The size, timing and fault rates of a simulated cluster. The default has small delays and no
+/// faults.
 ///
-/// Durations are written `500ms`, `90s`, `10m`, `1h`; rates `2/min`; shares in percent; quantities as Kubernetes
-/// writes them. What is drawn around a duration is between half and one and a half of it.
+/// Durations are written as `500ms`, `90s`, `10m` or `1h`, rates as `2/min`, fractions as
+/// percentages, and quantities as in Kubernetes. A mean duration varies randomly between 0.5 and
+/// 1.5 times its value.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Weather {
-    /// What all chance is drawn from. Default 1.
+    /// The random seed. Default 1.
     pub seed: u64,
-    /// How many nodes there are. Default 10.
+    /// The number of nodes. Default 10.
     pub nodes: u32,
     /// The CPUs of each node. Default 16.
     #[serde(with = "amount")]
@@ -24,45 +26,48 @@ pub struct Weather {
     /// The memory of each node. Default 64Gi.
     #[serde(with = "amount")]
     pub node_memory: Quantity,
-    /// The most pods on each node. Default 110.
+    /// Maximum number of pods on each node. Default 110.
     pub node_pods: u32,
-    /// The scheduler binds one pod after another, and takes this long for each. Default 16ms, which is what a real
-    /// scheduler was measured to take.
+    /// The time to schedule one pod; pods are scheduled sequentially. Default 16ms, as measured on
+    /// a real scheduler.
     #[serde(with = "span")]
     pub schedule: Span,
-    /// From being bound to running: drawn around this. Default 2s.
+    /// Mean time from binding a pod until it runs. Default 2s.
     #[serde(with = "span")]
     pub start: Span,
-    /// How long containers take to end once asked to: drawn around this, at most the pod's grace. Default 1s.
+    /// Mean time that containers take to exit after SIGTERM, capped by the pod's grace period.
+    /// Default 1s.
     #[serde(with = "span")]
     pub stop: Span,
-    /// How often a container fails, over all running pods: with an exit code, or out of memory. Default 0/min.
+    /// How often a container fails with an exit code or an OOM kill, across all running pods.
+    /// Default 0/min.
     pub crash_rate: Rate,
     /// How often a node is lost. Default 0/min.
     pub node_loss: Rate,
-    /// After how long a new node takes the place of a lost one. Default 2m.
+    /// Time until a new node replaces a lost one. Default 2m.
     #[serde(with = "span")]
     pub node_return: Span,
-    /// After how long the pods of a lost node are collected. Default 58s, which is what a real control plane was
-    /// measured to take.
+    /// Time until the pods of a lost node are garbage-collected. Default 58s, as measured on a real
+    /// control plane.
     #[serde(with = "span")]
     pub pod_gc: Span,
-    /// How often a running pod is evicted: by its node, by the eviction API, for a pod of higher priority, or by a
-    /// taint of its node. Default 0/min.
+    /// How often a running pod is evicted by its node, the eviction API, preemption, or a node
+    /// taint. Default 0/min.
     pub evictions: Rate,
-    /// The share of pods that take ten times as long to start. Default 0.
+    /// The percentage of pods that take ten times as long to start. Default 0.
     pub slow_start: Percent,
-    /// The share of pods whose image can't be pulled: half of them never, the others after a few tries. Default 0.
+    /// The percentage of pods whose image pull fails: half of them permanently, the others for a
+    /// few attempts. Default 0.
     pub pull_errors: Percent,
-    /// The share of requests that fail: with 500, 503 or 429, or because the connection breaks, with or without
-    /// effect. Default 0.
+    /// The percentage of requests that fail with 500, 503, 429 or a broken connection. Some of them
+    /// still take effect. Default 0.
     pub api_errors: Percent,
-    /// How long requests take: drawn around this. Default 5ms.
+    /// Mean request latency. Default 5ms.
     #[serde(with = "span")]
     pub api_latency: Span,
-    /// How often a watch is cut. Default 0/min.
+    /// How often a watch is disconnected. Default 0/min.
     pub watch_drops: Rate,
-    /// How often the API server forgets its history and ends a watch with 410. Default 0/min.
+    /// How often the API server discards its history and ends a watch with 410. Default 0/min.
     pub expiries: Rate,
 }
 
@@ -92,7 +97,7 @@ impl Default for Weather {
     }
 }
 
-/// So many times in such a time, on average: `2/min`.
+/// An average number of events per unit of time, such as `2/min`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Rate {
     count: u32,
@@ -100,7 +105,7 @@ pub struct Rate {
 }
 
 impl Rate {
-    /// Not at all.
+    /// A rate of zero.
     pub const NEVER: Rate = Rate {
         count: 0,
         per: Span::seconds(60),
@@ -133,13 +138,13 @@ impl Rate {
         Self { count, per }
     }
 
-    /// How many times in that span; None where it never is.
+    /// Returns the count and its interval, or `None` if the rate is zero.
     pub(super) fn parts(self) -> Option<(u32, Span)> {
         (self.count > 0).then_some((self.count, self.per))
     }
 }
 
-/// What was given is no rate, duration or share.
+/// The error for text that is not a valid rate, duration or quantity.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{text:?} is no {expected}")]
 pub struct NotUnderstood {
@@ -184,13 +189,13 @@ impl<'de> Deserialize<'de> for Rate {
     }
 }
 
-/// A share in percent: 0 to 100.
+/// A percentage from 0 to 100.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(transparent)]
 pub struct Percent(u8);
 
 impl Percent {
-    /// That share; all where it is more than 100.
+    /// Creates a percentage, clamping values above 100.
     #[must_use]
     pub const fn new(percent: u8) -> Self {
         Self(if percent > 100 { 100 } else { percent })
@@ -213,7 +218,8 @@ impl<'de> Deserialize<'de> for Percent {
     }
 }
 
-/// An amount or a duration as a fleet file has it: a bare number may stand where it needs no unit.
+/// Deserializes a quantity or duration as a string. A bare number is accepted for values that need
+/// no unit.
 fn scalar_text<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {
     Ok(match Value::deserialize(deserializer)? {
         Value::String(text) => text,
@@ -221,7 +227,7 @@ fn scalar_text<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::
     })
 }
 
-/// Quantities in fleet files.
+/// Serde helpers for quantities.
 mod amount {
     use super::{NotUnderstood, Quantity, scalar_text};
     use serde::{Deserializer, Serializer, de::Error as _};
@@ -242,7 +248,7 @@ mod amount {
     }
 }
 
-/// Durations in fleet files.
+/// Serde helpers for durations.
 mod span {
     use super::{NotUnderstood, scalar_text};
     use evenkeel_core::Span;

@@ -1,4 +1,4 @@
-//! Workers that a test plays: the fake starts no programs.
+//! Simulated workers for tests, because the fake cluster starts no programs.
 
 use super::{FakeCluster, World};
 use crate::{
@@ -10,20 +10,21 @@ use futures::FutureExt;
 use std::{collections::BTreeMap, panic::AssertUnwindSafe, sync::Arc, time::Duration};
 use tokio::{task::JoinSet, time::sleep};
 
-/// How often it is looked who runs.
+/// Interval at which the set of running executors is polled.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// The exit code of a program that panicked.
 const PANIC_EXIT_CODE: i32 = 101;
 
 impl FakeCluster {
-    /// Plays the workers of this fleet, for as long as this future is polled: best in a task of its own. For each executor that runs,
-    /// `worker` gives a future. It is dropped when the executor's container ends, or its node is lost. What it returns is the exit
-    /// code, with which the container ends then.
+    /// Simulates this fleet's workers for as long as the returned future is polled, typically in
+    /// its own task. `worker` is called for each running executor and returns a future. That future
+    /// is dropped when the executor's container exits or its node is lost. If it completes first,
+    /// its output becomes the container's exit code.
     ///
     /// ```
     /// # async fn example(cluster: evenkeel::fake::FakeCluster) {
     /// tokio::spawn(cluster.clone().play(|executor| async move {
-    ///     println!("{executor} works for a minute, and ends well");
+    ///     println!("{executor} works for a minute, and exits successfully");
     ///     tokio::time::sleep(std::time::Duration::from_secs(60)).await;
     ///     0
     /// }));
@@ -52,7 +53,7 @@ impl FakeCluster {
             }
             tokio::select! {
                 Some(Ok((name, exit_code))) = workers.join_next() => {
-                    // Its pod may be gone by now.
+                    // Ignore the error if the pod has been removed in the meantime.
                     let _ = self.world(|world| world.kill_container(&name, exit_code, None));
                 }
                 () = sleep(POLL_INTERVAL) => {}
@@ -61,7 +62,7 @@ impl FakeCluster {
     }
 }
 
-/// The fleet's executors whose main container runs on a node that is there, by their pods' names and UIDs.
+/// Returns the fleet's executors that are running on an existing node, keyed by pod name and UID.
 fn running_executors(world: &World, fleet: &str) -> BTreeMap<(String, String), ExecutorId> {
     let is_running = |pod: &&Arc<Pod>| {
         let node = pod.spec.node_name.as_deref();

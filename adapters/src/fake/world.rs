@@ -1,4 +1,4 @@
-//! The world: one value that holds the whole cluster, and its clock.
+//! [`World`], a single value that holds the whole simulated cluster and its clock.
 
 use super::{
     Weather,
@@ -23,40 +23,43 @@ use im::{OrdMap, OrdSet, Vector};
 use jiff::Timestamp;
 use std::sync::Arc;
 
-/// When the world begins: 1 January 2026, 00:00 UTC.
+/// The wall-clock time at the world's time 0: 1 January 2026, 00:00 UTC.
 const EPOCH_MS: i64 = 1_767_225_600_000;
 
-/// How the kubelet ends a pod that was deleted.
+/// How the kubelet terminates a deleted pod.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Endings {
-    /// As a real one: the pod is seen Failed or Succeeded first, then goes.
+    /// Like a real kubelet: the pod becomes Failed or Succeeded before it is removed.
     Kubelet,
-    /// As KWOK: it goes while its phase still says Running.
+    /// Like KWOK: the pod is removed while its phase is still Running.
     Kwok,
 }
 
-/// How a world is made.
+/// The configuration of a [`World`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WorldConfig {
-    /// The one namespace. Default `default`.
+    /// The name of the only namespace. Default `default`.
     pub namespace: String,
-    /// Whether there is a scheduler; else a test plays it, with [`Api::bind`](super::Api::bind). Default true.
+    /// Whether a scheduler runs. If not, a test binds pods itself with
+    /// [`Api::bind`](super::Api::bind). Default true.
     pub scheduler: bool,
-    /// Whether there are kubelets; else a test plays them, with [`Api::set_status`](super::Api::set_status).
-    /// Default true.
+    /// Whether kubelets run. If not, a test updates pods itself with
+    /// [`Api::set_status`](super::Api::set_status). Default true.
     pub kubelet: bool,
-    /// How deleted pods end. Default [`Endings::Kubelet`].
+    /// How deleted pods terminate. Default [`Endings::Kubelet`].
     pub endings: Endings,
-    /// The exit code of containers that were asked to end. Default 143, as of a process that SIGTERM ends.
+    /// The exit code of containers that are stopped gracefully. Default 143, that of a process
+    /// terminated by SIGTERM.
     pub stop_exit_code: i32,
-    /// Whether the API server refuses to resize a pod beyond what its node has at all, as that of Kubernetes 1.36 does;
-    /// else the node says so, as before: `Infeasible`. Default true.
+    /// Whether the API server rejects a resize that exceeds the node's total capacity, as
+    /// Kubernetes 1.36 does. If not, the kubelet reports it as `Infeasible`, as in earlier
+    /// versions. Default true.
     pub checks_capacity: bool,
-    /// How many changes are remembered for watches and further pages of lists. Default 10,000.
+    /// Number of changes kept for watches and paginated lists. Default 10,000.
     pub history: usize,
-    /// How many entries the audit log keeps; 0 for none. Default 10,000.
+    /// Number of entries kept in the audit log; 0 disables it. Default 10,000.
     pub audit: usize,
-    /// What goes wrong by chance, and how long things take.
+    /// Cluster size, timing and random fault rates.
     pub weather: Weather,
 }
 
@@ -76,7 +79,7 @@ impl Default for WorldConfig {
     }
 }
 
-/// A stream of chance for each concern.
+/// One random number stream for each subsystem.
 #[derive(Clone, Debug)]
 pub(super) struct RandomStreams {
     pub names: Random,
@@ -98,8 +101,9 @@ impl RandomStreams {
     }
 }
 
-/// A Kubernetes cluster as a value: cheap to clone, moved on only by [`advance`](World::advance) and by what is asked
-/// of it. See the [module](super) for what it does.
+/// A simulated Kubernetes cluster as a plain value. It is cheap to clone, and changes only through
+/// [`advance`](World::advance) and other method calls. See the [module documentation](super) for
+/// what it simulates.
 #[derive(Clone, Debug)]
 pub struct World {
     pub(super) config: WorldConfig,
@@ -112,40 +116,43 @@ pub struct World {
     pub(super) claims: VersionedStore<Arc<Claim>>,
     pub(super) watches: OrdMap<WatchId, Watch>,
     pub(super) last_watch: u64,
-    /// Counts what a watch may have to show: whoever waits looks again when it has changed.
+    /// Incremented whenever a watch may have a new event. Waiting readers poll again when it
+    /// changes.
     pub(super) signals: u64,
     audit: Vector<Entry>,
     pub(super) calls: OrdMap<(Name, Verb), u64>,
-    // The node side.
+    // Node, scheduler and kubelet state.
     pub(super) nodes: OrdMap<Name, Room>,
     pub(super) nodes_created: u32,
-    /// Counts the outages of nodes.
+    /// Number of node outages so far, used to identify each outage.
     pub(super) outages: u64,
     pub(super) runtimes: OrdMap<Name, PodRuntime>,
-    /// Where the pod that is being made may go.
+    /// The scheduling constraints of the pod that is currently being created.
     pub(super) placement: Option<Arc<Placement>>,
     pub(super) admitted: u64,
-    /// The pods that are there, by their number, to draw one from.
+    /// The existing pods by sequence number, for picking one at random.
     pub(super) numbered: OrdMap<u64, Name>,
-    /// Pods that the scheduler has yet to take, and those that it found no room for, in order of creation.
+    /// Pods waiting for the scheduler, in order of creation. `parked` has the pods that it could
+    /// not schedule.
     pub(super) queue: OrdMap<u64, Name>,
     pub(super) parked: OrdMap<u64, Name>,
     pub(super) scheduler_busy: bool,
     pub(super) exits: OrdMap<Name, Vector<(Span, Exit)>>,
-    /// Pods whose resize waits for room.
+    /// Pods whose resize is deferred until their node has capacity.
     pub(super) deferred: OrdSet<Name>,
-    /// The UIDs of all that may own something, pods too.
+    /// The UIDs of all existing objects that can be owners, including pods.
     pub(super) owners: OrdSet<Name>,
-    /// The pods and claims that have an owner of that UID.
+    /// The pods and claims that each owner UID owns.
     pub(super) dependents: OrdMap<Name, OrdSet<(Kind, Name)>>,
-    /// What goes wrong until it is put right.
+    /// Persistent faults and admission settings.
     pub(super) overrides: Overrides,
-    /// Numbers the weathers, so that trouble planned by an earlier one does not strike.
+    /// Incremented when the `Weather` is replaced, which cancels the random faults planned under
+    /// the previous one.
     pub(super) fault_generation: u64,
 }
 
 impl World {
-    /// A world at time 0, with its nodes and no pods.
+    /// Creates a world at time 0, with its nodes and no pods.
     #[must_use]
     pub fn new(config: WorldConfig) -> Self {
         let mut world = Self {
@@ -186,13 +193,14 @@ impl World {
         world
     }
 
-    /// The time of this world.
+    /// Returns the world's current time.
     #[must_use]
     pub fn now(&self) -> Time {
         self.now
     }
 
-    /// Lets time pass: all that is due by then happens, in order. Time never goes back.
+    /// Advances the clock to `to`, running all events that are due by then in order. The clock
+    /// never goes backward.
     pub fn advance(&mut self, to: Time) {
         while let Some((at, timer)) = self.timers.pop_due(to) {
             self.now = self.now.max(at);
@@ -201,19 +209,20 @@ impl World {
         self.now = self.now.max(to);
     }
 
-    /// When something is due next; always later than now, after an [`advance`](World::advance).
+    /// Returns when the next event is due. After [`advance`](World::advance), this is always in the
+    /// future.
     #[must_use]
     pub fn next_due(&self) -> Option<Time> {
         self.timers.next_due()
     }
 
-    /// Changes whenever a watch may have something more to show.
+    /// Returns a counter that changes whenever a watch may have a new event.
     #[must_use]
     pub fn signals(&self) -> u64 {
         self.signals
     }
 
-    /// A moment of this world on its wall clock.
+    /// Converts a time of the world to wall-clock time.
     #[must_use]
     pub fn wall(at: Time) -> Timestamp {
         let ms = i64::try_from(at.0)
@@ -222,7 +231,8 @@ impl World {
         Timestamp::from_millisecond(ms).unwrap_or(Timestamp::MAX)
     }
 
-    /// Now, as the `Date` header and timestamps of objects have it: in whole seconds.
+    /// Returns the current wall-clock time in whole seconds, as in the `Date` header and in object
+    /// timestamps.
     #[must_use]
     pub fn wall_second(&self) -> Timestamp {
         self.wall_second_in(0)
@@ -233,17 +243,17 @@ impl World {
         Timestamp::from_second(second).unwrap_or(Timestamp::MAX)
     }
 
-    /// The moment of this world that a timestamp means.
+    /// Converts a wall-clock timestamp to the world's time.
     pub(super) fn time_of(at: Timestamp) -> Time {
         Time(u64::try_from(at.as_millisecond() - EPOCH_MS).unwrap_or(0))
     }
 
-    /// That happens so long from now.
+    /// Plans `timer` to fire `after` the current time.
     pub(super) fn set_timer(&mut self, after: Span, timer: Timer) {
         self.timers.plan(self.now.after(after), timer);
     }
 
-    /// The same, of a pod.
+    /// Plans a lifecycle step of `pod` to run `after` the current time.
     pub(super) fn plan_pod_step(&mut self, after: Span, pod: &Pod, step: PodStep) {
         self.set_timer(after, Timer::Pod(ObjectKey::of(&pod.metadata), step));
     }
@@ -271,8 +281,8 @@ impl World {
         }
     }
 
-    /// Writes a pod, and lets everyone who minds know of it. All changes of pods come through here or
-    /// [`drop_pod`](Self::drop_pod).
+    /// Writes a pod and notifies watches, the scheduler, the kubelet and the queue. Every change to
+    /// a pod goes through this method or [`drop_pod`](Self::drop_pod).
     pub(super) fn write_pod(&mut self, pod: Pod) -> Arc<Pod> {
         let stored = self.store.write(pod);
         self.signals += 1;
@@ -283,7 +293,7 @@ impl World {
         stored
     }
 
-    /// Removes a pod from the store: what is left of it carries the revision of its going.
+    /// Removes a pod from the store. Returns its last state, with the revision of the removal.
     pub(super) fn drop_pod(&mut self, name: &str) -> Option<Arc<Pod>> {
         let last = self.store.remove(name)?;
         self.views.evict(name);
@@ -302,7 +312,7 @@ impl World {
         Some(last)
     }
 
-    /// The pod of that key, if it is still the same one.
+    /// Returns the pod that has the key's name, if it still has the key's UID.
     pub(super) fn pod_by_key(&self, key: &ObjectKey) -> Option<Arc<Pod>> {
         self.store
             .pods
@@ -311,13 +321,13 @@ impl World {
             .cloned()
     }
 
-    /// What this world was asked so far, the newest last.
+    /// Returns the audit log, oldest entry first.
     #[must_use]
     pub fn audit(&self) -> &Vector<Entry> {
         &self.audit
     }
 
-    /// How many requests that one sent so far, by verb.
+    /// Returns how many requests the client named `by` has sent, by verb.
     #[must_use]
     pub fn calls(&self, by: &str) -> std::collections::BTreeMap<&'static str, u64> {
         self.calls

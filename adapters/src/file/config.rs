@@ -18,108 +18,115 @@ use serde::{Deserialize, Deserializer};
 use std::collections::BTreeMap;
 
 keys! {
-    /// The keys of a fleet file's `config`, each with its default where it is not given. New ones come with new versions: to build
-    /// one by hand, begin with [`Default`].
+    /// The keys of a fleet file's `config` section. Omitted keys have their defaults. Later
+    /// versions may add fields, so start from [`Default`] to build one by hand.
     #[derive(Clone, Debug, PartialEq, Deserialize)]
     #[serde(default, deny_unknown_fields, expecting = "a map of the fleet's keys, as {max_failures: 100}")]
     ConfigKeys for Config = defaults::config(), at "config." {
-        /// Whether executors register with an engine. With `none`, running ones count as registered, and are deleted without a drain.
+        /// Whether executors register with an engine. With `none`, running executors count as
+        /// registered and are not drained.
         engine: EngineMode => engine | "FAIL-2, SHRINK-2" | "`registering` or `none`" | "`registering`" | "none",
-        /// What limits creates: how the API server answers, or a fixed number.
+        /// How creates are throttled: by API server responses, or at a fixed rate.
         ramp: RampKey => growing.ramp | "GROW-4" | "`governed`, or a map `{fixed: {size, every}}`" | "`governed`" | "{fixed: {size: 5, every: 1s}}",
-        /// The most creates without an answer. Other writes may have as many.
+        /// Maximum creates in flight. Other writes have an equal limit.
         #[serde(rename = "max_concurrent_creates", alias = "max_in_flight", deserialize_with = "at_least_one")]
         max_in_flight: u32 => growing.max_in_flight | "GROW-4" | "a whole number, at least 1" | "`128`" | "64",
-        /// The time limit of each request.
+        /// Timeout of each API request.
         request_timeout: Duration => growing.request_timeout | "GROW-4" | "a duration, not 0" | "`30s`" | "20s",
-        /// The most executors that are requested, created or pending.
+        /// Maximum executors that are requested, created or pending.
         max_pending: Bound => growing.max_pending | "GROW-2" | "BOUND" | "`none`" | "50",
-        /// The most executors, including those that leave.
+        /// Maximum executors, including terminating ones.
         max_executors: Bound => growing.max_executors | "GROW-2" | "BOUND" | "`none`" | "1000",
-        /// A pod that has a node, but neither runs nor registers for this long, is a startup failure.
+        /// A scheduled pod that neither runs nor registers within this time is a startup failure.
         start_timeout: OrNever => growing.start_timeout | "GROW-6" | "a duration, not 0, or `never`" | "`10m`" | "15m",
-        /// Replaces `start_timeout` while an image is pulled, if longer.
+        /// Replaces `start_timeout` during an image pull, if longer.
         image_pull_timeout: OrNever => growing.image_pull_timeout | "GROW-6" | "OR_NEVER" | "`1h`" | "2h",
-        /// An executor that runs unregistered for this long is a startup failure; never with `engine: none`.
+        /// A running executor that doesn't register within this time is a startup failure. Ignored
+        /// with `engine: none`.
         register_timeout: OrNever => growing.register_timeout | "GROW-6" | "a duration, not 0, or `never`" | "`10m`" | "5m",
-        /// A pod whose image can't be pulled, or whose containers can't be created, is a startup failure after this.
+        /// An image pull or container creation error lasting this long is a startup failure.
         #[serde(rename = "container_error_timeout", alias = "image_pull_patience")]
         image_pull_patience: OrNever => growing.image_pull_patience | "GROW-6" | "OR_NEVER" | "`2m`" | "5m",
-        /// When a node on which executors keep failing gets no new ones.
+        /// Excludes nodes on which executors keep failing.
         avoid_nodes: AvoidNodesKey => growing.avoid_nodes | "GROW-7" | "a map, or `never`" | "" | "",
-        /// A lower target deletes no pod younger than this.
+        /// Scale-down deletes no pending pod younger than this.
         pending_protection: Duration => shrinking.pending_protection | "SHRINK-1" | "DURATION" | "`60s`" | "30s",
-        /// Whether the Cluster Autoscaler and Karpenter are told to keep the nodes of busy executors.
+        /// Whether to stop Cluster Autoscaler and Karpenter from removing nodes with busy
+        /// executors.
         protect_busy: bool => shrinking.protect_busy | "SPOT" | "SWITCH" | "`false`" | "true",
         /// An executor is deleted after draining for this long.
         drain_timeout: Duration => shrinking.drain_timeout | "SHRINK-2" | "DURATION" | "`5m`" | "10m",
-        /// Limits how fast a lower target deletes executors.
+        /// Rate limit for deletions during scale-down.
         max_deletes: MaxDeletes => shrinking.max_deletes | "SHRINK-5" | "a map `{size, every}`, or `none`" | "`none`" | "{size: 10, every: 1m}",
-        /// If a listing lacks this share of at least 10 executors, a second one decides.
+        /// If a pod list lacks this fraction of at least 10 executors, a relist must confirm it.
         suspicious_loss: Share => shrinking.suspicious_loss | "SHRINK-5" | "a share from 0.01 to 1, or `never`" | "`0.5`" | "0.8",
         /// Whether finished pods are kept, with the label `evenkeel.dev/finished=true`.
         keep_finished: bool => ending.keep_finished | "END-2" | "SWITCH" | "`false`" | "true",
-        /// Whether a sidecar that fails makes its pod failed.
+        /// Whether a failed sidecar fails its pod.
         check_all_containers: bool => seeing.check_all_containers | "SEE-1" | "SWITCH" | "`false`" | "true",
-        /// The container whose end is the executor's.
+        /// The container whose exit ends the executor.
         main_container: Option<String> | "SEE-1" | "TEXT" | "the template's own annotation, else its first container" | "executor",
-        /// A change that doesn't show for this long is a finding, and no longer waited for.
+        /// A write not observed within this time is reported as stuck and no longer awaited.
         stuck_after: Duration => ending.stuck_after | "SEE-5" | "a duration, not 0" | "`5m`" | "10m",
-        /// A pod that exceeds its grace period by this is reported lost.
+        /// A pod that exceeds its grace period by this long is reported lost.
         overdue_after: Duration => ending.overdue_after | "END-1" | "DURATION" | "`60s`" | "30s",
-        /// An executor without a pod is lost this long after it registered.
+        /// A registered executor whose pod doesn't appear within this time is lost.
         #[serde(rename = "missing_pod_timeout", alias = "missing_tolerance")]
         missing_tolerance: Duration => ending.missing_tolerance | "END-3" | "DURATION" | "`30s`" | "1m",
-        /// More failures within `failure_window` halt the fleet, or make it back off.
+        /// Failures allowed within `failure_window` before `on_max_failures` applies.
         #[serde(deserialize_with = "number")]
         max_failures: Option<u64> => failing.max_failures | "FAIL-1" | "NUMBER" | "max(3, 2 × the sum of the groups' `maximum`)" | "100",
-        /// `halt` creates nothing until the engine resumes; with `back_off` the failing group tries one executor at a time.
+        /// `halt` stops creates until the engine resumes; `back_off` retries the failing group one
+        /// executor at a time.
         on_max_failures: TooMany => failing.on_max_failures | "FAIL-1" | "`halt` or `back_off`" | "`halt`" | "back_off",
-        /// Failures are forgotten after this.
+        /// How long a failure counts toward `max_failures`.
         failure_window: OrNever => failing.failure_window | "FAIL-1" | "a duration, not 0, or `never`" | "`1h`" | "30m",
-        /// With `engine: none`, an executor has started well after running for this long.
+        /// With `engine: none`, an executor is healthy after running this long.
         healthy_after: Duration => failing.healthy_after | "FAIL-2" | "DURATION" | "`10s`" | "30s",
-        /// So many startup failures within `backoff_window` make their group back off.
+        /// Number of startup failures within `backoff_window` that triggers a group's backoff.
         #[serde(deserialize_with = "at_least_one")]
         backoff_after: u32 => failing.backoff_after | "FAIL-2" | "a whole number, at least 1" | "`2`" | "5",
-        /// Startup failures are forgotten after this.
+        /// How long a startup failure counts toward `backoff_after`.
         backoff_window: Duration => failing.backoff_window | "FAIL-2" | "a duration, not 0" | "`10m`" | "5m",
-        /// The wait before the first attempt in a backoff; it doubles each time.
+        /// Initial backoff delay; doubles with each attempt.
         backoff_first: Duration => failing.backoff_first | "FAIL-2" | "a duration, not 0" | "`30s`" | "10s",
-        /// The longest wait in a backoff.
+        /// Maximum backoff delay.
         backoff_max: Duration => failing.backoff_max | "FAIL-2" | "DURATION" | "`5m`" | "10m",
-        /// Executors that repeatedly end with 0 sooner than this are replaced more and more slowly. Use `never` if each does one short task.
+        /// Executors that repeatedly exit with 0 sooner are replaced with increasing delays. Use
+        /// `never` if each runs one short task.
         short_life: OrNever => failing.short_life | "FAIL-2" | "OR_NEVER" | "`1m`" | "never",
-        /// The wait after a full quota; it doubles each time.
+        /// Initial retry delay after exceeding a quota; doubles each time.
         quota_retry: Duration => failing.quota_retry | "FAIL-3" | "a duration, not 0" | "`10s`" | "5s",
-        /// The longest wait after a full quota.
+        /// Maximum retry delay after exceeding a quota.
         quota_retry_max: Duration => failing.quota_retry_max | "FAIL-3" | "DURATION" | "`2m`" | "5m",
-        /// After nobody had work for this long, the fleet is suspended until a target changes, or ends.
+        /// How long all executors may be idle before `on_max_idle` applies.
         max_idle: OrNever => costs.max_idle | "COST" | "a duration, not 0, or `never`" | "`never`" | "30m",
-        /// Which of both; it ends as the file's `shutdown` says.
+        /// Suspend the fleet until a target changes, or end it according to `shutdown`.
         on_max_idle: OnMaxIdle | "COST" | "`suspend` or `shutdown`" | "`suspend`" | "shutdown",
-        /// How long executors may run, added up, before no more are made.
+        /// Total executor running time after which creates stop.
         max_executor_hours: Amount | "COST" | "a number, or `none`" | "`none`" | "100",
-        /// What they may cost, by `price`, before no more are made.
+        /// Total cost, based on `price`, after which creates stop.
         max_cost: Amount => costs.max_cost | "COST" | "a number, or `none`" | "`none`" | "50",
-        /// A watch that is silent for this long is replaced.
+        /// A watch without events for this long is restarted.
         #[serde(rename = "watch_idle_timeout", alias = "watch_silence")]
         watch_silence: Duration => seeing.watch_silence | "SEE-4" | "a duration; under 75s good watches are replaced too" | "`90s`" | "2m",
-        /// How often all pods are listed, in case an event was lost. Until then, the ids of deleted pods are kept.
+        /// How often pods are relisted, in case an event was lost. Deleted pods' ids are kept until
+        /// then.
         relist_every: OrNever => seeing.relist_every | "SEE-4" | "a duration, not 0, or `never`" | "`5m`" | "10m",
-        /// Whether the driver needs the fleet's Lease to act. `off` is only for the fake cluster.
+        /// Whether the driver must hold the fleet's Lease. `off` requires `cluster: fake`.
         #[serde(deserialize_with = "switch")]
         lease: bool = true | "LIVE-1" | "`on` or `off`" | "`on`" | "off",
-        /// A Lease that isn't renewed for this long is free. It is renewed every third of that.
+        /// The Lease expires unless renewed within this time. The driver renews it three times as
+        /// often.
         lease_duration: Duration => living.lease_duration | "LIVE-1" | "a duration: whole seconds, from 5s to 24h" | "`15s`" | "30s",
-        /// The object in the same namespace with which Kubernetes deletes the executors.
+        /// An object in the same namespace whose deletion garbage-collects the executors.
         #[serde(deserialize_with = "owner")]
         owner: Option<Owner> | "LIVE-3" | "`driver`, `none`, or a map `{kind, name}`" | "`driver`, the pod that this runs in, where there is one; else `none`" | "{kind: Deployment, name: engine}",
     }
 }
 
 impl ConfigKeys {
-    /// What the core takes, with the settings of these groups.
+    /// Returns the core's [`Config`] for these keys, the given groups and the random `seed`.
     #[must_use]
     pub fn config(&self, groups: &BTreeMap<Group, GroupKeys>, seed: u64) -> Config {
         let groups = groups.iter();
@@ -130,47 +137,48 @@ impl ConfigKeys {
             ..self.settings()
         };
         if self.on_max_idle == OnMaxIdle::Shutdown {
-            // How is for the file to say.
+            // The caller replaces this shutdown mode with the file's `shutdown` key.
             config.costs.on_max_idle = AtRest::End(Shutdown::Delete);
         }
-        // A millionth of an hour is 3.6 ms.
+        // `max_executor_hours` is stored in millionths of an hour, each of which is 3.6 ms.
         let time = |hours| Span(hours / 10 * 36 + hours % 10 * 36 / 10);
         config.costs.max_time = self.max_executor_hours.0.map(time);
         config
     }
 }
 
-/// COST: what becomes of a fleet in which nobody has work.
+/// COST: what happens to a fleet whose executors have all been idle for `max_idle`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum OnMaxIdle {
-    /// It is suspended, until a target changes.
+    /// The fleet is suspended until a target changes.
     #[default]
     Suspend,
-    /// It ends, as the file's `shutdown` says.
+    /// The fleet shuts down according to the file's `shutdown` key.
     Shutdown,
 }
 
-/// GROW-4: what bounds creates.
+/// GROW-4: how the creation of executors is throttled.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum RampKey {
-    /// A window that grows with each success and halves on trouble.
+    /// An adaptive concurrency limit that grows with each success and halves when the API server is
+    /// overloaded or fails.
     #[default]
     #[serde(rename = "adaptive", alias = "governed")]
     Governed,
-    /// At most `size` creates per `every` and group.
+    /// At most `size` creates per group in each interval of `every`.
     Fixed(FixedRamp),
 }
 
-/// GROW-4: a fixed number per interval and group.
+/// GROW-4: a fixed number of creates per interval and group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, expecting = "a map, as {size: 5, every: 1s}")]
 pub struct FixedRamp {
-    /// At most so many creates… At least 1.
+    /// Maximum number of creates in each interval. At least 1.
     #[serde(deserialize_with = "at_least_one")]
     pub size: u32,
-    /// …in each such interval. Not 0.
+    /// Length of the interval. Must not be 0.
     pub every: Duration,
 }
 
@@ -198,7 +206,8 @@ impl From<RampKey> for Ramp {
     }
 }
 
-/// SHRINK-5: what an excess may take, or `none` (None).
+/// SHRINK-5: the rate limit for deleting excess executors. `None` is written as `none` and means no
+/// limit.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct MaxDeletes(pub Option<DeleteBudget>);
 
@@ -223,7 +232,7 @@ struct BudgetKeys {
     every: Duration,
 }
 
-/// GROW-7: when a node is left out, or `never` (None).
+/// GROW-7: when to exclude a node on which executors fail. `None` is written as `never`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct AvoidNodesKey(pub Option<AvoidNodes>);
 
@@ -273,7 +282,7 @@ impl Default for AvoidNodesKeys {
     }
 }
 
-/// LIVE-3: what the executors are collected with.
+/// LIVE-3: deserializes the owner with which Kubernetes garbage-collects the executors.
 fn owner<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Owner>, D::Error> {
     let keyword = |text: &str| match text {
         "driver" => Some(Owner::Driver),

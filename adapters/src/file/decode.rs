@@ -1,4 +1,5 @@
-//! From the tree to typed values, with errors that name the field, its place, and the way out.
+//! A serde deserializer for the YAML tree, with errors that give the field, its position and a
+//! remedy.
 
 use super::{
     error::{FileError, Position},
@@ -18,14 +19,15 @@ use serde::{
 };
 use std::fmt;
 
-/// What is wrong with a value, found while it was decoded.
+/// An error in a value, found during deserialization.
 #[derive(Debug)]
 pub(super) struct DecodeError {
     at: Option<Position>,
-    /// The steps to the field, the last one first.
+    /// The path to the field, innermost step first.
     steps: Vec<Step>,
     message: String,
-    /// It is about the key itself, and not what stands around it.
+    /// Whether to look up the position from the field's path, instead of using the position of the
+    /// enclosing map.
     locate_by_path: bool,
 }
 
@@ -70,7 +72,8 @@ impl de::Error for DecodeError {
 
     fn invalid_type(found: Unexpected<'_>, expected: &dyn Expected) -> Self {
         let expected = expected.to_string();
-        // An environment has secrets: what should be text, or hold some, is not repeated.
+        // Environment variables can hold secrets. Where a string or a collection is expected,
+        // report only the type of the value, not the value.
         let may_be_secret = ["a string", "a sequence", "a map"].contains(&&*expected);
         let describe = if may_be_secret {
             describe_type
@@ -137,7 +140,7 @@ impl de::Error for DecodeError {
     }
 }
 
-/// The words that are known, without older names.
+/// Joins the `known` names with commas, omitting older aliases.
 fn join_names(known: &[&str]) -> String {
     let current = known
         .iter()
@@ -145,7 +148,7 @@ fn join_names(known: &[&str]) -> String {
     current.copied().collect::<Vec<_>>().join(", ")
 }
 
-/// What was found, as the file shows it.
+/// Describes an unexpected value as it appears in the file.
 fn describe_value(found: Unexpected<'_>) -> String {
     match found {
         Unexpected::Bool(value) => value.to_string(),
@@ -159,7 +162,7 @@ fn describe_value(found: Unexpected<'_>) -> String {
     }
 }
 
-/// What sort of thing was found.
+/// Describes only the type of an unexpected value.
 fn describe_type(found: Unexpected<'_>) -> String {
     match found {
         Unexpected::Bool(_) => "true or false".to_owned(),
@@ -171,12 +174,13 @@ fn describe_type(found: Unexpected<'_>) -> String {
     }
 }
 
-/// The same, by its name of now.
+/// Returns the current name of the known key or value that is closest to `found`.
 fn suggest<'a>(found: &str, known: &[&'a str]) -> Option<&'a str> {
     closest(found, known).map(|name| current_name(name, known))
 }
 
-/// The known word that was probably meant.
+/// Returns the entry of `known` with the smallest edit distance to `found`, if it is close enough
+/// to be a typo.
 pub(super) fn closest<'a>(found: &str, known: &[&'a str]) -> Option<&'a str> {
     let normalized = found.to_lowercase().replace('-', "_");
     known
@@ -187,7 +191,7 @@ pub(super) fn closest<'a>(found: &str, known: &[&'a str]) -> Option<&'a str> {
         .map(|(_, name)| name)
 }
 
-/// Whole numbers, in quotes or without.
+/// Implements the integer methods of `Deserializer` so that they also accept quoted numbers.
 macro_rules! numbers {
     ($($name:ident)*) => {$(
         fn $name<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, DecodeError> {
@@ -200,7 +204,7 @@ macro_rules! numbers {
 }
 
 impl Node {
-    /// The whole number that is written as text here, or as 10.0.
+    /// Returns the integer that this node holds as a string (`"10"`) or as a float (`10.0`).
     fn quoted_number(&self) -> Option<u64> {
         match &self.content {
             Content::Float(value) => {
@@ -208,7 +212,7 @@ impl Node {
             }
             Content::Text(text) => {
                 let number: u64 = text.parse().ok()?;
-                // 010 is 8 to some, and 10 to others.
+                // Reject non-canonical forms: YAML parsers disagree on whether `010` is 8 or 10.
                 (number.to_string() == *text).then_some(number)
             }
             _ => None,
@@ -274,7 +278,7 @@ impl<'de> Deserializer<'de> for &'de Node {
         visitor: V,
     ) -> Result<V::Value, DecodeError> {
         match self.content {
-            // A derived type would take a list as its fields in order.
+            // A derived `Deserialize` would accept a list as the struct's fields in order.
             Content::List(_) => {
                 let error: DecodeError = de::Error::invalid_type(Unexpected::Seq, &visitor);
                 Err(error.with_position(self.at))
@@ -283,7 +287,7 @@ impl<'de> Deserializer<'de> for &'de Node {
         }
     }
 
-    // Spreadsheets and other tools put what they write in quotes.
+    // Spreadsheets and other tools quote every value, including booleans.
     fn deserialize_bool<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, DecodeError> {
         match &self.content {
             Content::Text(text) if text == "true" || text == "false" => visitor

@@ -1,27 +1,28 @@
-//! What is wrong with a file: one line that says where, what, and the way out.
+//! The error type for files: one line with the position, the problem and a remedy.
 
 use crate::template::FieldPath;
 use std::fmt;
 
-/// A line and a column, both from 1.
+/// A position in a file. Lines and columns start at 1.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Position {
-    /// The line.
+    /// The line number.
     pub line: u64,
     /// The column, in characters.
     pub column: u64,
 }
 
-/// Something in a file: an error, or a warning. Written as one line: `fleet.yaml:7:13: groups.small.target: …`.
+/// An error or warning about a file. It displays as one line:
+/// `fleet.yaml:7:13: groups.small.target: …`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FileError {
-    /// The file's name, as it was given.
+    /// The file's name, as the caller passed it.
     pub file: String,
-    /// Where in it; None where it is about the whole file.
+    /// The position in the file, or `None` if the error concerns the whole file.
     pub at: Option<Position>,
-    /// The field; empty where it is about the whole file.
+    /// The path of the field. Empty if the error concerns no particular field.
     pub field: FieldPath,
-    /// What is wrong, and what to do about it.
+    /// The message: the problem and how to fix it.
     pub what: String,
 }
 
@@ -31,12 +32,12 @@ impl FileError {
             file: file.to_owned(),
             at: at.filter(|at| at.line > 0),
             field,
-            // One line, whatever was quoted from the file.
+            // Keep the message on one line, even if it quotes several lines of the file.
             what: message.split_whitespace().collect::<Vec<_>>().join(" "),
         }
     }
 
-    /// About the text, and none of its fields.
+    /// Creates an error that concerns the file's text instead of a particular field.
     pub(super) fn without_field(file: &str, at: Option<Position>, message: &str) -> Self {
         Self::new(file, at, FieldPath::default(), message)
     }

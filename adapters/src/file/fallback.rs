@@ -1,4 +1,5 @@
-//! NEXT: the keys of a group that say on which nodes it runs, and what it runs on where there are none.
+//! NEXT: a group's fallbacks, the alternative pod templates that are used when its pods cannot be
+//! scheduled.
 
 use super::{
     check::Diagnostic,
@@ -14,8 +15,8 @@ use serde::Deserialize;
 use serde_json::Value;
 use std::collections::BTreeMap;
 
-/// Another template for the group's executors: the group's own, but for what is given. New keys come with new versions: to
-/// build one by hand, begin with [`Default`].
+/// An alternative template for a group's executors: the group's template with these overrides
+/// applied. Later versions may add fields, so start from [`Default`] to build one by hand.
 #[derive(Clone, Debug, PartialEq, Deserialize)]
 #[serde(
     default,
@@ -23,15 +24,16 @@ use std::collections::BTreeMap;
     expecting = "a map, as {after: 5m, node_selector: {capacity: on-demand}}"
 )]
 pub struct FallbackKeys {
-    /// It is used once an executor of the template before it has had no node for so long. 5m; not 0.
+    /// The fallback is used once an executor of the previous template has been unscheduled for this
+    /// long. Defaults to 5m; must not be 0.
     pub after: Duration,
-    /// Labels that its nodes must have, beside those of the group's template. null takes one away.
+    /// Node labels to require in addition to those of the group's template. `null` removes a label.
     pub node_selector: BTreeMap<String, Option<String>>,
-    /// Tolerations, beside those of the group's template.
+    /// Tolerations to add to those of the group's template.
     pub tolerations: Vec<Value>,
-    /// What its main container needs, in place of what the group's says.
+    /// Resources of the main container, which override the group's.
     pub resources: ResourceKeys,
-    /// A PodTemplateSpec, in place of the group's template.
+    /// A PodTemplateSpec that replaces the group's template.
     pub template: Option<Value>,
 }
 
@@ -59,7 +61,8 @@ impl GroupKeys {
         })
     }
 
-    /// The group's fallbacks, where their templates have these hashes.
+    /// Returns the group's fallbacks for the core's config. `templates` has the hash of each
+    /// fallback's template, in order.
     #[must_use]
     pub fn fallbacks_of(&self, templates: impl IntoIterator<Item = u64>) -> Vec<Fallback> {
         let fallbacks = self.fallbacks.iter().zip(templates);
@@ -70,7 +73,8 @@ impl GroupKeys {
         fallbacks.map(fallback).collect()
     }
 
-    /// The templates of the group's fallbacks, beside its own. `finish` does what is done to each template of the fleet.
+    /// Builds the template of each fallback from the group's template, `base`. `finish` applies
+    /// fleet-wide settings to a fallback that has its own `template`.
     pub(super) fn fallback_templates(
         &self,
         base: &PodTemplate,
@@ -100,7 +104,7 @@ impl GroupKeys {
                 )
                 .and_then(|template| keys.resources.apply_cpu_limit(template))
                 .map_err(|error| match error.problem {
-                    // That is so without this fallback's keys.
+                    // This error is in the template itself, not in the fallback's overrides.
                     TemplateProblem::NotAMap => {
                         (error.field.below(&template_path), error.problem.to_string())
                     }

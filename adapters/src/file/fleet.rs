@@ -1,4 +1,4 @@
-//! The keys of a fleet file, and the checked whole that is made of them.
+//! The top-level keys of a fleet file, and the validated [`FleetFile`] that is built from them.
 
 use super::{
     check, config::ConfigKeys, error::FileError, fields, group::GroupKeys,
@@ -20,15 +20,15 @@ use std::{collections::BTreeMap, path::Path};
 #[cfg(feature = "fake")]
 pub use crate::fake::Weather;
 
-/// What goes wrong on the fake: without the feature `fake`, not looked into.
+/// The `simulation` section. Without the `fake` feature, it is kept as an unchecked value.
 #[cfg(not(feature = "fake"))]
 pub type Weather = serde_json::Value;
 
-/// Where pods live.
+/// Where executors run.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ClusterKind {
-    /// In memory: nothing runs.
+    /// In an in-memory simulation, which starts no programs.
     #[default]
     Fake,
     /// In a Kubernetes cluster.
@@ -37,7 +37,7 @@ pub enum ClusterKind {
     Process,
 }
 
-/// The keys of a fleet file.
+/// The top-level keys of a fleet file, before validation.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(
     deny_unknown_fields,
@@ -49,21 +49,24 @@ pub struct FleetKeys {
     /// `fake` (the default), `kube` or `process`.
     #[serde(default)]
     pub cluster: ClusterKind,
-    /// The namespace of the pods, with `cluster: kube`. The client's own, else `default`.
+    /// The namespace of the pods, with `cluster: kube`. Defaults to the client's namespace, or else
+    /// `default`.
     #[serde(default)]
     pub namespace: Option<String>,
-    /// LIVE-4: `delete` (the default), `drain` or `leave`: what becomes of the executors at the end.
+    /// LIVE-4: what happens to the executors when the fleet ends: `delete` (the default), `drain`
+    /// or `leave`.
     #[serde(default = "default_shutdown")]
     pub shutdown: Shutdown,
-    /// How long `evenkeel run` runs the fleet. Until it is stopped.
+    /// How long `evenkeel run` runs the fleet. By default, it runs until it is stopped.
     #[serde(default, rename = "for")]
     pub run_for: Option<Duration>,
-    /// The fleet's knobs.
+    /// The fleet's settings.
     #[serde(default)]
     pub config: ConfigKeys,
-    /// The groups.
+    /// The groups, by name.
     pub groups: BTreeMap<Group, GroupKeys>,
-    /// What goes wrong, with `cluster: fake`. Nothing.
+    /// The `simulation` key: cluster size, timing and faults for `cluster: fake`. By default, there
+    /// are no faults.
     #[serde(default, rename = "simulation", alias = "weather")]
     pub weather: Option<Weather>,
 }
@@ -72,55 +75,57 @@ fn default_shutdown() -> Shutdown {
     Shutdown::Delete
 }
 
-/// A fleet file, read and checked.
+/// A parsed and validated fleet file.
 #[derive(Clone, Debug)]
 pub struct FleetFile {
     /// The fleet's name.
     pub fleet: Name,
-    /// Where its pods live.
+    /// Where the executors run.
     pub cluster: ClusterKind,
-    /// The namespace; None: the client's own.
+    /// The namespace, or `None` for the client's namespace.
     pub namespace: Option<String>,
-    /// What becomes of the executors at the end (LIVE-4).
+    /// The shutdown mode, which determines what happens to the executors when the fleet ends
+    /// (LIVE-4).
     pub shutdown: Shutdown,
-    /// How long to run it.
+    /// How long to run the fleet, or `None` to run until it is stopped.
     pub run_for: Option<Span>,
-    /// The knobs of the decisions.
+    /// The controller's configuration.
     pub config: Config,
-    /// Whether the fleet's Lease is taken (LIVE-1).
+    /// Whether the driver acquires the fleet's Lease (LIVE-1).
     pub lease: bool,
-    /// What the executors are collected with (LIVE-3); None: the pod that we run in, where there is one.
+    /// The owner with which Kubernetes garbage-collects the executors (LIVE-3). `None` means the
+    /// driver's pod, if it runs in one.
     pub owner: Option<Owner>,
-    /// The groups.
+    /// The groups, by name.
     pub groups: BTreeMap<Group, GroupFile>,
-    /// What goes wrong, on the fake.
+    /// The simulation settings for the fake cluster.
     pub weather: Option<Weather>,
-    /// What is allowed and probably not meant.
+    /// Warnings about settings that are valid but probably unintended.
     pub warnings: Vec<FileError>,
 }
 
 /// A group of a fleet file.
 #[derive(Clone, Debug, PartialEq)]
 pub struct GroupFile {
-    /// What is wanted of it.
+    /// The group's desired state: its target, maximum and template hash.
     pub wish: GroupWish,
-    /// What its pods are made from.
+    /// The template of the group's pods.
     pub template: PodTemplate,
-    /// What they are made from where that finds no place, in order (NEXT).
+    /// The templates to try, in order, when pods of `template` cannot be scheduled (NEXT).
     pub fallbacks: Vec<PodTemplate>,
-    /// Where the main container finds its claim, where the group uses claims (CLAIM).
+    /// The mount path of the claim in the main container, if the group uses claims (CLAIM).
     pub claim_path: Option<String>,
 }
 
 impl FleetFile {
-    /// What is wanted of all groups.
+    /// Returns the desired state of every group.
     #[must_use]
     pub fn wishes(&self) -> BTreeMap<Group, GroupWish> {
         let entry = |(name, group): (&Group, &GroupFile)| (name.clone(), group.wish.clone());
         self.groups.iter().map(entry).collect()
     }
 
-    /// The templates of all groups.
+    /// Returns the templates of all groups, including their fallbacks.
     #[must_use]
     pub fn templates(&self) -> Templates {
         let mut templates = Templates::new();
@@ -133,8 +138,9 @@ impl FleetFile {
         templates
     }
 
-    /// All that is said of a group but its target, which a file need not give: for
-    /// [`Handle::set_group`](crate::Handle::set_group), where the fleet runs already. None: there is no such group.
+    /// Returns a group's spec for [`Handle::set_group`](crate::Handle::set_group) on a running
+    /// fleet, or `None` if the file has no such group. The spec omits the target, because a file
+    /// need not set one.
     #[must_use]
     pub fn spec(&self, group: &str) -> Option<GroupSpec> {
         let file = self.groups.get(group)?;
@@ -151,7 +157,7 @@ impl FleetFile {
         Some(spec)
     }
 
-    /// Where the main containers of the groups that use claims find theirs (CLAIM).
+    /// Returns the claim's mount path for each group that uses claims (CLAIM).
     #[must_use]
     pub fn claim_paths(&self) -> BTreeMap<Group, String> {
         let path =
@@ -160,7 +166,8 @@ impl FleetFile {
     }
 }
 
-/// Checks what was read, and puts it together.
+/// Validates the decoded keys and builds the [`FleetFile`]. `cluster` overrides the file's
+/// `cluster` key.
 pub(super) fn validate(
     mut keys: FleetKeys,
     tree: &Node,
@@ -259,7 +266,8 @@ fn build_template(
     let template = template.ok_or_else(missing)?.map_err(|error| {
         let field = match error.key() {
             _ if keys.template.is_some() => error.field.clone().below(&at.then("template")),
-            // The short form is checked as the template that it stands for.
+            // The short form is validated as the template it expands to, so map the error back to
+            // its key.
             Some(key) => at.then(key),
             None => at.clone(),
         };
@@ -268,7 +276,7 @@ fn build_template(
     with_main_container(group, template, config)
 }
 
-/// That template with the main container that the fleet says, where it says one.
+/// Applies `config.main_container` to the template, if that key is set.
 fn with_main_container(
     group: &Group,
     template: PodTemplate,
@@ -283,7 +291,7 @@ fn with_main_container(
     }
 }
 
-/// The whole path of a folder that is named in that file.
+/// Returns the absolute path of `dir`, resolving a relative path against the directory of `file`.
 fn resolve_dir(file: &str, dir: &str) -> String {
     let expand = |path: &str| found(path.into()).unwrap_or_else(|_| path.into());
     let parent = expand(file).parent().map(Path::to_owned);
@@ -292,7 +300,8 @@ fn resolve_dir(file: &str, dir: &str) -> String {
     path.display().to_string()
 }
 
-/// What jitter is drawn from, where nobody says: fleets differ, and a fleet's runs are alike.
+/// Derives the default jitter seed from the fleet's name, so that fleets differ but runs of one
+/// fleet are reproducible.
 fn seed(fleet: &str) -> u64 {
     fleet.bytes().fold(0, |seed: u64, byte| {
         seed.wrapping_mul(0x100_0000_01b3) ^ u64::from(byte)

@@ -1,4 +1,5 @@
-//! Fleet files as people and other tools save them say what a clean one says.
+//! Tests that formatting differences introduced by editors and other tools do not change the
+//! meaning of a fleet file.
 
 use super::*;
 use crate::template::PodTemplate;
@@ -22,7 +23,7 @@ fn parse_ok(text: &str) -> FleetFile {
     parse(text, "f").unwrap_or_else(|error| panic!("{error}\n{text}"))
 }
 
-/// All that a file says.
+/// Returns the entire parsed file as text, for comparison.
 fn debug_text(file: &FleetFile) -> String {
     format!("{file:?}")
 }

@@ -23,89 +23,97 @@ use serde_json::Value;
 use std::collections::BTreeMap;
 
 keys! {
-    /// The keys of a group, each with its default where it is not given. New ones come with new versions: to build one by hand, begin
-    /// with [`Default`].
+    /// The keys of a group. Omitted keys have their defaults. Later versions may add fields, so
+    /// start from [`Default`] to build one by hand.
     #[derive(Clone, Debug, PartialEq, Deserialize)]
     #[serde(default, deny_unknown_fields, expecting = "a map of the group's keys, as {target: 3, image: worker:1}")]
     GroupKeys for GroupConfig = defaults::group(), at "groups.NAME." {
-        /// How many executors there should be, until the engine says otherwise.
+        /// Desired number of executors, until the engine changes it.
         #[serde(deserialize_with = "target")]
         target: u64 | "GROW-1" | "a whole number up to 2^30" | "`0`" | "3",
-        /// The highest target you expect, for the default of `max_failures`.
+        /// Highest expected target; determines the default `max_failures`.
         #[serde(deserialize_with = "number")]
         maximum: Option<u64> | "FAIL-1" | "a whole number, at least `target`" | "the largest target so far" | "10",
-        /// The most of its executors that are requested, created or pending.
+        /// Maximum executors that are requested, created or pending.
         max_pending: Bound => max_pending | "GROW-2" | "BOUND" | "`none`" | "5",
-        /// Whether a leaving executor is replaced at once, or when it has ended.
+        /// Whether a terminating executor is replaced immediately or after it exits.
         replace: Replace => replace | "GROW-1" | "`at_once` or `after_termination`" | "`at_once`" | "after_termination",
-        /// Whether running executors leave only when the engine asks, or also, if idle, when the target falls.
+        /// `manual`: only the engine removes running executors. `idle`: lowering the target also
+        /// removes idle ones.
         #[serde(rename = "scale_down", alias = "shrink")]
         shrink: ShrinkKey | "SHRINK-2" | "`asked` or `idle`" | "`asked`" | "idle",
-        /// With `scale_down: idle`, how long an executor must be idle.
+        /// With `scale_down: idle`, the idle time before removal.
         idle_timeout: Option<Duration> | "SHRINK-2" | "DURATION" | "implied `60s`" | "5m",
-        /// Whether an executor that will soon be lost is replaced before that.
+        /// Whether executors are replaced ahead of an announced disruption.
         #[serde(rename = "replace_before_disruption", alias = "before_loss")]
         before_loss: bool => before_loss | "SPOT" | "SWITCH" | "`true`" | "false",
-        /// When running executors are replaced by new ones.
+        /// Rolling replacement of running executors.
         roll: RollKeys | "ROLL" | "a map" | "" | "",
         /// A persistent volume claim for each executor.
         claims: Option<ClaimKeys> | "CLAIM" | "a map" | "no claims" | "",
-        /// When a running executor gets more memory.
+        /// Increases the memory of running executors in place.
         resize: Option<ResizeKeys> | "SIZE" | "a map" | "executors stay as they are" | "",
-        /// Changes to the group's pod, in order, for when new executors get no node for `after`, or are taken back repeatedly. `null` removes a label.
+        /// Pod overrides, tried in order when new executors stay unscheduled for `after` or are
+        /// repeatedly reclaimed. `null` removes a label.
         fallbacks: Vec<FallbackKeys> | "NEXT" | "a list of maps: `after` (5m), `node_selector`, `tolerations`, `resources`, `template`" | "nothing else" | "[{after: 2m, node_selector: {capacity: on-demand}}]",
-        /// Whether executors of a fallback are replaced when better nodes are available again.
+        /// Whether fallback executors are replaced once preferred nodes are available again.
         replace_fallbacks: bool => replace_fallbacks | "NEXT" | "SWITCH" | "`false`" | "true",
-        /// Whether waiting in a queue, such as Kueue's, also leads to a fallback.
+        /// Whether waiting in a queue, such as Kueue's, also triggers a fallback.
         fallbacks_when_queued: bool => fallbacks_when_queued | "NEXT" | "SWITCH" | "`false`" | "true",
-        /// With fewer ready executors, the group is useless.
+        /// Ready executors that the group needs to work.
         #[serde(deserialize_with = "number")]
         minimum: Option<u64> | "GANG" | "NUMBER" | "no minimum" | "8",
-        /// After this long below `minimum`, all are released, and started again later.
+        /// After this long below `minimum`, all executors are released and recreated later.
         minimum_timeout: Option<Duration> | "GANG" | "a duration, not 0" | "implied `10m`" | "5m",
-        /// What new executors get after one ended as `oom_killed`.
+        /// Gives new executors more memory after an `oom_killed` failure.
         more_memory: Option<MoreKeys> | "MORE" | "a map" | "what the template says" | "",
-        /// What new executors get after one ended as `own_disk_limit`.
+        /// Gives new executors more disk after an `own_disk_limit` failure.
         more_disk: Option<MoreKeys> | "MORE" | "a map" | "what the template says" | "",
-        /// What an executor costs per hour, in any currency. With 0, only its time is counted.
+        /// Cost per executor-hour, in any currency. With 0, only time is counted.
         price: Amount => price | "COST" | "a number, or `none`" | "`none`" | "0.25",
-        /// Whether its executors wait until a program hires them. A lower target then removes those that wait.
+        /// Whether executors wait for a client to hire them. Lowering the target removes waiting
+        /// executors.
         pool: bool => pool | "POOL" | "SWITCH" | "`false`" | "true",
-        /// With `cluster: process`, whether each executor starts in a temporary folder of its own.
+        /// With `cluster: process`, whether each executor starts in its own temporary directory.
         own_folder: bool | "" | "SWITCH" | "`false`" | "true",
-        /// With `cluster: process`, further variables of the driver that executors get.
+        /// With `cluster: process`, additional environment variables inherited from the driver.
         inherit_env: InheritEnv | "" | "`all`, or a list of names" | "`PATH`, `HOME`, `USER`, `LANG`, `TMPDIR` and `TZ`" | "[PYTHONPATH]",
         /// The image of the only container, `executor`.
         image: Option<String> | "" | "TEXT" | "`template` instead" | "worker:2",
-        /// The command. No shell reads it: write `$(NAME)` for the value of a variable.
+        /// The command, run without a shell. Use `$(NAME)` for a variable's value.
         command: Vec<String> | "" | "LIST" | "the image's entry point" | "[worker]",
-        /// Its arguments.
+        /// The command's arguments.
         args: Vec<String> | "" | "LIST" | "none" | "[--fast]",
         /// Environment variables.
         env: BTreeMap<String, String> | "" | "a map from names to text" | "what Evenkeel sets: `EVENKEEL_FLEET`, `EVENKEEL_GROUP`, `EVENKEEL_EXECUTOR_ID`, `EVENKEEL_EXECUTOR_NUMBER`" | "{LEVEL: info}",
-        /// The folder it starts in. With `cluster: process`, a relative path starts at the fleet file's folder.
+        /// Working directory. With `cluster: process`, relative to the fleet file's directory.
         working_dir: Option<String> | "" | "a path" | "the image's own; with `cluster: process`, the driver's" | "/srv/app",
-        /// How long it may take to end after SIGTERM, before it is killed.
+        /// Time between SIGTERM and SIGKILL.
         grace_period: Option<Duration> | "" | "a duration of whole seconds" | "Kubernetes' own: 30s" | "2m",
-        /// What an executor needs.
+        /// CPU and memory per executor.
         resources: ResourceKeys | "" | "a map" | "" | "",
-        /// Labels that its nodes must have.
+        /// Required node labels.
         node_selector: BTreeMap<String, String> | "" | "a map from names to text" | "any node" | "{capacity: spot}",
-        /// Taints that it tolerates.
+        /// The pod's tolerations.
         tolerations: Vec<Value> | "" | "a list of Kubernetes' tolerations" | "none" | "[{key: spot, operator: Exists}]",
-        /// Whether pods meet Pod Security's `restricted`. Images that run as root then end in `CreateContainerConfigError`. With `false`, only namespaces that require it get such pods.
+        /// Whether pods meet the `restricted` Pod Security Standard; root images then fail with
+        /// `CreateContainerConfigError`. With `false`, they do only where the namespace requires
+        /// it.
         restricted: bool | "" | "SWITCH" | "`false`" | "true",
-        /// As `restricted`, but the image runs as root. Without either key it may too, with more privileges.
+        /// Like `restricted`, but allows root. Without either key, root is allowed with more
+        /// privileges.
         run_as_root: bool | "" | "SWITCH" | "`false`" | "true",
-        /// The whole pod, instead of `image`, `command`, `args`, `env`, `working_dir`, `grace_period`, `resources`, `node_selector`, `tolerations`, `restricted` and `run_as_root`.
+        /// A full pod template, instead of `image`, `command`, `args`, `env`, `working_dir`,
+        /// `grace_period`, `resources`, `node_selector`, `tolerations`, `restricted` and
+        /// `run_as_root`.
         template: Option<Value> | "" | "a PodTemplateSpec, or a whole Pod" | "made from `image` and the other keys" | "{spec: {containers: [{name: executor, image: worker:2}]}}",
     }
 }
 
-/// What stands for the image of a process.
+/// The placeholder image of an executor that runs as a process.
 const NO_IMAGE: &str = "none";
 
-/// That template of a process, whose container may have no image.
+/// Sets the placeholder image on every container that has no image, since processes don't need one.
 fn with_placeholder_images(mut template: Value) -> Value {
     let containers = template.pointer_mut("/spec/containers");
     let containers = containers.and_then(Value::as_array_mut).into_iter();
@@ -120,7 +128,7 @@ fn with_placeholder_images(mut template: Value) -> Value {
     template
 }
 
-/// What an executor needs.
+/// The CPU and memory of an executor.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(
     default,
@@ -128,16 +136,16 @@ fn with_placeholder_images(mut template: Value) -> Value {
     expecting = "a map, as {cpu: 500m, memory: 1Gi}"
 )]
 pub struct ResourceKeys {
-    /// Requested, not limited.
+    /// The CPU request. It sets no limit.
     pub cpu: Option<QuantityText>,
-    /// The limit, where there is to be one.
+    /// The CPU limit, if any.
     pub cpu_limit: Option<QuantityText>,
-    /// Requested, and the limit.
+    /// The memory request, which is also the limit.
     pub memory: Option<QuantityText>,
 }
 
 impl ResourceKeys {
-    /// That template with the limits that not all have.
+    /// Applies `cpu_limit` to the template, if it is set.
     pub(super) fn apply_cpu_limit(
         &self,
         template: PodTemplate,
@@ -158,21 +166,22 @@ impl ResourceKeys {
 }
 
 keys! {
-    /// ROLL: when running executors are replaced by newer ones.
+    /// ROLL: rolling replacement of running executors.
     #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
     #[serde(default, deny_unknown_fields, expecting = "a map, as {every: 1h, policy: oldest}")]
     RollKeys for Roll = defaults::group().roll, at "groups.NAME.roll." {
-        /// How often some are replaced, even if their template is current.
+        /// Interval between replacements, even if the template is unchanged.
         every: OrNever => every | "ROLL" | "a duration, not 0, or `never`" | "`never`" | "24h",
-        /// The most at a time.
+        /// Maximum concurrent replacements.
         #[serde(rename = "max_surge", alias = "at_once", deserialize_with = "at_least_one")]
         at_once: u32 => at_once | "ROLL" | "a whole number, at least 1" | "`1`" | "2",
-        /// Which go first. An outlier is over two standard deviations above the mean, else the highest.
+        /// Replacement order. `outlier` picks executors over two standard deviations above the
+        /// mean, else the highest.
         policy: RollPolicy => policy | "ROLL" | "`lowest_id`, `oldest`, `{highest: METRIC}` or `{outlier: METRIC}`" | "`oldest`" | "lowest_id",
-        /// For `every`, the least value of the metric `tasks`.
+        /// `every` skips executors whose `tasks` metric is lower.
         #[serde(deserialize_with = "tasks")]
         min_tasks: i64 => min_tasks | "ROLL" | "a whole number" | "`0`" | "100",
-        /// Whether executors of an older template are replaced, without waiting for `every`.
+        /// Whether executors with an outdated template are replaced without waiting for `every`.
         on_change: bool => on_change | "ROLL" | "SWITCH" | "`true`" | "false",
     }
 }
@@ -184,18 +193,20 @@ keys! {
     expecting = "a map, as {size: 10Gi, storage_class: fast}"
 )]
 pub struct ClaimKeys {
-    /// How large it is.
+    /// The requested storage size.
     pub size: Bytes,
-    /// Its storage class. The cluster's default.
+    /// The storage class. Defaults to the cluster's default class.
     #[serde(default, rename = "storage_class", alias = "class")]
     pub class: Option<String>,
-    /// Where the main container finds it, unless the template mounts the volume `evenkeel-claim` for itself. /data.
+    /// The mount path in the main container, unless the template mounts the volume `evenkeel-claim`
+    /// itself. Defaults to `/data`.
     #[serde(default = "default_mount_path", rename = "mount_path", alias = "path")]
     pub path: String,
-    /// One that is free is used again, or, with false, deleted. true.
+    /// Whether a free claim is reused instead of deleted. Defaults to `true`.
     #[serde(default = "default_true")]
     pub reuse: bool,
-    /// No claim is made beyond the group's target: an executor waits for one to come free. false.
+    /// Whether executors wait for a free claim, so that the group never has more claims than its
+    /// target. Defaults to `false`.
     #[serde(default)]
     pub wait: bool,
 }
@@ -219,7 +230,7 @@ impl ClaimKeys {
     }
 }
 
-/// SIZE: when an executor is given more memory where it runs.
+/// SIZE: when the memory of a running executor is increased in place.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(
     default,
@@ -227,13 +238,14 @@ impl ClaimKeys {
     expecting = "a map, as {threshold: 90, percent: 10, max: 8Gi}"
 )]
 pub struct ResizeKeys {
-    /// When its metric `memory` is over so many percent of its limit… 90; at least 1.
+    /// An executor is resized when its `memory` metric exceeds this percentage of its limit.
+    /// Defaults to 90; at least 1.
     #[serde(deserialize_with = "at_least_one")]
     pub threshold: u32,
-    /// …it is given so many percent more… 10; at least 1.
+    /// The percentage by which the memory is increased. Defaults to 10; at least 1.
     #[serde(deserialize_with = "at_least_one")]
     pub percent: u32,
-    /// …up to this. No bound.
+    /// The maximum memory limit. Unlimited by default.
     pub max: Option<Bytes>,
 }
 
@@ -257,14 +269,14 @@ impl ResizeKeys {
     }
 }
 
-/// MORE: what executors get that are made after one has run out.
+/// MORE: how much more memory or disk new executors get after an executor has run out of it.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, expecting = "a map, as {factor: 1.5, max: 16Gi}")]
 pub struct MoreKeys {
-    /// So many times what that one had… 1.5; over 1.
+    /// The multiplier for the failed executor's limit. Defaults to 1.5; must be greater than 1.
     #[serde(default)]
     pub factor: Factor,
-    /// …up to this.
+    /// The maximum limit.
     pub max: Bytes,
 }
 
@@ -277,12 +289,12 @@ impl MoreKeys {
     }
 }
 
-/// What processes have of their driver's environment, beside what all have.
+/// The driver's environment variables that a process inherits in addition to the default set.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum InheritEnv {
-    /// All of it.
+    /// All variables.
     All,
-    /// The variables of these names, where they are set.
+    /// The named variables, if they are set.
     Names(Vec<String>),
 }
 
@@ -304,7 +316,7 @@ impl<'de> Deserialize<'de> for InheritEnv {
         let parsed = names.iter().map(|name| match name.as_str() {
             Some(name) if !name.is_empty() && !name.contains([',', '=']) => Ok(name.to_owned()),
             Some(name) => Err(D::Error::custom(format!("{name:?} is no variable's name"))),
-            // It may have a value that is secret.
+            // Don't echo the item: it may contain a secret value.
             None => Err(D::Error::custom(
                 "each is a variable's name alone, as PYTHONPATH",
             )),
@@ -313,15 +325,15 @@ impl<'de> Deserialize<'de> for InheritEnv {
     }
 }
 
-/// SHRINK-2: who lets running executors go.
+/// SHRINK-2: how running executors are removed when a group scales down.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ShrinkKey {
-    /// The engine, one by one.
+    /// Only the engine removes them, by naming each executor.
     #[default]
     #[serde(rename = "manual", alias = "asked")]
     Asked,
-    /// A smaller target does, among those that are idle.
+    /// Lowering the target also removes idle executors.
     Idle,
 }
 
@@ -329,7 +341,8 @@ impl GroupKeys {
     /// The default of `idle_timeout`.
     pub const IDLE_TIMEOUT: Span = Span::seconds(60);
 
-    /// What the core takes, without the fallbacks: [`fallbacks_of`](Self::fallbacks_of) has them.
+    /// Returns the core's [`GroupConfig`] without the fallbacks, which
+    /// [`fallbacks_of`](Self::fallbacks_of) provides.
     #[must_use]
     pub fn config(&self) -> GroupConfig {
         GroupConfig {
@@ -350,7 +363,7 @@ impl GroupKeys {
         }
     }
 
-    /// What is wanted of the group at first, with pods from the template of that hash.
+    /// Returns the group's initial desired state. `template` is the hash of its pod template.
     #[must_use]
     pub fn wish(&self, template: u64) -> GroupWish {
         GroupWish {
@@ -360,10 +373,10 @@ impl GroupKeys {
         }
     }
 
-    /// The template; None where neither `template` nor `image` is given.
+    /// Builds the group's pod template. Returns `None` if neither `template` nor `image` is set.
     ///
     /// # Errors
-    /// It is no good template.
+    /// Returns an error if the template is invalid.
     pub fn pod_template(&self) -> Option<Result<PodTemplate, TemplateError>> {
         if let Some(template) = &self.template {
             return Some(PodTemplate::from_value(template.clone()));
@@ -371,7 +384,8 @@ impl GroupKeys {
         Some(self.short_template(self.image.clone()?))
     }
 
-    /// The same for a process, which has no image; None where neither `template` nor `command` is given.
+    /// Builds the template for `cluster: process`, which needs no image. Returns `None` if neither
+    /// `template` nor `command` is set.
     pub(super) fn process_template(&self) -> Option<Result<PodTemplate, TemplateError>> {
         let template = if let Some(template) = &self.template {
             Some(PodTemplate::from_value(with_placeholder_images(
@@ -427,7 +441,7 @@ impl GroupKeys {
         self.resources.apply_cpu_limit(template)
     }
 
-    /// The keys of the short form that are given.
+    /// Returns the keys of the short form (the alternative to `template`) that are set.
     pub(super) fn short_keys(&self) -> Vec<&'static str> {
         [
             ("image", self.image.is_some()),

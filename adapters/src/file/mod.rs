@@ -1,7 +1,8 @@
-//! Fleet files: what a user writes, and its defaults.
+//! Parsing, validation and defaults of fleet files.
 //!
-//! Every error is one line with file, line, column and field, what is wrong and the way out. The keys of `config` and of
-//! a group are types of their own, for other files that have them too.
+//! Every error is a single line with the file, line, column and field, the problem, and a remedy.
+//! The keys of `config` and of a group are separate types, so that other file formats can embed
+//! them.
 //!
 //! ```
 //! let text = "fleet: demo\ngroups: {small: {target: 3, image: 'worker:1'}}\n";
@@ -55,31 +56,32 @@ use std::path::Path;
 /// Reads the fleet file at `path`.
 ///
 /// # Errors
-/// It can't be read, or is no good fleet file.
+/// Returns an error if the file cannot be read or is not a valid fleet file.
 pub fn read(path: &Path) -> Result<FleetFile, FileError> {
     read_for(path, None)
 }
 
-/// Reads the fleet file at `path` for that cluster, whatever the file says.
+/// Reads the fleet file at `path`. If `cluster` is set, it overrides the file's `cluster` key.
 ///
 /// # Errors
-/// It can't be read, or is no good fleet file for that cluster.
+/// Returns an error if the file cannot be read or is not valid for that cluster kind.
 pub fn read_for(path: &Path, cluster: Option<ClusterKind>) -> Result<FleetFile, FileError> {
     parse_for(&text(path)?, &path.display().to_string(), cluster)
 }
 
-/// Reads `text` as the fleet file of that name.
+/// Parses `text` as a fleet file. `name` is the file's path, used in errors and to resolve a
+/// relative `working_dir`.
 ///
 /// # Errors
-/// It is no good fleet file.
+/// Returns an error if `text` is not a valid fleet file.
 pub fn parse(text: &str, name: &str) -> Result<FleetFile, FileError> {
     parse_for(text, name, None)
 }
 
-/// Reads `text` as the fleet file of that name for that cluster, whatever the file says.
+/// Like [`parse`], but if `cluster` is set, it overrides the file's `cluster` key.
 ///
 /// # Errors
-/// It is no good fleet file for that cluster.
+/// Returns an error if `text` is not a valid fleet file for that cluster kind.
 pub fn parse_for(
     text: &str,
     name: &str,
@@ -88,11 +90,10 @@ pub fn parse_for(
     parse_with_keys(text, name, cluster).map(|(file, _)| file)
 }
 
-/// Reads `text` as the fleet file of that name for that cluster, or for the one that it names; with its keys as they were
-/// written.
+/// Like [`parse_for`], but also returns the keys as they were written in the file.
 ///
 /// # Errors
-/// It is no good fleet file for that cluster.
+/// Returns an error if `text` is not a valid fleet file for that cluster kind.
 pub fn parse_with_keys(
     text: &str,
     name: &str,
@@ -104,24 +105,24 @@ pub fn parse_with_keys(
     Ok((file, keys))
 }
 
-/// Reads `text` as any other YAML document, with errors like those of fleet files.
+/// Deserializes any YAML document, with errors in the same format as for fleet files.
 ///
 /// # Errors
-/// It is not YAML, or not what `T` takes.
+/// Returns an error if `text` is not valid YAML or does not match `T`.
 pub fn from_yaml<T: DeserializeOwned>(text: &str, name: &str) -> Result<T, FileError> {
     decode(&Node::read(text, name)?, name)
 }
 
-/// Reads each document of `text` that says something, as [`from_yaml`] reads the only one.
+/// Like [`from_yaml`], but deserializes every non-empty document in `text`.
 ///
 /// # Errors
-/// It is not YAML, or a document is not what `T` takes.
+/// Returns an error if `text` is not valid YAML or a document does not match `T`.
 pub fn documents<T: DeserializeOwned>(text: &str, name: &str) -> Result<Vec<T>, FileError> {
     let trees = Node::read_all(text, name)?;
     trees.iter().map(|tree| decode(tree, name)).collect()
 }
 
-/// Any other YAML document: read, and able to say where in it something is.
+/// A parsed YAML document of any kind that can report errors with the position of a field.
 pub struct Document {
     tree: Node,
     name: String,
@@ -131,15 +132,15 @@ impl Document {
     /// Reads the file at `path`.
     ///
     /// # Errors
-    /// It can't be read, or is not YAML.
+    /// Returns an error if the file cannot be read or is not valid YAML.
     pub fn read(path: &Path) -> Result<Self, FileError> {
         Self::parse(&text(path)?, &path.display().to_string())
     }
 
-    /// Reads `text` as the document of that name.
+    /// Parses `text`. `name` is the file name to show in errors.
     ///
     /// # Errors
-    /// It is not YAML.
+    /// Returns an error if `text` is not valid YAML.
     pub fn parse(text: &str, name: &str) -> Result<Self, FileError> {
         Ok(Self {
             tree: Node::read(text, name)?,
@@ -147,15 +148,15 @@ impl Document {
         })
     }
 
-    /// What it says.
+    /// Deserializes the document.
     ///
     /// # Errors
-    /// It is not what `T` takes.
+    /// Returns an error if the document does not match `T`.
     pub fn decode<T: DeserializeOwned>(&self) -> Result<T, FileError> {
         decode(&self.tree, &self.name)
     }
 
-    /// An error about that field of it.
+    /// Creates an error with `message` at the position of `field`.
     #[must_use]
     pub fn error(&self, field: FieldPath, message: &str) -> FileError {
         FileError::new(&self.name, Some(self.tree.locate(&field).0), field, message)

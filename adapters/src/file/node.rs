@@ -1,4 +1,4 @@
-//! A YAML document as a tree that knows where everything in it was written.
+//! A YAML document as a tree in which every key and value has its source position.
 
 use super::{
     error::{FileError, Position},
@@ -13,19 +13,20 @@ use serde::{
 use serde_saphyr::{Budget, Location, Options, Spanned};
 use std::{borrow::Cow, fmt};
 
-/// Deeper documents are refused: no fleet file needs it, and reading them takes stack.
+/// Maximum nesting depth. No fleet file needs more, and parsing deeper documents could overflow the
+/// stack.
 const MAX_DEPTH: usize = 32;
 
-/// A value, and where it was written.
+/// A YAML value and its position in the file.
 #[derive(Clone, Debug)]
 pub(super) struct Node {
     pub at: Position,
-    /// Where its text begins, in bytes.
+    /// The byte offset at which the value's text starts.
     offset: usize,
     pub content: Content,
 }
 
-/// What was written.
+/// The value of a node.
 #[derive(Clone, Debug)]
 pub(super) enum Content {
     Null,
@@ -46,7 +47,7 @@ pub(super) struct Key {
 }
 
 impl Node {
-    /// A map that has this below one key.
+    /// Wraps this node in a map with the single key `name`.
     pub fn nest_under(self, name: &str) -> Self {
         let (at, name) = (Position::default(), name.to_owned());
         Self {
@@ -56,7 +57,7 @@ impl Node {
         }
     }
 
-    /// Reads the one document of `text`.
+    /// Parses `text`, which must not contain more than one document.
     pub fn read(text: &str, name: &str) -> Result<Self, FileError> {
         let mut documents = Self::read_all(text, name)?.into_iter();
         let mut first = documents.next().unwrap_or(Self {
@@ -64,7 +65,7 @@ impl Node {
             offset: 0,
             content: Content::Null,
         });
-        // What is empty is nowhere.
+        // An empty document has no position, so use the start of the file.
         first.at = first.at.max(Position { line: 1, column: 1 });
         match documents.next() {
             None => Ok(first),
@@ -75,7 +76,7 @@ impl Node {
         }
     }
 
-    /// Without the user's own keys, `x-…`: places for what the file refers to more than once.
+    /// Removes the top-level `x-…` extension keys, which users define to hold YAML anchors.
     #[must_use]
     pub fn without_extension_keys(mut self) -> Self {
         if let Content::Map(entries) = &mut self.content {
@@ -84,7 +85,8 @@ impl Node {
         self
     }
 
-    /// Reads all documents of `text` that say something.
+    /// Parses all non-empty documents in `text`. If Unicode spaces break the YAML structure,
+    /// retries with ASCII spaces.
     pub fn read_all(text: &str, name: &str) -> Result<Vec<Self>, FileError> {
         let result = Self::parse_documents(text, name);
         let Cow::Owned(normalized) = whitespace::normalize(text) else {
@@ -103,7 +105,8 @@ impl Node {
         }
     }
 
-    /// Whether a space that only looks like one keeps a key from being told. Then it begins a line of its own, below another key.
+    /// Returns whether a Unicode space kept the parser from recognizing a key. Such a key is parsed
+    /// as part of another key, or as a string that starts on its own line below another key.
     fn has_hidden_key(&self, text: &str) -> bool {
         let begins_a_line = |before: &str| {
             let before = before.trim_end_matches(' ');
@@ -141,7 +144,8 @@ impl Node {
         Ok(documents)
     }
 
-    /// A word that was copied with a space that no editor shows is that word.
+    /// Trims Unicode spaces around unquoted ASCII words. They are invisible leftovers from copy and
+    /// paste.
     fn trim_unicode_spaces(&mut self, text: &str) {
         let written = text.get(self.offset..).unwrap_or_default();
         match &mut self.content {
@@ -164,7 +168,7 @@ impl Node {
         }
     }
 
-    /// Whether any map in it has that key.
+    /// Returns whether any map in this tree has the key `name`.
     pub fn has_key(&self, name: &str) -> bool {
         match &self.content {
             Content::Map(entries) => entries
@@ -175,8 +179,8 @@ impl Node {
         }
     }
 
-    /// Where the field is, and its path as it is written: some keys have an older name too. For one that is not written, where the
-    /// nearest thing around it is.
+    /// Returns the position of the field, and its path as written in the file, which may use older
+    /// key names. If the field is absent, returns the position of its nearest ancestor.
     pub fn locate(&self, path: &FieldPath) -> (Position, FieldPath) {
         let mut node = self;
         let mut nearest = self.at;
@@ -202,7 +206,7 @@ impl Node {
             (nearest, node) = (at, child);
         }
         let at = match &node.content {
-            // What is wrong with a scalar is its value; with a whole map, what it is the value of.
+            // For a scalar, point at the value. For a list or a map, point at its key.
             Content::List(_) | Content::Map(_) => nearest,
             _ => node.at,
         };
@@ -214,21 +218,22 @@ fn options() -> Options {
     let mut budget = Budget::default();
     budget.max_depth = MAX_DEPTH;
     budget.flow_nesting_limit = MAX_DEPTH;
-    // People turn whole groups into comments.
+    // Users comment out whole groups, so allow any number of consecutive comments.
     budget.max_buffered_comment_events = usize::MAX;
-    // One anchor may stand for what all groups share. What aliases come to has bounds of its own.
+    // All groups may share one anchor. The expanded size of aliases is limited separately.
     budget.enforce_alias_anchor_ratio = false;
     serde_saphyr::options! {
         budget: Some(budget),
         with_snippet: false,
-        // `lease: off` and an environment's `yes` are words.
+        // `off` in `lease: off` and `yes` in an environment variable must stay strings.
         strict_booleans: true,
-        // To some they are octal, as the mode of a file, and to others text.
+        // Depending on the field, `0400` is an octal number (a file mode) or a string.
         leading_zero_numbers_as_strings: true,
     }
 }
 
-/// What a line that is no YAML came along with, where that can be told.
+/// Returns a better message for common copy-and-paste mistakes: Markdown code fences and tab
+/// indentation.
 fn paste_hint(line: &str, parser_message: &str) -> Option<&'static str> {
     if line.trim_start().starts_with("```") {
         Some("this line is of the page that the file was copied from; take it out")
@@ -239,7 +244,8 @@ fn paste_hint(line: &str, parser_message: &str) -> Option<&'static str> {
     }
 }
 
-/// What the parser says, in the words of this file, or its first line without the place, which is told otherwise.
+/// Returns the message for a parser error. The position is stripped, because `FileError` reports it
+/// separately.
 fn error_message(error: &serde_saphyr::Error) -> String {
     let error = error.without_snippet();
     match error {

@@ -1,4 +1,5 @@
-//! One group, with the keys that it has in a fleet file, for a fleet that runs already.
+//! Parses a single group, written with the keys of a fleet file, for a fleet that is already
+//! running.
 
 use super::{
     ClusterKind, ConfigKeys, FileError, FleetKeys, GroupKeys, decode, fleet,
@@ -9,20 +10,20 @@ use crate::{shell::GroupSpec, template::path::Step};
 use evenkeel_core::{Config, Group, input::Shutdown};
 use std::collections::BTreeMap;
 
-/// What a group is to go with.
+/// The settings of the running fleet that a group is validated against.
 pub(crate) struct FleetContext<'a> {
-    /// The knobs of its fleet.
+    /// The fleet's config.
     pub config: &'a Config,
-    /// The main container in every group (SEE-1), where the fleet says so.
+    /// The name of the main container in every group (SEE-1), if the fleet sets one.
     pub main_container: Option<String>,
-    /// Executors are processes, which need no image.
+    /// Whether executors run as processes, which need no image.
     pub processes: bool,
 }
 
-/// Reads the keys of a group, as a JSON or YAML map.
+/// Parses and validates a group's keys from a JSON or YAML map.
 ///
 /// # Errors
-/// Says which key is wrong, and what to write.
+/// Returns a message that names the invalid key and how to fix it.
 pub(crate) fn parse_group(
     text: &str,
     name: &Group,
@@ -42,7 +43,7 @@ pub(crate) fn parse_group(
     let keys: GroupKeys = decode(&tree, "").map_err(to_message)?;
     let is_set = |key: &str| matches!(&tree.content, Content::Map(entries) if entries.iter().any(|entry| entry.0.name == key));
     let target = is_set("target").then_some(keys.target);
-    // As in a fleet file, where what is wrong is named as it is written.
+    // Nest the group as in a fleet file, so that errors show key names as they were written.
     let tree = tree.nest_under(name).nest_under("groups");
     let cluster = match context.processes {
         true => ClusterKind::Process,
@@ -107,7 +108,8 @@ mod tests {
         assert_eq!(old, new);
     }
 
-    /// Keys of a group, of pods or processes, and what is said of them.
+    /// Invalid groups, one per line: the executor kind, the group's keys, and the expected start of
+    /// the error.
     const INVALID_GROUPS: &str = r#"
 pod | {"traget": 1} | traget: there is no such key here; did you mean target?
 pod | {"target": 1} | neither image nor template is given

@@ -1,4 +1,4 @@
-//! Every key, every default, and every error with its exact line.
+//! Tests of every key, every default, and the exact text of every error and warning.
 
 use super::*;
 use crate::{api::owner::Owner, template::PodTemplate};
@@ -22,12 +22,12 @@ fn error_line(text: &str) -> String {
     }
 }
 
-/// A good file with this in its `config`.
+/// Returns a minimal fleet file with `keys` in its `config`.
 fn config(keys: &str) -> String {
     format!("fleet: demo\nconfig: {{{keys}}}\ngroups: {{small: {{image: worker}}}}\n")
 }
 
-/// A good file with this in its one group.
+/// Returns a minimal fleet file with `keys` in its only group.
 fn group(keys: &str) -> String {
     format!("fleet: demo\ngroups:\n  small: {{{keys}}}\n")
 }
@@ -94,7 +94,7 @@ fn security_keys_set_contexts_and_keep_template_hashes() {
     };
     let (contexts, hash) = group("");
     assert_eq!(contexts, [false, false]);
-    // These are the first release's: its executors are not replaced.
+    // These hashes must match the first release, or an upgrade would replace running executors.
     assert_eq!(hash, 0x752e_6cdd_c7aa_b21b);
     let more = ", args: [--fast], env: {LEVEL: info}, resources: {cpu: 500m, memory: 1Gi}";
     assert_eq!(group(more), ([false, false], 0xea79_428b_f267_59a4));
@@ -231,8 +231,8 @@ fn idle_groups_have_their_timeout() {
     );
 }
 
-/// The cases of such a text: a file, and below it what is said of it. The file is that of `config` or `group` with these keys,
-/// or stands there in one line.
+/// Parses a table of test cases with two lines each: the input and the expected message. The input
+/// is `config KEYS`, `group KEYS`, or a whole file on one line.
 fn cases(text: &str) -> Vec<(String, &str)> {
     let lines: Vec<&str> = text.trim().lines().map(str::trim).collect();
     let file = |line: &str| match line.split_once(' ') {
@@ -571,7 +571,7 @@ fn pod_only_fields_produce_warnings_for_processes() {
 #[test]
 fn unusual_but_valid_settings_produce_no_warnings() {
     for text in [
-        // A run that ends by itself may count all its failures.
+        // A fleet with a limited run time may count its failures forever.
         "fleet: demo\nfor: 1h\nconfig: {max_failures: 3, failure_window: never}\ngroups: {}\n"
             .to_owned(),
         config(
@@ -630,7 +630,7 @@ fn working_dir_and_grace_period_are_applied() {
             "fleet: a\ncluster: process\ngroups: {{small: {{command: [a], working_dir: {dir}}}}}\n"
         )
     };
-    // Wherever evenkeel is started.
+    // A relative fleet file path is resolved against the current directory.
     let here = std::env::current_dir().expect("there is one");
     for (dir, file, expected) in [
         ("app", "/srv/fleets/a.yaml", "/srv/fleets/app".to_owned()),
@@ -742,7 +742,8 @@ fn deeply_nested_document_is_rejected_without_crash() {
     }
 }
 
-/// Of anything, and of what YAML is made of: the same each time, as `tests/fuzz` looks for more.
+/// Parses random text and random YAML-like text. The seeds are fixed; `tests/fuzz` explores
+/// further.
 #[test]
 fn random_input_never_panics() {
     const KEYS: [&str; 7] = [

@@ -1,15 +1,17 @@
-//! The text of a file as people save it: found where a shell would find it, in whatever encoding the file says that it is.
+//! Reads text files as users save them: expands `~` and variables in paths, and detects the
+//! encoding.
 //!
-//! All that is read here comes out as clean text: without a mark at its beginning, and with plain line ends.
+//! The returned text has no byte order mark and uses `\n` line endings.
 
 use super::error::{FileError, Position};
 use crate::encoding::utf16;
 use std::{env, fs, io, path::Path, path::PathBuf};
 
-/// The text of a file.
+/// Reads the file at `path` as text. If the path does not exist, retries with `~` and variables
+/// expanded.
 ///
 /// # Errors
-/// There is none, or none that can be read.
+/// Returns an error if the file does not exist, cannot be read, or is not text.
 pub fn text(path: &Path) -> Result<String, FileError> {
     let name = path.display().to_string();
     let file_error = |message: &str| FileError::without_field(&name, None, message);
@@ -32,10 +34,11 @@ pub fn text(path: &Path) -> Result<String, FileError> {
     decoded(read?, &name)
 }
 
-/// The path that is meant: as it is written, if it or a folder on the way has that very name; else as a shell would read it.
+/// Expands `~` and environment variables in `path`, as a shell would. The path is returned
+/// unchanged if it or one of its ancestors exists under the unexpanded name.
 ///
 /// # Errors
-/// It begins with a variable that is not set.
+/// Returns an error if the path starts with a variable that is not set.
 pub fn found(path: PathBuf) -> Result<PathBuf, String> {
     let expand = |path: &Path| expand_path(path.to_str()?).transpose();
     if path
@@ -53,8 +56,9 @@ pub fn found(path: PathBuf) -> Result<PathBuf, String> {
     }
 }
 
-/// A path as a shell would read it: `~`, `$VAR` and `${VAR}`; None where there is nothing to read so. In quotes and in files, and on Windows,
-/// nobody has done it before. An error is the name of a variable that is not set.
+/// Expands `~`, `$VAR` and `${VAR}`, which no shell has done if the path was quoted, comes from a
+/// file, or is on Windows. Returns `None` if there is nothing to expand. The error is the name of a
+/// variable that is not set.
 fn expand_path(path: &str) -> Result<Option<PathBuf>, String> {
     let mut rest = path;
     let mut out = String::new();
@@ -89,10 +93,10 @@ fn expand_path(path: &str) -> Result<Option<PathBuf>, String> {
     Ok((out != path).then(|| PathBuf::from(out)))
 }
 
-/// The text that those bytes are, from the file of that name.
+/// Decodes the contents of the file `name` from UTF-8 or UTF-16.
 ///
 /// # Errors
-/// They are no text, or it does not say in which encoding it is.
+/// Returns an error if the bytes are not text or use another encoding.
 pub fn decoded(bytes: Vec<u8>, name: &str) -> Result<String, FileError> {
     let file_error = |message: &str| FileError::without_field(name, None, message);
     if let Some((_, message)) = NON_TEXT_FORMATS
@@ -130,7 +134,7 @@ pub fn decoded(bytes: Vec<u8>, name: &str) -> Result<String, FileError> {
     })
 }
 
-/// Without what colours text on a terminal: some commands write it into files, too.
+/// Removes ANSI color sequences, which some commands emit even when redirected to a file.
 fn strip_ansi_colors(text: &str) -> String {
     let mut parts = text.split("\u{1b}[");
     let mut out = parts.next().unwrap_or_default().to_owned();
@@ -144,7 +148,7 @@ fn strip_ansi_colors(text: &str) -> String {
     out
 }
 
-/// What else is saved under the name of a text, by how it begins.
+/// Signatures of file formats that are mistaken for plain text, with the error message for each.
 const NON_TEXT_FORMATS: [(&[u8], &str); 5] = [
     (
         b"{\\rtf",
@@ -168,14 +172,15 @@ const NON_TEXT_FORMATS: [(&[u8], &str); 5] = [
     ),
 ];
 
-/// Text in UTF-8. What is not may be in comments, where it does no harm.
+/// Decodes UTF-8. Invalid bytes are tolerated in YAML comments, where they are harmless.
 fn utf8(bytes: Vec<u8>, name: &str) -> Result<String, FileError> {
     let bytes = match String::from_utf8(bytes) {
         Ok(text) => return Ok(text),
         Err(error) => error.into_bytes(),
     };
     let mut valid = String::with_capacity(bytes.len());
-    // How far the line is indented whose text stands below it: there, a # begins no comment.
+    // The indentation of the line that opened the current block scalar, if any. Inside a block
+    // scalar, `#` does not start a comment.
     let mut block_indent = None;
     for line in bytes.split_inclusive(|byte| *byte == b'\n') {
         let indent = line.iter().take_while(|byte| **byte == b' ').count();
@@ -197,7 +202,8 @@ fn utf8(bytes: Vec<u8>, name: &str) -> Result<String, FileError> {
                 let (before, rest) = line.split_at(error.valid_up_to());
                 valid.push_str(&String::from_utf8_lossy(before));
                 let byte = rest[0];
-                // The first 128 of these are the same in Latin-1, and nearly all in Windows' code page for Western Europe.
+                // Suggest the Latin-1 character for this byte. Windows-1252 is the same in this
+                // range.
                 let hint = match byte {
                     0xa1..=0xff => format!(", where it may be {}", char::from(byte)),
                     _ => String::new(),
@@ -216,7 +222,7 @@ fn utf8(bytes: Vec<u8>, name: &str) -> Result<String, FileError> {
     Ok(valid)
 }
 
-/// Where the comment of a line begins, or the line ends.
+/// Returns the offset at which the line's comment starts, or the line's length if it has none.
 fn comment_start(line: &[u8]) -> usize {
     let (mut blank, mut quotes) = (true, 0);
     let begins = |byte: &u8| {
@@ -228,7 +234,7 @@ fn comment_start(line: &[u8]) -> usize {
     line.iter().position(begins).unwrap_or(line.len())
 }
 
-/// Whether a line ends as `key: |` does.
+/// Returns whether the line opens a block scalar, as `key: |` does.
 fn opens_block_scalar(line: &[u8]) -> bool {
     let indicator = line
         .rsplit(|byte| *byte == b' ')
@@ -236,7 +242,7 @@ fn opens_block_scalar(line: &[u8]) -> bool {
     indicator.is_some_and(|indicator| indicator.starts_with(b"|") || indicator.starts_with(b">"))
 }
 
-/// The place after that text.
+/// Returns the position just after the text `before`.
 fn position_after(before: &str) -> Position {
     let line = before.rsplit('\n').next().unwrap_or_default();
     Position {
@@ -301,7 +307,7 @@ mod tests {
             let error = decoded(bytes.to_vec(), "f").expect_err("this is no text");
             assert_eq!(error.to_string(), message);
         }
-        // A comment is nobody's value, and what looks like one in a text is.
+        // Invalid bytes are allowed in a comment, but not after a `#` that is part of a string.
         for (text, is_valid) in [
             (&b"# gr\xfcn\na: 1\n"[..], true),
             (b"a: 1  # gr\xfcn\n", true),
@@ -337,7 +343,7 @@ mod tests {
         let unset = Err("$NO_SUCH_THING is not set; write the path out".to_owned());
         assert_eq!(resolve("$NO_SUCH_THING/new"), unset);
         assert_eq!(resolve("costs-in-$NO.json"), Ok("costs-in-$NO.json".into()));
-        // Somebody else takes it as it stands.
+        // An existing directory that is literally named `$HOME` is not expanded.
         let dir = tempfile::tempdir().expect("a folder");
         let named = dir.path().join("$HOME");
         fs::create_dir(&named).expect("made");

@@ -1,4 +1,4 @@
-//! How fleet files write durations, numbers and amounts.
+//! Value types of fleet files and their parsers: durations, numbers and quantities.
 
 use crate::api::quantity::{NoQuantity, Quantity};
 use evenkeel_core::{Span, types::ID_PART_MAX};
@@ -9,38 +9,38 @@ use serde::{
 use serde_json::Value;
 use std::{fmt, str::FromStr};
 
-/// The most executors that a group can number, and so its largest target.
+/// The largest allowed target, which is the number of available executor sequence numbers.
 pub const MOST_EXECUTORS: u64 = ID_PART_MAX as u64;
 
-/// A length of time as `500ms`, `90s`, `10m` or `1h`; `0` needs no unit.
+/// A duration written as `500ms`, `90s`, `10m` or `1h`. `0` needs no unit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Duration(pub Span);
 
-/// A length of time, or `never` (None).
+/// A duration, or `never` (`None`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct OrNever(pub Option<Span>);
 
-/// A bound: a whole number, or `none` where there is no bound.
+/// A limit: a whole number, or `none` (`None`) for no limit.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Bound(pub Option<u64>);
 
-/// A Kubernetes quantity as it was written: text, or a plain number.
+/// A Kubernetes quantity as it was written, either as a string or as a plain number.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct QuantityText(pub String);
 
-/// A share of a whole as `0.5`, kept in percent; or `never` (None).
+/// A fraction such as `0.5`, stored as a percentage, or `never` (`None`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Share(pub Option<u32>);
 
-/// How many times as much, as `1.5`, kept in percent: more than as much, up to ten times.
+/// A multiplier such as `1.5`, stored as a percentage. It is greater than 1 and at most 10.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Factor(pub u32);
 
-/// An amount of anything as `0.25` or `100`, kept in millionths; or `none` (None).
+/// A non-negative number such as `0.25` or `100`, stored in millionths, or `none` (`None`).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Amount(pub Option<u64>);
 
-/// Converts keys to what the core has, and back.
+/// Implements `From` in both directions between a key's newtype and the core's type.
 macro_rules! stands_for {
     ($($key:ident: $core:ty),+) => {$(
         impl From<$core> for $key {
@@ -70,10 +70,10 @@ impl Default for Factor {
 impl Duration {
     const UNITS: [(u64, &str); 4] = [(3_600_000, "h"), (60_000, "m"), (1000, "s"), (1, "ms")];
 
-    /// Reads `500ms`, `90s`, `10m`, `1h`.
+    /// Parses a duration such as `500ms`, `90s`, `10m` or `1h`.
     ///
     /// # Errors
-    /// It is none of that kind; the text says what to write.
+    /// Returns a message with the expected format if `text` is not a valid duration.
     pub fn parse(text: &str) -> Result<Self, String> {
         let end = text.find(|c: char| !c.is_ascii_digit());
         let (digits, unit) = text.split_at(end.unwrap_or(text.len()));
@@ -113,9 +113,9 @@ impl fmt::Display for Duration {
     }
 }
 
-/// The whole number that this is, where it is one.
+/// Converts `value` to an integer, if it represents one exactly.
 pub(super) fn exact_integer(value: f64) -> Option<i64> {
-    // Up to here, each has its own.
+    // 2^53: below this, `f64` represents every integer exactly.
     const MAX_EXACT: f64 = 9_007_199_254_740_992.0;
     #[allow(
         clippy::cast_possible_truncation,
@@ -125,8 +125,8 @@ pub(super) fn exact_integer(value: f64) -> Option<i64> {
     (value.fract() == 0.0 && value.abs() < MAX_EXACT).then_some(integer)
 }
 
-/// Reads one scalar, which `expects` puts in words, as it would be written in quotes: other tools put all that they write there, numbers
-/// too.
+/// Deserializes a scalar of any type by passing its text to `parse`, because other tools quote
+/// every value, including numbers. `expects` describes the expected value for errors.
 fn scalar<'de, D: Deserializer<'de>, T>(
     deserializer: D,
     expects: &str,
@@ -139,7 +139,7 @@ fn scalar<'de, D: Deserializer<'de>, T>(
         Value::Object(_) => return type_error(Unexpected::Map),
         Value::String(text) => text,
         Value::Bool(value) => value.to_string(),
-        // Some tools write all numbers as 10.0.
+        // Some tools write every number as a float, such as `10.0`.
         Value::Number(number) => match number.as_f64().filter(|_| number.is_f64()) {
             Some(real) => real.to_string(),
             None => number.to_string(),
@@ -148,13 +148,14 @@ fn scalar<'de, D: Deserializer<'de>, T>(
     parse(&text).map_err(D::Error::custom)
 }
 
-/// The number that a text is: only as it would be written without quotes.
+/// Parses `text` as a number, accepting only its canonical form (`10`, but not `010` or `+10`).
 fn parse_canonical<N: FromStr + ToString>(text: &str) -> Option<N> {
     let number = text.parse().ok();
     number.filter(|number: &N| number.to_string() == text)
 }
 
-/// How many hundredths, say, a number is that is not below 0.
+/// Parses a non-negative number and multiplies it by `scale`. With a `scale` of 100, `0.5` becomes
+/// 50.
 fn parse_scaled(text: &str, scale: u32) -> Option<u64> {
     if let Some(integer) = parse_canonical::<u64>(text) {
         return integer.checked_mul(scale.into());
@@ -163,7 +164,7 @@ fn parse_scaled(text: &str, scale: u32) -> Option<u64> {
     u64::try_from(exact_integer(scaled.round())?).ok()
 }
 
-/// A text as an error shows it: numbers and switches without quotes.
+/// Quotes `text` for an error message, unless it is a number or a boolean.
 fn quote(text: &str) -> String {
     match parse_canonical::<f64>(text).is_some() || parse_canonical::<bool>(text).is_some() {
         true => text.to_owned(),
@@ -237,7 +238,7 @@ impl fmt::Display for Share {
     }
 }
 
-/// A whole number up to `most`; errors call it by `name`.
+/// Parses a whole number from 0 to `max`. `name` describes the value in errors.
 fn parse_integer<N: TryFrom<i128>>(text: &str, name: &str, max: u64) -> Result<N, String> {
     let problem = match parse_canonical::<i128>(text) {
         None => "no whole number",
@@ -267,19 +268,19 @@ impl<'de> Deserialize<'de> for Bound {
     }
 }
 
-/// A target: how many executors.
+/// Deserializes a group's target number of executors.
 pub(super) fn target<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u64, D::Error> {
     let parse = |text: &str| parse_integer(text, "a target", MOST_EXECUTORS);
     scalar(deserializer, "a whole number", parse)
 }
 
-/// A whole number that may be absent.
+/// Deserializes the whole number of an optional key.
 pub(super) fn number<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<u64>, D::Error> {
     let parse = |text: &str| parse_integer(text, "this", MOST_EXECUTORS).map(Some);
     scalar(deserializer, "a whole number", parse)
 }
 
-/// A number of things at once, which none would make no sense of.
+/// Deserializes a count for which 0 would make no sense.
 pub(super) fn at_least_one<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u32, D::Error> {
     let parse = |text: &str| match parse_integer(text, "this", MOST_EXECUTORS)? {
         0 => Err("0 would let nothing happen, ever; write 1 or more".to_owned()),
@@ -288,13 +289,13 @@ pub(super) fn at_least_one<'de, D: Deserializer<'de>>(deserializer: D) -> Result
     scalar(deserializer, "a whole number", parse)
 }
 
-/// A number of tasks, from 0.
+/// Deserializes a non-negative number of tasks.
 pub(super) fn tasks<'de, D: Deserializer<'de>>(deserializer: D) -> Result<i64, D::Error> {
     let parse = |text: &str| parse_integer(text, "a number of tasks", i64::MAX.unsigned_abs());
     scalar(deserializer, "a whole number", parse)
 }
 
-/// `on` or `off`; true and false mean the same.
+/// Deserializes `on` or `off`, with `true` and `false` as synonyms.
 pub(super) fn switch<'de, D: Deserializer<'de>>(deserializer: D) -> Result<bool, D::Error> {
     let parse = |text: &str| match text {
         "on" | "true" => Ok(true),
@@ -304,7 +305,8 @@ pub(super) fn switch<'de, D: Deserializer<'de>>(deserializer: D) -> Result<bool,
     scalar(deserializer, "on or off", parse)
 }
 
-/// An amount of memory or storage in bytes, written as a Kubernetes quantity; rounded up, and not 0.
+/// A size of memory or storage in bytes, written as a Kubernetes quantity. It is rounded up and
+/// must not be 0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Bytes(pub u64);
 
@@ -325,10 +327,10 @@ fn quantity(text: &str) -> Result<Quantity, String> {
 }
 
 impl QuantityText {
-    /// How many bytes it is, rounded up.
+    /// Returns the quantity in bytes, rounded up.
     ///
     /// # Errors
-    /// It is no amount, negative, or more than can be counted.
+    /// Returns an error if the quantity is invalid, negative or too large.
     pub fn bytes(&self) -> Result<u64, String> {
         let bytes = quantity(&self.0)?.bytes();
         bytes.ok_or_else(|| format!("{} is more bytes than can be counted", self.0))
@@ -345,7 +347,7 @@ impl<'de> Deserialize<'de> for QuantityText {
     }
 }
 
-/// What is written as one of a few words, or as a map of keys.
+/// A visitor for a value that is either a keyword or a map.
 struct KeywordOrMap<K, T> {
     expects: &'static str,
     keyword: fn(&str) -> Option<T>,
@@ -368,7 +370,7 @@ impl<'de, K: Deserialize<'de>, T> Visitor<'de> for KeywordOrMap<K, T> {
     }
 }
 
-/// Reads one of the words that `word` knows, or the keys that `map` makes it of.
+/// Deserializes either a keyword, which `keyword` converts, or a map, which `map` converts.
 pub(super) fn keyword_or_map<'de, K: Deserialize<'de>, T, D: Deserializer<'de>>(
     deserializer: D,
     expects: &'static str,

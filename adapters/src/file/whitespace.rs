@@ -1,10 +1,13 @@
-//! Spaces that look like plain ones and are none: editors, chats and web pages put them into what is copied from there.
+//! Handles Unicode spaces that look like ASCII spaces. Text copied from editors, chats and web
+//! pages often contains them.
 
 use std::borrow::Cow;
 
-/// The text with plain spaces where YAML tells its structure by them: at the beginning of a line, after a dash or a colon, and at the end.
-/// What stands within a value or in quotes stays as it is. It is for a text that can't be read otherwise: in a good one, all of them may be
-/// meant.
+/// Replaces Unicode spaces with ASCII spaces where YAML treats spaces as structure: at the start
+/// and end of a line, and after a dash or colon. Spaces inside values and quotes are kept.
+///
+/// Use this only for text that does not parse correctly as it is. In a valid file, every Unicode
+/// space may be intentional.
 pub(super) fn normalize(text: &str) -> Cow<'_, str> {
     if !text.contains(is_unicode_space) {
         return Cow::Borrowed(text);
@@ -17,7 +20,7 @@ pub(super) fn normalize(text: &str) -> Cow<'_, str> {
         let (mut in_structure, mut in_flow, mut in_value) = (true, false, false);
         for (at, c) in line.char_indices() {
             in_structure = match c {
-                // Within quotes, all is a value.
+                // Everything from a quote to the end of the line is treated as a value.
                 '"' | '\'' => {
                     out.push_str(&line[at..]);
                     break;
@@ -34,7 +37,8 @@ pub(super) fn normalize(text: &str) -> Cow<'_, str> {
                     in_flow = true;
                     true
                 }
-                // Later ones are of a text, where it is no map in braces.
+                // Outside a flow collection, only the first colon is structure; later colons belong
+                // to the value.
                 ':' => in_flow || !std::mem::replace(&mut in_value, true),
                 ',' => in_flow,
                 _ => false,
@@ -45,7 +49,8 @@ pub(super) fn normalize(text: &str) -> Cow<'_, str> {
     Cow::Owned(out)
 }
 
-/// Whether this was read as one text for such a space: a key and its value.
+/// Returns whether `text` is really a key and its value, parsed as one string because a Unicode
+/// space follows the colon.
 pub(super) fn is_hidden_key(text: &str) -> bool {
     let value = text.split_once(':');
     value.is_some_and(|(key, value)| value.starts_with(is_unicode_space) && !key.contains(' '))
@@ -59,7 +64,7 @@ pub(super) fn is_unicode_space(c: char) -> bool {
         )
 }
 
-/// Without a width.
+/// Returns whether `c` is a zero-width character.
 fn is_zero_width(c: char) -> bool {
     matches!(c, '\u{200b}'..='\u{200d}' | '\u{2060}' | '\u{feff}')
 }

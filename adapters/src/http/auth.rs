@@ -1,5 +1,6 @@
-//! Who may ask: whoever has the token; without one, programs of our own user on this machine, and no web page of another site. On a
-//! socket that is a file, whoever may open that.
+//! Authentication and authorization. With a token, every client must present a valid one. Without a
+//! token, only local processes of the server's user are allowed, and cross-site browser requests
+//! are rejected. On a Unix socket, file permissions control access.
 
 use super::{Api, ServeError, executor_ref::ExecutorRef, peer::Peer, problem::Problem};
 use crate::{lock::lock, shell::ExecutorTokens};
@@ -20,11 +21,11 @@ use std::{
 pub(super) enum Auth {
     Token(Tokens),
     LocalUser,
-    /// The file system has looked already.
+    /// A Unix socket: the file system has already checked the client's permissions.
     UnixSocket,
 }
 
-/// The one that may all, those of executors, and those of a pool's users.
+/// The accepted tokens: the admin token, the executors' tokens, and the tokens of pool users.
 pub(super) struct Tokens {
     fleet: Name,
     admin_token: String,
@@ -32,20 +33,22 @@ pub(super) struct Tokens {
     users: Mutex<Vec<PoolUser>>,
 }
 
-/// Somebody who may hire executors of a pool, and do nothing else.
+/// A user who may hire executors from a pool and kill those executors, but has no other
+/// permissions.
 #[derive(Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct PoolUser {
-    /// The name in the log. Tokens of one name share their executors, and count together.
+    /// The user's name, as shown in the log. Tokens with the same name share their executors and
+    /// count toward the same limit.
     pub name: Name,
     /// The user's bearer token.
     pub token: String,
-    /// The most executors that the user holds at a time; None: all there are.
+    /// Maximum number of executors that the user may hold at a time. `None` means no limit.
     pub limit: Option<u64>,
 }
 
 impl PoolUser {
-    /// A user without a limit.
+    /// Creates a user without a limit.
     pub fn new(name: impl Into<Name>, token: impl Into<String>) -> Self {
         Self {
             name: name.into(),
@@ -61,32 +64,33 @@ impl fmt::Debug for PoolUser {
     }
 }
 
-/// A user who has shown the token.
+/// An authenticated pool user.
 #[derive(Clone, Debug)]
 pub(super) struct User {
     pub name: Name,
     pub limit: Option<u64>,
-    /// What proves, to the next driver too, that this user has hired an executor.
+    /// Issues and verifies receipts, which prove that this user hired an executor. Receipts stay
+    /// valid across driver restarts.
     pub receipts: ExecutorTokens,
 }
 
-/// What who is let in may do.
+/// The permissions of an authenticated client.
 #[derive(Clone, Debug)]
 pub(super) enum Access {
     All,
-    /// Look at how the server does, as whoever is on this machine.
+    /// May only read `/metrics`, like any local process.
     ReadMetrics,
-    /// Report on this one.
+    /// May only report on this executor.
     Report(ExecutorId),
-    /// Hire executors, and give them back.
+    /// May hire executors and return them.
     Hire(User),
 }
 
-/// What an executor says of itself.
+/// The reports that an executor may send about itself.
 const REPORTS: [&str; 6] = ["registered", "idle", "busy", "drained", "failed", "metrics"];
 
 impl Access {
-    /// Whether that is among it.
+    /// Returns a 403 error unless these permissions allow `request`.
     fn authorize(&self, api: &Api, request: &Request) -> Result<(), Problem> {
         let path = Some(request.uri().path()).filter(|_| request.method() == Method::POST);
         let executor_route =
@@ -136,11 +140,11 @@ impl Tokens {
         }
     }
 
-    /// What may be done with that one.
+    /// Returns the permissions of the token `given`, or `None` if the token is invalid.
     fn access_for(&self, given: &[u8]) -> Option<Access> {
         let is_given = |token: &str| !token.is_empty() && constant_time_eq(given, token.as_bytes());
         if let Some(user) = lock(&self.users).iter().find(|user| is_given(&user.token)) {
-            // No fleet's name has a colon: a receipt is no executor's token.
+            // Fleet names cannot contain a colon, so a receipt is never a valid executor token.
             let scope = format!("{}:{}", self.fleet, user.name);
             return Some(Access::Hire(User {
                 name: user.name.clone(),
@@ -173,14 +177,14 @@ impl Auth {
         }
     }
 
-    /// These may hire from now on, where there are tokens at all.
+    /// Replaces the pool users. Has no effect on a server without a token.
     pub(super) fn set_users(&self, users: Vec<PoolUser>) {
         if let Self::Token(tokens) = self {
             *lock(&tokens.users) = users;
         }
     }
 
-    /// Whether who is let in may do all that our own user may.
+    /// Whether every authenticated client is trusted as much as the user that runs the server.
     pub(super) fn trusts_clients(&self) -> bool {
         !matches!(self, Self::LocalUser)
     }
@@ -205,7 +209,7 @@ impl Auth {
 const FOREIGN_USER_ERROR: &str = "without a token, the server answers programs of the user that runs it; others may ask for /healthz, /readyz and \
                         /metrics";
 
-/// Takes as long wherever they differ, so that a token can't be guessed byte by byte.
+/// Compares in constant time, so that a token cannot be guessed byte by byte from response times.
 pub(crate) fn constant_time_eq(given: &[u8], token: &[u8]) -> bool {
     let differ = given
         .iter()
@@ -214,7 +218,8 @@ pub(crate) fn constant_time_eq(given: &[u8], token: &[u8]) -> bool {
     differ == 0 && given.len() == token.len()
 }
 
-/// A browser may be led here by any page: that shows in the name that it asks for, or in where the page is from.
+/// Rejects requests that a foreign web page made a browser send. Such requests have a non-local
+/// `Host` (DNS rebinding) or a foreign origin.
 fn require_local_origin(headers: &HeaderMap) -> Result<(), Problem> {
     let text = |name| headers.get(name).and_then(|value| value.to_str().ok());
     let host = text(header::HOST).unwrap_or_default();
@@ -223,7 +228,7 @@ fn require_local_origin(headers: &HeaderMap) -> Result<(), Problem> {
             .split_once("://")
             .is_some_and(|(_, origin_host)| origin_host == host)
     };
-    // An image or a form of such a page comes without an origin.
+    // Requests for images and forms of a foreign page may have no `Origin` header.
     let is_cross_site = headers
         .get("sec-fetch-site")
         .is_some_and(|site| site == "cross-site");
@@ -242,7 +247,7 @@ fn is_local(host: &str) -> bool {
         || address.parse().is_ok_and(|ip: IpAddr| ip.is_loopback())
 }
 
-/// Whoever is on this machine may look at how the server does.
+/// The path that processes of any local user may read when the server has no token.
 const PUBLIC_PATH: &str = "/metrics";
 
 pub(super) async fn guard(
@@ -301,7 +306,7 @@ mod tests {
                 ("origin", "http://localhost:7370")
             ]
         ));
-        // A page of another site, and a name that was made to lead here.
+        // A cross-site page, and DNS names that were rebound to this machine.
         assert!(!is_allowed(
             &auth,
             &[

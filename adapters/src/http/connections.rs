@@ -1,5 +1,6 @@
-//! Those who are connected: whoever comes gets in, and none stays who says and hears nothing. Where there is no room for more, the one
-//! goes who has asked for nothing for longest: so nobody can keep others out by being there.
+//! Client connections and their timeouts. Every connection is accepted, and idle connections are
+//! closed. When the connection table is full, the connection that has been idle longest is evicted,
+//! so a client cannot lock others out by holding connections open.
 
 use super::slots::{Slot, SlotTable};
 use axum::serve::Listener;
@@ -18,14 +19,15 @@ use tokio::{
     time::{Instant, Sleep, sleep},
 };
 
-/// By then there is a whole request of one who has just come.
+/// Time within which a new connection must send its first complete request.
 const FIRST_REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
-/// Who listens to notices is sent something every 15 s.
+/// Idle timeout. Notice streams stay open because they get a keep-alive every 15 s.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
-/// Who reads a log may hear nothing, or read nothing, for so many times as long: 4 hours, as a kubelet has it.
+/// Number of idle timeouts for which a log stream may be silent or unread. This amounts to 4 hours,
+/// the same as in the kubelet.
 const MAX_STREAM_IDLE_PERIODS: u32 = 240;
 
-/// Lets clients in.
+/// A listener that gives each accepted connection a slot and an idle timeout.
 pub(super) struct LimitedListener<L> {
     listener: L,
     slots: Arc<SlotTable>,
@@ -43,7 +45,7 @@ impl<L: Listener> Listener for LimitedListener<L> {
     type Addr = L::Addr;
 
     async fn accept(&mut self) -> (Self::Io, Self::Addr) {
-        // Theirs sees to it that errors are waited out.
+        // The inner listener retries after accept errors.
         let (stream, address) = self.listener.accept().await;
         let connection = Connection {
             stream,
@@ -60,18 +62,19 @@ impl<L: Listener> Listener for LimitedListener<L> {
     }
 }
 
-/// Whether a connection on which nothing comes or goes is as it should be.
+/// Tracks a connection's long-lived streams. While there is one, the connection may stay idle
+/// beyond the normal timeout.
 #[derive(Clone, Debug, Default)]
 pub(super) struct LongStreams(Arc<StreamCounts>);
 
 #[derive(Debug, Default)]
 struct StreamCounts {
     open: AtomicUsize,
-    /// Of those, whose last words may still be on their way.
+    /// Number of the `open` streams that have finished, but may still have unflushed data.
     finished: AtomicUsize,
 }
 
-/// Somebody listens there who may hear nothing for long, or be slow to read.
+/// Guard for a long-lived stream, which may be silent for a long time or have a slow reader.
 pub(super) struct LongStreamGuard(LongStreams);
 
 impl LongStreams {
@@ -84,7 +87,7 @@ impl LongStreams {
         self.0.open.load(Relaxed) > 0
     }
 
-    /// All that was said has left.
+    /// Records that all written data was flushed, so finished streams no longer count as open.
     fn mark_flushed(&self) {
         let finished = self.0.finished.swap(0, Relaxed);
         self.0.open.fetch_sub(finished, Relaxed);
@@ -97,11 +100,12 @@ impl Drop for LongStreamGuard {
     }
 }
 
-/// A connection that ends when nothing has come or gone for a while, or when its seat is another's.
+/// A connection that fails with a timeout when it has been idle for too long or its slot is
+/// evicted.
 pub(super) struct Connection<S> {
     stream: S,
     idle_timer: Pin<Box<Sleep>>,
-    /// How often that time has passed in a row.
+    /// Number of consecutive idle timeouts.
     idle_periods: u32,
     long_streams: LongStreams,
     slot: Arc<Slot>,
@@ -120,7 +124,7 @@ impl<S> Connection<S> {
         self.slot.clone()
     }
 
-    /// Of who may not ask here, bytes are no reason to stay.
+    /// Resets the idle timeout after I/O. Unauthenticated traffic does not reset it.
     fn record_activity(&mut self) {
         if self.slot.is_authenticated() {
             self.slot.take_requested();
@@ -131,7 +135,7 @@ impl<S> Connection<S> {
         }
     }
 
-    /// Comes back when it is to end.
+    /// Resolves to a timeout error when the connection must be closed.
     fn poll_timeout_error(&mut self, context: &mut Context<'_>) -> Poll<io::Error> {
         ready!(self.poll_expired(context));
         Poll::Ready(io::ErrorKind::TimedOut.into())

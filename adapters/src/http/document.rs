@@ -1,4 +1,5 @@
-//! The OpenAPI document. It is a file that a test makes of the handlers, so that only the test builds what makes it.
+//! The OpenAPI document. A test generates the checked-in file from the handlers, so only that test
+//! has to build the generator.
 
 use axum::{http::header, response::IntoResponse};
 
@@ -52,7 +53,8 @@ pub(super) mod generated {
     )]
     struct Handlers;
 
-    /// What the handlers say, with who may ask, and how errors look: any request may be answered by one.
+    /// Generates the document from the handlers, and adds the security scheme and a default error
+    /// response to every operation.
     #[must_use]
     pub fn document() -> Value {
         let mut document = serde_json::to_value(Handlers::openapi()).expect("JSON");

@@ -1,4 +1,4 @@
-//! How an engine names an executor: by its id, or by its number.
+//! Resolves references to executors in requests, by id or by number.
 
 use super::{Api, problem::Problem};
 use axum::{
@@ -9,13 +9,13 @@ use evenkeel_core::ExecutorId;
 use serde::Deserialize;
 use serde_json::Value;
 
-/// An executor as it is named in a request.
+/// A reference to an executor in a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
 #[serde(try_from = "Value")]
 pub(super) enum ExecutorRef {
-    /// As `1-17`.
+    /// An id, such as `1-17`.
     Id(ExecutorId),
-    /// As 17.
+    /// A number, such as 17.
     Number(u32),
 }
 
@@ -27,7 +27,7 @@ impl ExecutorRef {
         text.parse().ok().map(Self::Id).or_else(number)
     }
 
-    /// Whether that names this executor.
+    /// Whether `text` refers to `executor`.
     pub(super) fn refers_to(text: &str, api: &Api, executor: ExecutorId) -> bool {
         match Self::parse(text) {
             Some(Self::Id(id)) => id == executor,
@@ -36,7 +36,7 @@ impl ExecutorRef {
         }
     }
 
-    /// Its id.
+    /// Resolves the reference to an executor id.
     pub(super) fn id(self, api: &Api) -> Result<ExecutorId, Problem> {
         match self {
             Self::Id(id) => Ok(id),
@@ -47,7 +47,7 @@ impl ExecutorRef {
     }
 }
 
-/// All of them; an error where one is nobody.
+/// Resolves all references. Fails if a number matches no executor.
 pub(super) fn ids(api: &Api, references: Vec<ExecutorRef>) -> Result<Vec<ExecutorId>, Problem> {
     references
         .into_iter()
@@ -55,7 +55,8 @@ pub(super) fn ids(api: &Api, references: Vec<ExecutorRef>) -> Result<Vec<Executo
         .collect()
 }
 
-/// One who is to go; an error where the fleet never had it. Who is gone already may be named.
+/// Resolves the executor to release or kill. Fails if the fleet never issued the id, but accepts an
+/// executor that is already gone.
 pub(super) async fn issued_id(api: &Api, path: PathParam) -> Result<ExecutorId, Problem> {
     let id = id(api, path)?;
     match api.handle.snapshot().await?.never_issued(id) {
@@ -64,10 +65,10 @@ pub(super) async fn issued_id(api: &Api, path: PathParam) -> Result<ExecutorId, 
     }
 }
 
-/// What a path names.
+/// A path parameter, or the error from extracting it.
 pub(super) type PathParam = Result<Path<String>, PathRejection>;
 
-/// The executor that a path names.
+/// Resolves the executor that a path parameter refers to.
 pub(super) fn id(api: &Api, path: PathParam) -> Result<ExecutorId, Problem> {
     let Path(text) = path?;
     let invalid = || Problem::new(StatusCode::NOT_FOUND, format!("{text:?} is not {EXPECTED}"));

@@ -1,4 +1,4 @@
-//! Single executors: what the engine reports of them, and wants of them.
+//! Handlers for the engine's reports and requests about a single executor.
 
 use super::{
     Api,
@@ -14,23 +14,23 @@ use axum::{
 use serde::Deserialize;
 use std::{collections::BTreeMap, time::Duration};
 
-/// An executor has registered with the engine
+/// Report that an executor has registered with the engine
 #[cfg_attr(feature = "openapi", utoipa::path(post, path = "/v1/executors/{id}/registered", params(("id" = String, Path,)), responses((status = 204))))]
 pub(super) async fn registered(State(api): State<Api>, path: PathParam) -> StatusResult {
     no_content(api.handle.registered(id(&api, path)?))
 }
 
-/// Says how dear an idle executor is.
+/// How valuable an idle executor is to the engine.
 #[derive(Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub(super) struct Idle {
-    /// Those with a higher one stay longer.
+    /// Retention priority: executors with a higher value are kept longer.
     #[serde(default)]
     keep: i32,
 }
 
-/// An executor has nothing to do
+/// Report that an executor is idle
 #[cfg_attr(feature = "openapi", utoipa::path(post, path = "/v1/executors/{id}/idle", params(("id" = String, Path,)), request_body = Idle, responses((status = 204))))]
 pub(super) async fn idle(
     State(api): State<Api>,
@@ -40,44 +40,45 @@ pub(super) async fn idle(
     no_content(api.handle.idle(id(&api, path)?, idle?.0.keep))
 }
 
-/// An executor has work again
+/// Report that an executor is busy again
 #[cfg_attr(feature = "openapi", utoipa::path(post, path = "/v1/executors/{id}/busy", params(("id" = String, Path,)), responses((status = 204))))]
 pub(super) async fn busy(State(api): State<Api>, path: PathParam) -> StatusResult {
     no_content(api.handle.busy(id(&api, path)?))
 }
 
-/// An executor that was to drain has drained
+/// Report that an executor has finished draining
 #[cfg_attr(feature = "openapi", utoipa::path(post, path = "/v1/executors/{id}/drained", params(("id" = String, Path,)), responses((status = 204))))]
 pub(super) async fn drained(State(api): State<Api>, path: PathParam) -> StatusResult {
     no_content(api.handle.drained(id(&api, path)?))
 }
 
-/// Let an executor go: drained, then deleted; no target changes
+/// Drain and then delete an executor, without changing its group's target
 #[cfg_attr(feature = "openapi", utoipa::path(post, path = "/v1/executors/{id}/release", params(("id" = String, Path,)), responses((status = 204))))]
 pub(super) async fn release(State(api): State<Api>, path: PathParam) -> StatusResult {
     no_content(api.handle.release([issued_id(&api, path).await?]))
 }
 
-/// Delete an executor now; no target changes
+/// Delete an executor immediately, without changing its group's target
 #[cfg_attr(feature = "openapi", utoipa::path(post, path = "/v1/executors/{id}/kill", params(("id" = String, Path,)), responses((status = 204))))]
 pub(super) async fn kill(State(api): State<Api>, path: PathParam) -> StatusResult {
     no_content(api.handle.kill([issued_id(&api, path).await?]))
 }
 
-/// Why the engine gives an executor up, and when.
+/// Why the engine considers an executor failed, and when to kill it.
 #[derive(Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub(super) struct Failed {
     reason: String,
-    /// Only if it has not ended by itself by then: so its exit code is told, and what it wrote last; nor registered again. 5 seconds
-    /// where this is not given; with 0, at once.
+    /// Grace period in milliseconds. The executor is killed only if it has neither exited nor
+    /// registered again by then, so that its own exit code and last output can be reported.
+    /// Defaults to 5 seconds; 0 kills it immediately.
     #[cfg_attr(feature = "openapi", schema(value_type = u64))]
     #[serde(default)]
     within_ms: Option<u64>,
 }
 
-/// Give an executor up: it is killed, and counts as a failure
+/// Report that an executor has failed: it is killed and counted as a failure
 #[cfg_attr(feature = "openapi", utoipa::path(post, path = "/v1/executors/{id}/failed", params(("id" = String, Path,)), request_body = Failed, responses((status = 204))))]
 pub(super) async fn failed(
     State(api): State<Api>,
@@ -92,17 +93,17 @@ pub(super) async fn failed(
     })
 }
 
-/// An executor will soon be lost, for no fault of its own.
+/// A warning that an executor will soon be lost for an external reason.
 #[derive(Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub(super) struct Disrupted {
     reason: Disruption,
-    /// How long it has, where that is known.
+    /// Time until the executor is lost, in milliseconds, if known.
     within_ms: Option<u64>,
 }
 
-/// An executor will soon be lost: it is drained, and replaced before
+/// Report that an executor will soon be lost, so that it is drained and replaced in advance
 #[cfg_attr(feature = "openapi", utoipa::path(post, path = "/v1/executors/{id}/disrupted", params(("id" = String, Path,)), request_body = Disrupted, responses((status = 204))))]
 pub(super) async fn disrupted(
     State(api): State<Api>,
@@ -115,7 +116,8 @@ pub(super) async fn disrupted(
     no_content(api.handle.disrupted(executor, disrupted.reason, within))
 }
 
-/// Report numbers of an executor's own, by name: `memory` in bytes, `tasks` done so far, or what a roll's policy looks at
+/// Report an executor's metrics by name: `memory` in bytes, `tasks` completed so far, or any metric
+/// that a roll policy uses
 #[cfg_attr(feature = "openapi", utoipa::path(post, path = "/v1/executors/{id}/metrics", operation_id = "report", params(("id" = String, Path,)), request_body = BTreeMap<String, i64>,
     responses((status = 204))))]
 pub(super) async fn metrics(

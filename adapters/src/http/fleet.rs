@@ -1,4 +1,4 @@
-//! The fleet as a whole: how it stands, and what is wanted of it.
+//! Handlers for the fleet as a whole: status, suspension, shutdown, readiness and metrics.
 
 use super::{
     Api,
@@ -14,13 +14,13 @@ use axum::{
 use evenkeel_core::input::Shutdown;
 use serde::Deserialize;
 
-/// How the fleet stands
+/// Get the fleet's status
 #[cfg_attr(feature = "openapi", utoipa::path(get, path = "/v1/fleet", responses((status = 200, body = FleetStatus))))]
 pub(super) async fn show(State(api): State<Api>) -> Json<FleetStatus> {
     Json(api.handle.look().await)
 }
 
-/// Whether the fleet is to be suspended.
+/// Whether to suspend the fleet.
 #[derive(Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
@@ -28,7 +28,7 @@ pub(super) struct Suspend {
     suspended: bool,
 }
 
-/// Let all executors go for a while, or bring them back
+/// Suspend the fleet, which releases all executors, or end the suspension
 #[cfg_attr(feature = "openapi", utoipa::path(put, path = "/v1/fleet/suspension", request_body = Suspend,
     responses((status = 204), (status = 410, body = Problem, description = "The fleet has ended"))))]
 pub(super) async fn suspend(
@@ -38,27 +38,27 @@ pub(super) async fn suspend(
     no_content(api.handle.suspend(request?.0.suspended))
 }
 
-/// Create executors again, after too many failures have halted the fleet
+/// Resume creating executors after too many failures have halted the fleet
 #[cfg_attr(feature = "openapi", utoipa::path(post, path = "/v1/fleet/resume",
     responses((status = 204), (status = 410, body = Problem, description = "The fleet has ended"))))]
 pub(super) async fn resume(State(api): State<Api>) -> StatusResult {
     no_content(api.handle.resume())
 }
 
-/// What becomes of the executors.
+/// The shutdown policy for the executors.
 #[derive(Clone, Copy, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
 enum How {
-    /// They are deleted.
+    /// Delete the executors.
     Delete,
-    /// They are drained, then deleted.
+    /// Drain the executors, then delete them.
     Drain,
-    /// They run on, for the next controller.
+    /// Leave the executors running for the next controller to adopt.
     Leave,
 }
 
-/// How the fleet is to end.
+/// How to shut down the fleet.
 #[derive(Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = Shutdown))]
 #[serde(deny_unknown_fields)]
@@ -66,7 +66,7 @@ pub(super) struct End {
     executors: How,
 }
 
-/// End the fleet
+/// Shut down the fleet
 #[cfg_attr(feature = "openapi", utoipa::path(post, path = "/v1/fleet/shutdown", request_body = End,
     responses((status = 204), (status = 410, body = Problem, description = "The fleet has ended"))))]
 pub(super) async fn shutdown(
@@ -80,7 +80,8 @@ pub(super) async fn shutdown(
     }))
 }
 
-/// Whether the fleet is led from here: a standby waits for the lease, and one that has just started for its first listing.
+/// Readiness probe: succeeds if this process is the active controller. Fails on a standby that
+/// waits for the lease, and during startup until the first list has completed.
 pub(super) async fn ready(State(api): State<Api>) -> Result<&'static str, Problem> {
     let snapshot = api.handle.snapshot().await;
     if snapshot.is_ok_and(|snapshot| snapshot.is_acting()) {
@@ -90,7 +91,7 @@ pub(super) async fn ready(State(api): State<Api>) -> Result<&'static str, Proble
     Err(Problem::new(StatusCode::SERVICE_UNAVAILABLE, reason))
 }
 
-/// Metrics, as Prometheus reads them
+/// Get metrics in the Prometheus text format
 #[cfg_attr(feature = "openapi", utoipa::path(get, path = "/metrics", responses((status = 200, body = String, content_type = "text/plain"),
     (status = 404, body = Problem, description = "The program keeps none"))))]
 pub(super) async fn metrics(State(api): State<Api>) -> Result<impl IntoResponse, Problem> {

@@ -1,4 +1,5 @@
-//! Groups: how many executors they are to have, who is to go, and all else that a fleet file says of one.
+//! Handlers for groups: set the target, select executors to remove, or set the full spec as in a
+//! fleet file.
 
 use super::{
     Api,
@@ -19,24 +20,25 @@ use evenkeel_core::{Group, input::DesiredChange};
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
-/// What is wanted of a group, as one change: how many executors it is to have, and who is to go.
+/// An atomic change to a group: its target, and the executors to remove.
 ///
-/// Beside these there may be all keys that a group has in a fleet file (`evenkeel config groups` has them): then this says
-/// all of the group. It is added, or changed to be so; what is not given is as in a file that does not give it, but for
-/// the target, which stays.
+/// The body may also contain any key that a group has in a fleet file (see
+/// `evenkeel config groups`). In that case it is the group's full spec: the group is added or
+/// updated to match. Omitted keys take their fleet file defaults, except for the target, which is
+/// unchanged.
 #[derive(Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(expecting = "a map, as {\"target\": 4}")]
 pub(super) struct Scale {
-    /// How many executors it is to have: up to 2^30. Without it the target stays.
+    /// Desired number of executors, at most 2^30. If omitted, the target is unchanged.
     #[cfg_attr(feature = "openapi", schema(value_type = u64, maximum = 1_073_741_824))]
     #[serde(default)]
     target: Option<u64>,
-    /// These go: drained, then deleted. Each by its id, or its number.
+    /// Executors to drain and then delete, by id or number.
     #[cfg_attr(feature = "openapi", schema(value_type = Vec<String>))]
     #[serde(default)]
     release: Vec<ExecutorRef>,
-    /// These are deleted now.
+    /// Executors to delete immediately.
     #[cfg_attr(feature = "openapi", schema(value_type = Vec<String>))]
     #[serde(default)]
     kill: Vec<ExecutorRef>,
@@ -46,7 +48,7 @@ fn unprocessable(reason: impl Into<String>) -> Problem {
     Problem::new(StatusCode::UNPROCESSABLE_ENTITY, reason)
 }
 
-/// Say what a group is to be: its target, who is to go, or all of it
+/// Set a group's target, the executors to remove, or its full spec
 #[cfg_attr(feature = "openapi", utoipa::path(put, path = "/v1/groups/{group}", tag = "fleet", operation_id = "scale", request_body = Scale, params(("group" = String, Path,)),
     responses((status = 204), (status = 404, body = Problem, description = "There is no such group, and nothing says what it is made from"))))]
 pub(super) async fn set(
@@ -97,14 +99,14 @@ impl From<AddError> for Problem {
     }
 }
 
-/// Take a group out of the fleet: its executors are released
+/// Remove a group from the fleet and release its executors
 #[cfg_attr(feature = "openapi", utoipa::path(delete, path = "/v1/groups/{group}", tag = "fleet", params(("group" = String, Path,)),
     responses((status = 204), (status = 410, body = Problem, description = "The fleet has ended"))))]
 pub(super) async fn remove(State(api): State<Api>, group: PathParam) -> StatusResult {
     no_content(api.handle.remove_group(group?.0.as_str()))
 }
 
-/// Replace all executors of a group by new ones, one after another
+/// Replace all executors of a group, one after another
 #[cfg_attr(feature = "openapi", utoipa::path(post, path = "/v1/groups/{group}/roll", tag = "fleet", params(("group" = String, Path,)),
     responses((status = 204), (status = 404, body = Problem, description = "There is no such group"))))]
 pub(super) async fn roll(State(api): State<Api>, group: PathParam) -> StatusResult {

@@ -1,4 +1,4 @@
-//! The executors: all that are there, and all that is known of one.
+//! Handlers that list the executors and show one executor's details and history.
 
 use super::{Api, executor_ref, past, peer::Peer, problem::Problem};
 use crate::{
@@ -13,45 +13,48 @@ use evenkeel_core::{Time, output::Why};
 use serde::Serialize;
 use std::time::Instant;
 
-/// All that is known of an executor.
+/// An executor's details and history.
 #[derive(Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub(super) struct Life {
-    /// The moment, in milliseconds since the controller started: all times here are.
+    /// The current time. All times in this object are milliseconds since the controller started.
     now: u64,
     id: String,
-    /// A whole number below 2^31, never used twice. Null: it was made by a version that gave none.
+    /// A unique integer below 2^31 that is never reused. Null if the executor was created by a
+    /// version that did not assign numbers.
     number: Option<u32>,
     group: String,
-    /// Its class, or `gone`.
+    /// The executor's class, or `gone`.
     class: String,
     registered: bool,
-    /// Where it runs, or ran.
+    /// The node on which the executor runs or ran.
     node: Option<String>,
-    /// Its memory limit in bytes, where its group has `more_memory` or `resize`.
+    /// The executor's memory limit in bytes, if its group has `more_memory` or `resize`.
     memory: Option<u64>,
-    /// Its disk limits in percent of those of its template, where it was given more (`more_disk`).
+    /// The executor's disk limits as a percentage of the template's, if they were increased
+    /// (`more_disk`).
     disk_percent: Option<u32>,
-    /// What happened to it, in order.
+    /// The executor's history, in chronological order.
     life: Vec<Happening>,
     end: Option<End>,
-    /// What keeps it from running, or kept it, in the cluster's words, of at most 240 characters.
+    /// The cluster's message about why the executor is or was pending, at most 240 characters.
     waits: Option<String>,
-    /// The last lines of its output, where the cluster has them at hand. Without a token, only the user that runs the server gets them.
+    /// The last lines of the executor's output, if the cluster has them readily available. Without
+    /// a token, only the user that runs the server gets them.
     log: Option<String>,
 }
 
-/// Something that happened to an executor.
+/// An event in an executor's history.
 #[derive(Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 struct Happening {
     at: u64,
     says: String,
-    /// The rule behind it.
+    /// The rule that caused the event.
     rule: Option<&'static str>,
 }
 
-/// What happened to an executor, as far back as the record in memory goes
+/// Get an executor's details, and its history as far back as the in-memory flight record goes
 #[cfg_attr(feature = "openapi", utoipa::path(get, path = "/v1/executors/{id}", params(("id" = String, Path,)),
     responses((status = 200, body = Life), (status = 404, body = Problem, description = "Nothing is known of it"))))]
 pub(super) async fn one(
@@ -77,7 +80,8 @@ pub(super) async fn one(
         (Some(executor), _) => executor.group().to_string(),
         (None, Some((page, _, lane))) => page.groups[lane.group].name.to_string(),
         (None, None) => {
-            // Without a record nothing is known of those that are gone.
+            // Executors that are gone are only in the flight record, so report a missing record
+            // first.
             page?;
             return Err(Problem::not_found(format!("nothing is known of {id}")));
         }
@@ -104,7 +108,7 @@ pub(super) async fn one(
     }))
 }
 
-/// An executor's marks, and between them what it became.
+/// Returns an executor's history: its timeline marks, merged with its state changes.
 fn history(page: &Page, lane_index: usize) -> Vec<Happening> {
     let marks = page
         .marks
@@ -133,38 +137,39 @@ fn history(page: &Page, lane_index: usize) -> Vec<Happening> {
     events
 }
 
-/// An executor that is not gone.
+/// An executor that currently exists.
 #[derive(Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 struct Executor {
     id: String,
-    /// A whole number below 2^31, never used twice. Null: it was made by a version that gave none.
+    /// A unique integer below 2^31 that is never reused. Null if the executor was created by a
+    /// version that did not assign numbers.
     number: Option<u32>,
     group: String,
-    /// How long its pod is there, in milliseconds. Null: it is not made yet.
+    /// Age of the executor's pod in milliseconds. Null if the pod has not been created yet.
     age_ms: Option<u64>,
     /// requested, created, pending, running, unknown, terminating, failed or succeeded.
     class: String,
     registered: bool,
-    /// It counts towards its group's target.
+    /// Whether the executor counts toward its group's target.
     counting: bool,
-    /// The rule by which it is let go, or was deleted.
+    /// The rule under which the executor is being released or was deleted.
     leaves_by: Option<&'static str>,
-    /// The user who has hired it from a pool.
+    /// The user who hired the executor from a pool.
     #[serde(skip_serializing_if = "Option::is_none")]
     hired_by: Option<String>,
 }
 
-/// All executors that are not gone.
+/// All executors that currently exist.
 #[derive(Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub(super) struct Executors {
-    /// The moment, in milliseconds since the controller started.
+    /// The current time, in milliseconds since the controller started.
     now: u64,
     executors: Vec<Executor>,
 }
 
-/// All executors that are not gone
+/// List all executors that currently exist
 #[cfg_attr(feature = "openapi", utoipa::path(get, path = "/v1/executors", responses((status = 200, body = Executors))))]
 pub(super) async fn all(State(api): State<Api>) -> Result<Json<Executors>, Problem> {
     let snapshot = api.handle.snapshot().await?;

@@ -1,4 +1,5 @@
-//! What requests and answers may weigh, all together, and how fast they must come: whatever is asked, the fleet is looked after.
+//! Limits on the total size of requests and responses in flight, and on the time to receive a
+//! request, so that clients cannot starve the controller.
 
 use super::{
     Api, MAX_BODY_BYTES, MAX_LARGE_BODY_BYTES, auth::Access, peer::Peer, problem::Problem,
@@ -18,18 +19,19 @@ use tokio::{
     time::timeout,
 };
 
-/// So many long requests are looked at at a time; others wait.
+/// Maximum number of large requests that are processed concurrently. Others wait.
 const MAX_LARGE_REQUESTS: usize = 4;
-/// How long a request may take to come.
+/// Timeout for receiving a request body.
 const BODY_TIMEOUT: Duration = Duration::from_secs(30);
-/// What long answers may have on their way, all together, in KiB. A flight record has 16 MiB.
+/// Maximum total size of large responses in flight, in KiB. For comparison, a flight record is 16
+/// MiB.
 const MAX_RESPONSE_KIB: u32 = 64 << 10;
-/// Shorter ones are not counted.
+/// Responses below this size in bytes do not count toward the limit.
 const LARGE_RESPONSE_BYTES: u64 = 64 << 10;
-/// Of a long answer no more than a few such pieces are with the connection.
+/// Chunk size for large responses. A connection buffers only a few chunks at a time.
 const CHUNK_BYTES: usize = 64 << 10;
 
-/// What is on its way.
+/// Permits for the large requests and responses in flight.
 #[derive(Clone)]
 pub(super) struct Limits {
     requests: Arc<Semaphore>,
@@ -45,7 +47,7 @@ impl Default for Limits {
     }
 }
 
-/// Answers a request of who may ask.
+/// Middleware that applies the limits to an authorized request.
 pub(super) async fn enforce(
     State(api): State<Api>,
     ConnectInfo(peer): ConnectInfo<Peer>,
@@ -54,7 +56,7 @@ pub(super) async fn enforce(
 ) -> Response {
     let access = request.extensions().get();
     let by_executor = match access {
-        // Who may do no more takes no place from those who may.
+        // A client that may only read metrics must not take a slot from privileged clients.
         Some(Access::ReadMetrics) => return next.run(request).await,
         access => matches!(access, Some(Access::Report(_))),
     };
@@ -68,7 +70,8 @@ pub(super) async fn enforce(
     };
     let response = next.run(request).await;
     if !is_read_only {
-        // Until the fleet's task has come to it: so each client has one thing waiting there, however fast it asks.
+        // Wait until the fleet's task has processed the request. Each client then has at most one
+        // message queued there, however fast it sends.
         let _ = api.handle.snapshot().await;
     }
     api.limits.limit_response(response, active)
@@ -79,7 +82,7 @@ fn busy(reason: &str) -> Problem {
 }
 
 impl Limits {
-    /// The request with all that it says, and its place where that is long.
+    /// Buffers the request body. Returns the request, and a permit if the request is large.
     async fn read_request(
         &self,
         request: Request,
@@ -112,7 +115,8 @@ impl Limits {
         Ok((Request::from_parts(head, body.into()), permit))
     }
 
-    /// The answer; a long one is told piece by piece, and counts until it was read.
+    /// Applies the limits to a response. A large response is streamed in chunks, and counts toward
+    /// the limit until the client has read it.
     fn limit_response(&self, response: Response, active: ActiveRequest) -> Response {
         let (mut head, body) = response.into_parts();
         let body = match body.size_hint().exact() {
@@ -137,7 +141,7 @@ impl Limits {
                 });
                 Body::from_stream(body_stream)
             }
-            // It goes on for as long as somebody listens.
+            // A stream of unknown length keeps the slot busy until the client disconnects.
             None => {
                 let body_stream = body.into_data_stream();
                 Body::from_stream(body_stream.inspect(move |_| _ = &active))
@@ -172,7 +176,7 @@ mod tests {
             ok.count()
         };
         assert_eq!(count_ok(&unread), 4);
-        // Whoever reads, or goes, makes room. A short one is always given.
+        // Reading or dropping a response frees capacity. Small responses are always sent.
         let first = unread.remove(0);
         assert_eq!(first.headers()[header::CONTENT_LENGTH], "14680064");
         let read = to_bytes(first.into_body(), usize::MAX).await;
@@ -180,7 +184,7 @@ mod tests {
         unread.push(respond(14));
         assert_eq!(count_ok(&unread), 4);
         assert_eq!(respond(0).status(), StatusCode::OK);
-        // One that is longer than all that is counted is given where there is nothing else.
+        // A response larger than the whole limit is sent if no other is in flight.
         unread.clear();
         assert_eq!(respond(80).status(), StatusCode::OK);
     }

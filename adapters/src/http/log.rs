@@ -1,4 +1,5 @@
-//! What an executor writes, as plain text. Of one whose pod is gone, what was told with its end.
+//! Serves an executor's log as plain text. If the pod is gone, serves the output that was reported
+//! in the executor's `lost` notice.
 
 use super::{Api, executor_ref, notices::NoticeBuffer, peer::Peer, problem::Problem};
 use crate::port::{LogError, LogText, LogWish};
@@ -17,15 +18,17 @@ use serde_json::Value;
 use std::{sync::Arc, time::Duration};
 use tokio::time::sleep;
 
-/// Says what is to be known of the text, where it is not the whole log.
+/// Response header that explains why the body is not the complete log.
 const NOTE_HEADER: &str = "evenkeel-note";
-/// When nothing more comes for so long of an executor that is lost, that is its log's end: a node that is dead does not tell it.
+/// The log of a lost executor is closed after this much silence, because a dead node never closes
+/// the stream.
 const LOST_LOG_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// What an executor writes, as plain text
+/// Get an executor's log as plain text
 ///
-/// Where there is no log, the text is empty, and the header `Evenkeel-Note` says why. When an executor has ended and its pod is gone,
-/// the text is what was told with its end, as far as notices go back, and the header says so.
+/// If there is no log, the body is empty and the `Evenkeel-Note` header explains why. If the
+/// executor has terminated and its pod is gone, the body is the output from its `lost` notice, as
+/// long as that notice is retained, and the header says so.
 #[cfg_attr(feature = "openapi", utoipa::path(get, path = "/v1/executors/{id}/log", operation_id = "log", params(("id" = String, Path,),
     ("follow" = Option<bool>, Query, description = "Go on with what it writes from now on, until it ends"),
     ("tail" = Option<u64>, Query, description = "Begin with so many last lines; without it, with all that is kept")),
@@ -58,10 +61,10 @@ pub(super) async fn read(
             stream::iter([Ok(text.into_bytes())]).boxed()
         }
     };
-    // Who hears nothing for long is still there, and so is who reads slowly.
+    // Extend the idle timeout: a log may be silent for a long time, and the client may read slowly.
     let stream_guard = peer.long_streams.begin();
     let mut response = plain_text_response(text.inspect(move |_| _ = &stream_guard).boxed());
-    // Whatever a server says, a header is one line of ASCII.
+    // The note may quote a server's message, but a header value must be one line of ASCII.
     let ascii = |note: String| note.replace(|c: char| !(c == ' ' || c.is_ascii_graphic()), "?");
     if let Some(Ok(note)) = note.map(|note| HeaderValue::try_from(ascii(note))) {
         response.headers_mut().insert(NOTE_HEADER, note);
@@ -69,7 +72,8 @@ pub(super) async fn read(
     Ok(response)
 }
 
-/// What is still written, until there is no more to come.
+/// Follows `text` until it ends, the server closes, or the executor is lost and its log stays
+/// silent.
 fn follow_until_end(text: LogText, notices: &Arc<NoticeBuffer>, id: ExecutorId) -> LogText {
     let lost = notices.wait_until_lost(id).boxed().shared();
     let text = stream::unfold((text, lost), |(mut text, lost)| async move {
@@ -86,13 +90,13 @@ fn follow_until_end(text: LogText, notices: &Arc<NoticeBuffer>, id: ExecutorId) 
 fn plain_text_response(text: LogText) -> Response {
     let headers = [
         (header::CONTENT_TYPE, "text/plain; charset=utf-8"),
-        // Whatever is in it, no browser takes it for a page.
+        // Prevent browsers from interpreting the log as HTML.
         (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
     ];
     (headers, Body::from_stream(text)).into_response()
 }
 
-/// What there is to say where the cluster has no log of it, and why.
+/// Returns the fallback body and an explanatory note for when the cluster cannot provide the log.
 async fn fallback_text(
     api: &Api,
     id: ExecutorId,
@@ -107,7 +111,8 @@ async fn fallback_text(
             let note = format!("it has ended: {error}; this was told with its end");
             let mut message = message.trim_end().to_owned();
             if end["cause"]["create_rejected"].is_object() {
-                // These are a server's, and no command to a terminal.
+                // This text comes from the API server. Strip control characters so that it cannot
+                // control a terminal.
                 message = message.replace(|c: char| c.is_control() && c != '\n' && c != '\t', " ");
             }
             return Ok((format!("{message}\n"), note));
@@ -134,7 +139,7 @@ async fn fallback_text(
     Ok((String::new(), note))
 }
 
-/// What a query asks for.
+/// Parses the query string into log options.
 fn parse_query(query: &str) -> Result<LogWish, Problem> {
     let mut options = LogWish::default();
     for part in query.split('&').filter(|part| !part.is_empty()) {

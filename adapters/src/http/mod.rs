@@ -1,8 +1,9 @@
 //! A control API for engines in any language: HTTP and JSON, with notices as server-sent events.
 //!
-//! [`Server::start`] serves a fleet's [`Handle`]; pass each [`Event`] of the fleet to [`Server::tell`]. What there is to ask
-//! for stands in the OpenAPI document that it serves at `/openapi.json`; each route stands in `router`, and again in
-//! `document`, whose test holds both to one another.
+//! [`Server::start`] serves a fleet's [`Handle`]; pass each [`Event`] of the fleet to
+//! [`Server::tell`]. The routes are described in the OpenAPI document served at `/openapi.json`.
+//! Each route is listed both in `router` and in the `document` module, and a test checks that they
+//! agree.
 //!
 //! ```no_run
 //! use evenkeel::{Running, http::{Options, Server}};
@@ -37,7 +38,7 @@ mod problem;
 mod reports;
 mod slots;
 
-/// For the test that holds the file to it.
+/// Used by the test that checks that `openapi.json` is up to date.
 #[cfg(feature = "openapi")]
 #[doc(hidden)]
 pub use document::generated::document as openapi;
@@ -69,24 +70,28 @@ use tokio::{
     time::sleep,
 };
 
-/// How long clients are waited for at the end.
+/// How long to wait for clients at shutdown.
 const SHUTDOWN_GRACE: Duration = Duration::from_secs(1);
-/// The most that a request may say, in bytes: some of it is kept.
+/// Maximum size of a request body in bytes. It is small because parts of a request are retained.
 const MAX_BODY_BYTES: usize = 1 << 14;
 
-/// The same for what may be about many executors, or hold a pod's template: no pod is larger.
+/// Maximum size in bytes of a request body that may list many executors or contain a pod template.
+/// No pod can be larger.
 const MAX_LARGE_BODY_BYTES: usize = 3 << 19;
 
-/// What gives the text for `/metrics`.
+/// Renders the body of `/metrics`.
 type Metrics = Arc<dyn Fn() -> String + Send + Sync>;
 
-/// How a fleet is served.
+/// Options for a [`Server`].
 #[derive(Clone, Default)]
 pub struct Options {
-    /// Who asks must have this bearer token, or that of an executor (`FleetBuilder::api_token`), which may report on itself. Without
-    /// one, only our own user's programs on this machine may ask, and others for `/healthz`, `/readyz` and `/metrics`.
+    /// The bearer token that clients must present. An executor may instead present its own token
+    /// (`FleetBuilder::api_token`) to report on itself. If `None`, only local processes of the
+    /// server's user are allowed; other local users may only request `/healthz`, `/readyz` and
+    /// `/metrics`.
     pub token: Option<String>,
-    /// Gives the text of `/metrics`, as the exporter of the program's `metrics` recorder renders it.
+    /// Renders the body of `/metrics`, typically with the exporter of the program's `metrics`
+    /// recorder.
     pub metrics: Option<Metrics>,
 }
 
@@ -98,44 +103,45 @@ impl fmt::Debug for Options {
     }
 }
 
-/// Why a fleet is not served.
+/// The reason why a [`Server`] could not be started.
 #[derive(Debug, thiserror::Error)]
 pub enum ServeError {
-    /// The listener's address can't be told.
+    /// The listener's local address could not be determined.
     #[error(transparent)]
     Io(#[from] io::Error),
-    /// Others than this machine could ask, and nothing says who may.
+    /// The listener is reachable from other machines, but no token is set.
     #[error("{0} can be reached from other machines: that needs a token")]
     NoToken(SocketAddr),
-    /// The token can't stand in a header.
+    /// The token is not valid in an HTTP header.
     #[error("the token is to be 1 or more visible ASCII characters")]
     BadToken,
 }
 
-/// Serves a fleet until it is dropped or closed.
+/// Serves a fleet's control API until it is dropped or closed.
 #[derive(Debug)]
 pub struct Server {
     api: Api,
-    /// Who may ask over TCP.
+    /// Authentication for the TCP listener, if there is one.
     auth: Option<Arc<Auth>>,
     hires: mpsc::Receiver<String>,
-    /// Closes with this.
+    /// Signals the listener tasks to stop.
     stop: watch::Sender<bool>,
-    /// One for each place that it is served at.
+    /// One task per listener.
     tasks: JoinSet<io::Result<()>>,
-    /// One for each socket that is a file: it is left once this is dropped.
+    /// One sender per Unix socket. Dropping the sender closes that socket's listener.
     #[cfg(unix)]
     local: Vec<oneshot::Sender<()>>,
 }
 
-/// What all handlers see.
+/// State shared by all handlers.
 #[derive(Clone)]
 struct Api {
     handle: Handle,
     notices: Arc<NoticeBuffer>,
     pool: Arc<pool::PoolService>,
     metrics: Option<Metrics>,
-    /// Whoever asks has shown the token.
+    /// Whether clients of this listener are already trusted, by a token or by the permissions of a
+    /// Unix socket.
     trusts_clients: bool,
     page_cache: past::PageCache,
     limits: limits::Limits,
@@ -150,10 +156,11 @@ impl fmt::Debug for Api {
 }
 
 impl Server {
-    /// Begins to serve that fleet there. Must be called within a tokio runtime.
+    /// Starts serving the fleet of `handle` on `listener`. Must be called within a tokio runtime.
     ///
     /// # Errors
-    /// Others than this machine could ask, and there is no token; or the token is none.
+    /// Fails if the listener is reachable from other machines and no token is set, or if the token
+    /// is invalid.
     pub fn start(
         listener: TcpListener,
         handle: Handle,
@@ -167,8 +174,9 @@ impl Server {
         Ok(server)
     }
 
-    /// The same on a socket that is a file: whoever may open that may ask, and needs no token. Fewer notices are kept for those
-    /// who come back.
+    /// Like [`start`](Self::start), but serves on a Unix socket. Any process that can open the
+    /// socket has full access and needs no token. Fewer notices are retained for clients that
+    /// reconnect.
     #[cfg(unix)]
     #[must_use]
     pub fn start_local(listener: UnixListener, handle: Handle, options: Options) -> Self {
@@ -177,20 +185,21 @@ impl Server {
         server
     }
 
-    /// Serves on such a socket, too.
+    /// Also serves on the Unix socket `listener`, without requiring a token.
     #[cfg(unix)]
     pub fn add_local(&mut self, listener: UnixListener) {
         let (keep_open, removed) = oneshot::channel();
         self.local.push(keep_open);
         let removed = async {
             let _ = removed.await;
-            // Who came just before is still let in.
+            // Still accept clients that connected just before.
             sleep(SHUTDOWN_GRACE).await;
         };
         self.spawn_listener(listener, Arc::new(Auth::UnixSocket), removed);
     }
 
-    /// Serves on such a socket in place of the one that came last, whose file is gone. What was begun there is brought to its end.
+    /// Replaces the most recently added Unix socket, for example because its file was deleted.
+    /// Requests in progress on the old socket are completed.
     #[cfg(unix)]
     pub fn replace_local(&mut self, listener: UnixListener) {
         drop(self.local.pop());
@@ -218,7 +227,7 @@ impl Server {
         }
     }
 
-    /// Serves there until it is left.
+    /// Serves on `listener` until `removed` resolves or the server stops.
     fn spawn_listener<L>(
         &mut self,
         listener: L,
@@ -237,7 +246,7 @@ impl Server {
         let serve = axum::serve(LimitedListener::new(listener), router).with_graceful_shutdown(
             async move {
                 tokio::select! {
-                    // An error says that the server was dropped.
+                    // An error means that the server was dropped.
                     _ = stopped.wait_for(|stop| *stop) => {}
                     () = removed => {}
                 }
@@ -246,7 +255,7 @@ impl Server {
         self.tasks.spawn(serve.into_future());
     }
 
-    /// Passes on what happened to the fleet.
+    /// Forwards a fleet event to the clients that stream notices, and to the pool.
     pub fn tell(&self, event: &Event) {
         let Api {
             handle, notices, ..
@@ -258,20 +267,21 @@ impl Server {
         }
     }
 
-    /// Sets the users who may hire executors of the fleet's pools, in place of those before; what they have asked for goes on. It has
-    /// no effect on a server without a [token](Options::token).
+    /// Replaces the users who may hire executors from the fleet's pools. Requests in progress are
+    /// not affected. Has no effect on a server without a [token](Options::token).
     pub fn set_users(&self, users: Vec<PoolUser>) {
         if let Some(auth) = &self.auth {
             auth.set_users(users);
         }
     }
 
-    /// Waits for the next line for a log that says who has hired which executors. Cancellation-safe.
+    /// Waits for the next log line that records which user hired which executors.
+    /// Cancellation-safe.
     pub async fn next_hire(&mut self) -> Option<String> {
         self.hires.recv().await
     }
 
-    /// Ends, when those who listen have heard everything, or after a second.
+    /// Shuts down the server. Waits up to one second for clients to receive the remaining notices.
     pub async fn close(mut self) {
         self.api.notices.close();
         self.stop.send_replace(true);
@@ -327,7 +337,7 @@ fn router(api: Api, auth: Arc<Auth>) -> Router {
             auth::guard,
         ))
         .merge(dashboard::router())
-        // Whoever looks after the process asks without a token.
+        // Liveness and readiness probes need no token.
         .route("/healthz", get(async || "ok\n"))
         .route("/readyz", get(fleet::ready))
         .fallback(async || {

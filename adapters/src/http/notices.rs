@@ -1,7 +1,9 @@
-//! What becomes of a fleet, as server-sent events: each has an id, and who comes back goes on after the last one heard. Who has
-//! heard none yet knows from the answer's header where it began.
+//! Streams a fleet's notices as server-sent events. Each event has an id, so a client can reconnect
+//! and resume after the last event it received. A client that has not received any yet can use the
+//! starting id from the response header.
 //!
-//! An id is `LIFE-NUMBER`. The next server numbers anew, so who listened to the last one is told that notices were missed.
+//! An id has the form `EPOCH-NUMBER`. A restarted server has a new epoch and numbers from 1 again,
+//! so clients of the previous server get a `missed` event.
 
 use super::{Api, problem::Problem};
 use crate::{Event, json as to_json, lock::lock};
@@ -24,15 +26,16 @@ use std::{
 };
 use tokio::sync::watch;
 
-/// So many are kept for those who come back.
+/// Number of notices retained for clients that reconnect.
 const MAX_NOTICES: usize = 10_000;
-/// The same where only programs of our own user ask.
+/// Number of notices retained by a server that was started on a Unix socket.
 const MAX_LOCAL_NOTICES: usize = 1_000;
 
-/// The same as JSON, all together, in bytes: they may hold what servers and executors said.
+/// Maximum total size of the retained notices as JSON, in bytes. Notices can contain long messages
+/// from servers and executors.
 const MAX_BUFFER_BYTES: usize = 16 << 20;
 
-/// The newest notices, each with its number.
+/// The most recent notices, each with its sequence number.
 #[derive(Debug, Default)]
 struct RecentNotices {
     notices: VecDeque<(u64, Arc<Value>)>,
@@ -40,7 +43,8 @@ struct RecentNotices {
 }
 
 impl RecentNotices {
-    /// Keeps so many at most, of so many bytes. The number that it has now.
+    /// Appends a notice and returns its sequence number. Drops the oldest notices beyond
+    /// `max_count` or `max_bytes`.
     fn push(&mut self, notice: Value, max_count: usize, max_bytes: usize) -> u64 {
         let number = self.last() + 1;
         self.bytes += notice.to_string().len();
@@ -53,25 +57,26 @@ impl RecentNotices {
         number
     }
 
-    /// The number of the newest one; 0: there was none yet.
+    /// Returns the sequence number of the newest notice, or 0 if there is none.
     fn last(&self) -> u64 {
         self.notices.back().map_or(0, |(number, _)| *number)
     }
 }
 
-/// The notices that were given so far.
+/// Buffers recent notices and wakes the clients that stream them.
 #[derive(Debug)]
 pub(super) struct NoticeBuffer {
-    /// When this began, in milliseconds: another server has another.
+    /// Creation time in Unix milliseconds, which distinguishes this server's ids from those of
+    /// other servers.
     epoch: u128,
     recent: Mutex<RecentNotices>,
     max_count: usize,
-    /// The number of the last one; None: nothing more will come.
+    /// Sequence number of the newest notice, or `None` once the buffer is closed.
     last: watch::Sender<Option<u64>>,
 }
 
 impl NoticeBuffer {
-    /// One that keeps fewer where only programs of our own user ask.
+    /// Creates an empty buffer. A `local` server (on a Unix socket) retains fewer notices.
     pub(super) fn new(local: bool) -> Self {
         let since = SystemTime::now().duration_since(UNIX_EPOCH);
         Self {
@@ -113,7 +118,7 @@ impl NoticeBuffer {
         self.last.send_replace(None);
     }
 
-    /// Comes back when this is closed.
+    /// Resolves when the buffer is closed.
     pub(super) fn closed(&self) -> impl Future<Output = ()> + Send + 'static {
         let mut last = self.last.subscribe();
         async move {
@@ -121,12 +126,12 @@ impl NoticeBuffer {
         }
     }
 
-    /// How that executor was lost, where that is kept.
+    /// Returns the `lost` notice of `executor`, if it is still retained.
     pub(super) fn lost_notice(&self, executor: ExecutorId) -> Option<Arc<Value>> {
         self.lost_notice_after(0, executor)
     }
 
-    /// The same, where it was told after that number.
+    /// Returns the `lost` notice of `executor`, if its sequence number is greater than `cursor`.
     fn lost_notice_after(&self, cursor: u64, executor: ExecutorId) -> Option<Arc<Value>> {
         let id = executor.to_string();
         let recent = lock(&self.recent);
@@ -140,7 +145,8 @@ impl NoticeBuffer {
         found.cloned()
     }
 
-    /// Comes back when it is told that this executor was lost, or was told before; and when this is closed.
+    /// Resolves when the buffer has a `lost` notice for `executor`, whether old or new, or when the
+    /// buffer is closed.
     pub(super) fn wait_until_lost(
         self: &Arc<Self>,
         executor: ExecutorId,
@@ -163,7 +169,7 @@ impl NoticeBuffer {
         }
     }
 
-    /// The first one after that number.
+    /// Returns the first retained notice with a sequence number greater than `cursor`.
     fn after(&self, cursor: u64) -> Option<(u64, Arc<Value>)> {
         let recent = lock(&self.recent);
         let notices = &recent.notices;
@@ -171,14 +177,15 @@ impl NoticeBuffer {
         notices.get(index).cloned()
     }
 
-    /// The number in the id of a notice of this life that was given; None where it is another's.
+    /// Parses an event id into its sequence number. Returns `None` if this server did not issue the
+    /// id.
     fn parse_id(&self, id: &str) -> Option<u64> {
         let (epoch, number) = id.split_once('-')?;
         let number = number.parse().ok()?;
         (epoch.parse() == Ok(self.epoch) && number <= self.last_number()).then_some(number)
     }
 
-    /// The number of the newest one; 0: there was none yet.
+    /// Returns the sequence number of the newest notice, or 0 if there is none.
     fn last_number(&self) -> u64 {
         lock(&self.recent).last()
     }
@@ -190,18 +197,19 @@ impl NoticeBuffer {
     fn event(&self, number: u64, notice: &Value) -> sse::Event {
         let name = notice["notice"].as_str().unwrap_or_default();
         let event = sse::Event::default().event(name);
-        // Who reads line by line knows the number before the notice.
+        // Send the id before the data, so that a client that reads line by line has it when the
+        // notice arrives.
         let event = event.id(self.id(number));
         event.data(notice.to_string())
     }
 }
 
-/// One who listens.
+/// A client's position in the notice stream.
 struct Subscriber {
     buffer: Arc<NoticeBuffer>,
     last: watch::Receiver<Option<u64>>,
     cursor: u64,
-    /// Some were given that this one can't hear any more.
+    /// Whether the client has missed notices that can no longer be delivered.
     missed: bool,
 }
 
@@ -230,14 +238,15 @@ impl Subscriber {
     }
 }
 
-/// Hear what becomes of the executors, as server-sent events
+/// Stream notices about the executors as server-sent events
 ///
-/// The name of each event is what happened: `started`, `drain`, `refuse`, `lost`, `raised`, `cleared`, `backoff`, `halted` or
-/// `trouble`; its data is a JSON object, with the moment under `at`, in milliseconds since the controller started, and the executor's id and number under `executor`
-/// and `number`. Who comes
-/// back with the header `Last-Event-ID` hears what came since (0: all that is kept, the last 10,000). Where some of that can't
-/// be told any more, `missed` comes first: `GET /v1/fleet` says how it stands. The answer has the same header, for who comes
-/// back without having heard any.
+/// The event name is `started`, `drain`, `refuse`, `lost`, `raised`, `cleared`, `backoff`, `halted`
+/// or `trouble`. The data is a JSON object with the time in `at` (milliseconds since the controller
+/// started), and the executor's id and number in `executor` and `number`. To resume, reconnect with
+/// the `Last-Event-ID` header; 0 replays all retained notices (the last 10,000). If some of the
+/// requested notices are no longer available, the stream starts with a `missed` event: use
+/// `GET /v1/fleet` to get the current state. The response also has a `Last-Event-ID` header, for
+/// clients that have to reconnect before receiving any event.
 #[cfg_attr(feature = "openapi", utoipa::path(get, path = "/v1/notices", params(("last-event-id" = Option<String>, Header, description = "The last one heard")),
     responses((status = 200, content_type = "text/event-stream", body = String, headers(("Last-Event-ID" = String, description = "The newest one by then"))))))]
 pub(super) async fn listen(
@@ -280,7 +289,7 @@ mod tests {
         };
         let last = (0..100).map(|_| push(98)).last();
         assert_eq!(last, Some((10, 100, 1000)));
-        // The newest one is there, however long it is.
+        // The newest notice is retained even if it exceeds the size limit.
         assert_eq!(push(2000), (1, 101, 2002));
         let last = (0..100).map(|_| push(8)).last();
         assert_eq!(last, Some((20, 201, 200)));

@@ -1,4 +1,4 @@
-//! What was recorded: to download, and to travel through.
+//! Serves the in-memory flight record, as a download and as data for the history page.
 
 use super::{Api, problem::Problem};
 use crate::page::{self, Page};
@@ -9,17 +9,18 @@ use std::{
 };
 use tokio::{sync::Mutex, task::spawn_blocking, time::sleep_until};
 
-/// For so long a page of the record does for whoever asks: making one takes about a second where the record is full.
+/// How long a page built from the record is cached. Building one takes about a second when the
+/// record is full.
 const CACHE_TTL: Duration = Duration::from_secs(1);
 
-/// The newest page, of when its record is, and when it was made.
+/// The cached page: when its record was read, when the page was built, and the page itself.
 pub(super) type PageCache = Arc<Mutex<Option<(Instant, Instant, Arc<Page>)>>>;
 
 fn read_error(error: impl std::fmt::Display) -> Problem {
     Problem::internal(format!("the record can't be read: {error}"))
 }
 
-/// The newest part of the flight record.
+/// Serializes the most recent part of the flight record.
 async fn record(api: &Api) -> Result<Vec<u8>, Problem> {
     let not_found = || Problem::not_found("this program keeps no flight record in memory");
     let flight = api.handle.flight().await?.ok_or_else(not_found)?;
@@ -30,7 +31,8 @@ async fn record(api: &Api) -> Result<Vec<u8>, Problem> {
     written.await.map_err(read_error)?.map_err(read_error)
 }
 
-/// What the record told after that moment: how an executor ended that was gone by then, too.
+/// Returns a page built from a record that was read after `moment`, so that it includes the
+/// termination of any executor that was gone by then.
 pub(super) async fn page_after(api: &Api, moment: Instant) -> Result<Arc<Page>, Problem> {
     let cached = api
         .page_cache
@@ -44,9 +46,9 @@ pub(super) async fn page_after(api: &Api, moment: Instant) -> Result<Arc<Page>, 
     page(api).await
 }
 
-/// What the record tells, not older than a second.
+/// Returns a page built from the flight record, cached for up to one second.
 pub(super) async fn page(api: &Api) -> Result<Arc<Page>, Problem> {
-    // Who comes meanwhile waits for the same.
+    // Concurrent callers wait on the lock and share the result.
     let mut cached = api.page_cache.lock().await;
     if let Some((_, built_at, page)) = &*cached
         && built_at.elapsed() < CACHE_TTL
@@ -62,11 +64,11 @@ pub(super) async fn page(api: &Api) -> Result<Arc<Page>, Problem> {
     Ok(page)
 }
 
-/// The newest part of the flight record, as `evenkeel replay` and `evenkeel report` read it
+/// Download the most recent part of the flight record, for `evenkeel replay` and `evenkeel report`
 #[cfg_attr(feature = "openapi", utoipa::path(get, path = "/v1/flight", responses((status = 200, content_type = "application/x-ndjson", body = String),
     (status = 404, body = Problem, description = "The program keeps none in memory"))))]
 pub(super) async fn download(State(api): State<Api>) -> Result<impl IntoResponse, Problem> {
-    // One at a time: each is a copy.
+    // Serialize one download at a time, because each one copies the record.
     let guard = api.page_cache.lock().await;
     let record = record(&api).await?;
     drop(guard);
@@ -80,7 +82,7 @@ pub(super) async fn download(State(api): State<Api>) -> Result<impl IntoResponse
     Ok((headers, record))
 }
 
-/// What the record tells, as the page of `evenkeel report` has it
+/// Get the fleet's history from the flight record, in the format of the `evenkeel report` page
 #[cfg_attr(feature = "openapi", utoipa::path(get, path = "/v1/past", operation_id = "past", responses((status = 200, body = Object),
     (status = 404, body = Problem, description = "The program keeps no record in memory"))))]
 pub(super) async fn show(State(api): State<Api>) -> Result<impl IntoResponse, Problem> {

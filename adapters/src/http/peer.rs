@@ -1,4 +1,5 @@
-//! Whose program is at the other end of a connection from this machine: who says what is run could run anything as our user.
+//! Determines which local user owns the client end of a connection. This matters because a client
+//! that can set a pod template could run any command as the server's user.
 
 use super::{
     Api,
@@ -15,14 +16,15 @@ use std::{
 };
 use tokio::net::TcpListener;
 
-/// Who asks.
+/// The client of a connection.
 #[derive(Clone, Debug)]
 pub(super) struct Peer {
-    /// Theirs and ours, over TCP.
+    /// The client's and the server's address, for TCP connections.
     addresses: Option<(SocketAddr, SocketAddr)>,
     pub(super) long_streams: LongStreams,
     pub(super) slot: Arc<Slot>,
-    /// Whether its program is of our user, once somebody has looked: the kernel's tables may be long.
+    /// Whether the client runs as the server's user. Cached, because the kernel's socket tables can
+    /// be large.
     same_user: Arc<OnceLock<bool>>,
 }
 
@@ -50,11 +52,12 @@ impl Connected<IncomingStream<'_, LimitedListener<tokio::net::UnixListener>>> fo
     }
 }
 
-/// Who has which socket.
+/// The kernel's socket tables, which list the owner of each socket.
 const TABLES: [&str; 2] = ["/proc/self/net/tcp", "/proc/self/net/tcp6"];
 
 impl Peer {
-    /// Refuses, for this reason, whoever may not do all that our own user may.
+    /// Returns a 403 error that starts with `reason` unless the client is
+    /// [trusted](Self::is_trusted).
     pub(super) fn require_trusted(&self, api: &Api, reason: &str) -> Result<(), Problem> {
         if self.is_trusted(api) {
             return Ok(());
@@ -69,19 +72,21 @@ impl Peer {
         Err(Problem::new(StatusCode::FORBIDDEN, reason))
     }
 
-    /// Whether it may do all that our own user may.
+    /// Whether the client is trusted as much as the user that runs the server.
     pub(super) fn is_trusted(&self, api: &Api) -> bool {
         api.trusts_clients || self.is_same_user()
     }
 
-    /// Whether another user's program is there, as far as that can be told.
+    /// Whether the client runs as another user. `false` if there are no socket tables to check.
     pub(super) fn is_foreign(&self) -> bool {
         has_socket_tables() && !self.is_same_user()
     }
 
-    /// Whether its program is of the user that we are, or of root. Where that can't be told, as without `/proc`, it is not.
+    /// Whether the client runs as the server's user or as root. `false` if that cannot be
+    /// determined, for example without `/proc`.
     fn is_same_user(&self) -> bool {
-        // While sockets come and go, the kernel may leave one out of a table.
+        // Try twice: the kernel may omit a socket from a table while other sockets are opened and
+        // closed.
         *self
             .same_user
             .get_or_init(|| self.look_up_owner() || self.look_up_owner())
@@ -99,7 +104,7 @@ impl Peer {
     }
 }
 
-/// It may do all that our user may.
+/// Root is trusted like the server's user.
 const ROOT: u32 = 0;
 
 fn has_socket_tables() -> bool {
@@ -116,8 +121,8 @@ fn effective_uid() -> Option<u32> {
     None
 }
 
-/// Whether all sockets there that lead from the first address to the second are that user's. One that was closed has no user any
-/// more, and does not count as anybody's.
+/// Whether `table` has a socket from the first address to the second, and `user` owns all such
+/// sockets. A closed socket has no owner and matches no user.
 fn is_owned_by(table: &str, (client, server): (SocketAddr, SocketAddr), user: u32) -> bool {
     const ESTABLISHED: &str = "01";
     let canonical =
@@ -135,7 +140,8 @@ fn is_owned_by(table: &str, (client, server): (SocketAddr, SocketAddr), user: u3
     sockets.next() == Some(true) && sockets.all(|is_owned| is_owned)
 }
 
-/// An address as the kernel writes it: `0100007F:1CCA`, each four bytes as one number.
+/// Parses an address in the kernel's format, such as `0100007F:1CCA`, where every four bytes are
+/// one native-endian number.
 fn parse_address(text: &str) -> Option<SocketAddr> {
     let (ip, port) = text.split_once(':')?;
     let word = |offset: usize| u32::from_str_radix(ip.get(offset..offset + 8)?, 16).ok();
@@ -174,7 +180,7 @@ mod tests {
             ..unknown_peer()
         };
         assert!(peer().is_same_user());
-        // Whoever has said it and left is nobody.
+        // A client that has disconnected no longer has an owner.
         drop(stream);
         assert!(!peer().is_same_user());
     }
@@ -240,7 +246,7 @@ mod tests {
         assert!(
             !is_owned_by(&owned, here, 0) && !is_owned_by(&owned, address("127.0.0.2:5000"), 1000)
         );
-        // The same port had led elsewhere before.
+        // The same local port was used for another destination earlier.
         let before = line("0100007F:1388", "06", 0).replace("1CCA", "0050");
         assert!(is_owned_by(&(before + &owned), here, 1000));
         assert!(

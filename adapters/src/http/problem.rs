@@ -1,4 +1,4 @@
-//! Errors as RFC 9457 has them: `application/problem+json`.
+//! Error responses in the format of RFC 9457: `application/problem+json`.
 
 use crate::shell::{Closed, ScaleError};
 use axum::{
@@ -9,15 +9,15 @@ use axum::{
 };
 use serde::Serialize;
 
-/// What went wrong, and the way out.
+/// An error, with its cause and how to fix it.
 #[derive(Debug, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub(super) struct Problem {
     /// The HTTP status code.
     status: u16,
-    /// What sort of problem it is.
+    /// The reason phrase of the status code.
     title: &'static str,
-    /// What went wrong here.
+    /// A description of this particular error.
     detail: String,
 }
 
@@ -44,10 +44,10 @@ impl Problem {
     }
 }
 
-/// The answer to who says something.
+/// The result of a handler whose successful response has no body.
 pub(super) type StatusResult = Result<StatusCode, Problem>;
 
-/// What was said is passed on, or the fleet does not take it.
+/// Returns 204 if the fleet accepted the request, or else the error as a [`Problem`].
 pub(super) fn no_content(result: Result<(), impl Into<Problem>>) -> StatusResult {
     match result {
         Ok(()) => Ok(StatusCode::NO_CONTENT),

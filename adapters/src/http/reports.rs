@@ -1,4 +1,4 @@
-//! One statement about many executors.
+//! Batch reports about many executors in one request.
 
 use super::{
     Api,
@@ -14,35 +14,37 @@ use evenkeel_core::{ExecutorId, input::EngineReport};
 use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// With so many that the fleet never had, all of it is a mistake. Of fewer, each is a finding.
+/// Maximum number of never-issued ids in a request. With more, the whole request is rejected.
+/// Otherwise each one becomes a finding.
 const MAX_UNKNOWN_IDS: usize = 100;
-/// So many are passed on at a time: all else that the fleet hears comes in between.
+/// Number of reports forwarded per batch, so that the fleet can handle other inputs in between.
 const BATCH_SIZE: usize = 100;
 
-/// What an engine knows of its executors: each by its id, as `1-17`, or its number, as 17.
+/// An engine's reports about its executors. Each executor is identified by its id (`1-17`) or its
+/// number (17).
 #[derive(Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub(super) struct Reports {
-    /// These have registered with the engine.
+    /// Executors that have registered with the engine.
     #[cfg_attr(feature = "openapi", schema(value_type = Vec<String>))]
     #[serde(default)]
     registered: Vec<ExecutorRef>,
-    /// These have work again.
+    /// Executors that are busy again.
     #[cfg_attr(feature = "openapi", schema(value_type = Vec<String>))]
     #[serde(default)]
     busy: Vec<ExecutorRef>,
-    /// These have nothing to do; those with a higher number stay longer.
+    /// Idle executors, each with a retention priority: those with a higher value are kept longer.
     #[cfg_attr(feature = "openapi", schema(value_type = BTreeMap<String, i32>))]
     #[serde(default)]
     idle: BTreeMap<ExecutorRef, i32>,
-    /// These were to drain, and have.
+    /// Executors that have finished draining.
     #[cfg_attr(feature = "openapi", schema(value_type = Vec<String>))]
     #[serde(default)]
     drained: Vec<ExecutorRef>,
 }
 
-/// Report on many executors at once: who has registered, is busy or idle, or has drained
+/// Report on many executors at once: registered, busy, idle or drained
 #[cfg_attr(feature = "openapi", utoipa::path(post, path = "/v1/executors", tag = "executors", operation_id = "report_all", request_body = Reports,
     responses((status = 204), (status = 404, body = Problem, description = "One of the numbers is nobody's, or over 100 ids were never given, and nothing was taken in; of fewer such ids, each is a finding"))))]
 pub(super) async fn all(
@@ -66,13 +68,13 @@ pub(super) async fn all(
     engine_reports.extend(drained.into_iter().map(EngineReport::Drained));
     for batch in engine_reports.chunks(BATCH_SIZE) {
         api.handle.report(batch.iter().cloned())?;
-        // When it has heard all of them.
+        // Wait until the fleet has processed this batch.
         api.handle.snapshot().await?;
     }
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// An error where the fleet never had most of them.
+/// Returns a 404 error if more than [`MAX_UNKNOWN_IDS`] of the ids were never issued by this fleet.
 async fn check_ids_issued(
     api: &Api,
     named: impl Iterator<Item = &ExecutorId>,

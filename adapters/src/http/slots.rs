@@ -1,5 +1,5 @@
-//! The places of those who are connected. Who has shown that they may ask have places that others can't take; of the others the newest
-//! always gets one.
+//! Connection slots. Authenticated clients have slots that unauthenticated clients cannot take. A
+//! new unauthenticated connection always gets a slot, if necessary by evicting the oldest one.
 
 use crate::lock::lock;
 use futures::task::AtomicWaker;
@@ -12,27 +12,29 @@ use std::{
     task::{Context, Poll},
 };
 
-/// Of those who may ask, and again of executors, which may report on themselves: a fleet needs its open files itself.
+/// Maximum number of authenticated connections, counted separately for executors and for other
+/// clients. The limit leaves file descriptors for the fleet itself.
 const MAX_AUTHENTICATED: usize = 256;
-/// Of all others.
+/// Maximum number of unauthenticated connections.
 const MAX_UNAUTHENTICATED: usize = 64;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum SlotState {
     Unauthenticated,
     Authenticated {
-        /// So it takes no place from those who may do more.
+        /// Executors are counted separately, so that they cannot take slots from more privileged
+        /// clients.
         is_executor: bool,
-        /// It waits for an answer, or is still given it.
+        /// Whether a request is being processed or its response is still being sent.
         is_busy: bool,
     },
 }
 
-/// Who sits there; who has done nothing for longest comes first.
+/// The occupied slots, least recently active first.
 #[derive(Debug, Default)]
 pub(super) struct SlotTable(Mutex<Vec<(SlotState, Arc<Slot>)>>);
 
-/// The place of one connection, until that is dropped or another one needs it.
+/// The slot of one connection, held until the connection is dropped or evicted.
 #[derive(Default)]
 pub(super) struct Slot {
     table: Arc<SlotTable>,
@@ -42,11 +44,11 @@ pub(super) struct Slot {
     waker: AtomicWaker,
 }
 
-/// Whoever sits there waits for an answer, or is still given it.
+/// Guard that marks a slot as busy while a request is processed and its response is sent.
 #[derive(Debug)]
 pub(super) struct ActiveRequest(Arc<Slot>, SlotState);
 
-/// Takes the seat of the one of that standing who has done nothing for longest; false: there is none.
+/// Evicts the least recently active connection in state `target`. Returns `false` if there is none.
 fn evict_oldest(taken: &mut Vec<(SlotState, Arc<Slot>)>, target: SlotState) -> bool {
     let oldest = taken.iter().position(|(state, _)| *state == target);
     let slot = oldest.map(|index| taken.remove(index).1);
@@ -76,22 +78,22 @@ impl SlotTable {
 }
 
 impl Slot {
-    /// Whether it has shown that it may ask.
+    /// Whether the client has made an authorized request on this connection.
     pub fn is_authenticated(&self) -> bool {
         self.authenticated.load(Relaxed)
     }
 
-    /// Somebody asks for something there, whoever it is.
+    /// Records that a request has arrived, whether authorized or not.
     pub fn mark_requested(&self) {
         self.requested.store(true, Relaxed);
     }
 
-    /// Whether somebody has, since this was looked at last.
+    /// Returns whether a request has arrived since the last call, and clears the flag.
     pub fn take_requested(&self) -> bool {
         self.requested.swap(false, Relaxed)
     }
 
-    /// Comes back when the seat is another's.
+    /// Resolves when the slot has been evicted.
     pub fn poll_evicted(&self, context: &Context<'_>) -> Poll<()> {
         self.waker.register(context.waker());
         match self.evicted.load(Relaxed) {
@@ -100,7 +102,8 @@ impl Slot {
         }
     }
 
-    /// Begins to answer one who may ask. None: there are as many already, and all wait for answers.
+    /// Marks the slot as authenticated and busy. Returns `None` if the slot was evicted, or if the
+    /// limit is reached and all other slots are busy.
     pub fn begin_request(self: &Arc<Self>, is_executor: bool) -> Option<ActiveRequest> {
         let mut taken = lock(&self.table.0);
         let index = taken.iter().position(|(_, slot)| Arc::ptr_eq(slot, self))?;
@@ -122,7 +125,7 @@ impl Slot {
         })
     }
 
-    /// The connection is over.
+    /// Frees the slot.
     pub fn release(&self) {
         let mut taken = lock(&self.table.0);
         taken.retain(|(_, slot)| !std::ptr::eq(&raw const **slot, self));
@@ -159,7 +162,7 @@ mod tests {
             .map(|_| SlotTable::acquire(&table))
             .collect();
         let is_evicted = |slot: &Arc<Slot>| slot.evicted.load(Relaxed);
-        // Nobody has asked yet: the newest are there.
+        // No connection is authenticated yet, so only the newest ones keep their slots.
         assert_eq!(
             connected.iter().filter(|slot| !is_evicted(slot)).count(),
             MAX_UNAUTHENTICATED
@@ -179,7 +182,8 @@ mod tests {
             busy.iter()
                 .all(|(slot, active)| active.is_some() && !is_evicted(slot))
         );
-        // All are waiting for answers. Then one has got it, and goes when another one asks.
+        // All slots are busy. Once one request completes, its connection is evicted for the next
+        // client.
         assert!(connect_and_request().1.is_none());
         assert!(SlotTable::acquire(&table).begin_request(true).is_some());
         busy[7].1 = None;

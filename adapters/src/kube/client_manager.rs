@@ -1,5 +1,6 @@
-//! The way to the server: which client is used, and when another one is made. That happens beside the requests: one that waits
-//! for it may be given up, and what has begun goes on.
+//! Manages the client for the API server and replaces it when its credentials or connections fail.
+//! The refresh runs in a separate task, so it continues even if a request that waits for it is
+//! canceled.
 
 use super::{
     config::{ConnectError, LoadedConfig},
@@ -15,43 +16,47 @@ use std::{
 };
 use tokio::sync::watch;
 
-/// Where a plugin's credentials are not accepted, or can't be had, it is asked at most this often.
+/// Minimum interval between runs of a credential plugin when it fails or its credentials are
+/// rejected.
 const PLUGIN_RETRY_INTERVAL: Duration = Duration::from_secs(1);
-/// The same while those before them are still good.
+/// Minimum interval between early refreshes, while the current credentials are still valid.
 const EARLY_REFRESH_INTERVAL: Duration = Duration::from_secs(10);
 
-/// Begins anew with other credentials after a 401, and with other connections after a request that nobody answered. Looks at
-/// the configuration again where no connection can be made, or one breaks: the cluster may have another address or another
-/// authority, and we another certificate.
+/// Holds the current client and refreshes it when needed.
+///
+/// A 401 triggers new credentials, and a request that gets no response triggers new connections. If
+/// a connection fails or breaks, the config is reloaded, because the cluster's address, its CA or
+/// the client certificate may have changed.
 pub(super) struct ClientManager {
     current: Mutex<ClientState>,
-    /// Closes when what is under way has ended.
+    /// Closes when the refresh in progress finishes.
     refresh_done: Mutex<Option<watch::Receiver<()>>>,
 }
 
 #[derive(Clone)]
 pub(super) struct ClientState {
     pub client: Client,
-    /// Counts renewals: many requests may learn of the same expired token.
+    /// Incremented for each new client, so that many requests failing with the same expired token
+    /// cause only one refresh.
     pub generation: u64,
-    /// What it was made from; None where it was given to us.
+    /// The config that the client was built from, or `None` if the caller supplied the client.
     config: Option<Arc<LoadedConfig>>,
-    /// The credentials were refused.
+    /// Whether the credentials were rejected.
     credentials_rejected: bool,
-    /// A request was given up for want of an answer. All of its idle connections may be as dead, and each would cost
-    /// another request its time.
+    /// Whether a request was canceled without a response. The client's idle connections may be dead
+    /// too, and each would make another request time out.
     unresponsive: bool,
-    /// No connection could be made, or it broke.
+    /// Whether a connection could not be established or was broken.
     connection_failed: bool,
-    /// When the last try to make another one came to its end, or to this one.
+    /// When the last refresh attempt finished, successfully or not.
     last_refresh: Option<Instant>,
 }
 
-/// What an access needs before it is used.
+/// Whether a client must be refreshed before it is used.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Refresh {
     NotNeeded,
-    /// Others, which may come while it is used.
+    /// The client is still usable, but a refresh should start in the background.
     Background,
     Required,
 }
@@ -70,7 +75,7 @@ impl ClientState {
     }
 
     fn needed_refresh(&self) -> Refresh {
-        // It was given to us: its owner must see to it.
+        // The caller supplied this client and is responsible for refreshing it.
         let Some(config) = &self.config else {
             return Refresh::NotNeeded;
         };
@@ -78,7 +83,7 @@ impl ClientState {
         let has_passed = |at: Option<Timestamp>| at.is_some_and(|at| at <= now);
         let (refresh, min_interval) =
             if self.credentials_rejected || has_passed(config.expires_at()) {
-                // A file is read again at once: somebody may have logged in.
+                // Reread files without delay, because the user may have logged in again.
                 match config.uses_plugin() {
                     true => (Refresh::Required, PLUGIN_RETRY_INTERVAL),
                     false => (Refresh::Required, Duration::ZERO),
@@ -108,7 +113,8 @@ impl ClientState {
     }
 }
 
-/// A request that waits for its answer. Whoever gives it up drops it.
+/// Guards a request that is waiting for its response. Dropping it before `complete` marks the
+/// client as unresponsive.
 pub(super) struct InFlightGuard<'a> {
     manager: &'a ClientManager,
     generation: u64,
@@ -131,12 +137,12 @@ impl Drop for InFlightGuard<'_> {
 }
 
 impl ClientManager {
-    /// With a client that its owner made.
+    /// Wraps a client supplied by the caller. It is never refreshed.
     pub(super) fn from_client(client: Client) -> Self {
         Self::new(ClientState::new(client, None, 0))
     }
 
-    /// With the client that this configuration makes.
+    /// Builds a client from `config`.
     pub(super) async fn from_config(from_config: LoadedConfig) -> Result<Self, ConnectError> {
         let state = ClientState::new(from_config.client().await?, Some(from_config), 0);
         Ok(Self::new(state))
@@ -149,7 +155,7 @@ impl ClientManager {
         }
     }
 
-    /// The client to use. Waits for another one where the last can't be used.
+    /// Returns the current client, first waiting for a refresh if one is required.
     pub(super) async fn current_client(self: &Arc<Self>) -> Result<ClientState, TransportError> {
         let current = lock(&self.current).clone();
         match current.needed_refresh() {
@@ -160,12 +166,13 @@ impl ClientManager {
             }
             Refresh::Required => {}
         }
-        // Nothing is ever said there, but that it is closed.
+        // No value is ever sent on this channel; it closes when the refresh finishes.
         let _ = self.start_refresh().changed().await;
         lock(&self.current).clone().check_usable()
     }
 
-    /// Begins to make another client, if nobody does that already.
+    /// Starts a refresh unless one is already in progress. The returned channel closes when it
+    /// finishes.
     fn start_refresh(self: &Arc<Self>) -> watch::Receiver<()> {
         let mut refresh_done = lock(&self.refresh_done);
         if let Some(in_progress) = refresh_done
@@ -189,7 +196,7 @@ impl ClientManager {
         let Some(previous) = last.config.as_deref() else {
             return;
         };
-        // Where only the way there is in doubt, credentials are used for as long as they are good.
+        // If only the connection failed, keep using the credentials until they expire.
         let connection_problem = last.unresponsive || last.connection_failed;
         let config = match previous
             .reload(!last.credentials_rejected, connection_problem)
@@ -216,7 +223,8 @@ impl ClientManager {
         }
     }
 
-    /// What was there is used on, as long as it is accepted.
+    /// Logs a failed refresh. The existing client stays in use as long as its credentials are
+    /// accepted.
     fn on_refresh_failed(&self, last: &ClientState, error: &ConnectError) {
         tracing::warn!(%error, "the way to the cluster could not be read anew");
         self.update_if_current(last.generation, |current| {
@@ -233,17 +241,17 @@ impl ClientManager {
         }
     }
 
-    /// The server, or the way there, did not accept the credentials.
+    /// Records that the credentials were rejected or could not be obtained.
     pub(super) fn mark_credentials_rejected(&self, generation: u64) {
         self.update_if_current(generation, |current| current.credentials_rejected = true);
     }
 
-    /// No connection could be made, or it broke.
+    /// Records that a connection could not be established or was broken.
     pub(super) fn mark_connection_failed(&self, generation: u64) {
         self.update_if_current(generation, |current| current.connection_failed = true);
     }
 
-    /// Says that of the client in use, if it is still the one of that generation.
+    /// Applies `update` to the current client, unless it has been replaced since `generation`.
     fn update_if_current(&self, generation: u64, update: impl Fn(&mut ClientState)) {
         let mut current = lock(&self.current);
         if current.generation == generation {

@@ -1,23 +1,24 @@
-//! What the server says of a pod that is not to be made: by a dry run.
+//! Server-side dry runs of pod creation.
 
 use super::{ConnectError, JSON, KubeCluster, create_path};
 use crate::api::answer::Refused;
 use http::{HeaderMap, Method, header::WARNING};
 
-/// What the server says of a pod.
+/// The result of a server-side dry run of creating a pod.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Verdict {
-    /// Why it would not be made; None: it would be.
+    /// Why the server would reject the pod, or `None` if it would be accepted.
     pub refused: Option<Refused>,
-    /// What the server warns of all the same, in its own words.
+    /// The server's warnings, which may be present even if the pod is accepted.
     pub warnings: Vec<String>,
 }
 
 impl KubeCluster {
-    /// Asks what the server would say of that pod, given as JSON. Nothing is made.
+    /// Submits a pod manifest, given as JSON, as a server-side dry run. Nothing is created.
     ///
     /// # Errors
-    /// There is no answer, or the server does not let us ask.
+    /// Fails if the server does not respond, rejects the credentials, or is not a Kubernetes API
+    /// server.
     pub async fn dry_run(&self, manifest: String) -> Result<Verdict, ConnectError> {
         let path = format!("{}&dryRun=All", create_path(&self.pods_path));
         let content = Some((JSON, manifest.into_bytes()));
@@ -38,7 +39,8 @@ impl KubeCluster {
             {
                 Err(self.status_error(refused.code))
             }
-            // One of that name is there, which is found out last.
+            // The server checks for a name conflict last, so `AlreadyExists` means that all other
+            // checks passed.
             refused => Ok(Verdict {
                 refused: refused.filter(|refused| refused.reason != "AlreadyExists"),
                 warnings,
@@ -47,7 +49,7 @@ impl KubeCluster {
     }
 }
 
-/// The texts of an answer's `Warning` headers, each `299 - "text"`.
+/// Returns the text of each `Warning` header, which has the form `299 - "text"`.
 pub(super) fn warnings(headers: &HeaderMap) -> Vec<String> {
     let text = |value: &http::HeaderValue| {
         let value = String::from_utf8_lossy(value.as_bytes()).into_owned();

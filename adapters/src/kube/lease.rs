@@ -1,4 +1,4 @@
-//! The fleet's Lease: compare and swap over coordination.k8s.io/v1.
+//! Reads and writes the fleet's Lease by compare-and-swap on `coordination.k8s.io/v1`.
 
 use super::{
     JSON, delete_options,
@@ -16,15 +16,16 @@ use serde::Deserialize;
 use serde_json::{Map, Value, json};
 use std::{collections::BTreeMap, sync::Mutex};
 
-/// Annotations with this prefix are ours; others are kept as they are.
+/// Prefix of Evenkeel's annotations. Other annotations are preserved.
 const ANNOTATION_PREFIX: &str = "evenkeel.dev/";
 
-/// The fleet's Lease object, and how it was last seen.
+/// Client for the fleet's Lease object, with a cache of the last version seen.
 pub(super) struct LeaseObject {
     fleet: String,
     collection: String,
     path: String,
-    /// What a replace starts from, so that it keeps what is not ours.
+    /// The last version seen. A replace starts from it, so that fields written by other clients are
+    /// preserved.
     last: Mutex<Option<(Lease, Value)>>,
 }
 
@@ -82,7 +83,7 @@ impl LeaseObject {
         self.parse_and_cache(body).map(|(lease, _)| Some(lease))
     }
 
-    /// What Events name it by.
+    /// Returns the object reference that Events use for the Lease.
     pub(super) fn reference(&self) -> Value {
         let last = lock(&self.last);
         let uid = last.as_ref().map(|(lease, _)| lease.uid.to_string());
@@ -135,7 +136,7 @@ impl LeaseObject {
     }
 }
 
-/// The name of that fleet's Lease (LIVE-1).
+/// Returns the name of the fleet's Lease (LIVE-1).
 fn lease_name(fleet: &str) -> String {
     format!("evenkeel-{fleet}")
 }
@@ -143,7 +144,7 @@ fn lease_name(fleet: &str) -> String {
 fn lease_error(method: &Method, failure: &RequestError) -> LeaseError {
     match failure {
         RequestError::Refused(refused) if refused.code == 409 => LeaseError::Conflict,
-        // Else the namespace is missing.
+        // A 404 on create means that the namespace is missing instead.
         RequestError::Refused(refused) if refused.is_absent() && *method != Method::POST => {
             LeaseError::Absent
         }
@@ -185,7 +186,7 @@ fn parse_lease(object: &Value) -> Option<Lease> {
         uid: Uid::from(metadata.uid.as_str()),
         revision: metadata.resource_version.parse().ok()?,
         spec: LeaseSpec {
-            // client-go writes an empty holder where it gives a lease up.
+            // client-go writes an empty holder when it releases a lease.
             holder: spec.holder_identity.filter(|holder| !holder.is_empty()),
             transitions: spec.lease_transitions.unwrap_or(0),
             duration_s: spec.lease_duration_seconds.unwrap_or(0),
@@ -225,7 +226,7 @@ fn write_into(object: &mut Value, spec: &LeaseSpec) {
     object["metadata"] = metadata;
 }
 
-/// The object in that field, made where there is none.
+/// Returns the JSON object in `field`, inserting an empty one if needed.
 fn object_field<'a>(object: &'a mut Value, field: &str) -> &'a mut Map<String, Value> {
     let value = &mut object[field];
     if !value.is_object() {

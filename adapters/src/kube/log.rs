@@ -1,4 +1,4 @@
-//! What an executor writes: its main container's log, as `kubectl logs` has it.
+//! Reads the log of an executor's main container, like `kubectl logs`.
 
 use super::{
     KubeCluster,
@@ -15,13 +15,14 @@ use futures::{
 use std::{io, sync::Arc, time::Duration};
 use tokio::time::timeout;
 
-/// How long an answer is waited for.
+/// Timeout for each request.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(8);
-/// The same for who follows: a kubelet sends the head with the first line, and that may take as long as it likes.
+/// How long to wait for response headers when following a log, before returning the stream anyway.
+/// The kubelet sends the headers with the first line, which can take arbitrarily long.
 const FOLLOW_HEADERS_TIMEOUT: Duration = Duration::from_secs(1);
 
 impl KubeCluster {
-    /// The log of that pod's main container.
+    /// Returns the log of the pod's main container.
     pub(super) async fn read_log(&self, pod: &str, options: LogWish) -> Result<LogText, LogError> {
         let path = self.pod_path(pod);
         let timed_out = |_| LogError::Failed(format!("no answer in {REQUEST_TIMEOUT:?}"));
@@ -32,7 +33,7 @@ impl KubeCluster {
         let pod: Pod = serde_json::from_slice(&body)
             .map_err(|_| LogError::Failed("the pod can't be decoded".to_owned()))?;
         if pod.spec.node_name.is_none() {
-            // The server has an empty log then.
+            // The server would return an empty log for an unscheduled pod.
             return Err(LogError::None("its pod waits for a node".to_owned()));
         }
         let container = main_container(&pod).unwrap_or_default();
@@ -58,7 +59,8 @@ impl KubeCluster {
     }
 }
 
-/// What comes after its head was waited for. Why there is no log can only be told as its text by then.
+/// Converts a response that arrived after the stream was returned to the caller. By then, an error
+/// can only be reported as log text.
 fn late_stream(response: Result<Response, RequestError>) -> LogText {
     match response {
         Ok(response) => body_stream(response),
@@ -82,7 +84,7 @@ fn log_error(error: &RequestError) -> LogError {
     match error {
         RequestError::Refused(refused) => match (refused.code, one_line(&refused.message)) {
             (404, _) => LogError::Gone,
-            // Its container waits to be started: the server says for what.
+            // The container has not started yet, and the server's message says why.
             (400, message) => LogError::None(message),
             (403, message) => LogError::Failed(format!(
                 "{message}; examples/kubernetes/driver-rights.yaml has the rights that a driver needs"

@@ -1,11 +1,13 @@
-//! The Kubernetes adapter: kube-rs as a client and nothing more; what to watch, repeat and wait for is the core's
-//! business.
+//! The Kubernetes adapter. It uses kube-rs only as an HTTP client; the core decides when to watch,
+//! retry and wait.
 //!
-//! [`KubeCluster::connect`] finds the cluster as kubectl does, and in a pod by its service account.
-//! [`resolve_owner`](KubeCluster::resolve_owner) gives what executors are collected with; without an owner they outlive
-//! a driver that nobody starts again.
+//! [`KubeCluster::connect`] locates the cluster as kubectl does, or uses the service account when
+//! running in a pod. [`resolve_owner`](KubeCluster::resolve_owner) returns the owner reference
+//! through which executors are garbage-collected. Without an owner, executors keep running if their
+//! driver is never restarted.
 //!
-//! A program that uses this chooses a Kubernetes version for kube-rs, by a feature of `k8s-openapi`, such as `latest`.
+//! With the `kube` feature, the program must select a Kubernetes version by enabling a feature of
+//! `k8s-openapi`, such as `latest`.
 //!
 //! ```no_run
 //! use evenkeel::kube::{KubeCluster, KubeOptions};
@@ -78,39 +80,47 @@ use std::{
     time::Duration,
 };
 
-/// How many pods a page of a listing has: client-go's number.
+/// Number of objects per page of a list. Matches client-go's default.
 const PAGE_SIZE: u32 = 500;
-/// How objects are written, and changes that put lists together.
+/// Content types for whole objects, and for patches that merge lists by key.
 const JSON: &str = "application/json";
 const STRATEGIC_MERGE_PATCH: &str = "application/strategic-merge-patch+json";
-/// How long [`KubeCluster::probe`] waits.
+/// Timeout for [`KubeCluster::probe`].
 const PROBE_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// A Kubernetes cluster, seen from one fleet in one namespace.
+/// A client for one fleet in one namespace of a Kubernetes cluster.
 ///
-/// Needs the verbs `list`, `watch`, `create`, `get`, `delete` and `patch` on pods, and `get`, `create`, `update` and
-/// `delete` on `leases.coordination.k8s.io`, in that namespace; `list`, `create`, `get` and `delete` on
-/// `persistentvolumeclaims` where a group uses claims (CLAIM), and `patch` on `pods/resize` where one is resized (SIZE).
-/// With `get` on `pods/log` it reads what executors write.
-/// With `list` on `events.events.k8s.io` it is told why a pod hangs whose status does not say it. A [`Reporter`] writes Events
-/// about the fleet.
+/// It requires these permissions in that namespace:
+///
+/// - `list`, `watch`, `create`, `get`, `delete` and `patch` on `pods`.
+/// - `get`, `create`, `update` and `delete` on `leases.coordination.k8s.io`.
+/// - `list`, `create`, `get` and `delete` on `persistentvolumeclaims`, if a group uses claims
+///   (CLAIM).
+/// - `patch` on `pods/resize`, if a group is resized (SIZE).
+/// - `get` on `pods/log`, to read executors' logs.
+/// - `list` on `events.events.k8s.io`, to explain stuck pods whose status gives no reason.
+///
+/// To write Events about the fleet, use a [`Reporter`].
 pub struct KubeCluster {
     fleet: Name,
     namespace: String,
-    /// Where requests go, for messages.
+    /// The API server's address, for use in messages.
     server: String,
     pods_path: String,
     claims_path: String,
     transport: Arc<Transport>,
     lease: LeaseObject,
-    /// What keeps pods from running.
+    /// Pending reasons and node zones, collected from the pods seen so far.
     pod_cache: Arc<Mutex<Known>>,
 }
 
 impl KubeCluster {
-    /// The cluster that a client of yours reaches. Turn its own retrying off (`Config::default_retry`), or creates may
-    /// be repeated behind the controller's back. When the server refuses its credentials, or its connections go dead, that is
-    /// yours to mend: [`connect`](Self::connect) begins anew by itself.
+    /// Wraps an existing kube-rs client.
+    ///
+    /// Disable the client's retries (`Config::default_retry`), or creates may be repeated without
+    /// the controller's knowledge. Unlike with [`connect`](Self::connect), the client is not
+    /// rebuilt when its credentials are rejected or its connections die; the caller must handle
+    /// that.
     #[must_use]
     pub fn from_client(client: kube::Client, namespace: &str, fleet: &str) -> Self {
         let server = "the API server".to_owned();
@@ -122,10 +132,15 @@ impl KubeCluster {
         )
     }
 
-    /// The cluster that kubectl would reach from here. Makes no request yet: see [`probe`](Self::probe).
+    /// Creates a client for the cluster that kubectl would use. This sends no request; use
+    /// [`probe`](Self::probe) to check the connection.
+    ///
+    /// # Process-wide effects
+    /// Installs `ring` as the process-wide default rustls crypto provider, unless a default is
+    /// already installed. To use a different provider, install it before calling this.
     ///
     /// # Errors
-    /// No configuration, or one that can't be used.
+    /// Fails if no config is found, the config is invalid, or credentials cannot be obtained.
     pub async fn connect(options: &KubeOptions, fleet: &str) -> Result<Self, ConnectError> {
         let loaded = LoadedConfig::load(options).await?;
         let server = config::address(&loaded.config);
@@ -134,8 +149,8 @@ impl KubeCluster {
         Ok(Self::new(transport, server, &namespace, fleet))
     }
 
-    /// The same cluster and namespace, seen from another fleet. Both share their connections: so many fleets of one program
-    /// have as few as one.
+    /// Returns a client for another fleet in the same cluster and namespace. The clients share a
+    /// connection pool, so additional fleets do not each need their own.
     #[must_use]
     pub fn for_fleet(&self, fleet: &str) -> Self {
         let server = self.server.clone();
@@ -158,17 +173,18 @@ impl KubeCluster {
         }
     }
 
-    /// The namespace that the fleet is in.
+    /// Returns the fleet's namespace.
     #[must_use]
     pub fn namespace(&self) -> &str {
         &self.namespace
     }
 
-    /// Asks the server for its version, and waits for at most 10 seconds: so that a configuration that leads nowhere is
-    /// found at the start.
+    /// Returns the server's version, waiting at most 10 seconds. Call this at startup to detect a
+    /// misconfigured connection early.
     ///
     /// # Errors
-    /// No server, no answer, or no right to one.
+    /// Fails if the server is unreachable, times out, rejects the credentials, or is not a
+    /// Kubernetes API server.
     pub async fn probe(&self) -> Result<String, ConnectError> {
         let timed_out = |_| ConnectError::TimedOut {
             server: self.server.clone(),
@@ -187,7 +203,8 @@ impl KubeCluster {
         version.ok_or_else(|| self.status_error(200))
     }
 
-    /// What answers with that code does not know us, or is no API server.
+    /// Converts an unexpected status code into an error: either the credentials were rejected, or
+    /// the server is not an API server.
     fn status_error(&self, code: u16) -> ConnectError {
         let server = self.server.clone();
         match code {
@@ -196,18 +213,20 @@ impl KubeCluster {
         }
     }
 
-    /// The reference that the executors' pods carry (LIVE-3); None for `owner: none`.
+    /// Resolves `owner` to the owner reference for the executors' pods (LIVE-3). Returns `None` for
+    /// `owner: none`.
     ///
     /// # Errors
-    /// There is no such owner, or it can't be read.
+    /// Fails if the owner does not exist or cannot be read.
     pub async fn resolve_owner(&self, owner: &Owner) -> Result<Option<OwnerReference>, OwnerError> {
         owner::resolve(&self.transport, &self.namespace, owner).await
     }
 
-    /// The pod that this process runs in, as the executors' owner: they are deleted with it. None outside of a pod.
+    /// Returns an owner reference to the pod that this process runs in, so that executors are
+    /// deleted with it. Returns `None` outside a pod.
     ///
     /// # Errors
-    /// As [`resolve_owner`](Self::resolve_owner).
+    /// Fails in the same cases as [`resolve_owner`](Self::resolve_owner).
     pub async fn own_pod(&self) -> Result<Option<OwnerReference>, OwnerError> {
         match driver_pod() {
             Some(_) => self.resolve_owner(&Owner::Driver).await,
@@ -229,7 +248,7 @@ impl KubeCluster {
         }
     }
 
-    /// Makes an object there.
+    /// Creates an object in `collection`.
     async fn create(&self, collection: &str, manifest: String) -> Outcome {
         self.write(Write::Create, &create_path(collection), manifest)
             .await
@@ -243,13 +262,13 @@ impl KubeCluster {
         format!("{}/{}", self.claims_path, encode(name))
     }
 
-    /// Changes the object there.
+    /// Applies a JSON merge patch to the object at `path`.
     async fn patch(&self, path: &str, patch: &Value) -> Outcome {
         let path = format!("{path}?fieldManager=evenkeel");
         self.write(Write::Patch, &path, patch.to_string()).await
     }
 
-    /// One write, and what is known of its effect.
+    /// Sends one write and classifies its outcome.
     async fn write(&self, write: Write, path: &str, body: String) -> Outcome {
         let (verb, method, content_type) = match write {
             Write::Create => ("create", Method::POST, JSON),
@@ -264,7 +283,8 @@ impl KubeCluster {
         }
     }
 
-    /// Only one of the fleet's own: somebody may have made another of that name, or taken our labels off it to keep what it holds.
+    /// Deletes a claim only if it still belongs to this fleet. Another client may have reused the
+    /// name, or removed the fleet's labels to preserve the data.
     async fn delete_claim(&self, path: &str) -> Outcome {
         let read = tokio::time::timeout(PRE_WRITE_READ_TIMEOUT, self.transport.read("get", path));
         let claim = match read.await {
@@ -283,8 +303,8 @@ impl KubeCluster {
         }
     }
 
-    /// Reads all pages of a list, each item as it comes and each page within that time, and gives the one revision that
-    /// they have.
+    /// Reads all pages of a list, passing each item to `on_item` as it arrives. `page_timeout`
+    /// applies to each page. Returns the list's revision, which must be the same on every page.
     async fn list_pages(
         &self,
         collection: &str,
@@ -305,7 +325,7 @@ impl KubeCluster {
                 Ok(Err(error)) => return Err(error.failure_after_retry_delay().await),
                 Err(_) => return Err(Failure::TimedOut),
             };
-            // Two revisions are two listings, and half of each is none (SEE-2).
+            // Pages with different revisions do not form a consistent list (SEE-2).
             if *revision.get_or_insert(page.revision) != page.revision {
                 return Err(Failure::Expired);
             }
@@ -330,7 +350,8 @@ impl KubeCluster {
         Ok(items)
     }
 
-    /// What is there under a name that was taken (GROW-3), as `decode` says it.
+    /// Reads the existing object after a create hit a name conflict (GROW-3), and converts it with
+    /// `decode`.
     async fn read_conflicting(
         &self,
         path: &str,
@@ -532,10 +553,11 @@ impl Cluster for KubeCluster {
     }
 }
 
-/// How long a look before a write may take: none begins when the lease is about to end (LIVE-1).
+/// Timeout for a read that precedes a write. It is short so that the write cannot start when the
+/// lease is about to expire (LIVE-1).
 const PRE_WRITE_READ_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// What is known of a write that brought no success.
+/// Classifies a failed write as either certainly not applied or unclear.
 fn failed_write_outcome(write: Write, error: RequestError) -> Outcome {
     match error {
         RequestError::Refused(refused) => answer::outcome(write, &refused),
@@ -546,12 +568,13 @@ fn failed_write_outcome(write: Write, error: RequestError) -> Outcome {
     }
 }
 
-/// Where objects are made.
+/// Returns the request path for creating an object in `collection`.
 fn create_path(collection: &str) -> String {
     format!("{collection}?fieldValidation=Strict&fieldManager=evenkeel")
 }
 
-/// With the object's own grace, never another.
+/// Builds `DeleteOptions` with the given preconditions. The object's own grace period is never
+/// overridden.
 fn delete_options(uid: Option<Uid>, revision: Option<Revision>) -> String {
     let mut preconditions = json!({});
     if let Some(uid) = uid {

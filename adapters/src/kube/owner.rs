@@ -1,4 +1,5 @@
-//! The executors' owner (LIVE-3): from what the user names to the reference that pods carry.
+//! Resolves the owner that the user configured to the owner reference set on executors' pods
+//! (LIVE-3).
 
 use super::{
     config,
@@ -8,79 +9,80 @@ use crate::api::{owner::Owner, pod::OwnerReference};
 use evenkeel_core::input::Failure;
 use serde_json::Value;
 
-/// Why there is no such owner: whose fault that is, and the way out.
+/// Why the executors' owner could not be resolved. Messages name the cause and suggest a fix.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum OwnerError {
-    /// `owner: driver`, outside a pod.
+    /// `owner: driver` is set, but this process is not running in a pod.
     #[error(
         "owner: driver is the pod that this runs in, and this is none; name another owner, or none"
     )]
     NotInPod,
-    /// An owner must be in its executors' namespace: the cluster collects what has one elsewhere at once.
+    /// The owner is not in the executors' namespace. The garbage collector would delete them
+    /// immediately.
     #[error(
         "the driver's pod is in namespace {own:?} and its executors would be in {fleet:?}; an owner must be in the same namespace"
     )]
     OtherNamespace {
-        /// The driver's.
+        /// The namespace of the driver's pod.
         own: String,
-        /// The executors'.
+        /// The executors' namespace.
         fleet: String,
     },
-    /// The kind is none of those known, and no `api_version` was given.
+    /// The kind is not built in, and no `api_version` was given.
     #[error(
         "owner kind {kind:?} is none of {}; give its api_version too",
         known_kinds()
     )]
     UnknownKind {
-        /// The kind.
+        /// The owner's kind.
         kind: String,
     },
-    /// The server has no such kind, or not in namespaces.
+    /// The server does not have this kind, or the kind is not namespaced.
     #[error("the server has no kind {kind:?} in {api_version:?} that lives in namespaces")]
     NoSuchKind {
-        /// The kind.
+        /// The owner's kind.
         kind: String,
-        /// Where it was looked for.
+        /// The API version that was searched.
         api_version: String,
     },
-    /// There is no such object.
+    /// The owner does not exist or is being deleted.
     #[error(
         "there is no {kind} {name:?} in namespace {namespace:?} to own the executors{}",
         pod_name_hint(kind, name)
     )]
     Missing {
-        /// Its kind.
+        /// The owner's kind.
         kind: String,
-        /// Its name.
+        /// The owner's name.
         name: String,
-        /// Where it was looked for.
+        /// The namespace that was searched.
         namespace: String,
     },
-    /// It may not be read.
+    /// Reading the owner is forbidden.
     #[error(
         "the {kind} {name:?} may not be read in namespace {namespace:?}: grant `get` on it, or name no owner"
     )]
     Forbidden {
-        /// Its kind.
+        /// The owner's kind.
         kind: String,
-        /// Its name.
+        /// The owner's name.
         name: String,
-        /// Where it is.
+        /// The owner's namespace.
         namespace: String,
     },
     /// The request failed.
     #[error("the {kind} {name:?} could not be read: {why:?}")]
     Failed {
-        /// Its kind.
+        /// The owner's kind.
         kind: String,
-        /// Its name.
+        /// The owner's name, or the API version if discovery failed.
         name: String,
-        /// What went wrong.
+        /// The cause of the failure.
         why: Failure,
     },
 }
 
-/// Kinds that need no `api_version`: the kind, where it is, and its plural.
+/// Kinds that need no `api_version`, as (kind, API version, plural resource name).
 const KNOWN_KINDS: [(&str, &str, &str); 7] = [
     ("Pod", "v1", "pods"),
     ("ConfigMap", "v1", "configmaps"),
@@ -95,9 +97,11 @@ fn known_kinds() -> String {
     KNOWN_KINDS.map(|(kind, ..)| kind).join(", ")
 }
 
-/// The name of the pod that this process runs in, by `POD_NAME` or else its host name; None outside a cluster.
+/// Returns the name of the pod that this process runs in, from `POD_NAME` or else the host name.
+/// Returns `None` outside a cluster.
 ///
-/// Set `POD_NAME` by the downward API (`fieldRef: {fieldPath: metadata.name}`): with `hostNetwork` the host name is the node's.
+/// Set `POD_NAME` through the downward API (`fieldRef: {fieldPath: metadata.name}`), because with
+/// `hostNetwork` the host name is the node's name.
 #[must_use]
 pub fn driver_pod() -> Option<String> {
     if !config::in_cluster() {
@@ -119,7 +123,8 @@ fn host_name() -> Option<String> {
     })
 }
 
-/// What to do where the driver's own pod was looked for under its host's name.
+/// Returns a hint to set `POD_NAME` if the driver's pod was looked up by host name, or else an
+/// empty string.
 fn pod_name_hint(kind: &str, name: &str) -> &'static str {
     if kind == "Pod" && env_var(POD_NAME).is_none() && host_name().as_deref() == Some(name) {
         "; that is the host's name, which with hostNetwork is the node's: set POD_NAME to the driver's pod, by a fieldRef to metadata.name"
@@ -179,7 +184,7 @@ pub(super) async fn resolve(
     let object: Value = serde_json::from_slice(&body).unwrap_or_default();
     let uid = object["metadata"]["uid"].as_str();
     let uid = uid.ok_or_else(|| failed(Failure::Undecodable))?.to_owned();
-    // Whatever it owned would go with it.
+    // Treat a terminating owner as missing, because its dependents would be deleted with it.
     if !object["metadata"]["deletionTimestamp"].is_null() {
         return Err(missing());
     }
@@ -191,7 +196,7 @@ pub(super) async fn resolve(
     }))
 }
 
-/// The same owner as it is now; None where there is none any more.
+/// Reads `owner` again by name and returns its current reference, or `None` if it no longer exists.
 pub(super) async fn refetch(
     transport: &Transport,
     namespace: &str,
@@ -204,18 +209,19 @@ pub(super) async fn refetch(
     };
     let is_own_pod = owner.kind == "Pod" && driver_pod().as_ref() == Some(&owner.name);
     match resolve(transport, namespace, &named).await {
-        // That is the next driver's pod, and this one is on its way out.
+        // The name now belongs to the next driver's pod, and this driver is terminating.
         Ok(Some(found)) if found.uid != owner.uid && is_own_pod => Ok(None),
         Ok(found) => Ok(found),
         Err(OwnerError::Missing { .. }) => Ok(None),
         Err(OwnerError::Forbidden { .. }) => Err(Failure::Forbidden),
         Err(OwnerError::Failed { why, .. }) => Err(why),
-        // It may be one outside namespaces, which is never read at the start.
+        // The owner may be cluster-scoped, in which case it was not read at startup either.
         Err(_) => Err(Failure::Undecodable),
     }
 }
 
-/// The kind's API version and plural: from the table, else by asking the server.
+/// Returns the kind's API version and plural resource name, from `KNOWN_KINDS` or else from the
+/// server's discovery API.
 async fn discover_resource(
     transport: &Transport,
     api_version: Option<&str>,
@@ -247,7 +253,7 @@ async fn discover_resource(
     let kinds = discovery["resources"].as_array().into_iter().flatten();
     let mut kinds =
         kinds.filter(|resource| resource["kind"] == kind && resource["namespaced"] == true);
-    // `pods/status` has the kind Pod too.
+    // Skip subresources: for example, `pods/status` also has the kind `Pod`.
     let plural =
         kinds.find_map(|resource| resource["name"].as_str().filter(|name| !name.contains('/')));
     plural
@@ -255,7 +261,7 @@ async fn discover_resource(
         .ok_or_else(no_such)
 }
 
-/// `/api/v1`, or `/apis/apps/v1`.
+/// Returns the path prefix of an API version, such as `/api/v1` or `/apis/apps/v1`.
 fn api_root(api_version: &str) -> String {
     match api_version.split_once('/') {
         Some((group, version)) => format!("/apis/{}/{}", encode(group), encode(version)),

@@ -1,5 +1,6 @@
-//! LIVE-3: gives pods their owner that an earlier version had made: it named a Job or a StatefulSet as their controller, and that
-//! one looked through them, and let them go.
+//! Repairs the owner references of pods created by an earlier version (LIVE-3). That version marked
+//! a Job or StatefulSet as the pods' controller. Such a controller orphans pods that do not match
+//! its selector, so they lost their owner.
 
 use super::{KubeCluster, STRATEGIC_MERGE_PATCH, transport::RequestError};
 use crate::api::pod::OwnerReference;
@@ -9,10 +10,11 @@ use serde_json::{Value, json};
 use std::time::Duration;
 use tokio::time::timeout;
 
-/// How long each request may take.
+/// Timeout for each request.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// Whether that pod was let go, or will be. One that somebody else owns or controls is left to that one.
+/// Returns whether the pod has been orphaned, or will be because `owner` is marked as its
+/// controller. Pods owned only by other objects are left alone.
 fn needs_owner(pod: &Value, owner: &OwnerReference) -> bool {
     let owners = pod["metadata"]["ownerReferences"].as_array();
     let is_controlled_by_owner =
@@ -20,7 +22,8 @@ fn needs_owner(pod: &Value, owner: &OwnerReference) -> bool {
     owners.is_none_or(|owners| owners.is_empty() || owners.iter().any(is_controlled_by_owner))
 }
 
-/// The references are merged by their UIDs.
+/// Builds a strategic merge patch that sets `owner` as a non-controller owner. Owner references are
+/// merged by UID.
 fn owner_patch(pod: &Value, owner: &OwnerReference) -> Value {
     let mut owner = json!(owner);
     (owner["controller"], owner["blockOwnerDeletion"]) = (false.into(), false.into());
@@ -42,7 +45,7 @@ impl KubeCluster {
             let response = timeout(REQUEST_TIMEOUT, request).await;
             match response.map_err(|_| Failure::TimedOut)? {
                 Ok(_) => tracing::info!(pod = name, "it has its owner again"),
-                // It may be gone by now, or another one.
+                // The pod may have been deleted or replaced in the meantime.
                 Err(RequestError::Refused(refused)) if [404, 409, 422].contains(&refused.code) => {}
                 Err(error) => return Err(error.failure()),
             }
@@ -50,7 +53,7 @@ impl KubeCluster {
         Ok(())
     }
 
-    /// Those that the owner has let go, or will.
+    /// Lists the fleet's pods that `owner` has orphaned or will orphan.
     async fn list_pods_needing_owner(&self, owner: &OwnerReference) -> Result<Vec<Value>, Failure> {
         let selector = crate::api::labels::selector(&self.fleet, true);
         let mut pods = Vec::new();

@@ -1,5 +1,5 @@
-//! Credentials of a kubeconfig's plugin (`exec`), as kubectl gets them. It runs beside all else, and is ended when it takes
-//! too long.
+//! Runs a kubeconfig's `exec` credential plugin as kubectl does. The plugin runs asynchronously and
+//! is killed if it times out.
 
 use super::config::ConnectError;
 use base64::{Engine, engine::general_purpose::STANDARD};
@@ -14,33 +14,34 @@ use std::{
 };
 use tokio::{io::AsyncReadExt, process::Command, time::timeout};
 
-/// How long a plugin may take.
+/// Timeout for a non-interactive plugin.
 pub(super) const PLUGIN_TIMEOUT: Duration = Duration::from_secs(60);
-/// How long where it may ask a person, who has to log in.
+/// Timeout for an interactive plugin, which may wait for the user to log in.
 const INTERACTIVE_TIMEOUT: Duration = Duration::from_secs(300);
-/// How long before credentials run out the next ones are asked for, where they last long enough for that.
+/// How long before expiry credentials are refreshed. Short-lived credentials are refreshed after
+/// half their lifetime instead.
 const REFRESH_MARGIN: SignedDuration = SignedDuration::from_secs(120);
-/// What is longer than this are no credentials.
+/// Maximum number of bytes read from a plugin's output.
 const MAX_OUTPUT_BYTES: u64 = 1 << 20;
-/// So many characters of what is said of a missing plugin are told.
+/// Maximum length of the install hint shown for a missing plugin.
 const MAX_HINT_CHARS: usize = 1000;
 
-/// What a plugin has given.
+/// Credentials returned by a plugin.
 #[derive(Clone)]
 pub(super) struct Credentials {
-    /// Which plugin that was.
+    /// The config of the plugin that returned them, used as a cache key.
     plugin_key: Value,
     token: Option<String>,
-    /// A client's certificate and its key, in PEM.
+    /// A client certificate and its key, in PEM format.
     certificate: Option<(String, String)>,
-    /// When they run out; None: the server says so.
+    /// When the credentials expire. If `None`, they are used until the server rejects them.
     pub expires_at: Option<Timestamp>,
-    /// When it is time for the next ones.
+    /// When the credentials should be refreshed.
     pub refresh_at: Option<Timestamp>,
 }
 
-/// Fills in what the user's plugin gives, where there is one and no other credentials go before it. `known` is used again
-/// where it is of the same plugin.
+/// Adds the credentials from the user's plugin to `user`, unless it has no plugin or other
+/// credentials take precedence. Reuses `cached` if it came from the same plugin.
 pub(super) async fn resolve_credentials(
     user: &mut AuthInfo,
     cached: Option<Credentials>,
@@ -75,7 +76,7 @@ pub(super) async fn resolve_credentials(
     Ok(Some(credentials))
 }
 
-/// In words that hold nothing of what the plugin printed.
+/// Runs the plugin. Error messages never include its output, which may contain secrets.
 async fn run(exec: &ExecConfig, plugin_key: Value) -> Result<Credentials, String> {
     let has_terminal = io::stdin().is_terminal();
     let interactive = match exec.interactive_mode {
@@ -141,7 +142,8 @@ async fn run(exec: &ExecConfig, plugin_key: Value) -> Result<Credentials, String
     parse_output(&output, plugin_key, Timestamp::now())
 }
 
-/// There is no such program: how to get it, in the words of who wrote the kubeconfig.
+/// Returns the message for a missing plugin executable, with the kubeconfig's `installHint` if
+/// there is one.
 fn not_found_message(hint: Option<&str>) -> String {
     let hint = hint.unwrap_or("install it, or mend PATH");
     let hint: Vec<&str> = hint
@@ -165,10 +167,10 @@ struct Status {
     client_key_data: Option<String>,
 }
 
-/// Some plugins print YAML, and kubectl reads that too.
+/// Parses the plugin's output. Like kubectl, this accepts YAML as well as JSON.
 fn parse_output(output: &[u8], plugin_key: Value, now: Timestamp) -> Result<Credentials, String> {
     let parsed = serde_saphyr::from_slice::<ExecCredential>(output);
-    // The parser's own words quote what was read.
+    // Omit the parser's message, because it quotes the output.
     let credential = parsed.map_err(|_| "what it printed is no ExecCredential")?;
     let status = credential.status.ok_or("what it printed has no status")?;
     let non_empty = |text: Option<String>| text.filter(|text| !text.is_empty());

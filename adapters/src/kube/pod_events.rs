@@ -1,4 +1,5 @@
-//! What a pod's Events tell of it: read for one pod at a time, as `kubectl describe` does.
+//! Finds out why a pod is not running from its Events. They are read for one pod at a time, as
+//! `kubectl describe` does.
 
 use super::{KubeCluster, transport::encode};
 use crate::api::waits::{PodEvent, Waits, of_events, of_pull};
@@ -7,14 +8,15 @@ use jiff::Timestamp;
 use serde::Deserialize;
 use serde_json::Value;
 
-/// A pod that hangs has a few, each of them counted.
+/// Maximum number of Events read per pod. A stuck pod has only a few, because repeats are
+/// aggregated.
 const MAX_EVENTS: usize = 100;
 
-/// When it was last seen, whoever counted that.
+/// Returns when the Event was last observed, using the latest of its timestamp fields.
 fn last_seen(event: &Value) -> Option<Timestamp> {
     let times = [
         &event["series"]["lastObservedTime"],
-        // The kubelet's own way of counting.
+        // The kubelet still uses this older field.
         &event["deprecatedLastTimestamp"],
         &event["eventTime"],
     ];
@@ -25,7 +27,7 @@ fn last_seen(event: &Value) -> Option<Timestamp> {
 }
 
 impl KubeCluster {
-    /// What that pod's Events say keeps it from running.
+    /// Returns why the pod is not running, according to its Events.
     pub(super) async fn reason_from_events(&self, pod: &str) -> Result<Option<Waits>, Failure> {
         let field_selector = format!("regarding.kind=Pod,regarding.name={pod}");
         let path = format!(

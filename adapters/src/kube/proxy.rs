@@ -1,10 +1,10 @@
-//! Which proxy is between us and a cluster, as kubectl finds it: by the rules of all programs in Go.
+//! Selects the proxy for a cluster as kubectl does, following the rules of Go's standard library.
 
 use http::Uri;
 use std::net::IpAddr;
 
-/// The proxy to a cluster at `server`: the one that its kubeconfig names, else what the environment says. An error says what is
-/// wrong, and holds no password.
+/// Returns the proxy for `server`: the kubeconfig's `proxy-url` if set, otherwise the one from the
+/// environment. Error messages never include the URL, which may contain a password.
 pub(super) fn proxy_for(
     configured: Option<&str>,
     server: &Uri,
@@ -39,16 +39,16 @@ pub(super) fn proxy_for(
     Ok(found)
 }
 
-/// A proxy's address: without a scheme, it is one that speaks HTTP.
+/// Parses a proxy URL. The scheme defaults to HTTP.
 fn parse_proxy_url(proxy: &str) -> Option<Uri> {
     let (scheme, rest) = proxy.split_once("://").unwrap_or(("http", proxy));
-    // The proxy looks up names in any case.
+    // The two schemes are equivalent here, because the proxy always resolves host names.
     let scheme = if scheme == "socks5h" {
         "socks5"
     } else {
         scheme
     };
-    // Only the last one is before its host.
+    // Only the last `@` separates the user info from the host, so escape the others.
     let rest = match rest.rsplit_once('@') {
         Some((user, host)) => format!("{}@{host}", user.replace('@', "%40")),
         None => rest.to_owned(),
@@ -59,7 +59,7 @@ fn parse_proxy_url(proxy: &str) -> Option<Uri> {
         .then_some(url)
 }
 
-/// Whether NO_PROXY has that server, or it is on this machine.
+/// Returns whether `server` is on this machine or matches `NO_PROXY`.
 fn bypasses_proxy(server: &Uri, port: u16, no_proxy: &str) -> bool {
     let host = server.host().unwrap_or_default().to_lowercase();
     let host = host.trim_matches(['[', ']']);
@@ -69,7 +69,7 @@ fn bypasses_proxy(server: &Uri, port: u16, no_proxy: &str) -> bool {
     is_local || entries.any(|entry| entry_matches(&entry, host, ip, port))
 }
 
-/// Whether an entry of NO_PROXY has that host.
+/// Returns whether one `NO_PROXY` entry matches the host and port.
 fn entry_matches(entry: &str, host: &str, ip: Option<IpAddr>, port: u16) -> bool {
     if entry == "*" {
         return true;
@@ -97,11 +97,11 @@ fn entry_matches(entry: &str, host: &str, ip: Option<IpAddr>, port: u16) -> bool
         .filter(|rest| rest.starts_with('.'));
     let domain = domain.unwrap_or(entry_host);
     let subdomain = host.strip_suffix(domain);
-    // With a leading dot, it is about what is below alone.
+    // An entry with a leading dot matches only subdomains.
     subdomain.is_some_and(|rest| domain.starts_with('.') || rest.is_empty() || rest.ends_with('.'))
 }
 
-/// `10.0.0.0/8`.
+/// Parses a CIDR block such as `10.0.0.0/8`.
 fn parse_cidr(entry: &str) -> Option<(IpAddr, u32)> {
     let (base, bits) = entry.split_once('/')?;
     let (base, bits) = (base.parse::<IpAddr>().ok()?, bits.parse().ok()?);

@@ -1,6 +1,7 @@
-//! One request, one answer: sent through kube's client, read by ourselves.
+//! The HTTP layer: sends single requests through kube's client and reads the raw responses.
 //!
-//! Nothing is repeated here. What matters is what is known of a request that brought no answer: whether it left.
+//! Nothing is retried here. When a request gets no response, the important distinction is whether
+//! it may have reached the server.
 
 use super::{client_manager::ClientManager, dry_run::warnings};
 use crate::{
@@ -27,27 +28,30 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// No whole answer is longer: etcd takes objects of 1.5 MiB, and lists are read item by item.
+/// Maximum size of a buffered response body. etcd limits objects to 1.5 MiB, and lists are streamed
+/// item by item.
 const MAX_BODY_BYTES: usize = 16 << 20;
-/// For how long a server may put off a read: the page of one under maintenance may name hours.
+/// Upper limit on the `Retry-After` delay for reads. A maintenance page may ask for hours.
 const MAX_RETRY_AFTER: Duration = Duration::from_secs(60);
 
-/// Why there is no answer.
+/// Why a request produced no usable response.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum TransportError {
-    /// The request never left: no connection, no TLS, no credentials. Certainly no effect.
+    /// The request was never sent, because connecting, the TLS handshake or getting credentials
+    /// failed. It certainly had no effect.
     NotSent(Failure),
-    /// It left, and the connection broke before the whole answer was here.
+    /// The request may have been sent, but the connection broke before the response was complete.
     Lost,
-    /// It is longer than any of an API server.
+    /// The response is larger than any that an API server would send.
     TooLong,
 }
 
 impl TransportError {
-    /// What is said of one that is too long.
+    /// The message for [`TooLong`](Self::TooLong).
     pub(super) const TOO_LONG: &str = "its answer is longer than 16 MiB";
 
-    /// For requests where the difference does not matter.
+    /// Converts the error to a `Failure`, for callers that do not need to know whether the request
+    /// was sent.
     pub(super) fn failure(&self) -> Failure {
         match self {
             Self::NotSent(failure) => failure.clone(),
@@ -57,11 +61,11 @@ impl TransportError {
     }
 }
 
-/// The head of an answer; the body is still to be read.
+/// A response whose headers have arrived and whose body has not been read yet.
 pub(super) struct Response {
     pub(super) code: u16,
     pub(super) clock: ServerClock,
-    /// What the server warns of.
+    /// The text of the response's `Warning` headers.
     pub(super) warnings: Vec<String>,
     retry_after_ms: Option<u64>,
     body: Body,
@@ -72,7 +76,7 @@ impl Response {
         (200..300).contains(&self.code)
     }
 
-    /// What has come next of the body; None at its end.
+    /// Returns the next chunk of the body, or `None` at its end.
     pub(super) async fn chunk(&mut self) -> Result<Option<Bytes>, TransportError> {
         while let Some(frame) = self.body.frame().await {
             let frame = frame.map_err(|error| on_body_error(&error))?;
@@ -83,7 +87,7 @@ impl Response {
         Ok(None)
     }
 
-    /// The whole body.
+    /// Reads the whole body, up to `MAX_BODY_BYTES`.
     pub(super) async fn bytes(mut self) -> Result<Bytes, TransportError> {
         let mut body = BytesMut::new();
         while let Some(chunk) = self.chunk().await? {
@@ -96,7 +100,7 @@ impl Response {
         Ok(body.freeze())
     }
 
-    /// The whole of an answer that is no success.
+    /// Reads and parses the body of an error response.
     pub(super) async fn into_refusal(self) -> Result<Refused, TransportError> {
         let (code, retry_after_ms) = (self.code, self.retry_after_ms);
         Ok(refusal(code, retry_after_ms, &self.bytes().await?))
@@ -108,7 +112,7 @@ fn on_body_error(error: &kube::Error) -> TransportError {
     TransportError::Lost
 }
 
-/// Why a request brought nothing.
+/// Why a request failed: a transport error, or an error response from the server.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum RequestError {
     Transport(TransportError),
@@ -123,7 +127,8 @@ impl RequestError {
         }
     }
 
-    /// The same, once the server wants to be asked again.
+    /// Like [`failure`](Self::failure), but first waits for the server's `Retry-After` delay, if
+    /// any.
     pub(super) async fn failure_after_retry_delay(&self) -> Failure {
         if let Self::Refused(refused) = self
             && let Some(after) = refused.retry_after_ms
@@ -134,7 +139,8 @@ impl RequestError {
     }
 }
 
-/// The API server's clock, as its last `Date` header gave it. Counts on by our monotonic clock.
+/// An estimate of the API server's clock: a response's `Date` header, advanced by the local
+/// monotonic clock.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct ServerClock {
     date: Timestamp,
@@ -142,7 +148,7 @@ pub(super) struct ServerClock {
 }
 
 impl ServerClock {
-    /// From an answer's `Date`; our own wall clock where something between has taken that away.
+    /// Reads the `Date` header. Falls back to the local wall clock if a proxy has removed it.
     fn from_headers(headers: &HeaderMap) -> Self {
         let date = headers.get(DATE);
         let date = date.and_then(|value| http_date(value.to_str().ok()?));
@@ -158,11 +164,11 @@ impl ServerClock {
     }
 }
 
-/// Sends requests, and counts them.
+/// Sends requests and counts them by verb.
 pub(super) struct Transport {
     clients: Arc<ClientManager>,
     calls: Mutex<BTreeMap<&'static str, u64>>,
-    /// Why the last request brought no answer.
+    /// The message of the most recent transport error.
     last_error: Mutex<String>,
 }
 
@@ -175,12 +181,12 @@ impl Transport {
         }
     }
 
-    /// The same way, for another who counts his own.
+    /// Returns a transport that shares this one's connections but has its own request counters.
     pub(super) fn shared(&self) -> Self {
         Self::new(Arc::clone(&self.clients))
     }
 
-    /// Why the last request that brought no answer brought none. Holds no secret.
+    /// Returns the message of the most recent transport error. It never contains secrets.
     pub(super) fn last_error(&self) -> String {
         lock(&self.last_error).clone()
     }
@@ -189,7 +195,7 @@ impl Transport {
         lock(&self.calls).clone()
     }
 
-    /// Waits until there are credentials and a client to use, or why there are none.
+    /// Waits until any required refresh of the client and its credentials has succeeded or failed.
     pub(super) async fn ready(&self) {
         let _ = self.clients.current_client().await;
     }
@@ -205,7 +211,8 @@ impl Transport {
         self.exchange(verb, method, path, content, true).await
     }
 
-    /// `due`: that no answer comes says that the connection may be dead.
+    /// Sends one request. If `expect_prompt_response` is set, canceling the request before its
+    /// response arrives marks the client's connections as possibly dead.
     async fn exchange(
         &self,
         verb: &'static str,
@@ -256,7 +263,8 @@ impl Transport {
                     TransportError::NotSent(Failure::Unauthorized) => {
                         self.clients.mark_credentials_rejected(state.generation)
                     }
-                    // With TLS 1.3, whose certificate is refused learns that once the connection is made.
+                    // With TLS 1.3, a rejected client certificate is reported only after the
+                    // connection is established, so reload the config for any other error.
                     _ => self.clients.mark_connection_failed(state.generation),
                 }
                 let why = describe_error(&error);
@@ -267,7 +275,7 @@ impl Transport {
         }
     }
 
-    /// Sends one request: the whole of its answer, where that is a success.
+    /// Sends one request and returns the whole body of a successful response.
     pub(super) async fn request(
         &self,
         verb: &'static str,
@@ -279,7 +287,7 @@ impl Transport {
         response.bytes().await.map_err(RequestError::Transport)
     }
 
-    /// A read: its answer, where that is a success.
+    /// Sends a GET request and returns a successful response with its body unread.
     pub(super) async fn open(
         &self,
         verb: &'static str,
@@ -288,7 +296,7 @@ impl Transport {
         require_success(self.send(verb, Method::GET, path, None).await).await
     }
 
-    /// The same, where the answer may take as long as it likes to begin.
+    /// Like [`open`](Self::open), for requests whose response headers may take arbitrarily long.
     pub(super) async fn open_long_poll(
         &self,
         verb: &'static str,
@@ -298,7 +306,7 @@ impl Transport {
         require_success(result.await).await
     }
 
-    /// A read: the body of a success, and the server's clock.
+    /// Sends a GET request and returns the body of a successful response, with the server's clock.
     pub(super) async fn read(
         &self,
         verb: &'static str,
@@ -331,7 +339,7 @@ async fn require_success(
     Err(RequestError::Refused(refused))
 }
 
-/// Whether a failed request had left.
+/// Determines whether a failed request may have been sent.
 pub(super) fn classify_error(error: &kube::Error) -> TransportError {
     if lacks_credentials(error) {
         return TransportError::NotSent(Failure::Unauthorized);
@@ -344,15 +352,16 @@ pub(super) fn classify_error(error: &kube::Error) -> TransportError {
     }
 }
 
-/// Whether that is why: as the client was made, or before a request could leave.
+/// Returns whether the error is a failure to get credentials, either while building the client or
+/// before sending a request.
 fn lacks_credentials(error: &kube::Error) -> bool {
     chain(error).any(|cause| cause.is::<AuthError>())
 }
 
-/// What went wrong, in words that hold no secret.
+/// Describes `error` without exposing secrets.
 pub(super) fn describe_error(error: &kube::Error) -> String {
     match lacks_credentials(error) {
-        // These may quote what a credential plugin printed.
+        // Auth errors may quote the output of a credential plugin.
         true => "the credentials could not be obtained".into(),
         false => root_cause(error),
     }
@@ -369,7 +378,8 @@ fn chain<'a>(
     std::iter::successors(Some(error), |&error| error.source())
 }
 
-/// An answer that is no success. What is no `Status` (429s are plain text) is kept as its message.
+/// Parses an error response. A body that is not a `Status`, such as the plain text of a 429,
+/// becomes the message.
 fn refusal(code: u16, retry_after_ms: Option<u64>, body: &[u8]) -> Refused {
     match serde_json::from_slice::<Status>(body) {
         Ok(status) => status.refused(code, retry_after_ms),
@@ -382,7 +392,7 @@ fn refusal(code: u16, retry_after_ms: Option<u64>, body: &[u8]) -> Refused {
     }
 }
 
-/// `Retry-After`: seconds, or a date.
+/// Returns the `Retry-After` delay in milliseconds. The header holds either seconds or a date.
 fn retry_after(headers: &HeaderMap, server_now: Timestamp) -> Option<u64> {
     let text = headers.get(RETRY_AFTER)?.to_str().ok()?.trim();
     if let Ok(seconds) = text.parse::<u64>() {
@@ -439,7 +449,7 @@ mod tests {
         );
         assert_eq!((refused.code, refused.retry_after_ms), (429, Some(1000)));
         assert!(refused.is_foreign());
-        // JSON, and no Status.
+        // JSON that is not a `Status` object.
         let from_proxy = br#"{"code":403,"message":"denied","reason":"Forbidden"}"#;
         assert!(refusal(403, None, from_proxy).is_foreign());
         let from_webhook = br#"{"kind":"Status","code":403,"message":"denied"}"#;

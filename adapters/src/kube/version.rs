@@ -1,4 +1,4 @@
-//! What a server's version says of it, before it is met as a failure.
+//! Warns about features that a server's Kubernetes version lacks, before they cause failures.
 
 use crate::template::{
     FieldPath, PodTemplate,
@@ -12,15 +12,16 @@ use evenkeel_core::{
 use serde_json::Value;
 use std::collections::BTreeMap;
 
-/// The first minor version that changes the memory of a running pod.
+/// The first minor version that can resize the memory of a running pod.
 const FIRST_MINOR_WITH_RESIZE: u32 = 33;
-/// The first one that tells pods the zone of their node.
+/// The first minor version that labels pods with their node's zone.
 const FIRST_MINOR_WITH_ZONE_LABELS: u32 = 35;
-/// Those whose refusals are known by their words.
+/// The minor versions whose rejection messages Evenkeel is known to recognize.
 const TESTED_MINORS: std::ops::RangeInclusive<u32> = 34..=37;
 
-/// What a fleet with these settings and templates does without on a server of that version, a sentence without its end for each.
-/// `version` is what [`probe`](super::KubeCluster::probe) says.
+/// Returns a warning for each feature that this config and these templates need but the server
+/// lacks. Each warning is a sentence without a final period. `version` is the value returned by
+/// [`probe`](super::KubeCluster::probe).
 #[must_use]
 pub fn lacks<'a>(
     version: &str,
@@ -29,7 +30,7 @@ pub fn lacks<'a>(
 ) -> Vec<String> {
     let minor = version.trim_start_matches('v').split('.').nth(1);
     let minor = minor.map(|minor| minor.trim_end_matches(|c: char| !c.is_ascii_digit()));
-    // One without a number is nobody's release.
+    // A version without a minor number is not a release, so nothing is known about it.
     let Some(minor) = minor.and_then(|minor| minor.parse::<u32>().ok()) else {
         return Vec::new();
     };
@@ -41,7 +42,7 @@ pub fn lacks<'a>(
     }
     let (mut needs_zones, mut unsupported) = (false, BTreeMap::new());
     for (group, template) in templates {
-        // Else the engine says who goes.
+        // In other modes, the engine chooses which executors to remove.
         let controller_chooses = config.engine == EngineMode::None
             || matches!(config.group(group).shrink, Shrink::Idle { .. });
         needs_zones |= controller_chooses && spreads_over_zones(template);
@@ -67,7 +68,8 @@ pub fn lacks<'a>(
     warnings
 }
 
-/// Finds the fields that a server of that minor version refuses, and others take, each with those that do.
+/// Collects the fields in `value` that this minor version rejects but other versions accept, each
+/// with the versions that accept it.
 fn find_unsupported_fields(
     minor: u32,
     value: &Value,

@@ -1,4 +1,5 @@
-//! A watch's body as a stream of events: order kept, nothing dropped, one end.
+//! Converts a watch response into a stream of events. The stream preserves order, drops nothing,
+//! and finishes with exactly one `Ended` event.
 
 use super::transport::Response;
 use crate::{
@@ -18,7 +19,8 @@ use std::{
     sync::{Arc, Mutex},
 };
 
-/// When the server is to end a watch: about five minutes, spread so that many do not come back at once.
+/// Returns the server-side timeout for a watch: about five minutes, with jitter so that clients do
+/// not all reconnect at once.
 pub(super) fn timeout_s() -> u64 {
     270 + RandomState::new().hash_one(0) % 40
 }
@@ -63,7 +65,8 @@ impl Reader {
                         return WatchEvent::Ended(WatchEnd::Failed(Failure::Undecodable));
                     }
                 }
-                // Who stands in between cuts what is idle. The next watch begins after the last whole event.
+                // Proxies close idle watches, so a broken connection is not an error. The next
+                // watch resumes after the last complete event.
                 Ok(None) | Err(_) => return WatchEvent::Ended(WatchEnd::Closed),
             }
         }

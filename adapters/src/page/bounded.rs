@@ -1,19 +1,19 @@
-//! A list that forgets its oldest where there would be too many, and knows how many those were.
+//! A bounded list that drops its oldest items and counts how many it dropped.
 
 use super::model::LeftOut;
 use evenkeel_core::Time;
 use std::collections::VecDeque;
 
-/// The newest of a list.
+/// The most recent items of a list, limited by count and optionally by total weight.
 #[derive(Clone, Debug)]
 pub struct Bounded<T> {
     kept: VecDeque<(Time, T)>,
     max_len: usize,
-    /// What each weighs, what all do, and what they may.
+    /// Returns an item's weight, which counts toward `weight` and `max_weight`.
     weigh: fn(&T) -> usize,
     weight: usize,
     max_weight: usize,
-    /// What was forgotten.
+    /// A summary of the dropped items.
     pub left_out: LeftOut,
 }
 
@@ -22,7 +22,7 @@ impl<T> Bounded<T> {
         Self::with_weight_limit(label, max_len, usize::MAX, |_| 0)
     }
 
-    /// One that is bounded by what its items weigh, too.
+    /// Creates a list that is also limited by the total weight of its items.
     pub fn with_weight_limit(
         label: &'static str,
         max_len: usize,
@@ -39,7 +39,7 @@ impl<T> Bounded<T> {
         }
     }
 
-    /// Adds one.
+    /// Appends an item, and drops the oldest items while a limit is exceeded.
     pub fn push(&mut self, at: Time, item: T) {
         self.weight += (self.weigh)(&item);
         self.kept.push_back((at, item));
@@ -51,7 +51,7 @@ impl<T> Bounded<T> {
         }
     }
 
-    /// The number that the next one gets. The first that is kept has as many before it as were forgotten.
+    /// Returns the index that the next item will get. Indices include the dropped items.
     pub fn next_index(&self) -> u64 {
         self.left_out.count + self.kept.len() as u64
     }

@@ -1,4 +1,4 @@
-//! Builds a page of what happened, step by step.
+//! Builds a page from a sequence of controller steps.
 
 use super::{
     bounded::Bounded,
@@ -21,22 +21,24 @@ use evenkeel_core::{
 use serde_json::value::RawValue;
 use std::{collections::BTreeMap, sync::Arc};
 
-/// How much of each sort is on a page at most: beyond that the oldest is left out, and the page says so.
+/// The maximum amount of each kind of data on a page. Beyond a limit, the oldest entries are
+/// omitted and the page says so.
 #[derive(Clone, Copy, Debug)]
 pub struct Limits {
-    /// Executors; those that are gone for longest are left out first.
+    /// Maximum number of executors. Those that have been gone the longest are omitted first.
     pub lanes: usize,
-    /// Marks of what happened within; faults have as many of their own.
+    /// Maximum number of marks from controller steps. Injected faults have a separate limit of the
+    /// same size.
     pub marks: usize,
-    /// Requests to the cluster.
+    /// Maximum number of requests to the cluster.
     pub requests: usize,
-    /// Steps that marks and changes refer to.
+    /// Maximum number of steps that marks and changes refer to.
     pub steps: usize,
-    /// Bytes of the words of all steps.
+    /// Maximum total size of the steps' descriptions, in bytes.
     pub words: usize,
-    /// Bytes of all inputs as records have them.
+    /// Maximum total size of the steps' raw JSON inputs, in bytes.
     pub inputs: usize,
-    /// Points of each group's lines, and changes of the findings.
+    /// Maximum number of points in each group's chart, and of changes to the findings.
     pub points: usize,
 }
 
@@ -54,19 +56,20 @@ impl Default for Limits {
     }
 }
 
-/// An input of more bytes is not shown as its record has it.
+/// Maximum size of a raw JSON input on the page, in bytes. Longer inputs are omitted.
 const MAX_INPUT_BYTES: usize = 3_000;
-/// The most outputs of a step that are named there. Each mark has its own in any case.
+/// Maximum number of outputs listed for a step. Outputs beyond it still get their marks.
 const MAX_OUTPUTS: usize = 40;
 
-/// Builds a [`Page`]. Feed it processes and their steps in order of time; what struck may come at any time.
+/// Builds a [`Page`]. Add processes and their steps in chronological order. Faults can be added at
+/// any time.
 pub struct Builder {
     name: String,
     source: Source,
     fleet: Name,
     limits: Limits,
     processes: BTreeMap<u32, ReplayedProcess>,
-    /// The process whose knowledge the lanes show.
+    /// The process whose snapshot the lanes show.
     displayed_process: Option<u32>,
     lanes: Lanes,
     groups: BTreeMap<Group, Bounded<Point>>,
@@ -76,7 +79,7 @@ pub struct Builder {
     marks: Bounded<PendingMark>,
     faults: Bounded<PendingMark>,
     steps: Bounded<Step>,
-    /// One for each step.
+    /// The raw JSON input of each step.
     inputs: Bounded<Option<Box<RawValue>>>,
     has_engine: bool,
     faults_ended: Option<Time>,
@@ -86,13 +89,13 @@ pub struct Builder {
 }
 
 impl Builder {
-    /// Of what is called `name`.
+    /// Creates a builder with the default limits. `name` is the page's title.
     #[must_use]
     pub fn new(name: &str, source: Source, fleet: Name) -> Self {
         Self::with(name, source, fleet, Limits::default())
     }
 
-    /// The same, with limits of your own.
+    /// Creates a builder with custom limits.
     #[must_use]
     pub fn with(name: &str, source: Source, fleet: Name, limits: Limits) -> Self {
         let bytes = |json: &Option<Box<RawValue>>| json.as_ref().map_or(0, |json| json.get().len());
@@ -130,7 +133,7 @@ impl Builder {
         }
     }
 
-    /// A process begins, with what its record begins with.
+    /// Records the start of a process. `head` is the header of its flight record.
     pub fn begins(&mut self, process: u32, at: Time, head: Head) {
         self.end_time = self.end_time.max(at);
         self.has_engine |= head.config.engine == EngineMode::Registering;
@@ -138,12 +141,13 @@ impl Builder {
             .insert(process, ReplayedProcess::new(process, at, head));
     }
 
-    /// What plays a process again: to give it other knobs before its next step.
+    /// Returns the replay of a process, so that the caller can change its config before the next
+    /// step.
     pub(super) fn replay(&mut self, process: u32) -> Option<&mut Replay> {
         Some(&mut self.processes.get_mut(&process)?.replay)
     }
 
-    /// A process dies.
+    /// Records that a process died.
     pub fn dies(&mut self, process: u32, at: Time) {
         self.end_time = self.end_time.max(at);
         if let Some(replayed) = self.processes.get_mut(&process) {
@@ -151,7 +155,8 @@ impl Builder {
         }
     }
 
-    /// A process takes a step, `at` by the page's clock. Nothing of one that has not begun.
+    /// Records a step of a process, at the time `at` on the page's clock. Steps of a process that
+    /// has not started are ignored.
     pub fn step(&mut self, process: u32, at: Time, step: &flight::Step) {
         let Some(replayed) = self.processes.get_mut(&process) else {
             return;
@@ -179,7 +184,8 @@ impl Builder {
         }
     }
 
-    /// Something strikes from outside: in words (its name, a colon, what that is), in detail, and how long it goes on.
+    /// Records an injected fault. `summary` has the form `name: description`, `detail` explains it
+    /// further, and `duration` is how long it lasts.
     pub fn struck(&mut self, at: Time, summary: String, detail: String, duration: Span) {
         self.end_time = self.end_time.max(at);
         let mut fault = PendingMark::new(Kind::Fault, None, summary);
@@ -188,25 +194,28 @@ impl Builder {
         self.faults.push(at, fault);
     }
 
-    /// Faults are over.
+    /// Records the time at which fault injection ended.
     pub fn calm(&mut self, at: Time) {
         self.end_time = self.end_time.max(at);
         self.faults_ended = Some(at);
     }
 
-    /// What it all came to; without that the page says whether it came out as it was recorded.
+    /// Sets the overall result. Without one, the page reports whether the replay matched the
+    /// record.
     pub fn verdict(&mut self, verdict: Verdict) {
         self.end_time = self.end_time.max(verdict.at.unwrap_or_default());
         self.verdict = Some(verdict);
     }
 
-    /// Whether something else came out than was recorded: when first, and what.
+    /// Returns the time and description of the first difference between the replay and the record,
+    /// if any.
     #[must_use]
     pub fn differs(&self) -> Option<&(Time, String)> {
         self.first_difference.as_ref()
     }
 
-    /// Takes in what the process knows now. Whether that is anything new.
+    /// Updates lanes and charts from the snapshot of the process, if it is or becomes the displayed
+    /// one. Returns whether a lane changed.
     fn observe(
         &mut self,
         process: u32,
@@ -230,7 +239,7 @@ impl Builder {
             let newer = self
                 .displayed_process
                 .is_none_or(|displayed_process| displayed_process < process);
-            // Where two lead, as without a lease they may, the newer one is believed.
+            // Without a lease, two processes can lead at once. Show the newer one in that case.
             if self.displayed_process.is_some() && !(replayed.is_acting() && (newer || !leads)) {
                 return false;
             }
@@ -325,7 +334,7 @@ impl Builder {
         self.steps.push(at, step);
     }
 
-    /// The page.
+    /// Returns the finished page.
     #[must_use]
     pub fn finish(self) -> Page {
         let (first_step, first_input) = (self.steps.left_out.count, self.inputs.left_out.count);
@@ -419,7 +428,7 @@ fn replay_verdict(differs: Option<(Time, String)>) -> Verdict {
     }
 }
 
-/// What a step takes of a page.
+/// Estimates the size of a step on the page, in bytes.
 fn step_size(step: &Step) -> usize {
     let outputs = step.outputs.iter().map(|(text, _)| text.len() + 16);
     step.input.len() + outputs.sum::<usize>() + 64

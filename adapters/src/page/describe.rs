@@ -1,4 +1,5 @@
-//! Inputs and outputs in words, a sentence each: what only pages tell, beside the words that the command has too.
+//! One-line descriptions of inputs and outputs. These are used only on pages, in addition to the
+//! descriptions shared with the CLI.
 
 use crate::messages::{self as common, failure};
 pub use crate::messages::{action, cause, finding, why};
@@ -12,10 +13,10 @@ use evenkeel_core::{
 };
 use std::{collections::BTreeMap, fmt::Write as _};
 
-/// More pods of a listing, or executors of a wish, are counted and not named.
+/// Maximum number of pods or executors that a description names. The rest are only counted.
 const MAX_NAMED: usize = 12;
 
-/// What came in.
+/// Describes an input.
 pub fn input(input: &Input) -> String {
     match input {
         Input::Wake => "time has passed".to_owned(),
@@ -50,7 +51,7 @@ pub fn list_failure(error: &Failure) -> String {
     format!("the listing failed: {}", failure(error))
 }
 
-/// How a watch ended.
+/// Describes how a watch ended.
 pub fn watch_end(end: &WatchEnd) -> String {
     match end {
         WatchEnd::Closed => "the server closed the watch".to_owned(),
@@ -59,7 +60,7 @@ pub fn watch_end(end: &WatchEnd) -> String {
     }
 }
 
-/// What the engine wants.
+/// Describes a change of the desired state.
 pub fn desired(change: &DesiredChange) -> String {
     let mut parts = Vec::new();
     let targets = |groups: &std::collections::BTreeMap<_, evenkeel_core::input::GroupWish>| {
@@ -106,7 +107,7 @@ pub fn desired(change: &DesiredChange) -> String {
     format!("the engine says: {}", parts.join("; "))
 }
 
-/// What the engine reports.
+/// Describes a report from the engine.
 pub fn engine(report: &EngineReport) -> String {
     match report {
         EngineReport::Registered(id) => format!("{id} has registered"),
@@ -132,7 +133,7 @@ pub fn engine(report: &EngineReport) -> String {
     }
 }
 
-/// What became of a wish about the lease.
+/// Describes the result of a lease request.
 pub fn lease_result(result: &LeaseNews) -> String {
     match result {
         LeaseNews::Held { incarnation, .. } => {
@@ -146,7 +147,7 @@ pub fn lease_result(result: &LeaseNews) -> String {
     }
 }
 
-/// What the answer to an effect was.
+/// Describes the outcome of an action.
 pub fn outcome(outcome: &Outcome) -> String {
     match outcome {
         Outcome::Done {
@@ -159,7 +160,7 @@ pub fn outcome(outcome: &Outcome) -> String {
     }
 }
 
-/// A pod as it was seen.
+/// Describes an observed pod.
 fn pod(view: &PodView) -> String {
     let mut text = format!(
         "{} at revision {}, {:?}",
@@ -192,7 +193,7 @@ fn pod(view: &PodView) -> String {
     text
 }
 
-/// What went out.
+/// Describes an output.
 pub fn output(output: &Output) -> String {
     match output {
         Output::Execute { id, action, .. } => format!("action {}: {}", id.0, self::action(action)),
@@ -214,7 +215,7 @@ pub fn output(output: &Output) -> String {
     }
 }
 
-/// A wish about the lease.
+/// Describes a lease request.
 pub fn lease_request(request: &LeaseWish) -> &'static str {
     match request {
         LeaseWish::Take => "take the lease",
@@ -225,10 +226,10 @@ pub fn lease_request(request: &LeaseWish) -> &'static str {
     }
 }
 
-/// What the engine is told.
+/// Describes a notice to the engine.
 pub fn notice(notice: &Notice) -> String {
     match notice {
-        // Until when, the process says by a clock of its own.
+        // Omit the deadline, because it is on the process's clock instead of the page's.
         Notice::Backoff {
             group,
             until: Some(_),
@@ -237,7 +238,8 @@ pub fn notice(notice: &Notice) -> String {
     }
 }
 
-/// What an end means, where its cause does not say that already, and what was seen of it.
+/// Describes the evidence for an executor's end, preceded by an explanation if the cause alone is
+/// not clear.
 pub fn evidence(cause: &Cause, evidence: &Evidence) -> String {
     let mut parts = Vec::new();
     let end = ends::of(cause, evidence).filter(|end| !end.is_plain());
@@ -260,7 +262,8 @@ pub fn evidence(cause: &Cause, evidence: &Evidence) -> String {
     parts.join(", ")
 }
 
-/// A program's output says at its end why it ended, a server's message at its start.
+/// Shortens long text to its start and end. A program's output has the cause of its exit at the
+/// end, whereas a server's message has it at the start.
 fn elide_middle(text: &str) -> String {
     const CHARS_PER_END: usize = 400;
     let start = text.char_indices().nth(CHARS_PER_END);
@@ -273,7 +276,7 @@ fn elide_middle(text: &str) -> String {
     }
 }
 
-/// Texts come from the cluster, and may be of any length: they are not shown whole beyond so many bytes.
+/// Truncates `text` to `MAX_BYTES`, because text from the cluster can have any length.
 pub fn truncate(mut text: String) -> String {
     const MAX_BYTES: usize = 1_000;
     if text.len() > MAX_BYTES {
@@ -285,7 +288,7 @@ pub fn truncate(mut text: String) -> String {
     text
 }
 
-/// The first of them, and how many more there are.
+/// Joins the first `MAX_NAMED` items with `separator`, and appends the number of remaining items.
 fn join_limited(items: impl ExactSizeIterator<Item = String>, separator: &str) -> String {
     common::some(items, MAX_NAMED, separator)
 }

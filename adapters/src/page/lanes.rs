@@ -1,4 +1,4 @@
-//! The executors' lanes while a page is built.
+//! Collects the executors' lanes, one timeline per executor, while a page is built.
 
 use super::model::{Change, End, Lane, LeftOut, State};
 use evenkeel_core::{ExecutorId, Group, Name, Snapshot, Time};
@@ -8,7 +8,7 @@ fn state_of(lane: &Lane) -> Option<State> {
     lane.changes.last().map(|change| change.state)
 }
 
-/// When something was last new; the end of time where its pod is not gone.
+/// Returns when the executor's pod was removed, or `Time::NEVER` if it still exists.
 fn gone_at(lane: &Lane) -> Time {
     match lane.changes.last() {
         Some(change) if change.state.is_gone() => change.at,
@@ -17,10 +17,10 @@ fn gone_at(lane: &Lane) -> Time {
     }
 }
 
-/// All of them.
+/// The lanes of all executors.
 #[derive(Clone, Debug)]
 pub struct Lanes {
-    /// Each with the name of its group: which of the page's that is, is known at the end.
+    /// Each lane with its group's name. The group's index on the page is only known at the end.
     lanes: BTreeMap<ExecutorId, (Group, Lane)>,
     max_lanes: usize,
     left_out: LeftOut,
@@ -35,7 +35,7 @@ impl Lanes {
         }
     }
 
-    /// Takes in how these executors stand now. Whether anything is new.
+    /// Records the current state of the executors in `ids`. Returns whether any state changed.
     pub fn update(
         &mut self,
         at: Time,
@@ -62,7 +62,7 @@ impl Lanes {
                 }
                 (None, None) => continue,
             };
-            // What is forgotten of one that is gone is no news.
+            // Ignore changes to the flags of an executor that is already gone.
             let is_changed = match state_of(lane) {
                 Some(before) => before != state && !(before.is_gone() && state.is_gone()),
                 None => true,
@@ -78,7 +78,8 @@ impl Lanes {
         changed
     }
 
-    /// Takes in how all executors stand for another process.
+    /// Updates all lanes from the snapshot of a different process, including executors that it does
+    /// not know. Returns whether any state changed.
     pub fn resync(&mut self, at: Time, step: u64, snapshot: &Snapshot) -> bool {
         let mut ids: Vec<ExecutorId> = snapshot.executors().map(|(id, _)| id).collect();
         let missing = self.lanes.iter().filter(|(id, (_, lane))| {
@@ -88,21 +89,22 @@ impl Lanes {
         self.update(at, step, snapshot, ids.into_iter())
     }
 
-    /// It runs there.
+    /// Records the node on which an executor started.
     pub fn set_node(&mut self, id: ExecutorId, node: Option<&Name>) {
         if let Some((_, lane)) = self.lanes.get_mut(&id) {
             lane.node = node.cloned();
         }
     }
 
-    /// END-1: once for each.
+    /// Records how an executor ended. Only the first report counts (END-1).
     pub fn set_end(&mut self, id: ExecutorId, end: End) {
         if let Some((_, lane)) = self.lanes.get_mut(&id) {
             lane.end.get_or_insert(end);
         }
     }
 
-    /// Those that are gone for longest go.
+    /// Drops the lanes that exceed the limit, starting with the executors that have been gone the
+    /// longest.
     fn drop_oldest(&mut self) {
         let excess = self.lanes.len().saturating_sub(self.max_lanes);
         if excess == 0 {
@@ -120,7 +122,8 @@ impl Lanes {
         }
     }
 
-    /// The lanes, by id, and which ids they are of.
+    /// Returns the lanes sorted by executor id, the lane index of each id, and a summary of the
+    /// dropped lanes. `group` maps a group's name to its index.
     pub fn finish(
         mut self,
         mut group: impl FnMut(&Group) -> usize,

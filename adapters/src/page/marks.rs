@@ -1,4 +1,4 @@
-//! Which marks a step makes.
+//! Derives the timeline marks from a controller step.
 
 use super::{
     describe,
@@ -11,7 +11,7 @@ use evenkeel_core::{
     output::{Action, Notice},
 };
 
-/// A mark, before it is known when it is and which lane its executor has.
+/// A mark whose time and lane have not been assigned yet.
 pub struct PendingMark {
     pub executor: Option<ExecutorId>,
     pub mark: Mark,
@@ -38,11 +38,12 @@ impl PendingMark {
     }
 }
 
-/// An effect that is under way: whose, and as what it was sent.
+/// A request in flight, with the executor that it concerns, if any.
 pub type OpenRequest = (Option<ExecutorId>, Request);
 
-/// All marks of a step: of its input, which may answer that effect, then of its outputs. What only shows in the executors' states, or
-/// comes too often, has none.
+/// Returns the marks of a step: first those of its input, which may be the response to the request
+/// `answered`, then those of its outputs. Events that are frequent or already visible in the
+/// executors' states get no mark.
 pub fn step_marks(step: &Step, answered: Option<&OpenRequest>) -> Vec<PendingMark> {
     let mut marks = input_marks(&step.input, answered);
     marks.extend(step.outputs.iter().filter_map(output_mark));
@@ -88,7 +89,8 @@ fn input_marks(input: &Input, answered: Option<&OpenRequest>) -> Vec<PendingMark
     }
 }
 
-/// What is wanted is the fleet's; who is to go is each executor's.
+/// Returns one fleet-level mark for the change, plus one mark for each executor to be released or
+/// killed.
 fn desired_change_marks(change: &DesiredChange) -> Vec<PendingMark> {
     let mut marks = vec![PendingMark::new(
         Kind::Wish,
@@ -116,7 +118,7 @@ fn output_mark(output: &Output) -> Option<PendingMark> {
             };
             PendingMark::new(kind, action.executor(), describe::action(action))
         }
-        // It shows in the state.
+        // The start is already visible in the executor's state.
         Output::Notice(Notice::Started { .. }) => return None,
         Output::Notice(notice) => {
             let (kind, executor) = match notice {
@@ -133,7 +135,7 @@ fn output_mark(output: &Output) -> Option<PendingMark> {
     Some(mark.with_rule(rule(output)))
 }
 
-/// The rule behind an output.
+/// Returns the name of the rule that caused an output.
 pub fn rule(output: &Output) -> Option<&'static str> {
     match output {
         Output::Execute { why, .. } | Output::Notice(Notice::Drain { why, .. }) => Some(why.rule()),

@@ -1,10 +1,13 @@
-//! Pages that show what a fleet's controllers did: one HTML file that needs nothing else, and no network.
+//! Timeline pages that show what a fleet's controllers did, each a self-contained HTML file that
+//! needs no network.
 //!
-//! A [`Builder`] is fed what happened (a flight record: [`of_flight`]; a story of the simulator, with several processes and
-//! faults) and gives a [`Page`]: plain data. [`Page::html`] puts that into a file, with the script that draws it.
+//! A [`Builder`] takes the steps of a flight record (see [`of_flight`]), or of a simulation run
+//! with several processes and faults, and produces a [`Page`], which is plain data. [`Page::html`]
+//! embeds that data in an HTML file with the script that draws it.
 //!
-//! Every text of a record may come from a stranger, so none is taken for markup: the data travel as JSON in which no markup
-//! can begin, the script puts them into the page as text, and the page's own policy allows no other script and no request.
+//! Any string in a record may be untrusted, so none is treated as markup. The data is embedded as
+//! JSON with markup characters escaped, the script inserts it as text, and the page's Content
+//! Security Policy allows no other scripts and no requests.
 //!
 //! ```no_run
 //! use std::{error::Error, fs::{self, File}, io::BufReader};
@@ -40,18 +43,18 @@ use std::{
 };
 
 const HTML: &str = include_str!("page.html");
-/// What is seen of a page: the dashboard shows the same.
+/// The page's HTML body, which the dashboard shares.
 pub(crate) const BODY: &str = include_str!("body.html");
-/// Colours and type, as everywhere.
+/// The colors and typography that all pages share.
 pub(crate) const THEME_CSS: &str = include_str!("look.css");
 pub(crate) const STYLE: &str = include_str!("page.css");
-/// What a script of any page may need.
+/// Helper scripts that all pages share.
 pub(crate) const SHARED_SCRIPTS: [&str; 3] = [
     include_str!("script/theme.js"),
     include_str!("script/elements.js"),
     include_str!("script/bars.js"),
 ];
-/// What each part needs comes before it.
+/// The timeline's scripts, in dependency order.
 pub(crate) const SCRIPTS: [&str; 6] = [
     include_str!("script/data.js"),
     include_str!("script/marks.js"),
@@ -61,15 +64,17 @@ pub(crate) const SCRIPTS: [&str; 6] = [
     include_str!("script/page.js"),
 ];
 
-/// The one process of a flight record.
+/// The process number of a flight record's only process.
 const FLIGHT_PROCESS: u32 = 1;
 
-/// The page of a flight record, and whether the record breaks off in the middle of a line.
+/// Builds the page for a flight record. Also returns whether the record is truncated in the middle
+/// of a line.
 ///
-/// That it is played differently by this version is no error: the page says so.
+/// It is not an error if this version's replay differs from the record; the page reports the
+/// difference.
 ///
 /// # Errors
-/// It can't be read.
+/// Returns an error if the record cannot be read.
 pub fn of_flight(name: &str, record: impl BufRead) -> Result<(Page, bool), ReplayError> {
     let (head, mut steps) = open_record(record)?;
     let mut builder = Builder::new(name, Source::Flight, head.fleet.clone());
@@ -91,18 +96,20 @@ pub fn of_flight(name: &str, record: impl BufRead) -> Result<(Page, bool), Repla
 }
 
 impl Page {
-    /// The page as one HTML file.
+    /// Renders the page as a self-contained HTML document.
     ///
     /// # Errors
-    /// The data can't be written as JSON.
+    /// Returns an error if the data cannot be serialized as JSON.
     pub fn html(&self) -> serde_json::Result<String> {
         let data = escape_json(&serde_json::to_string(self)?);
-        // Who writes one string of a record does not know it, so no script of theirs would run even if it got in.
+        // The nonce is a hash of all the data. An attacker who controls one string of the record
+        // cannot predict it, so an injected script would not run.
         let mut hasher = DefaultHasher::new();
         data.hash(&mut hasher);
         let nonce = format!("{:016x}", hasher.finish());
         let scripts = [SHARED_SCRIPTS.concat(), SCRIPTS.concat()].concat();
-        // What strangers have said comes last, or has no braces.
+        // Untrusted text must not be taken for a placeholder: the data is substituted last, and the
+        // title has its braces escaped.
         Ok(HTML
             .replace("{{nonce}}", &nonce)
             .replace("{{title}}", &escape_html(&self.name))
@@ -113,7 +120,8 @@ impl Page {
     }
 }
 
-/// JSON in which no markup can begin or end: these characters are only within its strings.
+/// Escapes JSON for embedding in a `<script>` element. These characters can only occur inside JSON
+/// strings, so the value is unchanged.
 fn escape_json(json: &str) -> String {
     json.replace('<', "\\u003c")
         .replace('>', "\\u003e")
@@ -122,7 +130,7 @@ fn escape_json(json: &str) -> String {
         .replace('\u{2029}', "\\u2029")
 }
 
-/// As text of an HTML page.
+/// Escapes text for HTML.
 fn escape_html(plain: &str) -> String {
     plain
         .replace('&', "&amp;")

@@ -1,108 +1,110 @@
-//! What a page shows, as plain data: the script draws it, and works out what stood at any moment.
+//! The data of a page. The page's script draws it and derives the state at any point in time.
 
 use evenkeel_core::{Name, Span, Time, output::Why};
 use serde::{Serialize, Serializer};
 use serde_json::value::RawValue;
 
-/// A page. All times are milliseconds of the page's clock: the world's of a story, the process's own of a flight record.
+/// The data of a timeline page. All times are milliseconds on the page's clock, which is the
+/// world's clock for a simulation run and the process's own clock for a flight record.
 #[derive(Clone, Debug, Serialize)]
 pub struct Page {
-    /// What it is of: the name of a file, mostly.
+    /// The page's title, usually a file name.
     pub name: String,
-    /// What that is.
+    /// Where the data comes from.
     pub source: Source,
-    /// The fleet.
+    /// The fleet's name.
     pub fleet: Name,
-    /// Executors register with an engine; without one, running is as good as that.
+    /// Whether executors register with an engine. If not, running executors count as registered.
     pub engine: bool,
-    /// What it all came to.
+    /// The overall result.
     pub verdict: Verdict,
-    /// The last moment.
+    /// The end of the timeline.
     pub ends: Time,
-    /// When faults were over.
+    /// When fault injection ended.
     pub calm: Option<Time>,
-    /// The groups, by name.
+    /// The groups, sorted by name.
     pub groups: Vec<GroupLine>,
     /// The controllers' processes, in order of their numbers.
     pub processes: Vec<Process>,
-    /// The executors, by id.
+    /// One lane per executor, sorted by id.
     pub lanes: Vec<Lane>,
-    /// Requests to the cluster, in order of when they were sent.
+    /// Requests to the cluster, in the order they were sent.
     pub requests: Vec<Request>,
-    /// What is drawn as a mark, in order of time.
+    /// The marks on the timeline, in chronological order.
     pub marks: Vec<Mark>,
-    /// The number of the first of [`steps`](Self::steps): the ones before it are left out.
+    /// The step number of the first entry in [`steps`](Self::steps). Earlier steps are omitted.
     pub first_step: u64,
     /// The steps that marks and changes refer to.
     pub steps: Vec<Step>,
-    /// The number of the step that the first of [`inputs`](Self::inputs) is of.
+    /// The step number of the first entry in [`inputs`](Self::inputs).
     pub first_input: u64,
-    /// The inputs of steps, as a flight record has them; None where one is too long.
+    /// The steps' inputs in the JSON format of flight records. `None` stands for an input that is
+    /// too long.
     pub inputs: Vec<Option<Box<RawValue>>>,
-    /// What was not as it should be, from each moment on.
+    /// The findings over time. Each entry applies until the next one.
     pub findings: Vec<(Time, Vec<String>)>,
-    /// What is not on the page, because it would be too much.
+    /// The data that was omitted to limit the page's size.
     pub left_out: Vec<LeftOut>,
-    /// The names behind numbers.
+    /// The names of the numeric codes in the data.
     pub names: Names,
 }
 
-/// What a page is made of.
+/// The source of a page's data.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Source {
-    /// A story of the simulator: several processes, and faults.
+    /// A simulation run, with several processes and injected faults.
     Story,
-    /// A flight record: one process.
+    /// A flight record of a single process.
     Flight,
 }
 
-/// What it all came to.
+/// The overall result of a simulation run or replay.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Verdict {
-    /// In one word.
+    /// The kind of result.
     pub standing: Standing,
-    /// The invariant that is broken.
+    /// The name of the violated invariant, if any.
     pub invariant: Option<String>,
-    /// In words.
+    /// A description of the result.
     pub says: String,
-    /// When.
+    /// When the violation or difference occurred.
     pub at: Option<Time>,
 }
 
-/// What it came to, in one word.
+/// The kind of result of a simulation run or replay.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Standing {
-    /// No invariant is broken; a flight record comes out as it was written.
+    /// No invariant was violated, or the replay matches the flight record.
     Well,
-    /// An invariant is broken.
+    /// An invariant was violated.
     Broken,
-    /// Played again, it comes to something else than it says.
+    /// The replay differs from the record.
     Differs,
 }
 
-/// A group over time.
+/// The chart data of a group.
 #[derive(Clone, Debug, Serialize)]
 pub struct GroupLine {
-    /// Its name.
+    /// The group's name.
     pub name: Name,
-    /// How it stood, from each moment on; by the process that leads.
+    /// The group's status over time, according to the leading process.
     pub points: Vec<Point>,
 }
 
-/// How a group stands from one moment on.
+/// A group's status from one point in time until the next.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Point {
-    /// From when on.
+    /// When this status began.
     pub at: Time,
-    /// How many executors are wanted.
+    /// The desired number of executors.
     pub target: u64,
-    /// How many count towards that (GROW-1).
+    /// The number of executors that count toward the target (GROW-1).
     pub counting: u64,
-    /// How many of those are of use to the engine.
+    /// The number of those that are ready for the engine.
     pub serving: u64,
-    /// Why it is not at rest: `ramp 3, quota 1`.
+    /// The reasons why the group has not converged, such as `ramp 3, quota 1`.
     pub unmet: String,
 }
 
@@ -119,42 +121,43 @@ impl Serialize for Point {
     }
 }
 
-/// A controller's process.
+/// A process that runs a controller.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Process {
-    /// Its number.
+    /// The process's number on the page.
     pub number: u32,
-    /// When it began.
+    /// When the process started.
     pub began: Time,
-    /// When it died; None: it is alive at the end.
+    /// When the process died, or `None` if it is still alive at the end.
     pub died: Option<Time>,
-    /// From when to when it led: held the lease, had a whole listing, and knew what is wanted (LIVE-1).
+    /// The intervals during which the process was the leader: it held the lease, had a complete pod
+    /// list, and knew the desired state (LIVE-1).
     pub led: Vec<(Time, Time)>,
 }
 
-/// An executor over time, as the process that leads knows it.
+/// An executor's timeline, according to the leading process.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Lane {
-    /// Its id.
+    /// The executor's id.
     pub id: String,
-    /// Which of the groups.
+    /// The index of its group in [`Page::groups`].
     pub group: usize,
-    /// Where it runs, or ran.
+    /// The node on which the executor runs or ran.
     pub node: Option<Name>,
-    /// What it was, from each moment on.
+    /// The executor's state changes, in chronological order.
     pub changes: Vec<Change>,
-    /// Its end (END-1).
+    /// How the executor ended (END-1).
     pub end: Option<End>,
 }
 
-/// What an executor is from one moment on.
+/// A change of an executor's state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Change {
-    /// From when on.
+    /// When the state changed.
     pub at: Time,
-    /// What it is.
+    /// The new state.
     pub state: State,
-    /// The step that made it so.
+    /// The number of the step that caused the change.
     pub step: u64,
 }
 
@@ -164,18 +167,24 @@ impl Serialize for Change {
     }
 }
 
-/// What an executor is, as one number. Bits 0 to 3: the class, as in [`Names::states`]; then one bit each: it is registered
-/// (4), counts (5), a write of ours on it is open (6), its end was told (7); from bit 8 on: the rule by which it is let go
-/// or deleted, from 1, as in [`Names::rules`].
+/// An executor's state, packed into one integer:
+///
+/// - bits 0 to 3: the class, as an index into [`Names::states`];
+/// - bit 4: the executor is registered;
+/// - bit 5: it counts toward the target;
+/// - bit 6: a write for it is in flight;
+/// - bit 7: its end has been reported;
+/// - bits 8 and up: the rule by which it is released or deleted, as a 1-based index into
+///   [`Names::rules`], or 0 for none.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(transparent)]
 pub struct State(pub u32);
 
 impl State {
-    /// There is no pod of it any more.
+    /// The state of an executor whose pod no longer exists.
     pub const GONE: State = State(8);
 
-    /// That state.
+    /// Encodes an executor's state.
     #[must_use]
     pub fn of(executor: &evenkeel_core::ExecutorState<'_>) -> Self {
         let class = executor.class().map_or(Self::GONE.0, |class| class as u32);
@@ -194,19 +203,19 @@ impl State {
         )
     }
 
-    /// Its class, or that it is gone.
+    /// Returns the name of the executor's class, or `gone`.
     #[must_use]
     pub fn class(self) -> &'static str {
         STATES.get((self.0 & 15) as usize).copied().unwrap_or("")
     }
 
-    /// Whether it is registered with the engine.
+    /// Returns whether the executor is registered with the engine.
     #[must_use]
     pub fn is_registered(self) -> bool {
         self.0 >> 4 & 1 == 1
     }
 
-    /// Whether its pod is gone.
+    /// Returns whether the executor's pod no longer exists.
     #[must_use]
     pub fn is_gone(self) -> bool {
         self.0 & 15 == Self::GONE.0
@@ -217,29 +226,30 @@ impl State {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct End {
-    /// When that was told.
+    /// When the end was reported.
     #[cfg_attr(feature = "openapi", schema(value_type = u64))]
     pub at: Time,
     /// The cause, with its details.
     pub cause: String,
-    /// It counts as a failure (END-4).
+    /// Whether the end counts as a failure (END-4).
     pub failure: bool,
-    /// What was seen, in the cluster's words.
+    /// The observed evidence, as the cluster reported it.
     pub evidence: String,
 }
 
-/// A request to the cluster, from when it was sent to when it was answered.
+/// A request to the cluster, from when it was sent until its response arrived.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Request {
-    /// Whose.
+    /// The number of the process that sent the request.
     pub process: u32,
-    /// When it was asked for.
+    /// When the controller issued the request.
     pub sent: Time,
-    /// When it was answered, or its process died; None: it is under way at the end.
+    /// When the response arrived or the process died, or `None` if the request is still in flight
+    /// at the end.
     pub until: Option<Time>,
-    /// What was asked for.
+    /// A description of the request.
     pub what: String,
-    /// The rule behind it.
+    /// The rule that caused the request.
     pub rule: Option<&'static str>,
 }
 
@@ -249,24 +259,24 @@ impl Serialize for Request {
     }
 }
 
-/// Something that happened, drawn where and when it did.
+/// An event that is drawn on the timeline.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Mark {
-    /// When.
+    /// When the event happened.
     pub at: Time,
-    /// What sort of thing.
+    /// The kind of event.
     pub kind: Kind,
-    /// Which of the lanes; None: it is not of one executor.
+    /// The index of the executor's lane, or `None` if the event concerns no single executor.
     pub lane: Option<usize>,
-    /// The step that it was part of.
+    /// The number of the step in which the event happened.
     pub step: Option<u64>,
-    /// The rule behind it.
+    /// The rule that caused the event.
     pub rule: Option<&'static str>,
-    /// In words.
+    /// A one-line description.
     pub says: String,
-    /// More about it.
+    /// A longer description.
     pub detail: Option<String>,
-    /// How long it goes on.
+    /// How long the event lasts.
     pub lasts: Span,
 }
 
@@ -286,7 +296,7 @@ impl Serialize for Mark {
     }
 }
 
-/// What sort of thing a mark is.
+/// The kind of event that a mark stands for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[repr(u8)]
 #[allow(missing_docs, reason = "the names are what the page calls them")]
@@ -307,43 +317,44 @@ pub enum Kind {
 }
 
 impl Kind {
-    /// What the page calls each, by number.
+    /// The names that the page's script uses, indexed by discriminant.
     const NAMES: [&'static str; 13] = [
         "fault", "create", "delete", "finish", "resize", "claim", "notice", "end", "wish",
         "report", "answer", "lease", "trouble",
     ];
 }
 
-/// One input of one process, and what came of it.
+/// One input to a process and the outputs that it produced.
 #[derive(Clone, Debug, Serialize)]
 pub struct Step {
-    /// Whose.
+    /// The number of the process.
     pub process: u32,
-    /// When.
+    /// The time on the page's clock.
     pub at: Time,
-    /// When, by the process's own clock: flight records and deadlines are in it.
+    /// The time on the process's own clock, which flight records and deadlines use.
     pub own: Time,
-    /// The input in words.
+    /// A description of the input.
     pub input: String,
-    /// The outputs in words, each with its rule.
+    /// A description of each output, with the rule that caused it.
     pub outputs: Vec<(String, Option<&'static str>)>,
-    /// How many more outputs there were.
+    /// The number of further outputs that are not listed.
     pub more: usize,
 }
 
-/// Something that is not on the page.
+/// A summary of entries that were omitted from the page.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub struct LeftOut {
-    /// What.
+    /// The kind of entries, such as `executors`.
     pub what: &'static str,
-    /// How many.
+    /// The number of omitted entries.
     pub count: u64,
-    /// All of them were before this moment; the end of time: they may have been at any.
+    /// No omitted entry is later than this time. [`Time::NEVER`] means that they can be from any
+    /// time.
     pub before: Time,
 }
 
 impl LeftOut {
-    /// Nothing yet.
+    /// Creates an empty summary.
     pub(super) fn none(label: &'static str) -> Self {
         let (count, before) = (0, Time(0));
         Self {
@@ -353,27 +364,28 @@ impl LeftOut {
         }
     }
 
-    /// One more, of that moment.
+    /// Counts one more omitted entry with the time `at`.
     pub(super) fn record(&mut self, at: Time) {
         self.count += 1;
         self.before = self.before.max(at);
     }
 }
 
-/// The names behind the numbers of a page.
+/// The names of the numeric codes in a page's data.
 #[derive(Clone, Copy, Debug, Serialize)]
 pub struct Names {
-    /// Of the classes in [`State`].
+    /// The names of the classes in [`State`].
     pub states: [&'static str; 9],
-    /// Of marks' kinds.
+    /// The names of the mark kinds.
     pub kinds: [&'static str; 13],
-    /// Of rules.
+    /// The names of the rules.
     pub rules: [&'static str; 13],
-    /// What each of those is for.
+    /// A short explanation of each rule.
     pub meanings: [&'static str; 13],
 }
 
-/// What an executor can be, in the order of [`State`]'s numbers: a [`Class`](evenkeel_core::plan::Class), or gone.
+/// The names of executor states in the order of their codes in [`State`]: each
+/// [`Class`](evenkeel_core::plan::Class), then `gone`.
 const STATES: [&str; 9] = [
     "requested",
     "created",

@@ -1,4 +1,5 @@
-//! One process on a page: its controller is played again, so that what it knew at each moment is known.
+//! Replays the controller of one process, so that the page can show its state at each point in
+//! time.
 
 use super::{
     Limits,
@@ -14,7 +15,7 @@ use evenkeel_core::{
 };
 use std::collections::BTreeMap;
 
-/// What a request is answered by.
+/// Matches a response to its request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum RequestKey {
     Action(ActionId),
@@ -23,16 +24,17 @@ enum RequestKey {
     Lease,
 }
 
-/// A process.
+/// A process whose controller is being replayed.
 pub struct ReplayedProcess {
     number: u32,
     began: Time,
     pub died: Option<Time>,
     pub replay: Replay,
     led: Vec<(Time, Time)>,
-    /// Since when it leads, and until when the lease is its own, by the page's clock.
+    /// If the process is leading: when it became leader and when its lease expires, on the page's
+    /// clock.
     leadership: Option<(Time, Time)>,
-    /// Its lease, by its own clock.
+    /// When the lease expires, on the process's own clock.
     held_until: Time,
     open: BTreeMap<RequestKey, OpenRequest>,
 }
@@ -59,15 +61,16 @@ impl ReplayedProcess {
         self.controller().snapshot().is_acting()
     }
 
-    /// Whether it lives, and led when it was last heard of.
+    /// Returns whether the process is alive, was leading at its last step, and has a lease that is
+    /// still valid at `at`.
     pub fn is_leader_at(&self, at: Time) -> bool {
         self.died.is_none() && self.leadership.is_some_and(|(_, until)| at <= until)
     }
 
-    /// Plays a step.
+    /// Replays a step.
     ///
     /// # Errors
-    /// Something else comes out than the record says.
+    /// Returns the difference if the outputs do not match the record.
     pub fn replay_step(&mut self, at: Time, step: &Step) -> Result<(), Difference> {
         let result = self.replay.step(step);
         if let Input::Lease(LeaseNews::Held { until, .. } | LeaseNews::Renewed { until }) =
@@ -79,7 +82,8 @@ impl ReplayedProcess {
         result
     }
 
-    /// While it stands still nobody knows that its lease has run out; so that is noted ahead.
+    /// Updates the leadership intervals. The lease's expiry is recorded in advance, because a
+    /// paused process takes no step when its lease expires.
     fn update_leadership(&mut self, at: Time, process_time: Time) {
         let until = at.after(self.held_until.since(process_time));
         self.leadership = match (self.leadership, self.is_acting()) {
@@ -92,7 +96,8 @@ impl ReplayedProcess {
         };
     }
 
-    /// The effect that is answered by this step, before it is closed.
+    /// Returns the open request that this step's input responds to. Call this before
+    /// `track_requests` closes it.
     pub fn answered_request(&self, step: &Step) -> Option<&OpenRequest> {
         match &step.input {
             Input::Answered { action, .. } => self.open.get(&RequestKey::Action(*action)),
@@ -100,7 +105,8 @@ impl ReplayedProcess {
         }
     }
 
-    /// Closes the request that the step answers, and opens those that it asks for.
+    /// Closes the request that the step's input responds to, and opens the requests among its
+    /// outputs.
     pub fn track_requests(&mut self, at: Time, step: &Step, done: &mut Bounded<Request>) {
         match &step.input {
             Input::Answered { action, .. } => self.close(at, RequestKey::Action(*action), done),
@@ -146,7 +152,7 @@ impl ReplayedProcess {
         }
     }
 
-    /// What is left of it at the end.
+    /// Returns the process's summary and the requests that are still open at `end_time`.
     pub fn finish(mut self, end_time: Time, limits: &Limits) -> (Process, Vec<Request>) {
         let last = self.died.unwrap_or(end_time);
         self.led.extend(

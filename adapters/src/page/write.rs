@@ -1,4 +1,4 @@
-//! A page's file.
+//! Writes a page to a file.
 
 use super::Page;
 use std::{
@@ -7,26 +7,26 @@ use std::{
     path::Path,
 };
 
-/// How every page begins: a file that does not is not written over.
+/// The first lines of every page. An existing file that starts differently is never overwritten.
 const PAGE_PREFIX: &str = "<!doctype html>\n<!-- A page of Evenkeel. -->\n";
 
-/// A page's file could not be written.
+/// The error returned if a page cannot be written to a file.
 #[derive(Debug, thiserror::Error)]
 pub enum NotWritten {
-    /// Something else is there.
+    /// The file exists and is not a page.
     #[error("it is there, and is no such page; name another file")]
     NoPage,
-    /// It can't be written.
+    /// An I/O error occurred.
     #[error("it can't be written: {0}")]
     Unwritable(#[from] io::Error),
 }
 
 impl Page {
-    /// Writes the page to that file, for the user's eyes only: names and messages of a cluster are in it. One that is there
-    /// is written over only where it is a page, or empty.
+    /// Writes the page to `path` with mode 0600, because it contains names and messages from the
+    /// cluster. An existing file is only overwritten if it is empty or a page.
     ///
     /// # Errors
-    /// Something else is there, or it can't be written.
+    /// Returns an error if `path` is some other file or cannot be written.
     pub fn write(&self, path: &Path) -> Result<(), NotWritten> {
         let metadata = path.metadata().ok();
         let has_content = metadata.is_some_and(|metadata| metadata.is_file() && metadata.len() > 0);
@@ -40,7 +40,8 @@ impl Page {
         std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
         let mut file = options.open(path)?;
         if file.metadata()?.is_file() {
-            // One that was there keeps its mode otherwise; another user's is refused.
+            // An existing file would otherwise keep its mode. This fails if another user owns the
+            // file.
             #[cfg(unix)]
             file.set_permissions(std::os::unix::fs::PermissionsExt::from_mode(0o600))?;
             file.set_len(0)?;

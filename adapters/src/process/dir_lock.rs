@@ -1,4 +1,5 @@
-//! Which driver has a state folder: one at a time, also where somebody takes the folder away under it.
+//! An exclusive lock on a state directory. It admits one driver at a time, even if the directory is
+//! deleted while that driver runs.
 
 use super::{procfs, state_dir::private_file_options};
 use crate::lock::lock;
@@ -12,7 +13,7 @@ use std::{
     sync::Mutex,
 };
 
-/// The lock of a folder.
+/// The lock on a state directory.
 #[derive(Debug)]
 pub(super) struct DirLock {
     path: PathBuf,
@@ -22,7 +23,8 @@ pub(super) struct DirLock {
 #[derive(Debug)]
 struct LockGuard {
     file: File,
-    /// Nobody can remove a name that is in no folder. Who makes the folder anew finds by it that this driver lives.
+    /// An abstract Unix socket, which cannot be deleted like a file. A driver that recreates the
+    /// directory uses it to detect that this one is still running.
     _socket: Option<UnixListener>,
 }
 
@@ -34,10 +36,11 @@ impl DirLock {
         }
     }
 
-    /// Whether this driver has it from now on: no other one that lives does.
+    /// Tries to acquire the lock. Returns `false` if another running driver holds it.
     pub fn try_acquire(&self) -> io::Result<bool> {
         let mut held = lock(&self.held);
-        // The name first: a lock that is only tried here would keep the driver that lives from locking the folder it has made again.
+        // Bind the socket first. Even briefly holding the file lock could stop a running driver
+        // from relocking a directory that it has just recreated.
         let Some(socket) = take_name(&self.path) else {
             return Ok(false);
         };
@@ -51,7 +54,8 @@ impl DirLock {
         Ok(true)
     }
 
-    /// The lock file as it is there now, if nobody else has it.
+    /// Opens and locks the file currently at the lock path. Returns `None` if another process holds
+    /// it or it was replaced concurrently.
     fn try_lock_file(&self) -> io::Result<Option<File>> {
         let file = private_file_options().append(true).open(&self.path)?;
         let is_ours = was_acquired(file.try_lock())? && self.is_current_lock_file(&file);
@@ -64,14 +68,15 @@ impl DirLock {
         on_disk.is_ok_and(|on_disk| file.metadata().is_ok_and(|file| file_id(file) == on_disk))
     }
 
-    /// Whether the folder still has the file that this driver has locked.
+    /// Returns whether the file that this driver locked is still in the directory.
     pub fn is_intact(&self) -> bool {
         let held = lock(&self.held);
         held.as_ref()
             .is_some_and(|held| self.is_current_lock_file(&held.file))
     }
 
-    /// Locks the folder that has taken the place of this driver's. Whether no other one was faster.
+    /// Locks the directory again after it was recreated. Returns `false` if another driver locked
+    /// it first.
     pub fn reacquire(&self) -> io::Result<bool> {
         let mut held = lock(&self.held);
         let file = self.try_lock_file()?;
@@ -82,9 +87,9 @@ impl DirLock {
         Ok(is_ours)
     }
 
-    /// Another driver may have it.
+    /// Releases the lock so that another driver can acquire it.
     pub fn release(&self) {
-        // A child that has just been started may have the file, too, for a moment.
+        // Unlock explicitly, because a newly forked child may briefly share the file descriptor.
         if let Some(held) = lock(&self.held).take()
             && let Err(error) = held.file.unlock()
         {
@@ -104,8 +109,8 @@ fn was_acquired(lock: Result<(), TryLockError>) -> io::Result<bool> {
     }
 }
 
-/// Takes a name for that path which only one process has, on systems that have such names; None: another driver of this user's
-/// has it.
+/// Binds an abstract socket name derived from `path`. Returns `None` if another driver of the same
+/// user has bound it, and `Some(None)` if no socket is available and only the file lock applies.
 #[cfg(target_os = "linux")]
 fn take_name(path: &Path) -> Option<Option<UnixListener>> {
     use std::os::{linux::net::SocketAddrExt, unix::net::SocketAddr};
@@ -117,7 +122,8 @@ fn take_name(path: &Path) -> Option<Option<UnixListener>> {
         Err(error) if error.kind() == io::ErrorKind::AddrInUse && is_bound_by_same_user(&name) => {
             None
         }
-        // Other accounts can take such names, too, and are to keep nobody from anything by it.
+        // Any user can bind an abstract name. Continue without the socket, so that other users
+        // cannot block this driver.
         listener => Some(listener.ok()),
     }
 }
@@ -127,7 +133,7 @@ fn take_name(_: &Path) -> Option<Option<UnixListener>> {
     Some(None)
 }
 
-/// Whether a process of this user's has that name.
+/// Returns whether a process of the current user has bound the abstract socket `name`.
 fn is_bound_by_same_user(name: &str) -> bool {
     let sockets = fs::read_to_string("/proc/net/unix").unwrap_or_default();
     let mut sockets = sockets.lines().map(|line| line.split_whitespace().skip(6));
@@ -155,7 +161,7 @@ mod tests {
     fn missing_lock_support_is_an_error_not_contention() {
         assert!(was_acquired(Ok(())).expect("it is free"));
         assert!(!was_acquired(Err(TryLockError::WouldBlock)).expect("another has it"));
-        // As NFS says it without its lock daemon.
+        // NFS returns this error when its lock daemon is not running.
         let no_locks = io::Error::from_raw_os_error(rustix::io::Errno::NOLCK.raw_os_error());
         let error = was_acquired(Err(TryLockError::Error(no_locks))).expect_err("no locks");
         assert!(error.to_string().contains("can't be locked"), "{error}");

@@ -1,4 +1,4 @@
-//! Reading what a process writes, while it writes and while what is old is moved aside.
+//! Reads a process's log while it is being written and rotated.
 
 use std::{
     fs::File,
@@ -8,28 +8,31 @@ use std::{
     sync::Arc,
 };
 
-/// How much is read at a time.
+/// Maximum number of bytes per read.
 const CHUNK_BYTES: u64 = 64 << 10;
 
-/// How far somebody has read. Places are counted from the first byte that the process ever wrote, whatever became of that.
+/// A read position in a log. Offsets count from the first byte that the process wrote, even if that
+/// byte has been rotated away.
 #[derive(Debug)]
 pub(super) struct LogReader {
     pub name: String,
-    /// Held open: it can be read to its end when the pod is gone.
+    /// The current log file. It is kept open so that it can be read to the end after the pod is
+    /// deleted.
     pub log: Arc<File>,
     pub rotated_path: PathBuf,
-    /// How much was moved aside so far: the log begins there.
+    /// Total number of bytes rotated out so far, which is the offset at which the current file
+    /// starts.
     pub rotated_bytes: u64,
     pub offset: u64,
 }
 
 impl LogReader {
-    /// The first place that is kept.
+    /// Returns the offset of the oldest retained byte.
     pub fn first_offset(&self) -> io::Result<u64> {
         Ok(self.rotated_bytes - self.open_rotated()?.map_or(0, |(_, length)| length))
     }
 
-    /// What was moved aside last, and how much that is.
+    /// Returns the rotated file and its length, if there is one.
     fn open_rotated(&self) -> io::Result<Option<(File, u64)>> {
         let rotated = match open_if_exists(&self.rotated_path)? {
             Some(rotated) if self.rotated_bytes > 0 => rotated,
@@ -39,32 +42,32 @@ impl LogReader {
         Ok(Some((rotated, length)))
     }
 
-    /// How much there is from here to the end.
+    /// Returns the number of bytes from the current offset to the end.
     pub fn remaining(&self) -> u64 {
         let length = self.log.metadata().map_or(0, |log| log.len());
         (self.rotated_bytes + length).saturating_sub(self.offset)
     }
 
-    /// The next piece; empty at the end.
+    /// Returns the next chunk, which is empty at the end.
     pub fn next(&mut self) -> io::Result<Vec<u8>> {
         if self.offset < self.rotated_bytes {
             self.offset = self.offset.max(self.first_offset()?);
         }
         let text = self.read_chunk(self.offset, CHUNK_BYTES)?;
         if text.is_empty() && self.offset < self.rotated_bytes {
-            // That is not kept any more.
+            // The rotated output is no longer available, so skip to the current file.
             self.offset = self.rotated_bytes;
             return self.next();
         }
         if text.is_empty() && self.offset > self.rotated_bytes + self.log.metadata()?.len() {
-            // Somebody else has emptied it.
+            // Another program has truncated the file.
             self.offset = self.rotated_bytes;
         }
         self.offset += text.len() as u64;
         Ok(text)
     }
 
-    /// What is there from that place on, at most so much.
+    /// Reads up to `max_bytes` starting at `offset`.
     fn read_chunk(&self, offset: u64, max_bytes: u64) -> io::Result<Vec<u8>> {
         let mut text = vec![0; usize::try_from(max_bytes).unwrap_or_default()];
         let read = match offset.checked_sub(self.rotated_bytes) {
@@ -81,12 +84,12 @@ impl LogReader {
         Ok(text)
     }
 
-    /// Where so many last lines begin.
+    /// Returns the offset at which the last `lines` lines begin.
     pub fn offset_of_last_lines(&self, lines: u64) -> io::Result<u64> {
         let (first, end) = (self.offset, self.offset + self.remaining());
         let (mut to, mut found) = (end, 0);
         while to > first && lines > 0 {
-            // No piece is of both files.
+            // A chunk never spans both files.
             let file_start = if to > self.rotated_bytes {
                 self.rotated_bytes
             } else {
@@ -97,7 +100,7 @@ impl LogReader {
             let ends = text.iter().enumerate().rev();
             for (at, _) in ends.filter(|(_, byte)| **byte == b'\n') {
                 let after = from + at as u64 + 1;
-                // The end of the last line begins none.
+                // A trailing newline does not start another line.
                 if after < end {
                     found += 1;
                 }
@@ -150,7 +153,7 @@ mod tests {
             rest.extend(text);
         }
         assert_eq!(rest, b"three\nfour\n");
-        // Lines are counted over both files.
+        // Lines are counted across both files.
         for (lines, text) in [
             (0, ""),
             (1, "four\n"),
@@ -159,7 +162,7 @@ mod tests {
         ] {
             assert_eq!(read(Some(lines)).0, text, "{lines}");
         }
-        // The next driver knows no more than what is there.
+        // A new driver can read the log using only the files on disk.
         let next = StateDir::open(state.path()).expect("opened");
         let mut reader = next.logs.open_reader("p", Some(2)).expect("a log");
         assert_eq!(next.logs.read_next(&mut reader).expect("text"), b"three\n");

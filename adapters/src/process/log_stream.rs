@@ -1,4 +1,5 @@
-//! What a process writes, as a stream: what is there, and on demand what comes until it ends.
+//! Streams a process's log: the existing output and, when following, new output until the process
+//! exits.
 
 use super::{log_reader::LogReader, node::Node};
 use crate::port::{LogError, LogText, LogWish};
@@ -7,20 +8,21 @@ use futures::stream::{self, StreamExt};
 use std::{io, sync::Arc, time::Duration};
 use tokio::time::sleep;
 
-/// How often it is looked for more.
+/// Interval between checks for new output.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 struct LogStream {
     node: Arc<Node>,
     pod: Name,
     reader: LogReader,
-    /// How much is still to be told, where no more is wished for than was there: one that writes all the time has an end, too.
+    /// Bytes left to send when not following. The limit makes the stream end even if the process
+    /// keeps writing.
     remaining: Option<u64>,
-    /// It may write more.
+    /// Whether to wait for more output.
     is_following: bool,
 }
 
-/// What that pod's process writes.
+/// Opens a stream of the pod's log.
 pub(super) fn open(node: &Arc<Node>, pod: &str, options: LogWish) -> Result<LogText, LogError> {
     let reader = node.state_dir.logs.open_reader(pod, options.tail);
     let reader = reader.map_err(|error| match error.kind() {
@@ -46,7 +48,7 @@ pub(super) fn open(node: &Arc<Node>, pod: &str, options: LogWish) -> Result<LogT
 }
 
 impl LogStream {
-    /// The next piece; empty at the end.
+    /// Returns the next chunk, which is empty at the end of the stream.
     async fn next(&mut self) -> io::Result<Vec<u8>> {
         loop {
             let mut text = self.node.state_dir.logs.read_next(&mut self.reader)?;
@@ -57,7 +59,7 @@ impl LogStream {
             if !text.is_empty() || !self.is_following {
                 return Ok(text);
             }
-            // What it wrote last is read after its end.
+            // Read once more after the process exits, to get its final output.
             self.is_following = self.node.is_running(&self.pod);
             if self.is_following {
                 sleep(POLL_INTERVAL).await;

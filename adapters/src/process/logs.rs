@@ -1,4 +1,5 @@
-//! The logs of processes: held open, so that each is read and kept short wherever somebody has moved it.
+//! The log files of processes. They are kept open, so that they can still be read and rotated if
+//! they are moved or deleted.
 
 use super::{log_reader::LogReader, state_dir::private_file_options, supervisor};
 use crate::lock::lock;
@@ -11,25 +12,28 @@ use std::{
     sync::{Arc, Mutex},
 };
 
-/// A log that is longer is moved aside, as much of it as this, in the place of the one that was.
+/// A log is rotated once it exceeds this size. About this much of its end is kept, replacing the
+/// previous rotated file.
 const MAX_LOG_BYTES: u64 = 16 << 20;
-/// How much of a log's end is told with the end of its process: as much as Kubernetes tells.
+/// Number of bytes from the end of a log that go into the termination message. Matches Kubernetes.
 const TAIL_BYTES: u64 = 2048;
 
 #[derive(Debug)]
 pub(super) struct Logs {
-    /// Where each pod has a folder.
+    /// The directory that contains each pod's directory.
     pods_dir: PathBuf,
-    /// Held while one is moved aside: who reads loses nothing by it.
+    /// The open logs by pod name. The lock is held during rotation, so that readers do not miss
+    /// output.
     open_logs: Mutex<BTreeMap<String, Log>>,
 }
 
 #[derive(Debug)]
 struct Log {
     file: Arc<File>,
-    /// How much of it was ever moved aside.
+    /// Total number of bytes rotated out of this log so far.
     rotated_bytes: u64,
-    /// Somebody has taken it from its place, and that was told.
+    /// Whether the file has been moved or deleted. The warning is logged only when this becomes
+    /// true.
     is_missing: bool,
 }
 
@@ -49,15 +53,16 @@ impl Logs {
         self.pods_dir.join(name).join("log.1")
     }
 
-    /// A new one, for its process to write to.
+    /// Creates a log and returns the file for the process to write to.
     pub fn create(&self, name: &str) -> io::Result<File> {
         let log = private_file_options().append(true).open(self.path(name))?;
-        // Its process moves the place where it writes, and this one has its own.
+        // Open the file a second time, so that its offset is independent of the process's.
         self.keep_open(name, &self.path(name))?;
         Ok(log)
     }
 
-    /// That of a program which another driver has started; `overseer`: who stands over it, if it is there.
+    /// Opens the log of a process started by another driver. If the supervisor is running, uses its
+    /// file descriptor, which works even if the file was moved.
     pub fn adopt(&self, name: &str, supervisor_pid: Option<u32>) {
         let path = supervisor_pid.map(supervisor::log_path);
         let is_open = path.is_some_and(|path| self.keep_open(name, &path).is_ok());
@@ -87,7 +92,7 @@ impl Logs {
         open_file.map_or_else(|| File::open(self.path(name)).map(Arc::new), Ok)
     }
 
-    /// Says it once where a log is not at its place any more.
+    /// Logs a warning, once, if the log file has been moved or deleted.
     pub fn warn_if_missing(&self, name: &str) {
         let path = self.path(name);
         if let Some(log) = lock(&self.open_logs).get_mut(name) {
@@ -105,7 +110,7 @@ impl Logs {
         }
     }
 
-    /// The end of what the process wrote.
+    /// Returns the end of the log, or `None` if it is empty or unreadable.
     pub fn tail(&self, name: &str) -> Option<String> {
         let log = self.file(name).ok()?;
         let length = log.metadata().ok()?.len();
@@ -117,16 +122,18 @@ impl Logs {
         Some(end).filter(|end| !end.is_empty())
     }
 
-    /// Whether the log of a pod's process has become too long.
+    /// Returns whether the pod's log exceeds `MAX_LOG_BYTES`.
     pub fn needs_rotation(&self, name: &str) -> bool {
         let log = self.file(name).and_then(|log| log.metadata());
         log.is_ok_and(|log| log.len() > MAX_LOG_BYTES)
     }
 
-    /// Moves the end of a log aside. Its process goes on writing where it was, however fast it does.
+    /// Copies the end of the log to the rotated file and truncates the log. The process keeps
+    /// writing to the same file throughout.
     ///
     /// # Errors
-    /// It can't be kept, as on a full disk. The log is shortened all the same: else it would fill the disk for good.
+    /// Fails if the copy cannot be written, for example on a full disk. The log is truncated
+    /// anyway; otherwise it would keep the disk full.
     pub fn rotate(&self, name: &str) -> io::Result<()> {
         let mut open_logs = lock(&self.open_logs);
         let Some(entry) = open_logs.get_mut(name) else {
@@ -140,11 +147,12 @@ impl Logs {
             .write(true)
             .truncate(true)
             .open(&rotated_path);
-        // What is written meanwhile is copied too, unless that would never end.
+        // Also copy output written during the copy, up to a limit so that the copy finishes.
         let copy = copy.and_then(|mut copy| io::copy(&mut log.take(2 * MAX_LOG_BYTES), &mut copy));
         match &copy {
             Ok(copied) => length = start + copied,
-            // A part of it would be taken for its end.
+            // Remove the partial copy, which readers would mistake for the end of the rotated
+            // output.
             Err(_) => drop(fs::remove_file(rotated_path)),
         }
         log.set_len(0)?;
@@ -152,7 +160,7 @@ impl Logs {
         copy.map(drop)
     }
 
-    /// What the pod's process wrote, to be read from there on: from all that is kept, or from so many last lines.
+    /// Returns a reader positioned at the oldest retained output, or at the last `tail` lines.
     pub fn open_reader(&self, name: &str, tail: Option<u64>) -> io::Result<LogReader> {
         let log = self.file(name)?;
         let (open_logs, rotated_path) = (lock(&self.open_logs), self.rotated_path(name));
@@ -172,7 +180,7 @@ impl Logs {
         Ok(reader)
     }
 
-    /// What comes next; nothing where no more is there yet.
+    /// Returns the reader's next chunk, which is empty if there is no new output yet.
     pub fn read_next(&self, reader: &mut LogReader) -> io::Result<Vec<u8>> {
         let open_logs = lock(&self.open_logs);
         if let Some(log) = open_logs.get(&reader.name) {

@@ -1,7 +1,7 @@
-//! The memory limits of processes: what each group of them uses by `/proc`, and the end of those that use too much.
+//! Checks the memory use of process groups against their limits, using `/proc`.
 //!
-//! What counts is what can't be dropped, as where a kernel keeps such a limit: their own pages and shared ones, not files that
-//! are mapped. Where there is no `/proc`, no limit is kept.
+//! As with a cgroup limit, only memory that cannot be reclaimed counts: anonymous and shared pages,
+//! but not mapped files. Limits are not enforced on systems without `/proc`.
 
 use super::procfs::{group_of, processes};
 use std::{
@@ -9,28 +9,30 @@ use std::{
     fs,
 };
 
-/// What a process group may use, in bytes.
+/// The memory limits of process groups.
 #[derive(Debug, Default)]
 pub(super) struct MemoryLimits {
-    /// By the group's number.
+    /// The limit in bytes, by process group id.
     limits: BTreeMap<u32, u64>,
-    /// The processes of these groups, as they were found last.
+    /// The members of each group as of the last scan.
     members: BTreeMap<u32, BTreeSet<u32>>,
     check_count: u32,
-    /// Somebody looks, as long as there are any.
+    /// Whether the monitoring task is running. It exits when no limits remain.
     pub is_monitored: bool,
 }
 
-/// Who belongs to which group is looked for at every tenth look: that takes reading about all processes of the machine.
+/// Group membership is rescanned only once in this many checks, because a scan reads every process
+/// on the machine.
 const RESCAN_EVERY: u32 = 10;
 
 impl MemoryLimits {
-    /// That group has this limit from now on.
+    /// Sets the limit of a process group.
     pub fn add(&mut self, group: u32, limit: u64) {
         self.limits.insert(group, limit);
         self.members.insert(group, BTreeSet::from([group]));
         if group_of(group).is_none() {
-            // Its first process has ended, and the others are not known yet.
+            // The group leader has exited and the other members are unknown, so rescan on the next
+            // check.
             self.check_count = 0;
         }
     }
@@ -44,7 +46,7 @@ impl MemoryLimits {
         self.limits.is_empty()
     }
 
-    /// The groups that use more than they may, with what they use and their limit.
+    /// Returns the groups that exceed their limit, as (group id, bytes used, limit).
     pub fn find_exceeded(&mut self) -> Vec<(u32, u64, u64)> {
         if self.check_count.is_multiple_of(RESCAN_EVERY) {
             self.rescan_members();
@@ -57,7 +59,8 @@ impl MemoryLimits {
             if sum <= *limit {
                 return None;
             }
-            // Processes that were forked from one another share pages, which each of them has in its count.
+            // Forked processes share pages, which the RSS sum counts several times. Recheck with
+            // the proportional set size.
             let used = match members.len() {
                 1 => sum,
                 _ => members
@@ -82,18 +85,19 @@ impl MemoryLimits {
     }
 }
 
-/// What a process has in memory that is no file, in bytes.
+/// Returns a process's resident anonymous and shared memory, in bytes.
 fn resident_bytes(pid: u32) -> Option<u64> {
     sum_kb_fields(&format!("/proc/{pid}/status"), ["RssAnon:", "RssShmem:"])
 }
 
-/// The same, where what several processes share is divided by their number.
+/// Like `resident_bytes`, but divides each shared page among the processes that share it (PSS).
 fn proportional_bytes(pid: u32) -> Option<u64> {
     let path = format!("/proc/{pid}/smaps_rollup");
     sum_kb_fields(&path, ["Pss_Anon:", "Pss_Shmem:"]).or_else(|| resident_bytes(pid))
 }
 
-/// The sum of two lines of kilobytes; None where neither is there.
+/// Returns the sum, in bytes, of two `kB` fields of a `/proc` file, or `None` if neither is
+/// present.
 fn sum_kb_fields(path: &str, names: [&str; 2]) -> Option<u64> {
     let text = fs::read_to_string(path).ok()?;
     let amounts = text.lines().filter_map(|line| {

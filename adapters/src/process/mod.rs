@@ -1,17 +1,22 @@
-//! This machine as a cluster: each pod is a process.
+//! A cluster that runs each pod as a process on the local machine.
 //!
-//! What an API server does is done by the fake's, in memory: revisions, watches, preconditions, deletion in its steps. What a
-//! node does is done here, with real processes: each pod's one container is a program, started without a shell of its own,
-//! whose output goes to a file. `SIGTERM` asks its main process to end. One that does nothing about that signal, as a plain shell
-//! script, passes it on: what it has started is asked as well. When all who were asked have ended, or the pod's grace is over,
-//! `SIGKILL` ends who is left of the process group. What has left that group, as by `setsid`, is not ended.
+//! The in-memory fake API server handles revisions, watches, preconditions and graceful deletion.
+//! This module acts as the node: it runs each pod's single container as a real process, without
+//! shell interpretation of its command, and writes its output to a file.
 //!
-//! What the machine lacks is nobody's failure: without room on the disk, open files or further processes, a pod waits as one that
-//! no node has room for, and is started as soon as that works.
+//! To stop a pod, it sends `SIGTERM` to the main process. If that process neither handles nor
+//! ignores the signal, as with a plain shell script, its children receive it too. Once all signaled
+//! processes have exited or the grace period has expired, `SIGKILL` kills the rest of the process
+//! group. Processes that have left the group, for example with `setsid`, are not killed.
 //!
-//! Processes outlive their driver. Its state is in a folder: the next driver of the fleet finds them there, and adopts
-//! them; one that comes while the first still lives waits for its lease. That works where there is `/proc`; elsewhere what a
-//! driver leaves behind is not found again.
+//! A resource shortage on the machine does not count as an executor failure. If there is no disk
+//! space, or no more files or processes are allowed, the pod stays pending like an unschedulable
+//! one and starts as soon as it can.
+//!
+//! Processes outlive their driver. The driver keeps its state in a directory, from which the
+//! fleet's next driver adopts them. A second driver that starts while the first is running waits
+//! for the lease. Adoption requires `/proc`; on other systems, processes left by a driver are not
+//! found again.
 //!
 //! ```no_run
 //! use evenkeel::{Fleet, PodTemplate, process::ProcessCluster};
@@ -55,7 +60,7 @@ use evenkeel_core::{
 use futures::stream::BoxStream;
 use std::{collections::BTreeMap, io, path::Path, sync::Arc};
 
-/// This machine, seen from one fleet. Clones are the same.
+/// A client that runs one fleet's pods as local processes. Clones share the same state.
 #[derive(Clone, Debug)]
 pub struct ProcessCluster {
     store: FakeCluster,
@@ -63,28 +68,35 @@ pub struct ProcessCluster {
 }
 
 impl ProcessCluster {
-    /// The processes whose state is in that folder, which is made where it is not there. One driver at a time has the folder: where
-    /// it keeps several fleets there, it opens the folder once, and has the others by [`for_fleet`](Self::for_fleet).
+    /// Opens the state directory `state`, creating it if needed. Only one driver at a time can use
+    /// a directory. To run several fleets in one directory, open it once and call
+    /// [`for_fleet`](Self::for_fleet) for the others.
+    ///
+    /// # Process-wide effects
+    /// The first call raises this process's soft limit on open files (`RLIMIT_NOFILE`) to the hard
+    /// limit, because the driver keeps files open for every executor. The limit is never lowered
+    /// again. Executors are started with the original soft limit.
     ///
     /// # Errors
-    /// The folder can't be made or written.
+    /// Fails if the directory cannot be created, written or locked, or is owned by another user.
     pub fn open(state: &Path, fleet: &str) -> io::Result<Self> {
         Self::open_with(state, fleet, false)
     }
 
-    /// The same, but pods are started by nobody, as on a node that is cordoned: for those who play the node themselves.
+    /// Like [`open`](Self::open), but never starts pods, as on a cordoned node. For callers that
+    /// simulate the node themselves.
     ///
     /// # Errors
-    /// The folder can't be made or written.
+    /// Fails in the same cases as [`open`](Self::open).
     pub fn cordoned(state: &Path, fleet: &str) -> io::Result<Self> {
         Self::open_with(state, fleet, true)
     }
 
-    /// The processes that live, by what is written down in that folder, and the fleet's lease. Only looks: nothing is made,
-    /// taken or changed there, whoever keeps the fleet.
+    /// Returns the running pods and the fleet's lease, as recorded in the state directory. This is
+    /// read-only and takes no lock, so it is safe while another driver runs the fleet.
     ///
     /// # Errors
-    /// What is there makes no sense.
+    /// Fails if the state directory cannot be read.
     pub async fn look(state: &Path, fleet: &str) -> Result<(Listing, Option<Lease>), Failure> {
         let store = Self::empty_store(fleet);
         let stored = state_dir::scan_pods(state).map_err(|_| Failure::Unreachable)?;
@@ -99,7 +111,7 @@ impl ProcessCluster {
     }
 
     fn open_with(state: &Path, fleet: &str, cordoned: bool) -> io::Result<Self> {
-        // Before any file is opened.
+        // Raise the open-file limit before opening any files.
         supervisor::raise_nofile_limit();
         let store = Self::empty_store(fleet);
         let node = Node::new(store.clone(), StateDir::open(state)?, cordoned);
@@ -109,7 +121,7 @@ impl ProcessCluster {
         })
     }
 
-    /// A server that knows of this machine, and of nothing else.
+    /// Creates an in-memory API server whose only node is this machine.
     fn empty_store(fleet: &str) -> FakeCluster {
         let faults = Weather {
             nodes: 0,
@@ -122,12 +134,13 @@ impl ProcessCluster {
             weather: faults,
             ..WorldConfig::default()
         });
-        // Pods of a node that is not there would be collected.
+        // Register the node, or its pods would be garbage-collected.
         world.add_node(node::NODE);
         FakeCluster::new(world, fleet)
     }
 
-    /// Why a template's pods can't be started here, as things stand; None: nothing speaks against it.
+    /// Returns why pods with this template cannot currently run on this machine, such as a missing
+    /// executable, or `None` if no problem is found.
     #[must_use]
     pub fn lacks(template: &PodTemplate) -> Option<String> {
         match Program::from_manifest(&template.value().to_string()) {
@@ -136,13 +149,13 @@ impl ProcessCluster {
         }
     }
 
-    /// The fields of a template that have no effect on processes.
+    /// Returns the fields of `template` that have no effect on processes.
     #[must_use]
     pub fn ignores(template: &PodTemplate) -> Vec<FieldPath> {
         Program::ignored_fields(template.value())
     }
 
-    /// The same machine and folder, seen from another fleet.
+    /// Returns a client for another fleet that shares this state directory.
     #[must_use]
     pub fn for_fleet(&self, fleet: &str) -> Self {
         Self {
@@ -151,20 +164,21 @@ impl ProcessCluster {
         }
     }
 
-    /// What the API server has: to look at, and for tests to change.
+    /// Returns the in-memory API server, for inspection and for tests to modify.
     #[must_use]
     pub fn store(&self) -> &FakeCluster {
         &self.store
     }
 
-    /// Where the output of that pod's process is.
+    /// Returns the path of the pod's log file.
     #[must_use]
     pub fn log(&self, pod: &str) -> std::path::PathBuf {
         self.node.state_dir.logs.path(pod)
     }
 }
 
-/// A pod without any grace would be gone before its process is, and another could come under its name.
+/// Raises a grace period of zero to one second. Otherwise the pod would disappear before its
+/// process exits, and a new pod could reuse its name.
 fn ensure_grace_period(manifest: String) -> String {
     modify_manifest(manifest, |pod| {
         let grace = pod.pointer_mut("/spec/terminationGracePeriodSeconds");
@@ -245,7 +259,7 @@ impl Cluster for ProcessCluster {
         let lease = self.store.lease(request).await?;
         let spec = lease.as_ref().map(|lease| &lease.spec);
         let write = || self.node.state_dir.save_lease(self.fleet(), spec);
-        // The folder may have been taken away just now.
+        // The directory may have just been deleted, so repair it and retry once.
         let written = write().or_else(|error| match self.node.repair_state_dir() {
             true => write(),
             false => Err(error),

@@ -1,4 +1,4 @@
-//! The node of this machine: it starts the processes of pods, and says what became of them.
+//! The local machine as a node: starts the processes of pods and reports their status.
 
 use super::{
     memory::MemoryLimits,
@@ -25,17 +25,19 @@ use tokio::{task::spawn_blocking, time::sleep};
 
 /// The name of the node.
 pub(super) const NODE: &str = "this-machine";
-/// What a container runtime says where there is nothing to start.
+/// The exit code that container runtimes report when a container cannot be started.
 const START_ERROR_EXIT_CODE: i32 = 128;
-/// How often it is looked at what processes use that have a limit.
+/// Interval between memory checks of processes that have a limit.
 const MEMORY_CHECK_INTERVAL: Duration = Duration::from_millis(100);
-/// How often a process that is no child of this driver is looked for, and logs are measured.
+/// Interval for polling processes that are not children of this driver, and for checking their log
+/// sizes.
 pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(250);
 const ROTATE_INTERVAL: Duration = Duration::from_secs(5);
-/// How often it is looked whether the folder is there; every so many times, its files are made to look new.
+/// Interval between checks that the state directory still exists. File timestamps are refreshed
+/// every `REFRESH_EVERY` checks.
 const REPAIR_INTERVAL: Duration = Duration::from_secs(1);
 const REFRESH_EVERY: u32 = 10;
-/// What can't be started is tried again after so long, and later at most after so long.
+/// Initial and maximum delay between attempts to start a process.
 const START_BACKOFF: (Duration, Duration) = (Duration::from_millis(500), Duration::from_secs(5));
 
 #[derive(Debug)]
@@ -43,23 +45,24 @@ pub(super) struct Node {
     pub(super) store: FakeCluster,
     pub state_dir: StateDir,
     cordoned: bool,
-    /// The folder is this driver's, and what was in it is in the store.
+    /// Whether this driver holds the directory lock and has loaded the directory's contents into
+    /// the store.
     holds_lock: Mutex<bool>,
-    /// The fleets whose leases are held.
+    /// The fleets whose leases this driver holds.
     leased_fleets: Mutex<BTreeSet<Name>>,
-    /// The processes that run, by pod.
+    /// The running processes, by pod name.
     pub(super) processes: Mutex<BTreeMap<Name, RunningProcess>>,
-    /// What they may use.
+    /// The memory limits of the running processes.
     pub(super) limits: Mutex<MemoryLimits>,
 }
 
-/// A pod's process that runs.
+/// A pod's running process.
 #[derive(Debug)]
 pub(super) struct RunningProcess {
     pub process: Process,
-    /// Why it is killed, where that is for its memory.
+    /// Set when the process is being killed for exceeding its memory limit.
     pub oom_message: Option<String>,
-    /// Who of its group was asked to end.
+    /// The members of its process group that were sent SIGTERM.
     pub signaled: Option<Vec<u32>>,
 }
 
@@ -80,10 +83,11 @@ impl Node {
         self.cordoned
     }
 
-    /// Takes the folder, and what the last driver left in it, unless another one has it. Whether this one has it now.
+    /// Locks the state directory and loads the previous driver's state, unless that is already
+    /// done. Returns `false` if another driver holds the lock.
     ///
     /// # Errors
-    /// Who has it can't be told.
+    /// Fails if the directory cannot be locked or read because of an I/O error.
     pub fn ensure_locked(self: &Arc<Self>) -> io::Result<bool> {
         let mut holds_lock = lock(&self.holds_lock);
         if !*holds_lock && self.state_dir.try_lock()? {
@@ -97,7 +101,8 @@ impl Node {
         Ok(*holds_lock)
     }
 
-    /// Whether a fleet's lease is held. When none is any more, another driver may have the folder.
+    /// Records whether this driver holds a fleet's lease. Unlocks the directory when the last lease
+    /// is released.
     pub fn set_lease_held(&self, fleet: &str, held: bool) {
         let mut leased_fleets = lock(&self.leased_fleets);
         if held {
@@ -108,7 +113,8 @@ impl Node {
         }
     }
 
-    /// Makes again what somebody has taken away of the folder. Whether it still is this driver's.
+    /// Restores the state directory if it was moved or deleted. Returns whether this driver still
+    /// holds its lock.
     pub fn repair_state_dir(&self) -> bool {
         let mut holds_lock = lock(&self.holds_lock);
         if *holds_lock {
@@ -129,7 +135,8 @@ impl Node {
             self.store.world(|world| {
                 let name = World::lease_name(&fleet);
                 let mut api = world.api(NODE);
-                // It may have had the folder before, and another driver since.
+                // The store may have a stale lease if this driver held the directory before another
+                // driver did.
                 let _ = match api.get_lease(&name) {
                     Ok(known) => api.replace_lease(&name, &known.uid, known.revision, &spec),
                     Err(_) => api.create_lease(&name, &spec),
@@ -137,7 +144,7 @@ impl Node {
             });
         }
         for stored in pods {
-            // It may have had the folder before.
+            // The pod may already be in the store if this driver held the directory before.
             let known = self.store.world(|world| world.api(NODE).get(&stored.name));
             if known.is_err() {
                 self.adopt(stored);
@@ -152,7 +159,7 @@ impl Node {
             return self.remove_pod_dir(&stored.name);
         };
         let is_running = is_still_running(&stored);
-        // Those who were asked are not asked once more.
+        // Don't send SIGTERM again to processes that have already received it.
         let signaled = stored.signaled.is_some() || !stored.process.is_alive();
         let signaled = signaled.then(|| remaining_signaled(&stored));
         let (name, process, deadline) = (Name::from(stored.name), stored.process, stored.deadline);
@@ -211,7 +218,7 @@ impl Node {
         }
     }
 
-    /// Ends those that use more memory than they may, as long as any process has a limit.
+    /// Kills process groups that exceed their memory limit. Returns once no process has a limit.
     async fn enforce_memory_limits(self: Arc<Self>) {
         loop {
             sleep(MEMORY_CHECK_INTERVAL).await;
@@ -246,7 +253,8 @@ impl Node {
         }
     }
 
-    /// Starts the process of a new pod; as soon as this machine can, if it can't now.
+    /// Starts a new pod's process in the background, retrying with backoff while the machine is
+    /// short of resources.
     pub fn start(self: &Arc<Self>, name: &Name, manifest: &str, program: Program) {
         let (node, name, manifest) = (Arc::clone(self), name.clone(), manifest.to_owned());
         tokio::spawn(async move {
@@ -255,7 +263,7 @@ impl Node {
             loop {
                 let started = node.try_to_start(&name, &manifest, &program).await;
                 let Err(error) = started else { return };
-                // What was left of this try is in nobody's way.
+                // Clean up the files of the failed attempt.
                 node.remove_pod_dir(&name);
                 let why = error.to_string();
                 if is_program_error(&error) {
@@ -282,10 +290,11 @@ impl Node {
         });
     }
 
-    /// Starts it, and stays with it until its end.
+    /// Starts the pod's process and waits until it exits.
     ///
     /// # Errors
-    /// The machine can't now, or never will.
+    /// Fails if the process cannot be started. `is_program_error` distinguishes permanent errors
+    /// from temporary ones.
     async fn try_to_start(
         self: &Arc<Self>,
         name: &Name,
@@ -308,7 +317,7 @@ impl Node {
         self.track_process(name, &process, &program.container, None);
         let bound = self.store.world(|world| world.api(NODE).bind(name, NODE));
         if bound.is_err() {
-            // It is deleted already, and does not begin.
+            // The pod was deleted in the meantime, so don't run its program.
             self.signal(name, Signal::KILL);
             lock(&self.processes).remove(name);
             lock(&self.limits).remove(process.pid);
@@ -323,7 +332,7 @@ impl Node {
         Ok(())
     }
 
-    /// Lets the program begin, and waits for its end.
+    /// Lets the program start and waits for its exit code, rotating its log periodically.
     async fn run_to_exit(
         self: &Arc<Self>,
         supervisor: &mut Supervisor,
@@ -339,7 +348,7 @@ impl Node {
         }
     }
 
-    /// Whether a process of that pod is known to run.
+    /// Returns whether the pod has a tracked running process.
     pub fn is_running(&self, name: &Name) -> bool {
         self.process(name).is_some()
     }
@@ -350,13 +359,14 @@ impl Node {
     }
 }
 
-/// Whether a program can't be started anywhere. All else is the machine's trouble, and nobody's failure.
+/// Returns whether `error` means that the program itself is invalid. Other errors are problems of
+/// the machine and do not count as executor failures.
 fn is_program_error(error: &io::Error) -> bool {
     use io::ErrorKind::{ArgumentListTooLong, InvalidInput};
     matches!(error.kind(), ArgumentListTooLong | InvalidInput)
 }
 
-/// Looks after the folder, as long as it is this driver's.
+/// Periodically repairs the state directory for as long as this driver holds its lock.
 async fn maintain_state_dir(node: Weak<Node>) {
     let mut zombies = Vec::new();
     for tick in 1_u32.. {
@@ -379,8 +389,8 @@ async fn maintain_state_dir(node: Weak<Node>) {
     }
 }
 
-/// The first process of a container has all orphans for its children, and is to hear of their ends. Those that were there at the last
-/// look are not waited for by anybody else. The others.
+/// Reaps orphaned zombies, which PID 1 of a container inherits. Reaps only those in `seen` from the
+/// previous check, because nothing else is waiting for them. Returns the new ones.
 fn reap_zombies(seen: &[u32]) -> Vec<u32> {
     let (old, new): (Vec<_>, _) = procfs::orphaned_zombies()
         .into_iter()

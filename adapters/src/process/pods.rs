@@ -1,4 +1,4 @@
-//! What the node writes of its pods.
+//! Writes the status of pods to the in-memory API server, as a kubelet would.
 
 use super::{node::NODE, program::Container, state_dir::StoredPod};
 use crate::{
@@ -7,8 +7,8 @@ use crate::{
 };
 use jiff::Timestamp;
 
-/// Makes what was left of a pod one of this node's, whose process runs, and that is deleted if it was; None where that makes no
-/// sense.
+/// Recreates a stored pod in the API server as running on this node, and as terminating if it had
+/// been deleted. Returns `None` if the stored pod is invalid.
 pub(super) fn restore(store: &FakeCluster, stored: &StoredPod) -> Option<Container> {
     let created = store.world(|world| {
         world.api(NODE).create(&stored.manifest)?;
@@ -22,7 +22,8 @@ pub(super) fn restore(store: &FakeCluster, stored: &StoredPod) -> Option<Contain
     let container = Container::from_manifest(&stored.manifest);
     set_running(store, &stored.name, &container.name);
     if let Some(deadline) = stored.deadline {
-        // Some time for it to end, and never more than its own grace.
+        // Use the remaining grace period, but at least one second. Deleting twice caps it at the
+        // pod's own grace period.
         let remaining = deadline.duration_since(Timestamp::now()).as_secs();
         let remaining = u32::try_from(remaining.max(1)).unwrap_or(u32::MAX);
         for grace in [None, Some(remaining)] {
@@ -37,7 +38,8 @@ pub(super) fn restore(store: &FakeCluster, stored: &StoredPod) -> Option<Contain
     Some(container)
 }
 
-/// Nothing can be started for that pod now, as on a node without room. Whether the pod is still wanted.
+/// Marks the pod as unschedulable because its process cannot be started now. Returns `false` if the
+/// pod has been deleted.
 pub(super) fn set_unschedulable(store: &FakeCluster, name: &str, reason: &str) -> bool {
     let unschedulable = Condition {
         kind: "PodScheduled".to_owned(),
@@ -57,7 +59,7 @@ pub(super) fn set_unschedulable(store: &FakeCluster, name: &str, reason: &str) -
     })
 }
 
-/// The process of that pod runs.
+/// Marks the pod as running.
 pub(super) fn set_running(store: &FakeCluster, name: &str, container: &str) {
     let running = Some(Running {
         started_at: Some(Timestamp::now()),
@@ -69,7 +71,8 @@ pub(super) fn set_running(store: &FakeCluster, name: &str, container: &str) {
     set_status(store, name, container, "Running", state);
 }
 
-/// It has ended. Whether the pod was deleted, and is gone by that.
+/// Marks the pod as terminated. If it had been deleted, also removes it from the API server and
+/// returns `true`.
 pub(super) fn set_terminated(
     store: &FakeCluster,
     name: &str,
@@ -122,6 +125,6 @@ fn set_status(
         }],
         ..PodStatus::default()
     };
-    // Whose pod is gone has nobody to tell.
+    // This fails if the pod is already gone, which is harmless.
     let _ = store.world(|world| world.api(NODE).set_status(name, status));
 }

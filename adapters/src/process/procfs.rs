@@ -1,28 +1,29 @@
-//! What `/proc` says of processes.
+//! Process information from `/proc`.
 
 use crate::stat::Stat;
 use rustix::io::Errno;
 use std::{fs, io};
 
-/// All processes of this machine.
+/// Returns the PIDs of all visible processes.
 pub(super) fn processes() -> impl Iterator<Item = u32> {
     let all = fs::read_dir("/proc").into_iter().flatten().flatten();
     all.filter_map(|entry| entry.file_name().to_str()?.parse().ok())
 }
 
-/// The group of a process that lives.
+/// Returns the process group of a running process.
 pub(super) fn group_of(pid: u32) -> Option<u32> {
     let stat = Stat::of(pid).ok().filter(|stat| stat.is_alive);
     stat.map(|stat| stat.group)
 }
 
-/// Who lives of that group.
+/// Returns the running members of a process group.
 pub(super) fn members(group: u32) -> Vec<u32> {
     let is_member = |pid: &u32| group_of(*pid) == Some(group);
     processes().filter(is_member).collect()
 }
 
-/// Whether that process still lives in that group. One that can't be looked at now, as without open files, is taken to.
+/// Returns whether the process is still running in `group`. Assumes that it is if it cannot be
+/// inspected right now, for example because no file descriptors are available.
 pub(super) fn is_running_in_group(pid: u32, group: u32) -> bool {
     match Stat::of(pid) {
         Ok(stat) => stat.is_alive && stat.group == group,
@@ -30,13 +31,14 @@ pub(super) fn is_running_in_group(pid: u32, group: u32) -> bool {
     }
 }
 
-/// Whether that says that there is no such process, or not to be seen from here.
+/// Returns whether `error` means that the process does not exist or is hidden from this user.
 pub(super) fn is_gone_or_hidden(error: &io::Error) -> bool {
     let hidden = [io::ErrorKind::NotFound, io::ErrorKind::PermissionDenied];
     hidden.contains(&error.kind()) || Errno::from_io_error(error) == Some(Errno::SRCH)
 }
 
-/// Those that a process has started, and that live in its group. Some kernels don't list them.
+/// Returns the running children of `pid` in `group`. Scans all processes on kernels that do not
+/// list children.
 fn children(pid: u32, group: u32) -> Vec<u32> {
     let threads = fs::read_dir(format!("/proc/{pid}/task"));
     let listed = threads.into_iter().flatten().flatten().map(|thread| {
@@ -56,7 +58,7 @@ fn children(pid: u32, group: u32) -> Vec<u32> {
     all.into_iter().filter(is_child).collect()
 }
 
-/// Whether a process does something about SIGTERM, be it to ignore it.
+/// Returns whether the process catches or ignores SIGTERM.
 fn handles_sigterm(pid: u32) -> bool {
     let status = fs::read_to_string(format!("/proc/{pid}/status")).unwrap_or_default();
     let masks = status.lines().filter_map(|line| {
@@ -65,12 +67,13 @@ fn handles_sigterm(pid: u32) -> bool {
             .or(line.strip_prefix("SigIgn:"))?;
         u64::from_str_radix(mask.trim(), 16).ok()
     });
-    // The first signal has the lowest bit.
+    // Signal 1 is bit 0, so SIGTERM (15) is bit 14.
     masks.fold(0, |all, mask| all | mask) & (1 << 14) != 0
 }
 
-/// Whom a program's SIGTERM is for: its main process; and where that one does nothing about it, as a shell that waits for what it has
-/// started, also those that it has started. None are known where there is no `/proc`.
+/// Returns the processes that should receive SIGTERM: the main process and, recursively, the
+/// children of any that do not handle it, such as a shell waiting for a command. Returns an empty
+/// list without `/proc`.
 pub(super) fn sigterm_targets(supervisor_pid: u32) -> Vec<u32> {
     let mut targets = children(supervisor_pid, supervisor_pid);
     let mut next = 0;
@@ -83,8 +86,8 @@ pub(super) fn sigterm_targets(supervisor_pid: u32) -> Vec<u32> {
     targets
 }
 
-/// The zombies that this process is to bury as the first one of a container: it has not started them, and they are in no group of
-/// its own.
+/// Returns the zombies that this process must reap as PID 1 of a container: its exited children
+/// outside its own process group.
 pub(super) fn orphaned_zombies() -> Vec<u32> {
     let own_pid = std::process::id();
     let own_group = group_of(own_pid);

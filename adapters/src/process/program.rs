@@ -1,4 +1,4 @@
-//! What a pod's one container is as a process.
+//! Converts a pod's single container into a program to run as a process.
 
 use super::supervisor::Supervisor;
 use crate::{
@@ -18,20 +18,20 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// What of the driver's own environment its executors have in any case.
+/// Variables that executors always inherit from the driver's environment.
 const INHERITED: [&str; 6] = ["PATH", "HOME", "USER", "LANG", "TMPDIR", "TZ"];
 
-/// What of a pod's one container matters while its process lives. There is no wrong one: the process runs, whatever has become since
-/// of what it was started with.
+/// The container settings needed while its process is running. Parsing them never fails, because a
+/// running process must be adopted even if its manifest is no longer considered valid.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Container {
     pub name: String,
-    /// How much memory it may use, in bytes, with all that it starts.
+    /// The memory limit in bytes, for the process and all its children.
     pub memory: Option<u64>,
 }
 
 impl Container {
-    /// That of a pod's manifest.
+    /// Reads the settings from a pod manifest.
     pub fn from_manifest(manifest: &str) -> Self {
         let pod: Value = serde_json::from_str(manifest).unwrap_or_default();
         Self::take_from(&mut pod["spec"]["containers"][0].clone())
@@ -48,18 +48,19 @@ impl Container {
     }
 }
 
-/// The program that a pod asks for.
+/// The command line, environment and working directory that a pod specifies.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Program {
     pub container: Container,
     argv: Vec<OsString>,
     env: BTreeMap<OsString, OsString>,
     working_dir: Option<PathBuf>,
-    /// It begins in a folder that is made for it.
+    /// Whether the program runs in a private working directory created for it.
     pub has_private_dir: bool,
 }
 
-/// What a pod says there. It is taken out, so that what is left in the end has no effect on a process.
+/// Removes and returns the value at `path`. The fields left in the pod afterward are those that
+/// have no effect on a process.
 fn take_field(from: &mut Value, path: &[&str]) -> Value {
     let Some((key, rest)) = path.split_first() else {
         return from.take();
@@ -73,7 +74,7 @@ fn take_field(from: &mut Value, path: &[&str]) -> Value {
     })
 }
 
-/// The fields of what was, of which nothing was taken.
+/// Collects the paths of the fields in `original` that `take_field` did not consume.
 fn collect_unused(
     original: &Value,
     remaining: &Value,
@@ -101,7 +102,8 @@ fn text(value: &Value) -> String {
     value.as_str().unwrap_or_default().to_owned()
 }
 
-/// What a program has of its driver's environment: what all have, and what its pod asks for.
+/// Returns the variables that a program inherits from the driver: the defaults, plus those that its
+/// pod requests.
 fn inherited_env(
     requested: &str,
     driver_env: impl Iterator<Item = (OsString, OsString)>,
@@ -113,13 +115,14 @@ fn inherited_env(
 }
 
 impl Program {
-    /// That of a pod's manifest; or why there is none, with the field.
+    /// Parses a pod manifest. The error names the invalid field.
     pub fn from_manifest(manifest: &str) -> Result<Self, String> {
         let mut pod = serde_json::from_str(manifest).map_err(|error| error.to_string())?;
         Self::take_from(&mut pod)
     }
 
-    /// The fields of a pod's spec that have no effect on its process; none where there is none.
+    /// Returns the fields of the pod's spec that have no effect on its process. Returns an empty
+    /// list if the pod is invalid.
     pub fn ignored_fields(pod: &Value) -> Vec<FieldPath> {
         let (mut rest, mut found) = (pod.clone(), Vec::new());
         if Self::take_from(&mut rest).is_ok() {
@@ -137,7 +140,7 @@ impl Program {
                 return Err(format!("spec.{field}: there are none for processes"));
             }
         }
-        // The node keeps to these.
+        // The node honors these fields.
         for field in ["restartPolicy", "terminationGracePeriodSeconds"] {
             take_field(pod, &["spec", field]);
         }
@@ -146,7 +149,7 @@ impl Program {
         let Some([container]) = containers else {
             return Err("spec.containers: a process is one container, and no more".to_owned());
         };
-        // A process needs none of these, and misses none.
+        // These fields are irrelevant to a process, so they are not reported as ignored.
         for path in [
             &["image"][..],
             &["imagePullPolicy"],
@@ -207,7 +210,8 @@ impl Program {
         })
     }
 
-    /// What is not there as things stand, for it to start.
+    /// Returns why the program cannot currently be started, such as a missing executable or working
+    /// directory.
     pub fn start_problem(&self) -> Option<String> {
         if let Err(message) = self.check_working_dir() {
             return Some(message.to_string());
@@ -224,7 +228,7 @@ impl Program {
         }
         let current_dir = std::env::current_dir().unwrap_or_default();
         let working_dir = self.working_dir.as_ref().unwrap_or(&current_dir);
-        // Without a PATH, a shell has one of its own.
+        // Without `PATH`, the shell uses its own default, so skip the check.
         let paths = self.env.get(OsStr::new("PATH"))?;
         let paths = std::env::split_paths(paths).map(|path| working_dir.join(path));
         let paths = std::env::join_paths(paths).ok()?;
@@ -239,7 +243,7 @@ impl Program {
         })
     }
 
-    /// The folder that it begins in is there.
+    /// Checks that the working directory exists.
     fn check_working_dir(&self) -> io::Result<()> {
         let missing = self
             .working_dir
@@ -251,10 +255,11 @@ impl Program {
         })
     }
 
-    /// Starts an overseer for it.
+    /// Spawns a supervisor for the program.
     ///
     /// # Errors
-    /// `InvalidInput`: there is no such program.
+    /// Returns `InvalidInput` if the program does not exist or is not executable, or any error from
+    /// checking the working directory or spawning.
     pub fn start(
         &self,
         exit_code_path: &Path,
@@ -271,7 +276,8 @@ impl Program {
     }
 }
 
-/// `$(NAME)` is a variable's value, as in a container; `$$` is one `$`, and what is no variable stays as it is.
+/// Expands `$(NAME)` as Kubernetes does. `$$` becomes `$`, and references to undefined variables
+/// are left unchanged.
 fn expand(text: &str, env: &BTreeMap<OsString, OsString>) -> OsString {
     let mut expanded = Vec::new();
     let mut rest = text;

@@ -1,5 +1,5 @@
-//! What outlives a driver, in a folder: its pods with their processes and how they ended, and the lease of each fleet. What somebody
-//! takes away of it while a driver lives is written again.
+//! The state directory, which outlives a driver. It stores each pod's manifest, process and exit
+//! code, and each fleet's lease. Files that are deleted while a driver is running are restored.
 
 use super::{
     dir_lock::DirLock,
@@ -28,41 +28,43 @@ use std::{
     time::{Duration, SystemTime},
 };
 
-/// The folder of a driver's state. Only one driver at a time has it.
+/// A driver's state directory. Only one driver at a time holds its lock.
 #[derive(Debug)]
 pub(super) struct StateDir {
     path: PathBuf,
     dir_lock: DirLock,
     pub logs: Logs,
-    /// What is written down of each pod that has a process.
+    /// The manifest and process of each started pod, kept so that deleted files can be restored.
     pods: Mutex<BTreeMap<String, (String, Process)>>,
-    /// What the next driver would read of each lease.
+    /// The essential fields of each fleet's lease, as last written to disk.
     leases: Mutex<BTreeMap<String, LeaseKey>>,
 }
 
-/// Who has a lease, by which number, and how far the executors' numbers are given.
+/// The lease fields that the next driver depends on: the holder, the incarnation, and the executor
+/// numbering annotation.
 type LeaseKey = (Option<String>, u32, Option<String>);
 
-/// A process that another driver may find again.
+/// Identifies a supervisor process, so that a later driver can find and adopt it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Process {
-    /// The machine's name then, and which of its boots.
+    /// The host name and boot id when the process was started.
     machine: String,
-    /// The overseer, and its group.
+    /// The supervisor's PID, which is also the id of its process group.
     pub pid: u32,
-    /// When it was started, in the kernel's own count: so that no other process is taken for it.
+    /// The start time in clock ticks since boot, which guards against PID reuse.
     start: Option<String>,
-    /// Where its number was given. Version 0.1 did not say.
+    /// The PID namespace of `pid`. Version 0.1 did not record it.
     #[serde(default)]
     namespace: Option<String>,
-    /// When its pod was made. Before 0.2, the file with the manifest said it.
+    /// When the pod was created. Versions before 0.2 used the manifest file's modification time
+    /// instead.
     #[serde(default)]
     #[serde(rename = "born")]
     created_at: Option<Timestamp>,
 }
 
 impl Process {
-    /// The one that has that number now.
+    /// Describes the process that currently has this PID.
     pub fn from_pid(pid: u32) -> Self {
         Self {
             machine: host_and_boot(),
@@ -73,8 +75,9 @@ impl Process {
         }
     }
 
-    /// Whether its number says anything here: the machine has not been started anew since, and this driver runs in the
-    /// same container as the one that started it. The machine may have got another name.
+    /// Returns whether `pid` is meaningful here: the machine has not rebooted, and this driver runs
+    /// in the same PID namespace as the one that started the process. The host name may have
+    /// changed.
     pub fn is_visible(&self) -> bool {
         let recorded_boot = self.machine.rsplit_once(':').map(|(_, boot)| boot);
         let namespace = self.namespace.as_deref();
@@ -82,39 +85,41 @@ impl Process {
             && namespace.is_none_or(|recorded| recorded == pid_namespace())
     }
 
-    /// Whether it is still there. One that can't be looked at now is.
+    /// Returns whether the process is still running. A process that exists but cannot be inspected
+    /// counts as running.
     pub fn is_alive(&self) -> bool {
         let start = self.start.as_deref();
         start.is_some_and(|start| !is_gone(self.pid, start))
     }
 }
 
-/// How much a process used, where that was too much.
+/// The file that stores the message for a process that exceeded its memory limit.
 const OOM_FILE: &str = "over";
 
-/// Until when the process of a deleted pod may take.
+/// The file that stores the end of a deleted pod's grace period.
 const DEADLINE_FILE: &str = "ends-by";
 
-/// Which processes were asked to end.
+/// The file that stores the PIDs that were sent SIGTERM.
 const SIGNALED_FILE: &str = "asked";
 
-/// What was left of a pod.
+/// A pod loaded from the state directory.
 pub(super) struct StoredPod {
     pub name: String,
     pub manifest: String,
-    /// When it was made.
+    /// When the pod was created.
     pub created_at: Option<Timestamp>,
     pub process: Process,
-    /// It was deleted, and its process may take until then.
+    /// The end of the grace period, if the pod was deleted.
     pub deadline: Option<Timestamp>,
-    /// These were asked to end. Version 0.1 did not say, and asked all.
+    /// The processes that were sent SIGTERM. Version 0.1 did not record them and signaled the whole
+    /// group.
     pub signaled: Option<Vec<u32>>,
 }
 
 impl StateDir {
-    /// Opens it; makes it where it is not there.
+    /// Opens the state directory, creating it if needed.
     pub fn open(path: &Path) -> io::Result<Self> {
-        // Processes have folders of their own to begin in.
+        // Use an absolute path, because executors run in other working directories.
         let path = std::path::absolute(path)?;
         create_state_dir(&path)?;
         let state_dir = Self {
@@ -124,20 +129,21 @@ impl StateDir {
             pods: Mutex::default(),
             leases: Mutex::default(),
         };
-        // Some file systems have no locks: nobody would ever have it.
+        // Fail early on a file system without lock support, where no driver could ever acquire the
+        // lock.
         if state_dir.dir_lock.try_acquire()? {
             state_dir.dir_lock.release();
         }
         Ok(state_dir)
     }
 
-    /// Whether this driver has it from now on: no other one that lives does.
+    /// Tries to lock the directory. Returns `false` if another running driver holds the lock.
     pub fn try_lock(&self) -> io::Result<bool> {
         create_state_dir(&self.path)?;
         self.dir_lock.try_acquire()
     }
 
-    /// Another driver may have it.
+    /// Unlocks the directory so that another driver can use it.
     pub fn unlock(&self) {
         self.dir_lock.release();
         lock(&self.pods).clear();
@@ -151,12 +157,12 @@ impl StateDir {
         self.path.join("pods").join(name)
     }
 
-    /// Where its overseer writes how it ended.
+    /// Returns the path to which the pod's supervisor writes the exit code.
     pub fn exit_code_path(&self, name: &str) -> PathBuf {
         self.pod_dir(name).join("ended")
     }
 
-    /// A new pod is written down; its log.
+    /// Creates the files for a new pod and returns its log file.
     pub fn create_pod(&self, name: &str, manifest: &str) -> io::Result<File> {
         self.remove(name);
         create_private_dir(&self.pod_dir(name))?;
@@ -165,7 +171,7 @@ impl StateDir {
         self.logs.create(name)
     }
 
-    /// Its process is written down.
+    /// Saves the identity of the pod's supervisor process.
     pub fn save_process(&self, name: &str, manifest: &str, process: &Process) -> io::Result<()> {
         let text = serde_json::to_string(process)?;
         write_atomically(&self.pod_dir(name).join("process"), &text)?;
@@ -174,7 +180,8 @@ impl StateDir {
         Ok(())
     }
 
-    /// Makes again what somebody has taken away. Whether the folder is still this driver's.
+    /// Recreates the directory and its files if the lock file was moved or deleted. Returns whether
+    /// this driver still holds the lock.
     pub fn repair(&self) -> io::Result<bool> {
         if self.dir_lock.is_intact() {
             return Ok(true);
@@ -189,11 +196,12 @@ impl StateDir {
         Ok(is_ours)
     }
 
-    /// All that is written down looks new to those who remove old files; and what they have taken is written again.
+    /// Updates the timestamps of all state files so that temp-file cleaners skip them, and restores
+    /// any that were deleted.
     pub fn refresh_files(&self) {
         let names: Vec<_> = lock(&self.pods).keys().cloned().collect();
         for name in names {
-            // Nothing is written of a pod that is gone meanwhile.
+            // Hold the lock, so that a pod that is removed concurrently is not written again.
             let pods = lock(&self.pods);
             let Some((manifest, process)) = pods.get(&name) else {
                 continue;
@@ -229,7 +237,7 @@ impl StateDir {
             write_atomically(&pod.join("process"), &serde_json::to_string(process)?)?;
         }
         if !touch(&self.exit_code_path(name)) {
-            // Its overseer may be faster.
+            // Use `create_new`, because the supervisor may write the exit code concurrently.
             let ended = private_file_options()
                 .write(true)
                 .create_new(true)
@@ -239,7 +247,7 @@ impl StateDir {
         Ok(())
     }
 
-    /// The folder that its process may have for itself, until the pod is gone.
+    /// Creates a private working directory for the pod's process. It is deleted with the pod.
     pub fn create_work_dir(&self, name: &str) -> io::Result<PathBuf> {
         let work_dir = self.pod_dir(name).join("own");
         fs::create_dir(&work_dir)?;
@@ -252,17 +260,17 @@ impl StateDir {
         }
     }
 
-    /// Its process uses more memory than it may, and is killed for that.
+    /// Records that the pod's process is being killed for exceeding its memory limit.
     pub fn record_oom(&self, name: &str, message: &str) {
         self.write_best_effort(name, OOM_FILE, message);
     }
 
-    /// Why its process was killed, where that was for its memory.
+    /// Returns the recorded message if the pod's process was killed for exceeding its memory limit.
     pub fn oom_message(&self, name: &str) -> Option<String> {
         fs::read_to_string(self.pod_dir(name).join(OOM_FILE)).ok()
     }
 
-    /// The pod is deleted, and its process may take that long. What was said first stays.
+    /// Records when a deleted pod's grace period ends. An existing deadline is kept.
     pub fn record_deadline(&self, name: &str, grace: Duration) {
         if !self.pod_dir(name).join(DEADLINE_FILE).exists() {
             let until = Timestamp::now().checked_add(grace);
@@ -275,18 +283,18 @@ impl StateDir {
         }
     }
 
-    /// These processes of it were asked to end.
+    /// Records the pod's processes that were sent SIGTERM.
     pub fn record_signaled(&self, name: &str, signaled: &[u32]) {
         self.write_best_effort(name, SIGNALED_FILE, &Value::from(signaled).to_string());
     }
 
-    /// With which code its process has ended; None where nobody has written that down.
+    /// Returns the exit code of the pod's process, or `None` if none has been written.
     pub fn exit_code(&self, name: &str) -> Option<i32> {
         let text = fs::read_to_string(self.exit_code_path(name)).ok()?;
         text.trim().parse().ok()
     }
 
-    /// Nothing is left of the pod.
+    /// Removes all state of the pod.
     pub fn remove(&self, name: &str) {
         lock(&self.pods).remove(name);
         self.logs.remove(name);
@@ -297,12 +305,13 @@ impl StateDir {
         }
     }
 
-    /// All pods that had a process; of others nothing is kept.
+    /// Loads all pods that have a recorded process, and removes the state of any others.
     pub fn load_pods(&self) -> io::Result<Vec<StoredPod>> {
         let pods = scan_pods(&self.path)?.into_iter();
         let stored = pods.map(|pod| {
             pod.map_err(|(name, supervisor_pid)| {
-                // Nobody could tend it, and there will be another in its place.
+                // A pod without state cannot be managed and will be replaced, so terminate its
+                // processes.
                 if let Some(group) = supervisor_pid.and_then(to_pid) {
                     tracing::warn!(
                         pod = name,
@@ -328,8 +337,8 @@ impl StateDir {
         Ok(stored)
     }
 
-    /// What the lease of each fleet said last. Where somebody has removed one, no number of a driver that has started any of these
-    /// pods is given again.
+    /// Loads the last saved lease of each fleet. If a lease file was deleted, the incarnation is
+    /// recovered from the ids of `pods`, so that it is not reused.
     pub fn load_leases(&self, pods: &[StoredPod]) -> io::Result<BTreeMap<String, LeaseSpec>> {
         let mut leases = BTreeMap::<String, LeaseSpec>::new();
         for pod in pods {
@@ -362,11 +371,12 @@ impl StateDir {
         Ok(leases)
     }
 
-    /// Writes the lease down, or that there is none.
+    /// Saves the fleet's lease, or deletes its file if `spec` is `None`.
     ///
     /// # Errors
-    /// It can't be, and another driver would not know what it must. While this one has the folder, nobody else has the lease: a
-    /// mere renewal needs no room on the disk.
+    /// Fails if the write fails and the next driver would miss an essential change. A failed write
+    /// of a plain renewal is only logged, so renewals work on a full disk: the directory lock
+    /// already excludes other drivers.
     pub fn save_lease(&self, fleet: &str, spec: Option<&LeaseSpec>) -> io::Result<()> {
         let path = lease_file(&self.path, fleet);
         let mut leases = lock(&self.leases);
@@ -391,7 +401,8 @@ impl StateDir {
         Ok(())
     }
 
-    /// What is answered where another driver has the folder: its lease can be read, and not be had.
+    /// Handles a lease request while another driver holds the directory lock. The lease can be
+    /// read, but writes return a conflict.
     pub fn handle_lease_while_locked_out(
         &self,
         fleet: &str,
@@ -403,7 +414,8 @@ impl StateDir {
     }
 }
 
-/// Makes the folder with that of its pods. What is written there says which processes to end, so nobody else is to write it.
+/// Creates the state directory and its `pods` subdirectory, and checks their ownership. Other users
+/// must not be able to write there, because the files determine which processes are killed.
 fn create_state_dir(path: &Path) -> io::Result<()> {
     create_private_dir(path)?;
     let current_uid = geteuid().as_raw();
@@ -411,7 +423,7 @@ fn create_state_dir(path: &Path) -> io::Result<()> {
         let message = format!("this folder belongs to another account, whose number is {owner}");
         Err(io::Error::new(io::ErrorKind::PermissionDenied, message))
     };
-    // Root has shorter ways. A volume is its own.
+    // Trust root-owned directories, such as mounted volumes: root can kill any process anyway.
     match fs::metadata(path)?.uid() {
         0 => {}
         owner if owner == current_uid => {}
@@ -436,14 +448,15 @@ fn create_private_dir(path: &Path) -> io::Result<()> {
         .create(path)
 }
 
-/// What is found of a pod; where nothing tells of it, its name, and its overseer if that lives.
+/// A pod found on disk or, if its state is incomplete, its name and the PID of its supervisor if
+/// that is running.
 pub(super) type ScannedPod = Result<StoredPod, (String, Option<u32>)>;
 
-/// The pods whose state is in that folder, by name. Those whose files somebody has removed are told by their overseers; those of
-/// version 0.1 know nothing.
+/// Returns the pods in the state directory, sorted by name. Pods whose files were deleted are
+/// recovered from their running supervisors, except those started by version 0.1.
 ///
 /// # Errors
-/// Something there can't be read now.
+/// Fails if the directory or one of its files cannot be read.
 pub(super) fn scan_pods(state: &Path) -> io::Result<Vec<ScannedPod>> {
     let pods = std::path::absolute(state)?.join("pods");
     let supervisors: BTreeMap<_, _> = supervisor::find_all(&pods)?.into_iter().collect();
@@ -477,10 +490,10 @@ pub(super) fn scan_pods(state: &Path) -> io::Result<Vec<ScannedPod>> {
     pods.collect()
 }
 
-/// A fleet's lease as a driver wrote it down there.
+/// Reads a fleet's lease from the state directory.
 pub(super) fn read_lease(state: &Path, fleet: &str) -> Option<Lease> {
     let spec: LeaseSpec = read_json(&lease_file(state, fleet)).ok()??;
-    // Whether it changes is told by when it was renewed.
+    // Use the renewal time as the revision, so that it changes on every renewal.
     let renewed_ms = spec.renewed.map_or(0, Timestamp::as_millisecond);
     let revision = u64::try_from(renewed_ms).ok().and_then(Revision::new);
     Some(Lease {
@@ -494,14 +507,14 @@ fn lease_file(state: &Path, fleet: &str) -> PathBuf {
     state.join(format!("lease-{fleet}.json"))
 }
 
-/// For a file that only we may read.
+/// Returns options that create a file accessible only to the current user.
 pub(super) fn private_file_options() -> OpenOptions {
     let mut options = OpenOptions::new();
     options.create(true).mode(0o600);
     options
 }
 
-/// None: it is not there.
+/// Converts a `NotFound` error to `None`.
 fn ignore_not_found<T>(result: io::Result<T>) -> io::Result<Option<T>> {
     match result {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
@@ -509,13 +522,13 @@ fn ignore_not_found<T>(result: io::Result<T>) -> io::Result<Option<T>> {
     }
 }
 
-/// None: there is none, or it makes no sense.
+/// Reads a JSON file. Returns `None` if it is missing or invalid.
 fn read_json<T: DeserializeOwned>(path: &Path) -> io::Result<Option<T>> {
     let text = ignore_not_found(fs::read(path))?;
     Ok(text.and_then(|text| serde_json::from_slice(&text).ok()))
 }
 
-/// Makes a file look new; false where it is not there.
+/// Sets a file's timestamps to now. Returns `false` if it does not exist.
 fn touch(path: &Path) -> bool {
     let now = SystemTime::now();
     let times = FileTimes::new().set_accessed(now).set_modified(now);
@@ -528,7 +541,7 @@ fn touch(path: &Path) -> bool {
     }
 }
 
-/// Writes all of it, or nothing.
+/// Writes a file atomically, by renaming a temporary file.
 fn write_atomically(path: &Path, text: &str) -> io::Result<()> {
     let temp_path = path.with_extension("new");
     let written = private_file_options()
@@ -539,7 +552,7 @@ fn write_atomically(path: &Path, text: &str) -> io::Result<()> {
     written
         .and_then(|()| fs::rename(&temp_path, path))
         .map_err(|error| {
-            // On a full disk the part that was written would keep others from their room.
+            // Remove the partial file, which would waste space on a full disk.
             let _ = fs::remove_file(&temp_path);
             let message = format!("{}: {error}", path.display());
             io::Error::new(error.kind(), message)

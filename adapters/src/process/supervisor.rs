@@ -1,4 +1,5 @@
-//! Who stands over a program: a shell that outlives the driver, and says how the program ended to whoever is left to hear it.
+//! The supervisor: a shell process that wraps each program, outlives the driver, and records the
+//! program's exit code for whichever driver is running then.
 
 use super::procfs;
 use rustix::process::{Resource, Rlimit, geteuid, getrlimit, setrlimit};
@@ -19,17 +20,23 @@ use tokio::{
     process::{Child, ChildStdin, ChildStdout, Command},
 };
 
-/// `$1`: where the exit code is written. `$2`: the soft limit of open files. `$3`: names for `env`. Then the program's words.
+/// The supervisor's shell script. Its arguments are the exit code file (`$1`), the soft limit on
+/// open files (`$2`), arguments for `env -S` (`$3`), and then the program's command line.
 ///
-/// Its output is for the driver: a line when the program's process is there, and its exit code. That one waits for a line, and does
-/// not begin where the driver is gone by then; nor is it written down any more. Nothing in the shell's memory has a name before
-/// the program begins, since that could be the name of a variable of the program's.
+/// The script prints two lines for the driver: an empty one once the program's process has been
+/// forked, and later the exit code. The forked process waits for a line on stdin before it runs the
+/// program. If the driver is gone by then, it deletes its `process` file and does not run the
+/// program. The script sets no shell variables before the program starts, because they could
+/// overwrite the program's environment variables.
 ///
-/// The exit code overwrites what is there, which needs no room on a disk. Where no driver hears of it and there is no folder, one
-/// may come and make it again.
+/// The exit code overwrites a placeholder in place, so it needs no free disk space. If there is no
+/// driver and the directory is missing, the script retries for a minute in case a new driver
+/// recreates it.
 ///
-/// What the program leaves behind in its group goes with it. But where others were asked to end, they have their pod's grace, and
-/// the node looks after them: the overseer hears SIGTERM then. It keeps the pod's manifest open, for a driver that finds no folder.
+/// When the program exits, the script kills the rest of its process group. The exception is if the
+/// supervisor has received SIGTERM: other processes are then in the pod's grace period, and the
+/// node kills them later. The script keeps the pod's manifest open, so that a driver can recover it
+/// if the directory is deleted.
 const SCRIPT: &str = r#"
 exec 3<"${1%ended}pod.json" || exit
 end_others() { kill -s KILL -- "-$$"; }
@@ -54,13 +61,13 @@ until { echo "$code" 1<>"$1"; } 2>/dev/null || [ $((tries -= 1)) = 0 ]; do comma
 end_others
 "#;
 
-/// What an overseer is called, in its own words.
+/// The supervisor's `$0`, by which drivers recognize it in `/proc`.
 const NAME: &str = "evenkeel";
 
-/// What a file for the exit code has in it before there is one: as much as the longest.
+/// The initial content of the exit code file, which reserves enough space for any exit code.
 pub(super) const EXIT_CODE_PLACEHOLDER: &str = "        \n";
 
-/// A program's overseer, as the driver that started it has it.
+/// A handle to a supervisor started by this driver.
 #[derive(Debug)]
 pub(super) struct Supervisor {
     child: Child,
@@ -69,7 +76,7 @@ pub(super) struct Supervisor {
 }
 
 impl Supervisor {
-    /// Starts one, in a group of its own with its program.
+    /// Spawns a supervisor in a new process group, which it shares with its program.
     pub fn start(
         argv: &[OsString],
         env: impl Iterator<Item = (OsString, OsString)>,
@@ -108,10 +115,10 @@ impl Supervisor {
         self.child.id().unwrap_or_default()
     }
 
-    /// Its program's process is there, and waits.
+    /// Waits until the program's process has been forked and is waiting to start.
     ///
     /// # Errors
-    /// The machine has none for it.
+    /// Fails if the supervisor could not fork.
     pub async fn wait_until_ready(&mut self) -> io::Result<()> {
         match self.stdout.next_line().await? {
             Some(_) => Ok(()),
@@ -119,14 +126,15 @@ impl Supervisor {
         }
     }
 
-    /// Lets the program begin.
+    /// Writes the line that lets the waiting process run the program.
     pub async fn release_program(&mut self) {
         if let Some(mut stdin) = self.stdin.take() {
             let _ = stdin.write_all(b"\n").await;
         }
     }
 
-    /// Waits for the end, and says with which code; None: it was killed before it could tell.
+    /// Waits for the program's exit code. Returns `None` if the supervisor was killed before
+    /// reporting one.
     pub async fn wait_for_exit(&mut self) -> Option<i32> {
         let code = self.stdout.next_line().await.ok().flatten();
         let _ = self.child.wait().await;
@@ -134,7 +142,8 @@ impl Supervisor {
     }
 }
 
-/// Variables that a shell has for itself, and does not hand on as they were. (Where it is, it knows better.)
+/// Returns whether a shell would drop or modify this environment variable. `PWD` is left to the
+/// shell, which sets it correctly.
 fn is_mangled_by_shell(name: &[u8]) -> bool {
     const SHELL_VARIABLES: [&str; 18] = [
         "DIRSTACK",
@@ -165,8 +174,9 @@ fn is_mangled_by_shell(name: &[u8]) -> bool {
         || name.first().is_none_or(u8::is_ascii_digit)
 }
 
-/// An environment that passes a shell whole, and what `env -S` is told to make of it. Values stay in the environment, which is
-/// nobody else's to read, as a process's words are.
+/// Returns an environment that passes through a shell unchanged, with affected variables renamed,
+/// and the `env -S` arguments that restore their names. Values stay in the environment because,
+/// unlike a command line, it is not readable by other users.
 fn escape_env(
     env: impl Iterator<Item = (OsString, OsString)>,
 ) -> (Vec<(OsString, OsString)>, OsString) {
@@ -192,8 +202,8 @@ fn escape_env(
     (passed_env, OsString::from_vec(unset))
 }
 
-/// The soft limit of open files that the user has given, which executors get. This process has one more of them for each
-/// executor than for anything else: it takes as many as it may.
+/// Raises this process's soft limit on open files to the hard limit, once, because the driver keeps
+/// files open for every executor. Returns the original soft limit, which executors get.
 pub(super) fn raise_nofile_limit() -> &'static str {
     static ORIGINAL_LIMIT: OnceLock<String> = OnceLock::new();
     ORIGINAL_LIMIT.get_or_init(|| {
@@ -202,17 +212,18 @@ pub(super) fn raise_nofile_limit() -> &'static str {
             current: limit.maximum,
             ..limit
         };
-        // Some systems have a limit beyond which they allow none.
+        // Ignore failure: some systems reject values above an internal maximum.
         let _ = setrlimit(Resource::Nofile, raised);
         let soft = limit.current.map(|files| files.to_string());
         soft.unwrap_or_else(|| "unlimited".to_owned())
     })
 }
 
-/// The overseers of this user's whose pods are written down in that folder, whether or not they still are there.
+/// Returns the pod name and PID of each of this user's supervisors whose pod directory is under
+/// `pods`, even if that directory has been deleted.
 ///
 /// # Errors
-/// It can't be told now.
+/// Fails if a process's command line cannot be read for an unexpected reason.
 pub(super) fn find_all(pods: &Path) -> io::Result<Vec<(String, u32)>> {
     let mut all = Vec::new();
     for pid in procfs::processes() {
@@ -233,7 +244,8 @@ pub(super) fn find_all(pods: &Path) -> io::Result<Vec<(String, u32)>> {
         };
         let owner = fs::metadata(format!("/proc/{pid}")).map(|metadata| metadata.uid());
         let is_same_user = owner.is_ok_and(|owner| owner == geteuid().as_raw());
-        // Its program is called so for a moment, too.
+        // Accept only group leaders, because the forked program has the same command line until it
+        // calls `exec`.
         if let (Some(name), true) = (
             pod.file_name(),
             is_same_user && procfs::group_of(pid) == Some(pid),
@@ -244,12 +256,12 @@ pub(super) fn find_all(pods: &Path) -> io::Result<Vec<(String, u32)>> {
     Ok(all)
 }
 
-/// The manifest of its pod, which an overseer keeps open.
+/// Opens the pod's manifest through the supervisor's file descriptor.
 pub(super) fn open_manifest(supervisor_pid: u32) -> io::Result<File> {
     File::open(format!("/proc/{supervisor_pid}/fd/3"))
 }
 
-/// What its program writes to, wherever that is by now.
+/// Returns a path to the program's log that works even if the file was moved or deleted.
 pub(super) fn log_path(supervisor_pid: u32) -> PathBuf {
     format!("/proc/{supervisor_pid}/fd/2").into()
 }

@@ -1,4 +1,4 @@
-//! How the node ends processes: their programs are asked to, and have their pod's grace.
+//! Terminates a pod's processes: SIGTERM first, then SIGKILL after the pod's grace period.
 
 use super::{
     node::{Node, POLL_INTERVAL},
@@ -15,17 +15,19 @@ use tokio::{
     time::sleep,
 };
 
-/// The exit code of who was killed: 128 and the signal's number.
+/// The exit code of a process killed by SIGKILL: 128 plus the signal number.
 const KILLED_EXIT_CODE: i32 = 137;
 
 impl Node {
-    /// The pod is to go: its program is asked to end, and after the pod's grace all that it has started is killed.
+    /// Terminates a deleted pod. Sends SIGTERM to its program, and kills its whole process group
+    /// after the grace period.
     pub fn stop(self: &Arc<Self>, name: &Name) {
         let Ok(pod) = self
             .store
             .world(|world| world.api(super::node::NODE).get(name))
         else {
-            // It had ended, never begun, or has no grace.
+            // The pod is already gone from the store, because it had exited, had never started, or
+            // had no grace period.
             self.signal(name, Signal::KILL);
             return self.remove_pod_dir(name);
         };
@@ -43,26 +45,28 @@ impl Node {
                 node.send_sigterm(&name, &process, pids.unwrap_or_default());
             }
             sleep(grace).await;
-            // Another pod may have the name by then.
+            // The name may belong to a different pod by now.
             if node.process(&name).as_ref() == Some(&process) {
                 node.signal(&name, Signal::KILL);
             }
         });
     }
 
-    /// Which processes of that pod were asked to end.
+    /// Returns the pod's processes that were sent SIGTERM, or `None` if it has not been sent yet.
     fn signaled_pids(&self, name: &Name) -> Option<Vec<u32>> {
         lock(&self.processes).get(name)?.signaled.clone()
     }
 
-    /// Asks these to end. It is known before they do, and written down after.
+    /// Sends SIGTERM to `pids`. They are recorded in memory before they can exit, and on disk
+    /// afterward.
     fn send_sigterm(&self, name: &Name, process: &Process, pids: Vec<u32>) {
         match lock(&self.processes).get_mut(name) {
             Some(entry) if entry.process == *process => entry.signaled = Some(pids.clone()),
             _ => return,
         }
-        // The overseer lets others be, where there are any. Who has started them comes before them: it is not to go on with the
-        // next one.
+        // If there are several processes, signal the supervisor too, so that it does not kill the
+        // others when the main one exits. Parents are signaled before their children, so that a
+        // script does not go on to its next command.
         let supervisor = (pids.len() > 1).then_some(process.pid);
         for pid in supervisor
             .iter()
@@ -77,7 +81,8 @@ impl Node {
         self.state_dir.record_signaled(name, &pids);
     }
 
-    /// The overseer has ended. Whoever else is in its group goes too; but those who were asked to end have the grace of their pod.
+    /// Handles the supervisor's exit: kills the rest of its process group and reports the exit.
+    /// Processes that were sent SIGTERM first get the remainder of the pod's grace period.
     pub(super) async fn on_supervisor_exit(
         self: &Arc<Self>,
         name: &Name,
@@ -98,7 +103,7 @@ impl Node {
         self.report_exit(name, container, code);
     }
 
-    /// Whether that pod is deleted, and has time left.
+    /// Returns whether the pod has been deleted and its grace period has not expired.
     fn is_in_grace_period(&self, name: &Name) -> bool {
         self.store.world(|world| {
             let now = world.wall_second();
@@ -108,8 +113,9 @@ impl Node {
         })
     }
 
-    /// Where the overseer has ended, what it stood over may still be there: as long as it is, no other process has that
-    /// number. One that has it is a stranger, and of ours nobody is left.
+    /// Kills any processes left in the group after the supervisor has exited. The kernel does not
+    /// reuse the supervisor's PID while the group has members. So if another process has that PID,
+    /// the group is empty and must not be signaled.
     pub(super) fn kill_leftovers(&self, name: &Name, process: &Process) {
         if !process.is_alive() && process_start(process.pid).is_none() {
             self.signal(name, Signal::KILL);
@@ -118,12 +124,13 @@ impl Node {
 
     pub(super) fn signal(&self, name: &Name, signal: Signal) {
         if let Some(group) = self.process(name).and_then(|entry| to_pid(entry.pid)) {
-            // Where nobody is left of it, nobody needs to hear it.
+            // This fails if the group is already empty, which is harmless.
             let _ = kill_process_group(group, signal);
         }
     }
 
-    /// What an executor left in a folder of its own may be a lot: the controller goes on meanwhile, where it can.
+    /// Removes the pod's directory. An executor may have left many files there, so use
+    /// `block_in_place` where possible to keep the controller running.
     pub(super) fn remove_pod_dir(&self, name: &str) {
         match Handle::try_current().map(|runtime| runtime.runtime_flavor()) {
             Ok(RuntimeFlavor::MultiThread) => block_in_place(|| self.state_dir.remove(name)),
@@ -131,7 +138,8 @@ impl Node {
         }
     }
 
-    /// Its process has ended with that code, if anybody knows it: the driver that started it hears it, and others read it.
+    /// Reports that the pod's process has exited. `code` is known only to the driver that started
+    /// the process; other drivers read it from the exit code file.
     pub(super) fn report_exit(&self, name: &Name, container: &str, code: Option<i32>) {
         let code = code.or_else(|| self.state_dir.exit_code(name));
         let tail = self.state_dir.logs.tail(name);
@@ -139,7 +147,7 @@ impl Node {
             .get(name)
             .and_then(|entry| entry.oom_message.clone());
         let oom_message = oom_message.or_else(|| self.state_dir.oom_message(name));
-        // One that has ended by itself meanwhile was not killed.
+        // If there is an exit code, the process exited by itself before the OOM kill.
         let terminated = match oom_message.filter(|_| code.is_none()) {
             Some(message) => Terminated {
                 exit_code: KILLED_EXIT_CODE,
@@ -161,7 +169,7 @@ impl Node {
     }
 }
 
-/// The end of a process that nobody killed for its memory.
+/// Returns the terminated state of a process that was not OOM-killed.
 pub(super) fn terminated_with(exit_code: i32, message: Option<String>) -> Terminated {
     let reason = match exit_code {
         0 => "Completed",
@@ -178,12 +186,13 @@ pub(super) fn to_pid(pid: u32) -> Option<Pid> {
     i32::try_from(pid).ok().and_then(Pid::from_raw)
 }
 
-/// Whether anything of a pod still runs: its overseer, or others that were asked to end, and have their grace.
+/// Returns whether the pod's supervisor is running, or any process that was sent SIGTERM and is in
+/// its grace period.
 pub(super) fn is_still_running(pod: &StoredPod) -> bool {
     pod.process.is_alive() || !remaining_signaled(pod).is_empty()
 }
 
-/// Who lives of those that were asked to end.
+/// Returns the processes that were sent SIGTERM and are still running.
 pub(super) fn remaining_signaled(pod: &StoredPod) -> Vec<u32> {
     let supervisor = pod.process.pid;
     let is_pid_reused = !pod.process.is_alive() && process_start(supervisor).is_some();

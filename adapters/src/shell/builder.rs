@@ -1,4 +1,4 @@
-//! What a fleet is started with.
+//! The builder that configures and starts a fleet.
 
 use super::{
     Identity, LeaseKeeper, RequestMaker, Sink,
@@ -37,12 +37,13 @@ use std::{
 use tokio::sync::{mpsc, oneshot, watch};
 use tracing::Instrument;
 
-/// A fleet of executors: all those of one application.
+/// A fleet: all the executors of one application. Start with [`Fleet::builder`].
 #[derive(Debug)]
 pub struct Fleet;
 
 impl Fleet {
-    /// Configures a fleet of this name: a DNS label of at most 40 characters, unique in its namespace.
+    /// Returns a builder for the fleet `name`. The name must be a DNS label of at most 40
+    /// characters, unique in its namespace.
     pub fn builder(name: impl Into<Name>) -> FleetBuilder {
         let requests = RequestMaker {
             fleet: name.into(),
@@ -93,29 +94,30 @@ pub enum StartError {
     /// A group is invalid.
     #[error(transparent)]
     Group(#[from] GroupError),
-    /// A group refers to a template that was not given.
+    /// A group refers to a template hash that was not registered.
     #[error("group {0} has no template of the hash {1:016x}; give it one with template()")]
     NoTemplate(Group, u64),
-    /// The cluster was made for another fleet.
+    /// The cluster client was created for a different fleet.
     #[error("the cluster given is seen from the fleet {0:?}; make it with this fleet's own name")]
     OtherFleet(String),
-    /// The flight record can't be written.
+    /// The flight record cannot be written.
     #[error("the flight record can't be written: {0}")]
     Record(#[from] std::io::Error),
-    /// It was started outside a tokio runtime.
+    /// [`FleetBuilder::start`] was called outside a tokio runtime.
     #[error("a fleet must be started within a tokio runtime")]
     NoRuntime,
 }
 
 impl FleetBuilder {
-    /// The fleet's settings. Without this call, the [defaults](crate::defaults::config).
+    /// Sets the fleet's config. Defaults to [`defaults::config`](crate::defaults::config).
     pub fn config(mut self, config: Config) -> Self {
         self.desired.requests_mut().config = config;
         self
     }
 
-    /// Adds a group with its target and its template: a [`PodTemplate`](crate::template::PodTemplate), or a function that makes one
-    /// from the executor's id, always the same for the same id.
+    /// Adds a group with a target and a template. The template is a
+    /// [`PodTemplate`](crate::template::PodTemplate), or a function that builds one from an
+    /// executor id. The function must always return the same template for the same id.
     pub fn group(
         mut self,
         group: impl Into<Group>,
@@ -133,8 +135,10 @@ impl FleetBuilder {
         self
     }
 
-    /// Adds a fallback template to a group: new executors are created from it when one of the template before it got no node for
-    /// `after`, or when they are repeatedly preempted. Each call adds one, in order. Call it after [`templates`](Self::templates).
+    /// Adds a fallback template to a group. New executors use it once an executor of the previous
+    /// template has been unscheduled for `after`, or when executors are repeatedly preempted.
+    /// Fallbacks are tried in the order they were added. Call this after
+    /// [`templates`](Self::templates).
     pub fn fallback(
         mut self,
         group: impl Into<Group>,
@@ -149,22 +153,24 @@ impl FleetBuilder {
         self
     }
 
-    /// The settings of one group, which override those in [`config`](Self::config). Begin with
+    /// Sets one group's config, overriding its entry in [`config`](Self::config). Start from
     /// [`defaults::group`](crate::defaults::group).
     pub fn group_config(mut self, group: impl Into<Group>, config: GroupConfig) -> Self {
         self.groups.insert(group.into(), config);
         self
     }
 
-    /// The absolute path at which the main container of a group's pods mounts its persistent volume claim; `/data` by default. A
-    /// template that mounts the volume `evenkeel-claim` itself overrides it.
+    /// Sets the absolute path at which the main container of a group's pods mounts its persistent
+    /// volume claim. Defaults to `/data`. A template that mounts the volume `evenkeel-claim` itself
+    /// takes precedence.
     pub fn claim_path(mut self, group: impl Into<Group>, path: impl Into<String>) -> Self {
         let paths = &mut self.desired.requests_mut().claim_paths;
         paths.insert(group.into(), path.into());
         self
     }
 
-    /// The main container of groups that are added by the control API. Without this call, their template says it.
+    /// Sets the name of the main container for groups added through the control API. By default,
+    /// each group's template determines it.
     pub fn main_container(mut self, name: impl Into<String>) -> Self {
         self.desired.main_container = Some(name.into());
         self
@@ -182,20 +188,22 @@ impl FleetBuilder {
         self
     }
 
-    /// The Kubernetes object that owns the executors: when it is deleted, they are too.
+    /// Sets the Kubernetes object that owns the executors. Deleting the owner deletes them too.
     pub fn owner(mut self, owner: Option<OwnerReference>) -> Self {
         self.desired.requests_mut().owner = owner;
         self
     }
 
-    /// The engine's address for executors: `EVENKEEL_URL` in their environment.
+    /// Sets the URL at which executors reach the engine. They receive it in the `EVENKEEL_URL`
+    /// environment variable.
     pub fn url(mut self, url: impl Into<String>) -> Self {
         self.desired.requests_mut().url = Some(url.into());
         self
     }
 
-    /// The control API's token. Each new executor gets a token derived from it, `EVENKEEL_EXECUTOR_TOKEN` in its environment, with
-    /// which it may report on itself and nothing else.
+    /// Sets the control API's token. Each new executor receives a token derived from it in the
+    /// `EVENKEEL_EXECUTOR_TOKEN` environment variable. That token only allows the executor to
+    /// report on itself.
     #[cfg(any(feature = "http", feature = "kube"))]
     pub fn api_token(mut self, token: &str) -> Self {
         let fleet = &self.desired.requests.fleet;
@@ -203,37 +211,44 @@ impl FleetBuilder {
         self
     }
 
-    /// Whether this controller must hold the fleet's Lease to act. Turn it off only for clusters that no other process uses.
+    /// Sets whether this controller must hold the fleet's Lease to act (the default). Disable it
+    /// only for clusters that no other process uses.
     pub fn lease(mut self, lease: bool) -> Self {
         self.lease = lease;
         self
     }
 
-    /// The identity that holds the Lease. Without this call, that of this process.
+    /// Sets the holder identity written to the Lease. Defaults to an identity of the current
+    /// process.
     pub fn identity(mut self, identity: Identity) -> Self {
         self.identity = Some(identity);
         self
     }
 
-    /// Whether [`Event::Action`](super::Event::Action) and [`Event::Answer`](super::Event::Answer) are sent.
+    /// Sets whether [`Event::Action`](super::Event::Action) and
+    /// [`Event::Answer`](super::Event::Answer) are emitted for each write to the cluster. Off by
+    /// default.
     pub fn effects(mut self, effects: bool) -> Self {
         self.effects = effects;
         self
     }
 
-    /// Where the flight record is written: all inputs and outputs of the controller, to replay them.
+    /// Sets the sink for the flight record, a replayable log of all the controller's inputs and
+    /// outputs.
     pub fn recorder(mut self, recorder: Option<Sink>) -> Self {
         self.recorder = recorder;
         self
     }
 
-    /// Keeps the newest part of the flight record in memory, up to so many bytes, for [`Handle::flight`]; 0: none.
+    /// Keeps up to `bytes` of the most recent flight record in memory, for [`Handle::flight`]. The
+    /// default, 0, keeps nothing.
     pub fn record_in_memory(mut self, bytes: usize) -> Self {
         self.record_buffer_bytes = bytes;
         self
     }
 
-    /// What `evenkeel stop` does with the executors unless told otherwise.
+    /// Sets the default shutdown mode: what `evenkeel stop` does with the executors when no mode is
+    /// given.
     pub fn usual_shutdown(mut self, mode: Shutdown) -> Self {
         self.desired.default_shutdown = Some(mode);
         self
@@ -242,7 +257,8 @@ impl FleetBuilder {
     /// Starts the fleet's controller on this cluster.
     ///
     /// # Errors
-    /// A value is invalid, or there is no tokio runtime.
+    /// Fails if a setting is invalid, the flight record cannot be written, or there is no tokio
+    /// runtime.
     pub fn start(mut self, cluster: Arc<dyn Cluster>) -> Result<Running, StartError> {
         let requests = self.desired.requests_mut();
         let fleet = requests.fleet.clone();
@@ -352,7 +368,8 @@ impl FleetBuilder {
             meter: Meter::new(&fleet),
             pending_reasons,
         };
-        // Before anybody can ask: the first status has the groups.
+        // Apply the initial desired state before returning the handle, so that the first status
+        // already lists the groups.
         span.in_scope(|| task.handle_input(Input::Desired(initial)));
         let task = runtime.spawn(task.run().instrument(span));
         Ok(Running::new(handle, Events(events), task))

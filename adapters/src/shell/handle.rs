@@ -1,4 +1,5 @@
-//! What an engine holds of its fleet: a handle to say and ask, events to hear, and the end to wait for.
+//! The engine's interface to a running fleet: a handle for commands and queries, a stream of
+//! events, and a future for completion.
 
 use super::{
     clock::Clock,
@@ -43,12 +44,12 @@ use tokio::{
 pub struct Running {
     /// Changes targets, reports on executors, and reads the status.
     pub handle: Handle,
-    /// What happens to the fleet: every notice exactly once, in order.
+    /// The fleet's events. Every notice is delivered exactly once, in order.
     pub events: Events,
     end: Completion,
 }
 
-/// How the fleet ended, for any number of waiters.
+/// A future for the fleet's result, which any number of tasks can await.
 type Completion = Shared<BoxFuture<'static, Result<(), RunError>>>;
 
 impl Running {
@@ -70,13 +71,13 @@ impl Running {
     /// Waits until the fleet has ended, after a [`Handle::shutdown`]. Cancellation-safe.
     ///
     /// # Errors
-    /// The controller stopped for another reason than a shutdown.
+    /// Fails if the controller stopped for a reason other than a shutdown.
     pub async fn finished(&mut self) -> Result<(), RunError> {
         self.end.clone().await
     }
 
-    /// Splits the fleet, so that one task can read events while another waits for the end. The future is that of
-    /// [`finished`](Self::finished).
+    /// Splits the fleet into its parts, so that one task can read events while another waits for
+    /// completion. The future behaves like [`finished`](Self::finished).
     pub fn split(
         self,
     ) -> (
@@ -98,26 +99,29 @@ fn panic_message(error: tokio::task::JoinError) -> String {
         .unwrap_or_else(|| "no message".to_owned())
 }
 
-/// What happened to the fleet.
+/// An event emitted by a running fleet.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Event {
-    /// News for the engine.
+    /// A notice for the engine, for example that an executor started or was lost.
     Notice(Notice),
-    /// A request to the cluster begins; only with [`FleetBuilder::effects`](super::FleetBuilder::effects).
+    /// A write to the cluster is starting. Emitted only with
+    /// [`FleetBuilder::effects`](super::FleetBuilder::effects).
     Action {
-        /// Its number.
+        /// The action's id, repeated in the matching [`Event::Answer`].
         id: ActionId,
-        /// What it does.
+        /// The write to perform.
         action: Action,
     },
-    /// The answer to a request; only with [`FleetBuilder::effects`](super::FleetBuilder::effects).
+    /// The result of a write to the cluster. Emitted only with
+    /// [`FleetBuilder::effects`](super::FleetBuilder::effects).
     Answer {
-        /// Its number.
+        /// The id of the matching [`Event::Action`].
         id: ActionId,
-        /// What is known of its effect.
+        /// Whether the write took effect, as far as that is known.
         outcome: Outcome,
     },
-    /// The connection to the cluster fails, or works again; or something else that a person should know.
+    /// A diagnostic for the operator, for example that the connection to the cluster failed or
+    /// recovered.
     Trouble(Trouble),
 }
 
@@ -126,12 +130,12 @@ pub enum Event {
 pub struct Events(pub(super) mpsc::UnboundedReceiver<Event>);
 
 impl Events {
-    /// Waits for the next event; None: the fleet has ended. Cancellation-safe.
+    /// Waits for the next event. Returns `None` once the fleet has ended. Cancellation-safe.
     pub async fn recv(&mut self) -> Option<Event> {
         self.0.recv().await
     }
 
-    /// An event that has already arrived, without waiting.
+    /// Returns the next event if one is already queued, without waiting.
     pub fn try_recv(&mut self) -> Option<Event> {
         self.0.try_recv().ok()
     }
@@ -148,12 +152,13 @@ impl Stream for Events {
 /// Why the controller of a fleet stopped.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum RunError {
-    /// The controller or an adapter panicked: a bug. The executors run on; the lease runs out.
+    /// The controller or an adapter panicked, which is a bug. The executors keep running and the
+    /// lease expires.
     #[error("a bug: evenkeel panicked: {0}")]
     Panicked(String),
 }
 
-/// The fleet has ended.
+/// The error returned when the fleet has already ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the fleet has ended")]
 pub struct Closed;
@@ -164,10 +169,10 @@ pub enum ScaleError {
     /// The fleet has ended.
     #[error(transparent)]
     Closed(#[from] Closed),
-    /// Nobody has said what its executors are made from: [`Handle::update`] can.
+    /// The group does not exist. Add it first, for example with [`Handle::update`].
     #[error("there is no group {0:?}")]
     NoSuchGroup(String),
-    /// More than ids can number.
+    /// The target exceeds the number of available executor ids.
     #[error("{0} is too large; a target is a whole number from 0 to {ID_PART_MAX}")]
     TooLarge(u64),
 }
@@ -178,7 +183,7 @@ pub enum AddError {
     /// The fleet has ended.
     #[error(transparent)]
     Closed(#[from] Closed),
-    /// There can't be such a group.
+    /// The group is invalid.
     #[error(transparent)]
     Group(#[from] GroupError),
 }
@@ -188,20 +193,21 @@ pub enum AddError {
 #[error("the fleet ended before it was reached")]
 pub struct NotReached;
 
-/// How long an executor that the engine has lost may take to end by itself, where the engine doesn't say that: a kubelet needs a
-/// second or two to tell of an end.
+/// Default time that an executor reported as failed is given to exit by itself. A kubelet takes a
+/// second or two to report an exit.
 const DEFAULT_EXIT_WAIT: Duration = Duration::from_secs(5);
 
-/// Why an executor will soon be lost (SPOT): what it ends by, where nothing better is known.
+/// Why an executor is about to be lost (SPOT). This becomes the cause of the loss unless a more
+/// specific one is known.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = Reason))]
 #[serde(rename_all = "snake_case")]
 pub enum Disruption {
-    /// Its place is needed, or its spot machine is taken back.
+    /// The pod is being preempted, or its spot instance is being reclaimed.
     Preempted,
-    /// The node, or somebody by the eviction API, wants it away.
+    /// The pod is being evicted by its node or through the eviction API.
     Evicted,
-    /// Its node goes.
+    /// The pod's node is being shut down or removed.
     NodeLost,
 }
 
@@ -215,8 +221,9 @@ impl From<Disruption> for Cause {
     }
 }
 
-/// Controls a running fleet: changes targets, reports on executors, reads the status. Clones control the same fleet. When the last
-/// one is dropped, the controller stops, and the executors run on (`shutdown: leave`).
+/// Controls a running fleet: changes targets, reports on executors, and reads the status. Clones
+/// control the same fleet. When the last clone is dropped, the controller stops and the executors
+/// keep running (`shutdown: leave`).
 #[derive(Clone)]
 pub struct Handle {
     pub(super) fleet: Name,
@@ -227,7 +234,7 @@ pub struct Handle {
     pub(super) pending_reasons: PendingReasons,
     pub(super) numbers: Numbers,
     pub(super) desired: Arc<Mutex<DesiredState>>,
-    /// Closes when the last handle goes.
+    /// Closes when the last handle is dropped.
     pub(super) _alive: Arc<oneshot::Sender<()>>,
 }
 
@@ -240,19 +247,21 @@ impl fmt::Debug for Handle {
 }
 
 impl Handle {
-    /// The fleet's name.
+    /// Returns the fleet's name.
     #[must_use]
     pub fn fleet(&self) -> &Name {
         &self.fleet
     }
 
-    /// A description of the cluster for people: `namespace shop of https://10.0.0.1:6443`.
+    /// Returns a human-readable description of the cluster, such as
+    /// `namespace shop of https://10.0.0.1:6443`.
     #[must_use]
     pub fn place(&self) -> Option<String> {
         self.cluster.place()
     }
 
-    /// The current time of the controller's clock, which all times in a status refer to.
+    /// Returns the current time on the controller's clock. All times in a status refer to this
+    /// clock.
     #[must_use]
     pub fn now(&self) -> Time {
         self.clock.now()
@@ -266,19 +275,20 @@ impl Handle {
         self.change(&mut lock(&self.desired), change)
     }
 
-    /// Sets how many executors a group is to have.
+    /// Sets the desired number of executors in a group.
     ///
     /// # Errors
-    /// The fleet has ended, or has no such group; or no fleet can have that many.
+    /// Fails if the fleet has ended, the group does not exist, or the target is too large.
     pub fn scale(&self, group: impl Into<Group>, target: u64) -> Result<(), ScaleError> {
         self.scale_with_removals(group.into(), Some(target), DesiredChange::default())
     }
 
-    /// Adds a group, or gives an existing one another target and template. Executors of the older template are replaced, one after
-    /// another. Other settings stay; [`set_group`](Self::set_group) changes them.
+    /// Adds a group, or updates the target and template of an existing one. Executors with the old
+    /// template are replaced in a rollout. The rest of the group's config is unchanged; use
+    /// [`set_group`](Self::set_group) to change it.
     ///
     /// # Errors
-    /// The fleet has ended, or there can't be such a group.
+    /// Fails if the fleet has ended or the group is invalid.
     pub fn add_group(
         &self,
         group: impl Into<Group>,
@@ -289,7 +299,8 @@ impl Handle {
         let mut desired = lock(&self.desired);
         desired.requests.validate(&group, &template)?;
         if !desired.groups.contains_key(&group) {
-            // The controller may know one of that name that is gone, and forgotten here.
+            // The controller may still have the config of a removed group with this name, which the
+            // shell has dropped. Overwrite it.
             let requests = &desired.requests;
             let group_config = requests.config.group(&group).clone();
             let path = requests.claim_paths.get(&group).cloned();
@@ -307,10 +318,11 @@ impl Handle {
         Ok(self.submit_group(&mut desired, group, template, desired_group)?)
     }
 
-    /// Replaces all executors of a group by new ones of the same template, one after another.
+    /// Starts a rollout that replaces all executors of a group with new ones from the same
+    /// template.
     ///
     /// # Errors
-    /// The fleet has ended, or has no such group.
+    /// Fails if the fleet has ended or the group does not exist.
     pub fn roll(&self, group: impl Into<Group>) -> Result<(), ScaleError> {
         let group = group.into();
         let mut desired = lock(&self.desired);
@@ -325,7 +337,7 @@ impl Handle {
         Ok(self.resubmit_group(&mut desired, group)?)
     }
 
-    /// The Lease is ours: what another controller has rolled goes on.
+    /// Resumes rollouts started by another controller. Called after acquiring the Lease.
     pub(super) fn resume_rollouts(&self, rolls: Rolls) -> Result<(), Closed> {
         let mut desired = lock(&self.desired);
         let DesiredState {
@@ -341,7 +353,7 @@ impl Handle {
         lock(&self.desired).rolls.clone()
     }
 
-    /// Says again what a group is made from, which was rolled since.
+    /// Resubmits a group's templates after a rollout has changed their hashes.
     fn resubmit_group(&self, desired: &mut DesiredState, group: Group) -> Result<(), Closed> {
         self.map_fallbacks(desired, &group, Template::clone)?;
         let desired_group = desired.groups.get(&group).cloned();
@@ -366,14 +378,15 @@ impl Handle {
         self.change(desired, change)
     }
 
-    /// A change of one thing.
+    /// Submits a change that `edit` fills in.
     fn update_with(&self, edit: impl FnOnce(&mut DesiredChange)) -> Result<(), Closed> {
         let mut change = DesiredChange::default();
         edit(&mut change);
         self.update(change)
     }
 
-    /// Says it with the wishes locked: they are kept in the order in which they are said.
+    /// Records `change` and sends it to the controller. The caller holds the lock, so changes are
+    /// recorded and sent in the same order.
     pub(super) fn change(
         &self,
         desired: &mut DesiredState,
@@ -383,8 +396,8 @@ impl Handle {
         self.send_input(Input::Desired(desired.rolls.apply_to_change(change)))
     }
 
-    /// Drains these executors, then deletes them. The target stays, so they are replaced; to lower it in the same step, use
-    /// [`scale_and_release`](Self::scale_and_release).
+    /// Drains these executors, then deletes them. The target stays, so they are replaced; to lower
+    /// it in the same step, use [`scale_and_release`](Self::scale_and_release).
     ///
     /// # Errors
     /// The fleet has ended.
@@ -392,8 +405,9 @@ impl Handle {
         self.update_with(|change| change.release.extend(executors))
     }
 
-    /// Deletes these executors now, with their pods' own grace period. The target stays, so they are replaced; to lower it in the same
-    /// step, use [`scale_and_kill`](Self::scale_and_kill).
+    /// Deletes these executors without draining. Their pods' grace period still applies. The target
+    /// is unchanged, so they are replaced; to lower it in the same step, use
+    /// [`scale_and_kill`](Self::scale_and_kill).
     ///
     /// # Errors
     /// The fleet has ended.
@@ -401,9 +415,12 @@ impl Handle {
         self.update_with(|change| change.kill = kill_requests(executors))
     }
 
-    /// Reports that the engine has lost an executor: its connection broke, or it hangs. If it has ended, or does within 5 seconds, its own end
-    /// tells the cause, such as `oom_killed`. If it calls in again by then ([`registered`](Self::registered)), it stays. Otherwise it
-    /// is killed, and is lost as `unhealthy`, for this reason: a failure.
+    /// Reports that the engine has lost an executor because its connection broke or it hangs.
+    ///
+    /// If the executor has exited or exits within 5 seconds, its exit determines the cause, such as
+    /// `oom_killed`. If it reconnects within that time ([`registered`](Self::registered)), it is
+    /// kept. Otherwise it is killed and reported lost as `unhealthy` with `reason`, which counts as
+    /// a failure.
     ///
     /// # Errors
     /// The fleet has ended.
@@ -411,7 +428,8 @@ impl Handle {
         self.failed_within(executor, reason, DEFAULT_EXIT_WAIT)
     }
 
-    /// Like [`failed`](Self::failed), with another time limit than 5 seconds. With 0, the executor is killed at once.
+    /// Like [`failed`](Self::failed), but waits for `within` instead of 5 seconds. With zero, the
+    /// executor is killed immediately.
     ///
     /// # Errors
     /// The fleet has ended.
@@ -444,7 +462,7 @@ impl Handle {
         self.update_with(|change| change.suspend = Some(suspend))
     }
 
-    /// Creates executors again after too many failures have halted the fleet.
+    /// Resumes creating executors after too many failures have halted the fleet.
     ///
     /// # Errors
     /// The fleet has ended.
@@ -452,33 +470,34 @@ impl Handle {
         self.update_with(|change| change.resume_after_halt = true)
     }
 
-    /// Ends the fleet. `how` says what happens to its executors.
+    /// Shuts the fleet down. `mode` determines what happens to its executors.
     ///
     /// # Errors
-    /// It has ended already.
+    /// The fleet has already ended.
     pub fn shutdown(&self, mode: Shutdown) -> Result<(), Closed> {
         self.update_with(|change| change.shutdown = Some(mode))
     }
 
-    /// What `evenkeel stop` does with the executors unless told otherwise
-    /// ([`usual_shutdown`](super::FleetBuilder::usual_shutdown)).
+    /// Returns the default shutdown mode, which `evenkeel stop` uses when no mode is given. See
+    /// [`usual_shutdown`](super::FleetBuilder::usual_shutdown).
     #[must_use]
     pub fn usual_shutdown(&self) -> Option<Shutdown> {
         lock(&self.desired).default_shutdown
     }
 
-    /// Changes what `evenkeel stop` does with the executors unless told otherwise.
+    /// Sets the default shutdown mode, which `evenkeel stop` uses when no mode is given.
     pub fn set_usual_shutdown(&self, mode: Shutdown) {
         lock(&self.desired).default_shutdown = Some(mode);
     }
 
-    /// How the fleet is ending, whoever asked for that; None: it is not ending.
+    /// Returns the mode of the shutdown in progress, regardless of what requested it, or `None` if
+    /// the fleet is not shutting down.
     #[must_use]
     pub fn shutdown_asked(&self) -> Option<Shutdown> {
         lock(&self.desired).shutdown
     }
 
-    /// Whether the fleet is ending because no executor had work for `max_idle`.
+    /// Returns whether the fleet is shutting down because no executor had work for `max_idle`.
     #[must_use]
     pub fn has_idled_out(&self) -> bool {
         lock(&self.desired).idled_out
@@ -503,8 +522,8 @@ impl Handle {
         reports.try_for_each(|report| self.send_input(Input::Engine(report)))
     }
 
-    /// Reports that an executor has connected to the engine, for the first time or again. If it is too late, since the executor is
-    /// being deleted, the engine gets [`Notice::Refuse`].
+    /// Reports that an executor has connected or reconnected to the engine. If the executor is
+    /// already being deleted, the engine receives [`Notice::Refuse`].
     ///
     /// # Errors
     /// The fleet has ended.
@@ -512,7 +531,8 @@ impl Handle {
         self.send_input(Input::Engine(EngineReport::Registered(executor)))
     }
 
-    /// Reports that an executor has no work. Where a smaller target takes idle ones, those with a higher `keep` stay longer.
+    /// Reports that an executor has no work. When a scale-down removes idle executors, those with a
+    /// higher `keep` are removed last.
     ///
     /// # Errors
     /// The fleet has ended.
@@ -528,8 +548,9 @@ impl Handle {
         self.send_input(Input::Engine(EngineReport::Busy(executor)))
     }
 
-    /// Reports that an executor has finished its work after [`Notice::Drain`], so that it can be deleted. Call it at once for an
-    /// executor without work or connection: otherwise it is deleted only after `drain_timeout`.
+    /// Reports that an executor has finished its work after [`Notice::Drain`] and can be deleted.
+    /// Call this immediately for an executor that has no work or is not connected; otherwise it is
+    /// deleted only after `drain_timeout`.
     ///
     /// # Errors
     /// The fleet has ended.
@@ -537,8 +558,9 @@ impl Handle {
         self.send_input(Input::Engine(EngineReport::Drained(executor)))
     }
 
-    /// Reports a metric of an executor: `memory` in bytes for `resize`, `tasks` done so far, or one that the group's `roll.policy`
-    /// names. Others have no effect.
+    /// Reports a metric for an executor: `memory` (in bytes, used by `resize`), `tasks` (the number
+    /// completed so far), or a metric named in the group's `roll.policy`. Other metrics are
+    /// ignored.
     ///
     /// # Errors
     /// The fleet has ended.
@@ -555,8 +577,8 @@ impl Handle {
         }])
     }
 
-    /// Reports that an executor will soon be lost, for example with its spot machine. It is drained at once. `within` is the time
-    /// left, if known.
+    /// Reports that an executor is about to be lost, for example because its spot instance is being
+    /// reclaimed. The executor is drained immediately. `within` is the time remaining, if known.
     ///
     /// # Errors
     /// The fleet has ended.
@@ -577,37 +599,43 @@ impl Handle {
         }))
     }
 
-    /// The last lines of an executor's output, if they are available without a request, as for processes of this machine.
+    /// Returns the last lines of an executor's output if they are available without an API request,
+    /// as they are for local processes.
     pub async fn log_tail(&self, executor: ExecutorId) -> Option<String> {
         let pod = executor.pod_name(&self.fleet);
         self.cluster.log_tail(&pod).await
     }
 
-    /// Reads an executor's output; with [`LogWish::follow`] until the executor ends.
+    /// Reads an executor's output. With [`LogWish::follow`], streams it until the executor exits.
     ///
     /// # Errors
-    /// There is no output yet, or the cluster refuses it.
+    /// Fails if there is no output yet or the cluster rejects the request.
     pub async fn log(&self, executor: ExecutorId, options: LogWish) -> Result<LogText, LogError> {
         let pod = executor.pod_name(&self.fleet);
         self.cluster.log(&pod, options).await
     }
 
-    /// The executor's number, below 2^31: `EVENKEEL_EXECUTOR_NUMBER` in its environment. No other executor of a fleet of this name
-    /// ever gets it. For that, the fleet's Lease is kept after the fleet's end, once this was called. None: the executor is not created
-    /// yet, or an older version created it.
+    /// Returns the executor's number: an integer below 2^31, also set as `EVENKEEL_EXECUTOR_NUMBER`
+    /// in its environment. Returns `None` if the executor has not been created yet or was created
+    /// by an older version.
+    ///
+    /// A number is never reused by any fleet with this name. To guarantee that, calling this method
+    /// causes the fleet's Lease to be kept after the fleet ends.
     #[must_use]
     pub fn number_of(&self, executor: ExecutorId) -> Option<u32> {
         self.numbers.mark_in_use();
         self.numbers.number_of(executor)
     }
 
-    /// Like [`number_of`](Self::number_of), for display only: the Lease is not kept after the fleet's end.
+    /// Like [`number_of`](Self::number_of), but for display only: it does not cause the Lease to be
+    /// kept after the fleet ends.
     #[must_use]
     pub fn number_to_tell(&self, executor: ExecutorId) -> Option<u32> {
         self.numbers.number_of(executor)
     }
 
-    /// The executor with this number.
+    /// Returns the executor with this number. Like [`number_of`](Self::number_of), this causes the
+    /// Lease to be kept after the fleet ends.
     #[must_use]
     pub fn executor_of(&self, number: u32) -> Option<ExecutorId> {
         self.numbers.mark_in_use();
@@ -623,7 +651,7 @@ impl Handle {
     }
 }
 
-/// Those are deleted, since somebody wants it.
+/// Builds the `kill` map for executors whose deletion was explicitly requested.
 pub(crate) fn kill_requests(
     executors: impl IntoIterator<Item = ExecutorId>,
 ) -> BTreeMap<ExecutorId, KillReason> {

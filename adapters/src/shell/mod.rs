@@ -1,6 +1,7 @@
-//! The shell: a task that does what a [`Controller`](evenkeel_core::Controller) says, and tells it what came of it.
+//! The shell: an async task that executes the outputs of a
+//! [`Controller`](evenkeel_core::Controller) and feeds the results back to it.
 //!
-//! What an engine does about each thing that it hears:
+//! A typical engine handles events like this:
 //!
 //! ```
 //! use evenkeel::{Event, Running, core::output::Notice};
@@ -8,17 +9,17 @@
 //! async fn serve(mut fleet: Running) -> Result<(), Box<dyn std::error::Error>> {
 //!     while let Some(event) = fleet.events.recv().await {
 //!         match event {
-//!             // Its pod runs. When the executor itself has called in, say so: `fleet.handle.registered(executor)`.
+//!             // The pod is running. Once the executor connects, call `fleet.handle.registered(executor)`.
 //!             Event::Notice(Notice::Started { .. }) => {}
-//!             // Give it no new work. When it has finished what it has:
+//!             // Stop assigning work to the executor. Once its current work is done, call `drained`.
 //!             Event::Notice(Notice::Drain { executor, .. }) => fleet.handle.drained(executor)?,
-//!             // It called in too late, and is on its way out: send it away.
+//!             // The executor connected too late and is being deleted. Reject its connection.
 //!             Event::Notice(Notice::Refuse { .. }) => {}
-//!             // It is gone, for good. Another one is made without being asked for; its work is yours to do again.
+//!             // The executor is gone. It is replaced automatically, but the engine must retry its work.
 //!             Event::Notice(Notice::Lost { executor, cause, .. }) => println!("{executor}: {}", cause.name()),
-//!             // Too much has failed, and nothing new is made. Go on with what there is, `resume`, or end.
+//!             // Too many failures: no new executors are created. Continue as is, `resume`, or shut down.
 //!             Event::Notice(Notice::Halted) => {}
-//!             // For a log.
+//!             // Other events are informational.
 //!             _ => {}
 //!         }
 //!     }
@@ -26,12 +27,17 @@
 //! }
 //! ```
 //!
-//! Expected flow: [`Fleet::builder`] with a config, templates and wishes; [`FleetBuilder::start`] on a cluster; then
-//! [`Handle::update`] and the engine's reports in, [`Running::events`] out, until [`Running::finished`].
+//! Configure a fleet with [`Fleet::builder`] and start it on a cluster with
+//! [`FleetBuilder::start`]. Then send changes ([`Handle::update`]) and reports through the handle,
+//! and read [`Running::events`] until [`Running::finished`] returns.
 //!
-//! Guarantees: each effect is begun when the controller hands it out, not after its `not_after`, and answered exactly
-//! once; there is no queue, and nothing is decided here. Notices wait for a slow engine without bound. A panic, of the
-//! controller or an adapter, ends [`Running::finished`] with an error.
+//! The shell guarantees the following:
+//!
+//! - Each action starts as soon as the controller emits it, never after its `not_after` time, and
+//!   gets exactly one result.
+//! - The shell does not queue actions or make scaling decisions.
+//! - Notices are buffered without limit if the engine reads them slowly.
+//! - A panic in the controller or an adapter makes [`Running::finished`] return an error.
 
 mod builder;
 mod groups;
@@ -44,7 +50,7 @@ mod task;
 #[cfg(any(feature = "http", feature = "kube"))]
 mod token;
 
-// Each room's files are known by their own names here.
+// Import the nested modules so that the rest of the shell can refer to them by short paths.
 use self::{
     groups::{desired, request, rolls},
     lease::{checkpoint, identity, numbers},
@@ -75,7 +81,7 @@ pub use pending_reasons::{Reasons, Said};
 #[cfg(feature = "http")]
 pub(crate) use token::ExecutorTokens;
 
-// What the simulator and the command use beside engines' own.
+// Used by the simulator and the CLI. Engines do not need these.
 #[doc(hidden)]
 pub use self::{
     checkpoint::memory_of,

@@ -1,4 +1,4 @@
-//! How a fleet stands: what an engine asks its [`Handle`].
+//! The methods of [`Handle`] that query a fleet's status.
 
 use super::{
     Flight, Handle, costs,
@@ -15,7 +15,8 @@ use std::{collections::BTreeMap, sync::Arc};
 use tokio::sync::watch;
 
 impl Handle {
-    /// The newest status, and whenever it changes. From the start, it has each requested group.
+    /// Returns a receiver for the latest status and its updates. Even the first status includes
+    /// every configured group.
     #[must_use]
     pub fn status(&self) -> watch::Receiver<Arc<Status>> {
         self.status.clone()
@@ -24,7 +25,7 @@ impl Handle {
     /// Waits until `reached` returns true for the status. Cancellation-safe.
     ///
     /// # Errors
-    /// The fleet ended before.
+    /// Fails if the fleet ends first.
     pub async fn wait_until(
         &self,
         reached: impl FnMut(&Arc<Status>) -> bool,
@@ -34,18 +35,20 @@ impl Handle {
         Ok(reached.map_err(|_| NotReached)?.clone())
     }
 
-    /// Waits until every group is at the target that was set last. Cancellation-safe.
+    /// Waits until every group has reached its most recently set target. Cancellation-safe.
     ///
     /// # Errors
-    /// The fleet ended before.
+    /// Fails if the fleet ends first.
     pub async fn wait_until_at_target(&self) -> Result<Arc<Status>, NotReached> {
-        // Behind what was said before: a roll, or a group's end, changes no target that could be compared.
+        // Wait for the task to process all earlier commands. Comparing targets is not enough,
+        // because a rollout or a group removal does not change any.
         self.snapshot().await.map_err(|_| NotReached)?;
         self.wait_until(|status| status.at_target && self.has_latest_targets(status))
             .await
     }
 
-    /// Whether the status is of the targets that were said last: it follows them a little later.
+    /// Returns whether `status` reflects the most recently set targets. The status lags slightly
+    /// behind them.
     fn has_latest_targets(&self, status: &Status) -> bool {
         lock(&self.desired)
             .groups
@@ -56,8 +59,8 @@ impl Handle {
             })
     }
 
-    /// Why an executor doesn't run, in the cluster's words: ``image `shop:2` can't be pulled: not found``. None: it runs, or no
-    /// reason is known.
+    /// Returns the cluster's explanation of why an executor is not running, such as an image pull
+    /// error. Returns `None` if the executor is running or no reason is known.
     #[must_use]
     pub fn waits_for(&self, executor: ExecutorId) -> Option<String> {
         self.pending_reasons
@@ -65,13 +68,15 @@ impl Handle {
             .map(|reason| reason.says)
     }
 
-    /// How many executors of each group wait in a queue, such as Kueue's.
+    /// Returns the number of executors in each group that are waiting in an admission queue, such
+    /// as Kueue's.
     #[must_use]
     pub fn queued(&self) -> BTreeMap<Group, u64> {
         self.pending_reasons.queued()
     }
 
-    /// The status with all that is known beside it, as the control API sends it. After the fleet's end, the last status only.
+    /// Returns the full fleet status, including pending reasons and costs, as served by the control
+    /// API. After the fleet has ended, returns the last status without those details.
     pub async fn look(&self) -> FleetStatus {
         let response = query(&self.inputs, Message::SnapshotAndStatus).await.ok();
         let status = match &response {
@@ -100,7 +105,8 @@ impl Handle {
         fleet_status
     }
 
-    /// What a snapshot says beside the status.
+    /// Adds pending reasons, costs, excluded nodes and active fallbacks from `snapshot` to
+    /// `fleet_status`.
     fn add_snapshot_details(
         &self,
         fleet_status: &mut FleetStatus,
@@ -161,7 +167,8 @@ impl Handle {
         )
     }
 
-    /// Why groups lack executors, in the cluster's words: each reason once, with the number of executors it concerns.
+    /// Returns the cluster's explanations of why groups are below target. Each reason appears once,
+    /// with the number of executors it affects.
     ///
     /// # Errors
     /// The fleet has ended.
@@ -170,8 +177,9 @@ impl Handle {
         Ok(self.compute_reasons(&status, &snapshot))
     }
 
-    /// What executors have cost: by group; of groups that were removed before this controller started; and when the limit will be
-    /// reached at this pace. [`look`](Self::look) has the same with names.
+    /// Returns the executors' usage and cost as a tuple: the amount per group, the amount for
+    /// groups removed before this controller started, and the time at which the limit will be
+    /// reached at the current rate. [`look`](Self::look) returns this data in named fields.
     ///
     /// # Errors
     /// The fleet has ended.
@@ -179,7 +187,8 @@ impl Handle {
         Ok(self.compute_spending(&self.snapshot().await?))
     }
 
-    /// The nodes that new executors avoid because others failed there, and until when.
+    /// Returns the nodes that new executors avoid because executors failed on them, each with the
+    /// time at which the exclusion expires.
     ///
     /// # Errors
     /// The fleet has ended.
@@ -189,7 +198,8 @@ impl Handle {
         Ok(excluded.map(|(node, at)| (node.clone(), at)).collect())
     }
 
-    /// The groups whose new executors are created from a fallback, and why.
+    /// Returns the groups that currently create executors from a fallback template, with the
+    /// reason.
     ///
     /// # Errors
     /// The fleet has ended.
@@ -201,13 +211,14 @@ impl Handle {
             .collect())
     }
 
-    /// The number of requests to the cluster so far, by Kubernetes' verbs.
+    /// Returns the number of requests sent to the cluster so far, by Kubernetes verb.
     #[must_use]
     pub fn calls(&self) -> BTreeMap<&'static str, u64> {
         self.cluster.calls()
     }
 
-    /// All that the controller knows now. Cheap: the data is shared, not copied.
+    /// Returns the controller's current state. This is cheap because the data is shared, not
+    /// copied.
     ///
     /// # Errors
     /// The fleet has ended.
@@ -215,8 +226,8 @@ impl Handle {
         query(&self.inputs, Message::Snapshot).await
     }
 
-    /// The newest part of the flight record; None if none is kept in memory
-    /// ([`record_in_memory`](super::FleetBuilder::record_in_memory)).
+    /// Returns the most recent part of the flight record, or `None` unless
+    /// [`record_in_memory`](super::FleetBuilder::record_in_memory) is enabled.
     ///
     /// # Errors
     /// The fleet has ended.

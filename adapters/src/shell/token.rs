@@ -1,17 +1,18 @@
-//! What an executor shows to the control API, to report on itself and nothing else. It follows from the API's own token: so nobody
-//! keeps it, and the next driver knows it, too.
+//! Per-executor tokens for the control API, which allow an executor to report only on itself. They
+//! are derived from the API's token, so they need no storage and the next driver can verify them
+//! too.
 
 use evenkeel_core::{ExecutorId, Name};
 use rustls::crypto::ring::cipher_suite::TLS13_AES_128_GCM_SHA256;
 use std::fmt::{self, Write};
 
-/// Where an executor finds it in its environment.
+/// The environment variable that holds an executor's token.
 pub(super) const TOKEN_ENV_VAR: &str = "EVENKEEL_EXECUTOR_TOKEN";
 
-/// Keeps this apart from whatever else is made of such a token.
+/// HKDF salt that separates these tokens from anything else derived from the API's token.
 const PURPOSE: &[u8] = b"evenkeel executor token 1";
 
-/// The tokens of a fleet's executors.
+/// Derives and verifies the tokens of a fleet's executors.
 #[derive(Clone)]
 pub(crate) struct ExecutorTokens {
     fleet: Name,
@@ -26,7 +27,8 @@ impl ExecutorTokens {
         }
     }
 
-    /// Its id, a dot, and what only who has the API's token can make.
+    /// Returns the executor's token: its id, a dot, and a hex MAC that can be computed only with
+    /// the API's token.
     pub fn token_for(&self, executor: ExecutorId) -> String {
         let mut text = format!("{executor}.");
         for byte in self.derive_mac(&executor.to_string()) {
@@ -35,7 +37,7 @@ impl ExecutorTokens {
         text
     }
 
-    /// HKDF with SHA-256.
+    /// Derives the executor's MAC using HKDF with SHA-256.
     fn derive_mac(&self, executor: &str) -> [u8; 32] {
         let suite = TLS13_AES_128_GCM_SHA256.tls13();
         let hkdf = suite.expect("it is one of TLS 1.3").hkdf_provider;
@@ -47,7 +49,7 @@ impl ExecutorTokens {
         mac
     }
 
-    /// Whose token that is; None: nobody's.
+    /// Returns the executor that `presented` belongs to, or `None` if the token is invalid.
     #[cfg(feature = "http")]
     pub fn verify(&self, presented: &[u8]) -> Option<ExecutorId> {
         let (id, _) = std::str::from_utf8(presented).ok()?.split_once('.')?;
@@ -72,7 +74,8 @@ mod tests {
         let id = ExecutorId::new(2, 17);
         let token = tokens.token_for(id);
         assert_eq!(tokens.verify(token.as_bytes()), Some(id));
-        // Executors have it for as long as they run, whichever version made them.
+        // The derivation must never change, because running executors keep the tokens that earlier
+        // versions gave them.
         let known = "c296aa033708394508773d803c96804dee9f46d027571657d325772dc6857b31";
         assert_eq!(token, format!("2-17.{known}"));
         let others = [

@@ -1,11 +1,11 @@
-//! Where pods may go: not to some nodes (GROW-7), and evenly over zones (SHRINK-2).
+//! Pod placement: excluding nodes (GROW-7) and detecting zone spreading (SHRINK-2).
 
 use super::{PodTemplate, modify_manifest};
 use crate::api::{labels, waits::ZONE};
 use evenkeel_core::Name;
 use serde_json::{Value, json};
 
-/// Whether a template has its pods spread over zones.
+/// Returns `true` if the template has a topology spread constraint on zones.
 pub(crate) fn spreads_over_zones(template: &PodTemplate) -> bool {
     let constraints = template.value()["spec"]["topologySpreadConstraints"].as_array();
     let mut keys = constraints
@@ -15,13 +15,13 @@ pub(crate) fn spreads_over_zones(template: &PodTemplate) -> bool {
     keys.any(|key| key == ZONE)
 }
 
-/// That pod, which is to go to none of these nodes, whatever else its template asks for. It is made from the same template: its
-/// label says so.
+/// Returns `manifest` with a node affinity that excludes `nodes`, in addition to the template's
+/// own. The pod keeps its template hash label, so it does not count as outdated.
 pub(crate) fn with_excluded_nodes(manifest: String, nodes: &[Name]) -> String {
     modify_manifest(manifest, |pod| exclude_nodes(pod, nodes))
 }
 
-/// Where a pod says which nodes it needs.
+/// The path to a pod's required node affinity terms.
 const TERMS: [&str; 5] = [
     "spec",
     "affinity",
@@ -30,12 +30,14 @@ const TERMS: [&str; 5] = [
     "nodeSelectorTerms",
 ];
 
-/// A pod that has something else there than a list, or on the way than maps, stays as it is: the server says what is wrong with it.
+/// Adds the exclusion of `nodes` to the pod's node affinity. A pod with a malformed affinity is
+/// left unchanged, so that the server reports the error.
 pub(super) fn exclude_nodes(pod: &mut Value, nodes: &[Name]) {
     if nodes.is_empty() {
         return;
     }
-    // By the field: a node's label of its name may be another, or none. Each requirement of a field may name one value.
+    // Match on the name field, because a node's hostname label may differ or be missing. A field
+    // requirement can have only one value.
     let exclusion =
         |node: &Name| json!({"key": "metadata.name", "operator": "NotIn", "values": [&**node]});
     let exclusions: Vec<Value> = nodes.iter().map(exclusion).collect();
@@ -52,10 +54,10 @@ pub(super) fn exclude_nodes(pod: &mut Value, nodes: &[Name]) {
     pod["metadata"]["annotations"][labels::LEFT_OUT] = nodes.join(",").into();
 }
 
-/// Has a term ask for these fields, too.
+/// Adds the field requirements in `exclusions` to a node selector term.
 fn add_requirements(term: &mut Value, exclusions: &[Value]) {
     let has = |key: &str| term[key].as_array().is_some_and(|list| !list.is_empty());
-    // One without any is no node's, and stays so.
+    // An empty term matches no node, and must stay that way.
     if has("matchExpressions") || has("matchFields") {
         match &mut term["matchFields"] {
             Value::Array(fields) => fields.extend(exclusions.iter().cloned()),

@@ -1,4 +1,4 @@
-//! What a pod template must be, checked before the first pod is made of it.
+//! Validation of pod templates, before any pod is created from them.
 
 use super::{
     names, object,
@@ -8,78 +8,78 @@ use super::{
 use crate::api::{claim::VOLUME, labels, quantity::Quantity};
 use serde_json::{Map, Value, json};
 
-/// What is wrong with a pod template, and where.
+/// A validation error in a pod template.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{field}: {problem}")]
 pub struct TemplateError {
-    /// The field, from the template's root.
+    /// The path of the invalid field, from the template's root.
     pub field: FieldPath,
-    /// What is wrong with it.
+    /// The problem with the field.
     pub problem: TemplateProblem,
 }
 
-/// What is wrong with a field of a pod template.
+/// The reason why a field of a pod template is invalid.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum TemplateProblem {
-    /// Something else than a map.
+    /// The value is not a map.
     #[error("this must be a map of keys to values")]
     NotAMap,
-    /// Something else than a list.
+    /// The value is not a list.
     #[error("this must be a list")]
     NotAList,
-    /// Something else than text: of which sort. What it is may be secret.
+    /// The value is not a string. Holds only its type, because the value may be secret.
     #[error("{0} is no text; put it in quotes")]
     NotText(&'static str),
-    /// A key that must be there is not.
+    /// A required field is missing.
     #[error("this is missing, and must be given")]
     Missing,
-    /// There is nothing to run.
+    /// The pod has no containers.
     #[error("a pod needs at least one container")]
     NoContainers,
     /// A key that a PodTemplateSpec does not have.
     #[error("a pod template has the keys metadata and spec only")]
     NotOfATemplate,
-    /// A key of `metadata` that is not the user's to set.
+    /// The field is managed by Evenkeel and must not be set.
     #[error("Evenkeel sets this itself; leave it out")]
     OursToSet,
-    /// The volume that is each executor's own claim (CLAIM).
+    /// A volume uses the name reserved for the executor's claim (CLAIM).
     #[error(
         "evenkeel-claim is the volume that Evenkeel adds for an executor's own claim; name this one otherwise, or leave it out and mount it only"
     )]
     ClaimVolume,
-    /// A pod that restarts its containers by itself.
+    /// The pod would restart its containers.
     #[error(
         "{0} is refused: an executor is never restarted in its pod, but replaced; leave it out or write Never"
     )]
     RestartPolicy(String),
-    /// Not the name of a container.
+    /// A container name is invalid.
     #[error(
         "{0:?} is no name for a container: at most 63 lower case letters, digits and -, with no - at either end"
     )]
     NotADnsLabel(String),
-    /// Two containers of one name.
+    /// Two containers have the same name.
     #[error("there is another container named {0:?}; names are unique in a pod")]
     DuplicateContainer(String),
-    /// No key of a label or an annotation.
+    /// A label or annotation key is invalid.
     #[error(
         "{0:?} is no key for a label or an annotation: a name of at most 63 letters, digits, -, _ and ., with a DNS name and / before it or without"
     )]
     NotALabelKey(String),
-    /// No value of a label.
+    /// A label value is invalid.
     #[error(
         "{0:?} is no value for a label: at most 63 letters, digits, -, _ and ., with a letter or digit at both ends"
     )]
     NotALabelValue(String),
-    /// Not the name of an environment variable.
+    /// An environment variable name is invalid.
     #[error("{0:?} is no name for an environment variable: it must not be empty or hold =")]
     NotAnEnvName(String),
-    /// No quantity.
+    /// A resource amount is not a valid quantity.
     #[error("{0} is no quantity; a quantity is a number with a unit or without, as 500m, 2, 1Gi")]
     NotAQuantity(String),
-    /// Less than nothing.
+    /// A resource amount is negative.
     #[error("{0} is negative; a resource is 0 or more")]
     NegativeQuantity(String),
-    /// A request beyond its limit, which the server refuses.
+    /// A request exceeds its limit, which the server would reject.
     #[error("the request {request} is more than the limit {limit}; lower it or raise the limit")]
     RequestOverLimit {
         /// The request.
@@ -90,9 +90,9 @@ pub enum TemplateProblem {
     /// The main container is not among the containers.
     #[error("there is no container {name:?} in this template; it has {}", has.join(", "))]
     NoSuchContainer {
-        /// The one named.
+        /// The requested container name.
         name: String,
-        /// Those that are there.
+        /// The names of the template's containers.
         has: Vec<String>,
     },
 }
@@ -102,9 +102,10 @@ type Validated<T> = Result<T, TemplateError>;
 /// Keys of `metadata` that a template may have.
 const METADATA: [&str; 3] = ["labels", "annotations", "finalizers"];
 
-/// The template in its settled form: what Evenkeel needs of it is written out.
+/// Validates a template and returns it in normalized form, with the fields that Evenkeel relies on
+/// set explicitly.
 pub(super) fn validate(mut value: Value) -> Validated<Value> {
-    // A whole pod is a template with a name.
+    // Accept a complete Pod object by extracting its template.
     if object::kind_of(&value) == Some("Pod")
         && let Some(template) = object::template_in(&value)
     {
@@ -122,7 +123,8 @@ pub(super) fn validate(mut value: Value) -> Validated<Value> {
     Ok(value)
 }
 
-/// Takes out what is null, as tools write what they do not set: `creationTimestamp: null`. The map may have those keys only.
+/// Removes the null entries that tools write for unset fields, such as `creationTimestamp: null`,
+/// and rejects any key that is not in `keys`.
 fn normalize_map(
     value: &mut Value,
     path: &FieldPath,
@@ -174,7 +176,7 @@ fn validate_metadata(
     Ok(())
 }
 
-/// Checks a PodSpec, and gives the names of its containers.
+/// Validates a PodSpec and returns the names of its containers, excluding init containers.
 fn validate_spec(spec: &mut Value, path: &FieldPath) -> Validated<Vec<String>> {
     map(spec, path)?;
     let policy = &mut spec["restartPolicy"];
@@ -205,8 +207,8 @@ fn validate_spec(spec: &mut Value, path: &FieldPath) -> Validated<Vec<String>> {
     Ok(container_names)
 }
 
-/// A container's own policy and rules go before those of its pod. An init container may run again, and one with `Always` is a
-/// sidecar; but no rule may start the executor again.
+/// Rejects container-level restart policies and rules, which override the pod's, if they could
+/// restart the executor. An init container may be retried, and one with `Always` is a sidecar.
 fn validate_restart_policy(container: &Value, path: &FieldPath, is_init: bool) -> Validated<()> {
     let refused = |key: &str, value: &Value| {
         invalid(
@@ -289,7 +291,7 @@ fn validate_resources(resources: &Value, path: &FieldPath) -> Validated<()> {
     Ok(())
 }
 
-/// An amount: text, or a plain number.
+/// Parses a non-negative quantity, given as a string or a number.
 fn quantity(value: &Value, path: &FieldPath) -> Validated<Quantity> {
     let text = to_plain_string(value);
     match text.parse::<Quantity>() {
@@ -301,7 +303,7 @@ fn quantity(value: &Value, path: &FieldPath) -> Validated<Quantity> {
     }
 }
 
-/// The map that is there, to be written to; an absent one is made.
+/// Returns `value` as a mutable map, creating an empty one if it is null.
 fn map<'a>(value: &'a mut Value, path: &FieldPath) -> Validated<&'a mut Map<String, Value>> {
     if value.is_null() {
         *value = json!({});
@@ -312,7 +314,7 @@ fn map<'a>(value: &'a mut Value, path: &FieldPath) -> Validated<&'a mut Map<Stri
     }
 }
 
-/// The entries of the map that is there; an absent one has none.
+/// Iterates over the entries of the map `value`. Null counts as an empty map.
 pub(super) fn entries<'a>(
     value: &'a Value,
     path: &FieldPath,
@@ -323,7 +325,8 @@ pub(super) fn entries<'a>(
     }
 }
 
-/// The entries of the list under that key, each with its path; an absent one has none.
+/// Iterates over the items of the list under `key`, each with its path. A missing list counts as
+/// empty.
 fn list<'a>(
     value: &'a Value,
     key: &str,
@@ -353,7 +356,7 @@ fn invalid<T>(field: FieldPath, problem: TemplateProblem) -> Validated<T> {
 }
 
 impl TemplateError {
-    /// The same, of a template that is itself a field of something.
+    /// Prefixes the error's path with `parent`, for a template that is nested in a larger document.
     #[must_use]
     pub fn below(self, parent: &FieldPath) -> Self {
         Self {
@@ -362,7 +365,7 @@ impl TemplateError {
         }
     }
 
-    /// The last key on the way to the field.
+    /// Returns the last map key in the field's path.
     #[must_use]
     pub fn key(&self) -> Option<&str> {
         self.field.0.iter().rev().find_map(|step| match step {
@@ -388,7 +391,8 @@ mod tests {
         json!({"spec": {"containers": [container]}})
     }
 
-    /// A part of a template, the field that is wrong, and what is said of it.
+    /// One case per line: a template fragment, the path of the invalid field, and a substring of
+    /// the expected error.
     const INVALID_TEMPLATES: &str = r#"
 whole "pod" |  | must be a map
 whole {} | spec | missing

@@ -1,4 +1,5 @@
-//! The claims of a group's executors: what they are made from, and where pods mount them (CLAIM).
+//! Manifests for executors' persistent volume claims, and the mounts that attach them to pods
+//! (CLAIM).
 
 use super::{Place, PodTemplate};
 use crate::api::{claim::VOLUME, labels, quantity::binary};
@@ -6,44 +7,44 @@ use evenkeel_core::{Name, config::Claims};
 use serde_json::{Value, json};
 use std::path::Path;
 
-/// Where the main container finds its claim where nobody says.
+/// The default path at which the main container mounts its claim.
 pub const CLAIM_PATH: &str = "/data";
 
-/// A claim that a pod is to use.
+/// A claim to mount in a pod.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClaimMount {
     /// The claim's name.
     pub claim: Name,
-    /// Where the main container finds it.
+    /// The mount path in the main container.
     pub path: String,
 }
 
 /// Why pods of a template can't mount a claim at a path.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ClaimPathError {
-    /// It is no place for a volume.
+    /// The path is not a valid mount path.
     #[error("{0:?} is no place for a claim; write an absolute path below /, as /data")]
     NotAbsolute(String),
-    /// The template mounts something else there.
+    /// The template already mounts another volume at the path.
     #[error(
         "container {container:?} of the template mounts {volume:?} at {path}; write another path"
     )]
     Taken {
-        /// The path.
+        /// The mount path.
         path: String,
-        /// The container.
+        /// The container's name.
         container: String,
-        /// What it mounts there.
+        /// The volume that is already mounted there.
         volume: String,
     },
 }
 
 impl PodTemplate {
-    /// Whether pods of this template can mount a claim at that path. One that mounts it for itself, as the volume
-    /// `evenkeel-claim`, is not asked.
+    /// Checks that pods of this template can mount a claim at `path`. Conflicts are not checked if
+    /// the template mounts the volume `evenkeel-claim` itself.
     ///
     /// # Errors
-    /// They can't, and why.
+    /// The path is invalid, or the main container already mounts another volume there.
     pub fn check_claim_path(&self, path: &str) -> Result<(), ClaimPathError> {
         let below_root = path
             .strip_prefix('/')
@@ -58,7 +59,7 @@ impl PodTemplate {
         let mut main = containers(self.value(), "containers")
             .filter(|container| container["name"] == self.main_container())
             .flat_map(mounts);
-        // `/data/` is the same place as `/data`.
+        // Compare as paths, so that `/data/` equals `/data`.
         let is_same_path = |at: &str| Path::new(at) == Path::new(path);
         match main.find(|mount| mount["mountPath"].as_str().is_some_and(is_same_path)) {
             None => Ok(()),
@@ -71,7 +72,8 @@ impl PodTemplate {
     }
 }
 
-/// Gives the pod its claim. A template that mounts it for itself has the last word on where.
+/// Adds the claim's volume to the pod, and mounts it in the main container unless the template
+/// mounts it itself.
 pub(super) fn mount(pod: &mut Value, main: &str, mount: &ClaimMount) {
     let template_mounts_claim = mounts_claim(pod);
     let spec = &mut pod["spec"];
@@ -86,7 +88,7 @@ pub(super) fn mount(pod: &mut Value, main: &str, mount: &ClaimMount) {
     }
 }
 
-/// The claim of that name, as JSON for the API server.
+/// Returns the JSON manifest of the claim called `name`.
 pub(crate) fn claim_manifest(context: &Place, name: &str, claims: &Claims) -> String {
     let mut claim = json!({
         "apiVersion": "v1", "kind": "PersistentVolumeClaim",

@@ -1,32 +1,32 @@
-//! What one executor's pod has that its group's template doesn't say.
+//! Per-executor additions to a group's pod template.
 
 use super::{avoid::exclude_nodes, grant::apply_grant, manifest::add_variables};
 use evenkeel_core::{ExecutorId, Name, Snapshot, config::More, input::Grant};
 use serde_json::Value;
 
-/// The marks by which the Cluster Autoscaler and Karpenter leave a pod's node alone.
+/// The annotations that stop the Cluster Autoscaler and Karpenter from removing a pod's node.
 pub(crate) const AUTOSCALER_ANNOTATIONS: [(&str, &str); 2] = [
     ("cluster-autoscaler.kubernetes.io/safe-to-evict", "false"),
     ("karpenter.sh/do-not-disrupt", "true"),
 ];
 
-/// What the controller has decided for one executor, and what its fleet gives it.
+/// The additions to one executor's pod, from the controller's decisions and the fleet's config.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Extras {
-    /// More memory and disk, after others ran out of it (MORE).
+    /// Raised memory and disk limits, after other executors ran out (MORE).
     pub grant: Grant,
-    /// How much disk that may be.
+    /// The config that caps the raised disk limits.
     pub more_disk: Option<More>,
-    /// The nodes that it is not to go to (GROW-7).
+    /// The nodes to exclude (GROW-7).
     pub avoid: Vec<Name>,
-    /// Whether it begins with the marks for autoscalers (SPOT).
+    /// Whether the pod is created with the annotations that protect it from autoscalers (SPOT).
     pub protect_from_autoscalers: bool,
-    /// Its number, where it has one, and others: variables of its environment.
+    /// Additional environment variables, such as the executor's number.
     pub variables: Vec<(&'static str, String)>,
 }
 
 impl Extras {
-    /// What the controller has decided for that executor.
+    /// Collects the controller's decisions for `executor` from the snapshot.
     pub fn from_snapshot(
         snapshot: &Snapshot,
         executor: ExecutorId,
@@ -42,7 +42,7 @@ impl Extras {
         }
     }
 
-    /// Writes it into a pod.
+    /// Applies the additions to a pod.
     pub(super) fn apply_to(&self, pod: &mut Value) {
         let variables = self.variables.iter();
         let variables: Vec<_> = variables.map(|(name, value)| (*name, &**value)).collect();

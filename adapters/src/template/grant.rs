@@ -1,4 +1,5 @@
-//! What a pod gets beyond what its template says, after others ran out of it: memory and disk (MORE).
+//! Raises a pod's memory and disk limits above its template's, after other executors ran out
+//! (MORE).
 
 use super::{modify_manifest, parse_bytes};
 use crate::api::{labels, quantity::binary};
@@ -8,7 +9,8 @@ use evenkeel_core::{
 };
 use serde_json::{Value, json};
 
-/// That pod with what it is granted by a group of these knobs. It is made from the same template: its label says so.
+/// Returns `manifest` with the limits in `grant` applied, capped by the group's `config`. The pod
+/// keeps its template hash label, so it does not count as outdated.
 pub(crate) fn with_grant(manifest: String, grant: Grant, config: &GroupConfig) -> String {
     modify_manifest(manifest, |pod| apply_grant(pod, grant, config.more_disk))
 }
@@ -43,7 +45,7 @@ pub(super) fn apply_grant(pod: &mut Value, grant: Grant, disk: Option<More>) {
             raise_limit(container, DISK, limit, raised);
         }
     }
-    // Its node puts a pod out for these, too.
+    // The kubelet also evicts a pod for exceeding the size limit of an emptyDir volume.
     let volumes = pod["spec"].get_mut("volumes").and_then(Value::as_array_mut);
     for volume in volumes.into_iter().flatten() {
         let directory = volume.get_mut("emptyDir");
@@ -61,7 +63,8 @@ pub(super) fn apply_grant(pod: &mut Value, grant: Grant, disk: Option<More>) {
 
 const DISK: &str = "ephemeral-storage";
 
-/// The limit grows, and the request by the same factor: so a pod keeps its quality of service. Nothing gets less.
+/// Raises the limit to `new_limit`, and the request by the same factor, so that the pod keeps its
+/// QoS class. Never lowers either.
 fn raise_limit(container: &mut Value, resource: &str, limit: u64, new_limit: u64) {
     let new_limit = new_limit.max(limit);
     let request = parse_bytes(&container["resources"]["requests"][resource]);
@@ -108,7 +111,7 @@ mod tests {
         for (before, after) in [
             (("2Gi", "2Gi"), ("3Gi", "3Gi")),
             (("1Gi", "2Gi"), ("1536Mi", "3Gi")),
-            // Another template has as much by itself.
+            // A template that already has more memory is not changed.
             (("4Gi", "4Gi"), ("4Gi", "4Gi")),
         ] {
             let spec_with = |(request, limit)| {
@@ -146,7 +149,7 @@ mod tests {
             granted_spec(&spec_with("4Mi", "4Gi"), grant),
             spec_with("9Mi", "8Gi")
         );
-        // What is beyond the most by itself is left so.
+        // A limit that is already above the maximum is not changed.
         assert_eq!(
             granted_spec(&spec_with("4Mi", "20Gi"), grant),
             spec_with("9Mi", "20Gi")

@@ -1,21 +1,24 @@
-//! The fields of a pod template, as Kubernetes publishes them. It refuses pods and claims with others.
+//! The schema of a pod template, as published by Kubernetes. The server rejects pods and claims
+//! with unknown fields.
 
-/// A type a line, with its fields. Made by `make.py`, which says more, from Kubernetes 1.34 to 1.37.
+/// One type per line, followed by its fields. Generated from Kubernetes 1.34 to 1.37 by `make.py`,
+/// which documents the format.
 const TYPES: &str = include_str!("../file/fields/pod.txt");
 
-/// The fields of that type, as one text.
+/// Returns the fields of the type `kind`, as one space-separated string.
 pub(crate) fn fields_of(kind: &str) -> Option<&'static str> {
     let line = |line: &'static str| line.strip_prefix(kind)?.strip_prefix(' ');
     TYPES.lines().find_map(line)
 }
 
-/// What is said of that field, behind its name.
+/// Returns the type information that follows the field `key` in `fields`.
 #[cfg(any(feature = "fake", feature = "file"))]
 pub(crate) fn field<'a>(fields: &'a str, key: &str) -> Option<&'a str> {
     field_with_versions(fields, key).map(|(field, _)| field)
 }
 
-/// The same, and which minor versions of Kubernetes have it: `36+`, from that one on; `35`, only that one; nothing, all.
+/// Like `field`, but also returns the Kubernetes minor versions that have the field: `36+` for 1.36
+/// and later, `35` for 1.35 only, or an empty string for all.
 pub(crate) fn field_with_versions<'a>(fields: &'a str, key: &str) -> Option<(&'a str, &'a str)> {
     let rest = fields.split(' ').find_map(|field| {
         let rest = field.strip_prefix(key)?;

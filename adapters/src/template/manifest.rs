@@ -1,28 +1,29 @@
-//! The pod of one executor, from its group's template.
+//! Builds an executor's pod manifest from its group's template.
 
 use super::{ClaimMount, PodTemplate, claim, extras::Extras};
 use crate::api::{labels, pod::OwnerReference};
 use evenkeel_core::{ExecutorId, Group, Name};
 use serde_json::{Value, json};
 
-/// Where the pods of a group belong.
+/// The context in which a pod is created: its fleet, group, owner, engine URL and claim.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Place {
-    /// The fleet.
+    /// The fleet's name.
     pub fleet: Name,
-    /// The group.
+    /// The group's name.
     pub group: Group,
-    /// The executors' only owner, with which the cluster collects them (LIVE-3).
+    /// The executors' only owner, with which the cluster garbage-collects them (LIVE-3).
     pub owner: Option<OwnerReference>,
-    /// Where executors find their engine: `EVENKEEL_URL`.
+    /// The engine's URL, passed to executors as `EVENKEEL_URL`.
     pub url: Option<String>,
     /// The claim that the pod uses (CLAIM).
     pub claim: Option<ClaimMount>,
 }
 
 impl Place {
-    /// Writes the owner into an object's metadata. Kueue takes a pod for a part of its controller, and where it has let that one
-    /// in, lets the pod past its queue, without quota.
+    /// Sets the owner reference in an object's metadata. A pod in a Kueue queue must not name the
+    /// owner as its controller: Kueue would treat it as part of that controller's admitted
+    /// workload, and let it bypass the queue and its quota.
     pub(super) fn set_owner(&self, metadata: &mut Value) {
         if let Some(owner) = &self.owner {
             let labels = metadata.get("labels");
@@ -40,13 +41,13 @@ impl Place {
 }
 
 impl PodTemplate {
-    /// The pod of that executor, as JSON for the API server.
+    /// Returns the JSON manifest of the executor's pod.
     #[must_use]
     pub fn manifest(&self, context: &Place, executor: ExecutorId) -> String {
         self.render_manifest(context, self.hash(), executor, &Extras::default())
     }
 
-    /// The same with these extras, and labelled as made from the template of that hash.
+    /// Like [`manifest`](Self::manifest), with `extras` applied and `hash` as the template label.
     pub(super) fn render_manifest(
         &self,
         context: &Place,
@@ -86,7 +87,7 @@ impl PodTemplate {
     }
 }
 
-/// Adds these to the environment of each container.
+/// Adds `variables` to the environment of every container and init container.
 pub(super) fn add_variables(pod: &mut Value, variables: &[(&str, &str)]) {
     for key in ["initContainers", "containers"] {
         let containers = pod["spec"].get_mut(key).and_then(Value::as_array_mut);
@@ -96,9 +97,11 @@ pub(super) fn add_variables(pod: &mut Value, variables: &[(&str, &str)]) {
     }
 }
 
-/// Writes into a container what every one of ours has.
+/// Adds `variables` to a container, replacing any of the same name, and sets the default
+/// termination message policy.
 fn configure_container(container: &mut Value, variables: &[(&str, &str)]) {
-    // Ours come first, so that the user's may refer to them as $(EVENKEEL_GROUP).
+    // Evenkeel's variables come first, so that the user's can refer to them, as in
+    // $(EVENKEEL_GROUP).
     let managed_env = variables
         .iter()
         .map(|(name, value)| json!({"name": name, "value": value}));
@@ -206,7 +209,8 @@ mod tests {
         for (api_version, kind, controller) in [
             ("v1", "Pod", true),
             ("apps/v1", "Deployment", true),
-            // These have pods of their own, and let go of others.
+            // These kinds may manage their own pods, and would release others that name them as
+            // controller.
             ("batch/v1", "Job", false),
             ("apps/v1", "StatefulSet", false),
             ("example.org/v1", "Application", false),

@@ -1,25 +1,26 @@
-//! The templates of all groups, found by group or by hash.
+//! The templates of all groups, indexed by group and by hash.
 
 use super::{Extras, Place, PodTemplate};
 use evenkeel_core::{ExecutorId, Group};
 use std::{collections::BTreeMap, fmt, sync::Arc};
 
-/// The template of a group: one for all its executors, or one for each.
+/// The template of a group: either shared by all its executors, or computed per executor.
 #[derive(Clone)]
 pub enum Template {
-    /// One for all executors.
+    /// One template, shared by all executors.
     Same(PodTemplate),
-    /// One for each executor. The function must return the same for the same executor, since a create may be repeated.
+    /// A template per executor. The function must be deterministic, because a create may be
+    /// retried.
     PerExecutor(Arc<dyn Fn(&ExecutorId) -> PodTemplate + Send + Sync>),
 }
 
 impl Template {
-    /// Makes a template of a function of the executor's id.
+    /// Creates a template from a function of the executor's id.
     pub fn per_executor(make: impl Fn(&ExecutorId) -> PodTemplate + Send + Sync + 'static) -> Self {
         Self::PerExecutor(Arc::new(make))
     }
 
-    /// The template for this executor.
+    /// Returns the pod template for `executor`.
     #[must_use]
     pub fn of(&self, executor: ExecutorId) -> PodTemplate {
         match self {
@@ -28,7 +29,8 @@ impl Template {
         }
     }
 
-    /// This template with a mark that changes its hash, so that executors of the unmarked one are replaced.
+    /// Returns this template with `mark` in an annotation. This changes the hash, so existing
+    /// executors are replaced.
     #[must_use]
     pub fn anew(&self, mark: &str) -> Self {
         match self {
@@ -40,7 +42,8 @@ impl Template {
         }
     }
 
-    /// Identifies the template. For a function, it is the hash of what it returns for executor 1-1, so it is stable across processes.
+    /// Returns the hash that identifies the template. For a function, this is the hash of its
+    /// result for executor 1-1, so it is stable across processes.
     #[must_use]
     pub fn hash(&self) -> u64 {
         self.of(ExecutorId::new(1, 1)).hash()
@@ -65,29 +68,33 @@ impl fmt::Debug for Template {
     }
 }
 
-/// No group has so many that are in use: its own, its fallbacks, and those of creates that are under way.
+/// Maximum number of templates kept per group. This exceeds what a group can use at once: its
+/// current template, its fallbacks, and those of creates in flight.
 const MAX_TEMPLATES_PER_GROUP: usize = 100;
 
-/// The templates of a fleet: each group's newest, and older ones, which repeats of earlier creates may still ask for.
+/// The templates of a fleet: each group's newest, and older ones that retried creates may still
+/// need.
 #[derive(Clone, Debug, Default)]
 pub struct Templates {
     newest: BTreeMap<Group, u64>,
-    /// By hash and group: templates of one hash may differ in their pods' security context.
+    /// All templates, by hash and group. Templates with the same hash may differ in their security
+    /// context.
     all: BTreeMap<(u64, Group), Template>,
-    /// The same, of each group in the order in which they were given last.
+    /// Each group's template hashes, least recently inserted first.
     insertion_order: BTreeMap<Group, Vec<u64>>,
-    /// Pods that can be made as Pod Security's `restricted` asks are made so.
+    /// Whether to use the variant for the `restricted` Pod Security Standard where a template has
+    /// one.
     restricted: bool,
 }
 
 impl Templates {
-    /// No templates.
+    /// Creates an empty collection.
     #[must_use]
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// Makes this the group's template, and gives its hash.
+    /// Sets the group's newest template, and returns its hash.
     pub fn insert(&mut self, group: impl Into<Group>, template: impl Into<Template>) -> u64 {
         let group = group.into();
         let hash = self.also(group.clone(), template);
@@ -95,7 +102,8 @@ impl Templates {
         hash
     }
 
-    /// Adds a template that the group has beside its newest (NEXT), and gives its hash.
+    /// Adds a template to the group without making it the newest, such as a fallback (NEXT), and
+    /// returns its hash.
     pub fn also(&mut self, group: impl Into<Group>, template: impl Into<Template>) -> u64 {
         let (group, template) = (group.into(), template.into());
         let hash = template.hash();
@@ -104,7 +112,8 @@ impl Templates {
         hash
     }
 
-    /// A group may get another template again and again.
+    /// Marks the hash `inserted` as the most recent, and evicts the group's oldest template if it
+    /// has too many. This bounds memory when a template changes often.
     fn evict_oldest(&mut self, group: Group, inserted: u64) {
         let newest = self.newest.get(&group);
         let all = self.insertion_order.entry(group.clone()).or_default();
@@ -118,20 +127,20 @@ impl Templates {
         }
     }
 
-    /// Keeps the templates of those groups alone.
+    /// Removes the templates of all groups for which `is_kept` returns `false`.
     pub(crate) fn retain_groups(&mut self, is_kept: impl Fn(&Group) -> bool) {
         self.newest.retain(|group, _| is_kept(group));
         self.all.retain(|(_, group), _| is_kept(group));
         self.insertion_order.retain(|group, _| is_kept(group));
     }
 
-    /// The hash of the group's newest template.
+    /// Returns the hash of the group's newest template.
     #[must_use]
     pub fn newest(&self, group: &str) -> Option<u64> {
         self.newest.get(group).copied()
     }
 
-    /// The template of that hash.
+    /// Returns a template with the given hash.
     #[must_use]
     pub fn get(&self, hash: u64) -> Option<&Template> {
         let mut same = self.all.range((hash, Group::from(""))..);
@@ -139,40 +148,41 @@ impl Templates {
         (*found_hash == hash).then_some(template)
     }
 
-    /// The template of that hash: the group's own, else that of another group.
+    /// Returns the template with the given hash, preferring the group's own to another group's.
     pub(crate) fn get_for_group(&self, group: &Group, hash: u64) -> Option<&Template> {
         let own = self.all.get(&(hash, group.clone()));
         own.or_else(|| self.get(hash))
     }
 
-    /// Whether pods that can be made as Pod Security's `restricted` asks are made so.
+    /// Returns `true` if pods are created from the `restricted` variant where one exists.
     pub(crate) fn are_restricted(&self) -> bool {
         self.restricted
     }
 
-    /// Whether the pod of that executor can be made so.
+    /// Returns `true` if the template for `executor` has a `restricted` variant.
     pub(crate) fn can_restrict(&self, group: &Group, hash: u64, executor: ExecutorId) -> bool {
         let template = self.get_for_group(group, hash);
         template.is_some_and(|template| template.of(executor).where_restricted().is_some())
     }
 
-    /// Has them made so from now on, or no longer.
+    /// Sets whether pods are created from the `restricted` variant where one exists.
     pub(crate) fn set_restricted(&mut self, restricted: bool) {
         self.restricted = restricted;
     }
 
-    /// Each group and the hash of its newest template.
+    /// Iterates over the groups, each with the hash of its newest template.
     pub fn groups(&self) -> impl Iterator<Item = (&Group, u64)> {
         self.newest.iter().map(|(group, hash)| (group, *hash))
     }
 
-    /// The pod of that executor, made from the template of that hash; None where there is no such template.
+    /// Returns the pod manifest for `executor` from the template with the given hash, or `None` if
+    /// there is no such template.
     #[must_use]
     pub fn manifest(&mut self, context: &Place, hash: u64, executor: ExecutorId) -> Option<String> {
         self.manifest_with_extras(context, hash, executor, &Extras::default())
     }
 
-    /// The same with these extras.
+    /// Like [`manifest`](Self::manifest), with `extras` applied.
     pub(crate) fn manifest_with_extras(
         &self,
         context: &Place,
@@ -267,7 +277,7 @@ mod tests {
         }
     }
 
-    /// Whether the manifest of the group's executor 1-1 has a security context.
+    /// Returns `true` if the manifest of the group's executor 1-1 has a security context.
     fn has_security_context(templates: &mut Templates, group: &str) -> bool {
         let context = Place {
             fleet: "demo".into(),
@@ -291,7 +301,7 @@ mod tests {
             !has_security_context(&mut templates, "ordinary")
                 && has_security_context(&mut templates, "first")
         );
-        // One that takes the place of another of its hash is in force at once.
+        // A template that replaces another with the same hash takes effect immediately.
         templates.insert("ordinary", first);
         assert!(has_security_context(&mut templates, "ordinary"));
         assert!(templates.get(ordinary).is_some());

@@ -1,12 +1,14 @@
-//! Pod templates, and the pods made from them.
+//! Pod templates, and the pods created from them.
 //!
-//! A [`PodTemplate`] is a PodTemplateSpec of yours. It is checked when it is made, so that a mistake is found before a
-//! pod is. Each executor's pod is that template with a name, the fleet's labels, an owner, and `EVENKEEL_FLEET`,
-//! `EVENKEEL_GROUP`, `EVENKEEL_EXECUTOR_ID`, `EVENKEEL_EXECUTOR_NUMBER`, `EVENKEEL_EXECUTOR_TOKEN` and `EVENKEEL_URL` in the environment of its containers.
-//! `restartPolicy` is always `Never`: an executor ends once, and is replaced.
+//! A [`PodTemplate`] is a PodTemplateSpec that you provide. It is validated on construction, so
+//! mistakes are found before any pod is created. Each executor's pod is the template plus a name,
+//! the fleet's labels, an owner, and the environment variables `EVENKEEL_FLEET`, `EVENKEEL_GROUP`,
+//! `EVENKEEL_EXECUTOR_ID`, `EVENKEEL_EXECUTOR_NUMBER`, `EVENKEEL_EXECUTOR_TOKEN` and `EVENKEEL_URL`
+//! in its containers. `restartPolicy` is always `Never`: an executor that exits is replaced, not
+//! restarted.
 //!
-//! Templates are told apart by their hash. After one has changed, executors of the older one are replaced, one at a
-//! time (ROLL).
+//! Templates are identified by their hash. When a group's template changes, its outdated executors
+//! are replaced one at a time (ROLL).
 //!
 //! ```
 //! use evenkeel::PodTemplate;
@@ -55,37 +57,42 @@ use crate::{
 use serde_json::Value;
 use std::sync::Arc;
 
-/// A checked PodTemplateSpec, from which a group's pods are created. Cheap to clone.
+/// A validated PodTemplateSpec, from which a group's pods are created. Cheap to clone.
 #[derive(Clone, Debug, PartialEq)]
 pub struct PodTemplate {
-    /// `metadata` and `spec`, with the annotation that names the main container, and `restartPolicy: Never`.
+    /// `metadata` and `spec`, with the annotation that names the main container, and
+    /// `restartPolicy: Never`.
     pod: Arc<Value>,
-    /// The same as Pod Security's `restricted` asks, where both forms count as one template.
+    /// The variant that meets the `restricted` Pod Security Standard, if any. Both variants count
+    /// as the same template.
     restricted: Option<Arc<Value>>,
-    /// Of the restricted form, where there is one.
+    /// The hash of the restricted variant if there is one, otherwise of `pod`.
     hash: u64,
 }
 
 impl PodTemplate {
-    /// Checks a PodTemplateSpec given as JSON.
+    /// Validates a PodTemplateSpec given as JSON.
     ///
     /// # Errors
-    /// The API server would reject it, or Evenkeel can't manage such pods; the error names the field.
+    /// The API server would reject the template, or Evenkeel can't manage its pods. The error names
+    /// the field.
     pub fn from_value(value: Value) -> Result<Self, TemplateError> {
         check::validate(value).map(|pod| Self::from_variants(pod, None))
     }
 
-    /// This template with another main container, whose end is the executor's.
+    /// Returns this template with a different main container. An executor terminates when its main
+    /// container exits.
     ///
     /// # Errors
-    /// It has no container of that name.
+    /// The template has no container with that name.
     pub fn with_main_container(&self, name: &str) -> Result<Self, TemplateError> {
         let named = self.annotated(labels::MAIN_CONTAINER, name);
         check::validate(Value::clone(&named.pod))?;
         Ok(named)
     }
 
-    /// This template with a mark in its annotations, and so with another hash.
+    /// Returns this template with `mark` in an annotation. This changes the hash, and so triggers a
+    /// rollout.
     #[must_use]
     pub fn anew(&self, mark: &str) -> Self {
         self.annotated(labels::ROLLED, mark)
@@ -95,7 +102,8 @@ impl PodTemplate {
         self.with_change(|pod| pod["metadata"]["annotations"][key] = value.into())
     }
 
-    /// This template with a change that makes no bad one of it.
+    /// Applies `change` to both variants without validation. The change must keep the template
+    /// valid.
     pub(crate) fn with_change(&self, change: impl Fn(&mut Value)) -> Self {
         let changed = |pod: &Arc<Value>| {
             let mut pod = Value::clone(pod);
@@ -105,7 +113,8 @@ impl PodTemplate {
         Self::from_variants(changed(&self.pod), self.restricted.as_ref().map(changed))
     }
 
-    /// This template with what differs between those two; None: that makes no good one.
+    /// Applies the differences between `before` and `after` to this template. Returns `None` if the
+    /// result is invalid.
     pub(crate) fn merge_changes(&self, before: &Self, after: &Self) -> Option<Self> {
         let merged = |variant: fn(&Self) -> Option<&Arc<Value>>| {
             let pod = merge(variant(before)?, variant(after)?, variant(self)?);
@@ -119,7 +128,7 @@ impl PodTemplate {
     }
 
     fn from_variants(pod: Value, restricted: Option<Value>) -> Self {
-        // With its keys in order, whatever serde_json was built with.
+        // Sort the keys, so that the hash does not depend on serde_json's `preserve_order` feature.
         let mut canonical = restricted.as_ref().unwrap_or(&pod).clone();
         canonical.sort_all_objects();
         Self {
@@ -129,8 +138,9 @@ impl PodTemplate {
         }
     }
 
-    /// The variant for namespaces that enforce Pod Security's `restricted`; None if there is none. Both have the same hash, so
-    /// executors of one are not replaced by the other.
+    /// Returns the variant for namespaces that enforce the `restricted` Pod Security Standard, if
+    /// there is one. Both variants have the same hash, so switching between them replaces no
+    /// executors.
     #[must_use]
     pub fn where_restricted(&self) -> Option<Self> {
         Some(Self {
@@ -140,19 +150,21 @@ impl PodTemplate {
         })
     }
 
-    /// Identifies the template: the same in every process and version, whatever the order of keys.
+    /// Returns the hash that identifies the template. It is stable across processes and versions,
+    /// and independent of key order.
     #[must_use]
     pub fn hash(&self) -> u64 {
         self.hash
     }
 
-    /// The PodTemplateSpec.
+    /// Returns the PodTemplateSpec as JSON.
     #[must_use]
     pub fn value(&self) -> &Value {
         &self.pod
     }
 
-    /// The name of the main container, whose end is the executor's.
+    /// Returns the name of the main container. An executor terminates when its main container
+    /// exits.
     #[must_use]
     pub fn main_container(&self) -> &str {
         self.pod["metadata"]["annotations"][labels::MAIN_CONTAINER]
@@ -160,7 +172,8 @@ impl PodTemplate {
             .unwrap_or_default()
     }
 
-    /// The difference between the main container's memory limit and request, in bytes; 0 if the template doesn't set both.
+    /// Returns the difference between the main container's memory limit and request, in bytes, or 0
+    /// unless the template sets both.
     #[must_use]
     pub fn memory_to_spare(&self) -> u64 {
         let containers = self.pod["spec"]["containers"].as_array();
@@ -174,19 +187,19 @@ impl PodTemplate {
     }
 }
 
-/// A plain value as it is written in a text.
+/// Formats a JSON value as text, without quotes around a string.
 fn to_plain_string(value: &Value) -> String {
     value
         .as_str()
         .map_or_else(|| value.to_string(), str::to_owned)
 }
 
-/// How many bytes a quantity is; None where it is none.
+/// Parses a quantity as a number of bytes. Returns `None` if it is invalid.
 fn parse_bytes(amount: &Value) -> Option<u64> {
     to_plain_string(amount).parse::<Quantity>().ok()?.bytes()
 }
 
-/// That pod with a change; one that is no JSON stays as it is.
+/// Applies `change` to a pod manifest. A manifest that is not valid JSON is returned unchanged.
 pub(crate) fn modify_manifest(manifest: String, change: impl FnOnce(&mut Value)) -> String {
     match serde_json::from_str(&manifest) {
         Ok(mut pod) => {
@@ -197,7 +210,8 @@ pub(crate) fn modify_manifest(manifest: String, change: impl FnOnce(&mut Value))
     }
 }
 
-/// The 64-bit hash FNV-1a: its definition will not change under us.
+/// Computes the 64-bit FNV-1a hash. Unlike the standard library's hasher, its definition never
+/// changes.
 fn fnv1a(bytes: &[u8]) -> u64 {
     bytes.iter().fold(0xcbf2_9ce4_8422_2325, |hash, byte| {
         (hash ^ u64::from(*byte)).wrapping_mul(0x0000_0100_0000_01b3)
@@ -225,7 +239,8 @@ mod tests {
         assert_eq!(one.hash(), HASH_OF_THE_FIRST_VERSION);
     }
 
-    /// Of the template above. Should this change, every pod of every fleet would look outdated after an upgrade.
+    /// The hash of the template above. If it changed, every pod of every fleet would look outdated
+    /// after an upgrade.
     const HASH_OF_THE_FIRST_VERSION: u64 = 0xae586a1c10433a2f;
 
     #[test]

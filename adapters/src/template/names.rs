@@ -1,6 +1,7 @@
-//! What Kubernetes takes for a name, a label and an environment variable.
+//! Validation of names, labels and environment variable names by the rules of Kubernetes.
 
-/// Lower case letters, digits and `-`, at most `most` of them, with no `-` at either end.
+/// Returns `true` if `text` has 1 to `max_len` lower case letters, digits and `-`, with no `-` at
+/// either end.
 #[must_use]
 pub fn is_dns_label(text: &str, max_len: usize) -> bool {
     let inner = |b: u8| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-';
@@ -10,7 +11,8 @@ pub fn is_dns_label(text: &str, max_len: usize) -> bool {
         && !text.ends_with('-')
 }
 
-/// Letters, digits, `-`, `_` and `.`, at most 63, with a letter or digit at both ends; may be empty.
+/// Returns `true` if `text` is empty, or has at most 63 letters, digits, `-`, `_` and `.`, with a
+/// letter or digit at both ends.
 #[must_use]
 pub fn is_label_value(text: &str) -> bool {
     let end = |b: Option<&u8>| b.is_some_and(u8::is_ascii_alphanumeric);
@@ -20,7 +22,8 @@ pub fn is_label_value(text: &str) -> bool {
         || bytes.len() <= 63 && bytes.iter().all(inner) && end(bytes.first()) && end(bytes.last())
 }
 
-/// A label's or an annotation's key: a name, with a DNS prefix and a slash before it or without.
+/// Returns `true` if `text` is a valid label or annotation key: a name, optionally prefixed by a
+/// DNS name and a slash.
 #[must_use]
 pub fn is_label_key(text: &str) -> bool {
     let (prefix, name) = match text.split_once('/') {
@@ -33,7 +36,8 @@ pub fn is_label_key(text: &str) -> bool {
     !name.is_empty() && is_label_value(name) && prefix.is_none_or(dns)
 }
 
-/// What Kubernetes takes for the name of an environment variable: printable ASCII but `=`.
+/// Returns `true` if `text` is a valid environment variable name: non-empty printable ASCII without
+/// `=`.
 #[must_use]
 pub fn is_env_name(text: &str) -> bool {
     !text.is_empty()

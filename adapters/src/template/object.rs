@@ -1,8 +1,9 @@
-//! The pod template in a Kubernetes object: what people have at hand is a pod, or something that makes pods.
+//! Extracts the pod template from a Kubernetes object, such as a pod or a workload that creates
+//! pods.
 
 use serde_json::{Map, Value, json};
 
-/// Objects that make pods, and where their template is.
+/// The workload kinds, each with the JSON pointer to its pod template.
 const WORKLOAD_KINDS: [(&str, &str); 9] = [
     ("PodTemplate", "/template"),
     ("Deployment", "/spec/template"),
@@ -15,16 +16,18 @@ const WORKLOAD_KINDS: [(&str, &str); 9] = [
     ("CronJob", "/spec/jobTemplate/spec/template"),
 ];
 
-/// The kind of object that this is, where it says so.
+/// Returns the object's `kind`, if it has one.
 #[must_use]
 pub fn kind_of(object: &Value) -> Option<&str> {
     object["kind"].as_str()
 }
 
-/// The PodTemplateSpec of a pod, of an object that makes pods, or of a file that says no kind; None where there is none.
+/// Returns the PodTemplateSpec of a pod, a workload, or a document without a `kind`. Returns `None`
+/// if the object has none.
 ///
-/// What only the server or the maker of the pods writes is left out, as the node of a pod, or the labels by which a Deployment finds
-/// its own. The name and the namespace are not a template's.
+/// Fields that the server or a workload controller sets are removed, such as a pod's node or the
+/// labels by which a Deployment finds its pods. The name and namespace are removed too, because a
+/// template has neither.
 #[must_use]
 pub fn template_in(object: &Value) -> Option<Value> {
     let kind = kind_of(object);
@@ -45,7 +48,7 @@ pub fn template_in(object: &Value) -> Option<Value> {
             template[key] = value.clone();
         }
     }
-    // Tools write an empty one into what no server has seen.
+    // Tools write an empty `status` into objects that never reached a server.
     let status = &object["status"];
     let from_server =
         !object["metadata"]["uid"].is_null() || !status.is_null() && *status != json!({});
@@ -62,7 +65,8 @@ pub fn template_in(object: &Value) -> Option<Value> {
     {
         template.remove("metadata");
     }
-    // These restart their pods' containers by themselves, and say so, as tools do that write a default out.
+    // Here `restartPolicy` reflects the workload's own restart handling, or a default that a tool
+    // wrote out, so drop it.
     let drop_restart_policy = match kind {
         None | Some("PodTemplate") => false,
         Some("Pod") => !status.is_null(),
@@ -74,7 +78,8 @@ pub fn template_in(object: &Value) -> Option<Value> {
     Some(template)
 }
 
-/// Labels by which others find the pods that they made. They write them into what is in a cluster; elsewhere, they are the user's.
+/// Labels by which workload controllers find their pods. They are removed only from objects read
+/// from a cluster; in other objects, the user set them.
 const CONTROLLER_LABELS: [&str; 7] = [
     "pod-template-hash",
     "pod-template-generation",
@@ -85,13 +90,14 @@ const CONTROLLER_LABELS: [&str; 7] = [
     "statefulset.kubernetes.io/pod-name",
 ];
 
-/// Keys that no template may have, or that are of no use there.
+/// Keys that are forbidden or useless in a template.
 const DROPPED_KEYS: [&str; 2] = [
     "app.kubernetes.io/managed-by",
     "kubectl.kubernetes.io/last-applied-configuration",
 ];
 
-/// Leaves what a template may have; of one that its maker `marked`, without the marks.
+/// Keeps only the labels and annotations that a template may have. If `has_controller_labels` is
+/// set, also removes those that a workload controller added.
 fn clean_metadata(metadata: &mut Map<String, Value>, has_controller_labels: bool) {
     metadata.retain(|key, value| ["labels", "annotations"].contains(&&**key) && !value.is_null());
     for entries in metadata.values_mut().filter_map(Value::as_object_mut) {
@@ -105,7 +111,7 @@ fn clean_metadata(metadata: &mut Map<String, Value>, has_controller_labels: bool
     }
 }
 
-/// Leaves out what the server wrote into a pod when it was made and when it got its node.
+/// Removes the fields that the server set when it created and scheduled the pod.
 fn clean_spec(spec: &mut Value) {
     let Some(spec) = spec.as_object_mut() else {
         return;
@@ -117,7 +123,7 @@ fn clean_spec(spec: &mut Value) {
         "preemptionPolicy",
         "serviceAccount",
         "hostname",
-        // Of who looked into it.
+        // Added by `kubectl debug`.
         "ephemeralContainers",
     ] {
         spec.remove(key);
@@ -125,7 +131,7 @@ fn clean_spec(spec: &mut Value) {
     spec.values_mut().for_each(remove_token_volume);
 }
 
-/// Takes out the volume with the token for the API server, and its mounts.
+/// Removes the injected service account token volume and its mounts.
 fn remove_token_volume(value: &mut Value) {
     let is_token_volume = |entry: &Value| {
         let name = entry["name"].as_str();
@@ -178,7 +184,7 @@ mod tests {
             "volumes": [{"name": "tmp", "emptyDir": {}}],
             "containers": [{"name": "c", "volumeMounts": [{"name": "tmp"}]}]}});
         assert_eq!(template_in(&pod), Some(expected));
-        // As `kubectl run --dry-run=client` writes it.
+        // A pod as `kubectl run --dry-run=client` writes it.
         let spec = json!({"nodeName": "n", "serviceAccount": "s", "containers": []});
         let mut written = json!({"kind": "Pod", "spec": spec, "status": {}});
         written["spec"]["restartPolicy"] = "Always".into();

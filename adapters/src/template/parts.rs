@@ -1,15 +1,17 @@
-//! The same template, with some of its parts changed: for other nodes, say.
+//! Derives a template with a different node selector, tolerations or resources, for example as a
+//! fallback.
 
 use super::{FieldPath, PodTemplate, ShortResources, TemplateError, check};
 use serde_json::Value;
 use std::{collections::BTreeMap, sync::Arc};
 
 impl PodTemplate {
-    /// This template with those labels, that its nodes must have, beside the ones that it names (None takes one away), with those
-    /// tolerations beside its own, and with what is given of its main container's needs.
+    /// Returns this template with `node_selector` merged into its own (a value of `None` removes
+    /// the label), `tolerations` appended, and the given `resources` set on its main container.
     ///
     /// # Errors
-    /// What comes of it is no good template, or labels are given and its `nodeSelector` is no map.
+    /// The result is not a valid template, or `node_selector` is not empty and the template's
+    /// `nodeSelector` is not a map.
     pub fn with_parts(
         &self,
         node_selector: &BTreeMap<String, Option<String>>,
@@ -39,10 +41,10 @@ impl PodTemplate {
         })
     }
 
-    /// This template with that CPU limit of its main container.
+    /// Returns this template with the given CPU limit on its main container.
     ///
     /// # Errors
-    /// It is no quantity, or less than is requested.
+    /// `limit` is not a valid quantity, or is less than the CPU request.
     pub fn with_cpu_limit(&self, limit: &str) -> Result<Self, TemplateError> {
         self.try_with_change(|pod| {
             if let Some(main) = self.main_container_mut(pod) {

@@ -1,13 +1,13 @@
-//! Where in a document something is: `groups.small.template.spec.containers[0].image`.
+//! Paths to fields in a document, such as `groups.small.template.spec.containers[0].image`.
 
 use std::fmt;
 
-/// One step down into a document.
+/// One segment of a path.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Step {
-    /// Into a map, by key.
+    /// A key in a map.
     Key(String),
-    /// Into a list, by position from 0.
+    /// A zero-based index in a list.
     Index(usize),
 }
 
@@ -23,12 +23,12 @@ impl From<usize> for Step {
     }
 }
 
-/// The way from a document's root to one of its fields.
+/// The path from a document's root to one of its fields.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct FieldPath(pub Vec<Step>);
 
 impl FieldPath {
-    /// This path and one step more.
+    /// Returns this path with `step` appended.
     #[must_use]
     pub fn then(&self, step: impl Into<Step>) -> Self {
         let mut steps = self.0.clone();
@@ -36,7 +36,7 @@ impl FieldPath {
         Self(steps)
     }
 
-    /// This path below `parent`.
+    /// Returns this path with `parent` prepended.
     #[must_use]
     pub fn below(mut self, parent: &FieldPath) -> Self {
         self.0.splice(0..0, parent.0.iter().cloned());

@@ -1,4 +1,4 @@
-//! The short form of a pod template: one container, and what most executors need.
+//! The short form of a pod template: a single container with the most common settings.
 
 use super::{FieldPath, PodTemplate, TemplateError, TemplateProblem};
 use serde_json::{Value, json};
@@ -7,42 +7,45 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The name of the container in the short form.
 pub(super) const CONTAINER: &str = "executor";
 
-/// One container named `executor`, from which a template is made in one of three ways:
+/// A single container named `executor`, which can be converted to a template in three ways:
 ///
-/// - [`ordinary`](Self::ordinary) is for any image: its pods have no security context. In a namespace that takes only
-///   `restricted` pods (Pod Security), a fleet makes them restricted by itself.
-/// - [`restricted`](Self::restricted) is as Pod Security's `restricted` asks, for images that need no root.
-/// - [`PodTemplate::try_from`] is so too, and takes [`run_as_root`](Self::run_as_root) into account. Its pods are those of
-///   the first version, to the letter.
+/// - [`ordinary`](Self::ordinary) works for any image, because its pods have no security context.
+///   In a namespace that enforces the `restricted` Pod Security Standard, the fleet switches to
+///   restricted pods automatically.
+/// - [`restricted`](Self::restricted) meets the `restricted` standard, for images that do not need
+///   root.
+/// - [`PodTemplate::try_from`] also meets it, unless [`run_as_root`](Self::run_as_root) is set. Its
+///   pods are identical to those of Evenkeel's first version.
 ///
-/// Going from `try_from` to `ordinary` replaces no executor: both have the same hash.
+/// Switching from `try_from` to `ordinary` replaces no executors, because both have the same hash.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ShortTemplate {
-    /// The image.
+    /// The container image.
     pub image: String,
-    /// What to run, in place of the image's entry point.
+    /// The command, which overrides the image's entrypoint.
     pub command: Vec<String>,
-    /// Its arguments.
+    /// The command's arguments.
     pub args: Vec<String>,
     /// The environment. A value may refer to other variables, as `$(NAME)`.
     pub env: BTreeMap<String, String>,
-    /// What it needs.
+    /// The container's CPU and memory.
     pub resources: ShortResources,
-    /// The image runs as root, and has no capabilities all the same. `restricted` forbids that.
+    /// Allows the image to run as root, still with all capabilities dropped. Incompatible with
+    /// `restricted`.
     pub run_as_root: bool,
 }
 
-/// What one executor needs, as Kubernetes quantities.
+/// The resources of one executor, as Kubernetes quantities.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ShortResources {
-    /// Requested, not limited: spare cores may be used.
+    /// The CPU request. No limit is set, so the executor can use spare cores.
     pub cpu: Option<String>,
-    /// Requested, and the limit as well: memory can't be taken back.
+    /// The memory request and limit. They are equal because memory cannot be reclaimed.
     pub memory: Option<String>,
 }
 
 impl ShortResources {
-    /// Writes what is given into a container.
+    /// Sets the given requests and limits on a container.
     pub(super) fn apply_to(&self, container: &mut Value) {
         for (side, resource, amount) in [
             ("requests", "cpu", &self.cpu),
@@ -57,11 +60,12 @@ impl ShortResources {
 }
 
 impl ShortTemplate {
-    /// A template for any image, whoever it runs as: pods without a security context, as Kubernetes makes them by default.
-    /// With [`run_as_root`](Self::run_as_root) it is that of [`PodTemplate::try_from`].
+    /// Returns a template that works for any image, whichever user it runs as: its pods have no
+    /// security context, as is the Kubernetes default. If [`run_as_root`](Self::run_as_root) is
+    /// set, the result equals that of [`PodTemplate::try_from`].
     ///
     /// # Errors
-    /// A quantity or a variable's name is none, or the image is empty.
+    /// A quantity or a variable name is invalid, or the image is empty.
     pub fn ordinary(&self) -> Result<PodTemplate, TemplateError> {
         let secured = PodTemplate::try_from(self)?;
         if self.run_as_root {
@@ -74,10 +78,11 @@ impl ShortTemplate {
         ))
     }
 
-    /// A template as Pod Security's `restricted` asks.
+    /// Returns a template that meets the `restricted` Pod Security Standard.
     ///
     /// # Errors
-    /// [`run_as_root`](Self::run_as_root) is set, a quantity or a variable's name is none, or the image is empty.
+    /// [`run_as_root`](Self::run_as_root) is set, a quantity or a variable name is invalid, or the
+    /// image is empty.
     pub fn restricted(&self) -> Result<PodTemplate, TemplateError> {
         if self.run_as_root {
             return Err(TemplateError {
@@ -98,7 +103,7 @@ impl ShortTemplate {
         PodTemplate::from_value(pod)
     }
 
-    /// The container, without a security context.
+    /// Builds the container, without a security context.
     fn container(&self) -> Value {
         let mut container = json!({"name": CONTAINER, "image": self.image});
         for (key, values) in [("command", &self.command), ("args", &self.args)] {
@@ -122,7 +127,8 @@ fn pod(container: Value) -> Value {
     json!({"spec": {"containers": [container]}})
 }
 
-/// The variables by name, but for those that others before them refer to: a container knows only what stands before.
+/// Orders variable names alphabetically, except that each follows the variables that it refers to.
+/// Kubernetes expands only references to earlier variables.
 fn dependency_order(env: &BTreeMap<String, String>) -> Vec<&str> {
     let (mut seen, mut ordered) = (BTreeSet::new(), Vec::new());
     let mut stack: Vec<_> = env.iter().rev().map(|entry| (entry, false)).collect();
@@ -142,7 +148,7 @@ fn dependency_order(env: &BTreeMap<String, String>) -> Vec<&str> {
     ordered
 }
 
-/// The names that a value refers to as `$(NAME)`. `$$` is a plain `$`.
+/// Returns the names that `value` refers to as `$(NAME)`. `$$` is an escaped `$`.
 fn references(value: &str) -> BTreeSet<String> {
     let value = value.replace("$$", " ");
     let parts = value.split("$(").skip(1);
@@ -155,7 +161,7 @@ impl TryFrom<&ShortTemplate> for PodTemplate {
     type Error = TemplateError;
 
     /// # Errors
-    /// A quantity or a variable's name is none, or the image is empty.
+    /// A quantity or a variable name is invalid, or the image is empty.
     fn try_from(short: &ShortTemplate) -> Result<Self, TemplateError> {
         let mut container = short.container();
         container["securityContext"] = json!({
@@ -246,11 +252,11 @@ mod tests {
         }
     }
 
-    /// What the first release computes for [`busybox`]. Should these change, an upgrade would replace the executors of every
-    /// fleet.
+    /// The hashes that the first release computes for [`busybox`]. If they changed, an upgrade
+    /// would replace the executors of every fleet.
     const FIRST_RELEASE_HASH: u64 = 0x752e_6cdd_c7aa_b21b;
     const FIRST_RELEASE_HASH_AS_ROOT: u64 = 0xd4bd_0db0_0d56_88ce;
-    /// Of the first of the two, by `anew("1")`.
+    /// The hash of the non-root template after `anew("1")`.
     const FIRST_RELEASE_HASH_ROLLED: u64 = 0x1040_5ec2_d1ae_2703;
 
     #[test]

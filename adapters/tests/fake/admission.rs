@@ -1,4 +1,4 @@
-//! Quota, a limit range and rights, in the server's words.
+//! Quotas, limit ranges and RBAC, with the real API server's error messages.
 
 use super::kit::*;
 use evenkeel::{
@@ -29,7 +29,7 @@ fn a_quota_counts_the_pods_that_have_not_finished() {
     let message = r#"pods "c" is forbidden: exceeded quota: few, requested: pods=1, used: pods=2, limited: pods=2"#;
     let quota = Outcome::Refused(Refusal::Quota(message.into()));
     assert_eq!(world.execute(FLEET, &create_request("c")), quota);
-    // It is asked before anyone looks whether the name is taken.
+    // The quota is checked before the name conflict.
     let again = world.execute(FLEET, &create_request("a"));
     assert!(matches!(again, Outcome::Refused(Refusal::Quota(_))));
     advance_ms(&mut world, 10_000);
@@ -111,7 +111,7 @@ fn permissions_are_denied_and_granted_per_verb() {
         .map(|entry| entry.code)
         .collect();
     assert_eq!(codes, [403; 5]);
-    // Others have theirs.
+    // Other clients keep their permissions.
     world.delete_as_stranger("a").expect("deleted");
     world.permit(Kind::Pods, Verb::Create);
     let created = world.execute(FLEET, &create_request("b"));

@@ -40,7 +40,7 @@ fn pod_is_unschedulable_until_its_claim_exists() {
     world
         .create_as_stranger(&pod_with_claim("a", "c"))
         .expect("made");
-    // One that needs no claim is not held up.
+    // A pod without a claim is not blocked.
     create(&mut world, "b");
     advance_ms(&mut world, 60_000);
     let pod = world.pod("a").expect("there");
@@ -84,7 +84,7 @@ fn claim_deletion_waits_for_last_pod_using_it() {
         .expect("made");
     advance_ms(&mut world, 10_000);
     world.api("test").delete_claim("c").expect("deleted");
-    // One that is on no node is no user.
+    // An unscheduled pod does not count as using the claim.
     world
         .create_as_stranger(&pod_with_claim("b", "c"))
         .expect("made");
@@ -114,7 +114,7 @@ fn a_claim_is_collected_with_its_owner() {
     advance_ms(&mut world, 60_000);
     let remaining: Vec<_> = world.claims().map(|claim| &*claim.metadata.name).collect();
     assert_eq!(remaining, ["free"]);
-    // One whose owner was never there goes soon.
+    // A claim whose owner does not exist is soon garbage-collected.
     world.api("test").create_claim(&owned).expect("made");
     advance_ms(&mut world, 60_000);
     assert_eq!(world.claims().count(), 1);

@@ -1,4 +1,4 @@
-//! The fake behind the `Cluster` port, in tokio's virtual time.
+//! The fake cluster through the `Cluster` port, in tokio's virtual time.
 
 use super::kit::{FLEET, create_request, lease, world_in};
 use evenkeel::{
@@ -25,7 +25,7 @@ async fn latest_revision(cluster: &FakeCluster) -> Revision {
         .revision
 }
 
-/// Reads on until a pod is shown that fits.
+/// Reads the watch until a pod satisfies `predicate`.
 async fn next_matching(
     watch: &mut (impl futures::Stream<Item = WatchEvent> + Unpin),
     predicate: impl Fn(&PodView) -> bool,

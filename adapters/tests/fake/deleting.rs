@@ -81,7 +81,7 @@ fn deleted_pod_is_last_running_on_kwok_and_failed_on_kubelet() {
     }
 }
 
-/// A world with a running pod that takes ten minutes to stop.
+/// Returns a world with a running pod that takes ten minutes to stop.
 fn slow_to_stop() -> World {
     let mut world = world_in(Weather {
         stop: Span::seconds(600),

@@ -1,4 +1,4 @@
-//! The requests of the port without time.
+//! The port's requests, executed synchronously on a `World`.
 
 use super::kit::*;
 use evenkeel::{

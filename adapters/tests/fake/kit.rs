@@ -1,4 +1,4 @@
-//! What the tests share: small worlds, and what their watches say.
+//! Shared test helpers: small worlds, manifests, and watch readers.
 
 use evenkeel::{
     api::pod::Pod,
@@ -26,13 +26,13 @@ pub fn with_finalizer(name: &str) -> String {
     manifest(name).replace(r#""labels""#, r#""finalizers": ["test/hold"], "labels""#)
 }
 
-/// One whose container asks for that.
+/// Returns a pod manifest whose container has the given resources.
 pub fn with_resources(name: &str, resources: &str) -> String {
     let image = r#""image": "worker:1""#;
     manifest(name).replace(image, &format!(r#"{image}, "resources": {resources}"#))
 }
 
-/// An object that has these owners.
+/// Adds owner references with the given UIDs to a manifest.
 pub fn owned(manifest: &str, owners: &[&str]) -> String {
     let reference = |uid| json!({"apiVersion": "v1", "kind": "Pod", "name": "o", "uid": uid});
     let references: Value = owners.iter().map(reference).collect();
@@ -71,7 +71,7 @@ pub fn world_in(weather: Weather) -> World {
     })
 }
 
-/// A world in which the test plays scheduler and kubelet.
+/// Returns a world without scheduler and kubelet, so that the test can act as both.
 pub fn bare() -> World {
     World::new(WorldConfig {
         scheduler: false,
@@ -90,7 +90,7 @@ pub fn create(world: &mut World, name: &str) -> Arc<Pod> {
     created.unwrap_or_else(|refused| panic!("{refused:?}"))
 }
 
-/// A world with one running pod.
+/// Returns a world with one running pod.
 pub fn running(name: &str) -> World {
     let mut world = world();
     create(&mut world, name);
@@ -123,7 +123,7 @@ pub fn drain(world: &mut World, id: WatchId) -> Vec<Event> {
     events
 }
 
-/// The events as `KIND revision`.
+/// Summarizes each event as its type and revision.
 pub fn summarize(events: &[Event]) -> Vec<(&'static str, u64)> {
     let summary = |event: &Event| match event {
         Event::Added(pod) => ("ADDED", revision(pod)),

@@ -1,4 +1,5 @@
-//! The fake held against what a Kubernetes 1.36 API server was measured to do, line by line; and behind the port.
+//! Checks the fake cluster against the measured behavior of a Kubernetes 1.36 API server, both
+//! directly and through the port.
 
 mod admission;
 mod claims;

@@ -26,7 +26,7 @@ fn the_scheduler_binds_60_pods_a_second() {
     assert_eq!(taken, [50; 10], "the least loaded first");
 }
 
-/// A world of one node.
+/// Returns a world with a single node that has two CPUs.
 fn two_cpus() -> World {
     world_in(Weather {
         nodes: 1,

@@ -1,4 +1,4 @@
-//! More memory for a pod where it runs.
+//! In-place resizes of a pod's memory.
 
 use super::kit::*;
 use evenkeel::{
@@ -12,7 +12,7 @@ const GI: u64 = 1 << 30;
 
 const ONE_GI: &str = r#"{"requests": {"cpu": "1", "memory": "1Gi"}, "limits": {"memory": "1Gi"}}"#;
 
-/// A world with one node of 8Gi, and running pods of 1Gi.
+/// Returns a world with one node of 8Gi, and the given running pods of 1Gi each.
 fn world_of(pods: &[&str]) -> World {
     world_with(WorldConfig::default(), pods)
 }

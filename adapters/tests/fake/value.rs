@@ -1,4 +1,4 @@
-//! The world as a value: seeds, clones, bounds.
+//! `World` as a value: determinism by seed, cloning, and bounded memory.
 
 use super::kit::*;
 use evenkeel::{
@@ -24,7 +24,8 @@ fn faulty_world(seed: u64) -> World {
     })
 }
 
-/// A stubborn little controller in a storm: makes what is missing, deletes what has finished.
+/// Runs a minimal controller that creates missing pods and deletes finished ones. Returns the world
+/// and the watch events.
 fn run_controller(mut world: World, until: Time) -> (World, Vec<String>) {
     let (mut made, mut seen, mut open) = (0, Vec::new(), None);
     while world.now() < until {

@@ -1,4 +1,4 @@
-//! Workers that a test plays.
+//! Workers simulated by a test with `FakeCluster::play`.
 
 use crate::on_fake::{at_target, healthy_cluster, no_engine, start};
 use evenkeel::{
@@ -26,7 +26,7 @@ async fn simulated_worker_lives_as_long_as_its_container() {
         }
     }));
     at_target(&fleet).await;
-    // One is the player's own.
+    // One reference belongs to the closure passed to `play`.
     assert_eq!(workers.strong_count(), 4);
     let cause = loop {
         if let Some(Event::Notice(Notice::Lost { cause, .. })) = fleet.events.recv().await {

@@ -6,7 +6,7 @@ use evenkeel::{
     fake::{DeleteOptions, Disruption, Event},
 };
 
-/// Manifests, and the code and the words with which they are refused.
+/// Invalid manifests, each with the status code and message of its rejection.
 const INVALID_MANIFESTS: &str = r#"
 { | 400 | cannot be handled as a Pod
 {"metadata": {"name": "Not_a_name"}, "spec": {"containers": [{"name": "m", "image": "i"}]}} | 422 | metadata.name: Invalid value: "Not_a_name": a lowercase RFC 1123 subdomain

@@ -1,4 +1,5 @@
-//! Asking the control API of a fleet that runs: on this machine by its name, elsewhere by its URL.
+//! A blocking client for the control API of a running fleet, found by name on this machine or by
+//! URL elsewhere.
 
 use crate::{
     client::{local, token::read_token},
@@ -25,23 +26,24 @@ use tokio::{
     time::timeout,
 };
 
-/// A record in memory is 16 MiB, and its page not much more.
+/// Maximum size of a response body. The in-memory flight record is 16 MiB, and its report is not
+/// much larger.
 const MAX_BODY_BYTES: usize = 256 << 20;
-/// How long an answer may take, all of it.
+/// Timeout for a request, including its response body.
 const TIMEOUT: Duration = Duration::from_secs(10);
 
 type BoxError = Box<dyn Error + Send + Sync>;
 
-/// A control API, and who asks it.
+/// A client for one control API.
 pub struct Api {
     endpoint: Endpoint,
     token: Option<String>,
     runtime: Option<Runtime>,
 }
 
-/// Where it is.
+/// The address of a control API.
 enum Endpoint {
-    /// Its URL, without a slash at the end.
+    /// A base URL without a trailing slash.
     Url(String),
     Socket(PathBuf),
 }
@@ -50,9 +52,9 @@ trait Stream: AsyncRead + AsyncWrite + Unpin + Send {}
 
 impl<T: AsyncRead + AsyncWrite + Unpin + Send> Stream for T {}
 
-/// Why something was not had.
+/// A failed request to the control API.
 pub struct ApiError {
-    /// The HTTP status, where there was an answer.
+    /// The HTTP status, if the control API responded.
     pub code: Option<u16>,
     exit: Exit,
     message: String,
@@ -65,7 +67,8 @@ impl From<ApiError> for CliError {
 }
 
 impl Api {
-    /// That of the fleet of that name here, or at that address; without either, that of the only fleet here.
+    /// Returns a client for a local fleet's name or for a URL. With neither, selects the only local
+    /// fleet.
     pub fn resolve(fleet: Option<&str>, token_file: Option<&PathBuf>) -> Result<Self, CliError> {
         match fleet.filter(|fleet| !local::is_name(fleet)) {
             Some(url) => Self::from_url(url, token_file),
@@ -73,7 +76,7 @@ impl Api {
         }
     }
 
-    /// The one at that address, which may lack its `http://`.
+    /// Returns a client for a URL. The `http://` prefix is optional.
     pub fn from_url(url: &str, token_file: Option<&PathBuf>) -> Result<Self, CliError> {
         let url = url.trim_end_matches('/');
         let url = match url.contains("://") {
@@ -84,7 +87,7 @@ impl Api {
         Self::new(Endpoint::Url(url), token)
     }
 
-    /// The one on that socket.
+    /// Returns a client for a Unix socket.
     pub fn from_socket(socket: &Path) -> Result<Self, CliError> {
         Self::new(Endpoint::Socket(socket.to_owned()), None)
     }
@@ -106,7 +109,7 @@ impl Api {
         }
     }
 
-    /// What the run is called, where it was found here: `demo.1`.
+    /// Returns the name of the run, such as `demo.1`, if it is local.
     pub fn run_name(&self) -> Option<String> {
         match &self.endpoint {
             Endpoint::Url(_) => None,
@@ -114,35 +117,35 @@ impl Api {
         }
     }
 
-    /// Asks for one thing under `/v1`.
+    /// Sends a GET request for a path under `/v1` and parses the JSON response.
     pub fn get<T: DeserializeOwned>(&self, resource: &str) -> Result<T, CliError> {
         let response = self.fetch(Method::GET, &format!("/v1/{resource}"), None)?;
         serde_json::from_slice(&response).map_err(|_| self.not_an_api_error(200).into())
     }
 
-    /// Says one thing.
+    /// Sends a request with a JSON body to a path under `/v1` and discards the response body.
     pub fn send_json(&self, method: Method, resource: &str, body: &Value) -> Result<(), ApiError> {
         let body = Some(body.to_string());
         self.fetch(method, &format!("/v1/{resource}"), body)
             .map(drop)
     }
 
-    /// Whether the fleet is kept from there.
+    /// Returns whether this run holds the fleet's lease.
     pub fn is_leader(&self) -> bool {
         self.fetch(Method::GET, "/readyz", None).is_ok()
     }
 
-    /// Whether anybody is there.
+    /// Returns whether the endpoint accepts connections.
     pub fn is_reachable(&self) -> bool {
         self.block_on(TIMEOUT, self.connect()).is_ok()
     }
 
-    /// Begins to hear something that may go on for as long as it likes.
+    /// Sends a GET request and returns its response as a stream of unlimited duration.
     pub fn get_stream(&self, resource: &str) -> Result<ResponseStream<'_>, ApiError> {
         self.open_stream(Method::GET, resource, None)
     }
 
-    /// The same as the answer to any request.
+    /// Like `get_stream`, but with any method and an optional body.
     pub fn open_stream(
         &self,
         method: Method,
@@ -225,7 +228,7 @@ impl Api {
     }
 
     fn transport_error(&self, error: &BoxError) -> ApiError {
-        // The first cause says most: that a connection was refused, not that there is none.
+        // Report the root cause, such as "connection refused", which says more than its wrappers.
         let mut root_cause: &dyn Error = &**error;
         while let Some(source) = root_cause.source() {
             root_cause = source;
@@ -237,7 +240,7 @@ impl Api {
         self.unreachable_error(&format!("{root_cause}{hint}"))
     }
 
-    /// There is no answer, for this reason.
+    /// Returns an error for a control API that is unreachable for the given reason.
     fn unreachable_error(&self, message: &str) -> ApiError {
         ApiError {
             code: None,
@@ -254,7 +257,7 @@ impl Api {
         self.unreachable_error(&format!("this is no control API of Evenkeel's{code}"))
     }
 
-    /// What an answer says that is no success.
+    /// Converts an error response into an `ApiError`.
     fn response_error(&self, code: u16, body: &[u8]) -> ApiError {
         let url = self.name();
         let problem: Value = serde_json::from_slice(body).unwrap_or_default();
@@ -277,14 +280,14 @@ impl Api {
 
 impl Drop for Api {
     fn drop(&mut self) {
-        // A name that is still looked up is not waited for.
+        // Do not wait for a pending DNS lookup.
         if let Some(runtime) = self.runtime.take() {
             runtime.shutdown_background();
         }
     }
 }
 
-/// An answer that comes bit by bit.
+/// A streaming response.
 pub struct ResponseStream<'a> {
     api: &'a Api,
     headers: HeaderMap,
@@ -296,12 +299,12 @@ impl ResponseStream<'_> {
         self.headers.get(name)?.to_str().ok()
     }
 
-    /// What comes next; None at its orderly end.
+    /// Returns the next chunk, or `None` if the stream ended normally.
     pub fn next(&mut self) -> Result<Option<Bytes>, ApiError> {
         self.next_within(Duration::MAX)
     }
 
-    /// The same, where a longer silence is an error.
+    /// Like `next`, but fails if no data arrives within the time limit.
     pub fn next_within(&mut self, time_limit: Duration) -> Result<Option<Bytes>, ApiError> {
         let (api, body) = (self.api, &mut self.body);
         let next = api.block_on(time_limit, async {
@@ -323,7 +326,7 @@ async fn read_body(body: Incoming) -> Result<Bytes, BoxError> {
         .to_bytes())
 }
 
-/// Where to connect.
+/// Returns the `host:port` to connect to.
 fn address(url: &Uri) -> Result<String, BoxError> {
     if url.scheme_str() != Some("http") {
         return Err("the control API is plain HTTP: write http://".into());

@@ -1,4 +1,5 @@
-//! Executors that run on as processes of this machine after the last run of their fleet.
+//! Finds executor processes that are still running on this machine after their fleet's last run has
+//! ended.
 
 use crate::{client::local, messages, runtime::runtime};
 use evenkeel::{process::ProcessCluster, shell};
@@ -7,7 +8,8 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// Where the state of processes is kept unless `--state` says otherwise: a folder for each fleet.
+/// Returns the default root for process state, which has one directory per fleet. `--state`
+/// overrides it.
 pub fn state_root() -> Option<PathBuf> {
     let xdg_state_home = env::var_os("XDG_STATE_HOME").filter(|path| !path.is_empty());
     let xdg_state_home = xdg_state_home.map(PathBuf::from);
@@ -15,7 +17,8 @@ pub fn state_root() -> Option<PathBuf> {
     Some(state_home.join("evenkeel"))
 }
 
-/// Which of them that fleet has, or each fleet, and how they are ended; None where nobody has any.
+/// Describes the leftover executors of one fleet, or of all fleets, and how to terminate them.
+/// Returns `None` if there are none.
 pub fn describe(fleet: Option<&str>) -> Option<String> {
     let root = state_root()?;
     let fleets = match fleet {
@@ -39,7 +42,8 @@ pub fn describe(fleet: Option<&str>) -> Option<String> {
     (!descriptions.is_empty()).then(|| descriptions.join("; "))
 }
 
-/// Those whose state is in that folder, unless a run that is not found from here keeps them.
+/// Returns the IDs of the executors in a state directory, unless a run that is not visible from
+/// here still holds their lease.
 fn executor_ids(state_dir: &Path, fleet: &str) -> Option<Vec<String>> {
     let result = runtime()
         .ok()?

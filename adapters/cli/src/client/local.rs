@@ -1,4 +1,5 @@
-//! The fleets that run on this machine, found by their names: each run has a socket that is called so.
+//! Finds the fleets running on this machine by name. Each run has a Unix socket named after its
+//! fleet.
 
 use crate::{
     client::{api::Api, leftovers},
@@ -34,12 +35,12 @@ impl Run {
         })
     }
 
-    /// What it alone is called: `demo.1`.
+    /// Returns the unique name of the run, such as `demo.1`.
     fn name(&self) -> String {
         format!("{}.{}", self.fleet, self.number)
     }
 
-    /// The same, and where its executors run.
+    /// Returns the name of the run and the cluster that its executors run on.
     fn name_with_cluster(&self) -> String {
         let fleet = Api::from_socket(&self.path).and_then(|api| api.get::<FleetStatus>("fleet"));
         match fleet.ok().and_then(|fleet| fleet.place) {
@@ -49,12 +50,12 @@ impl Run {
     }
 }
 
-/// What the run that serves that socket is called: `demo.1`.
+/// Returns the name of the run that serves a socket, such as `demo.1`.
 pub fn run_name(socket: &Path) -> Option<String> {
     Some(Run::from_socket(socket.to_owned())?.name())
 }
 
-/// All that run here.
+/// Returns all runs on this machine, sorted.
 fn all_runs() -> Vec<Run> {
     let dirs = all_socket_dirs().into_iter();
     let files = dirs.filter_map(|dir| fs::read_dir(dir).ok());
@@ -67,22 +68,23 @@ fn all_runs() -> Vec<Run> {
     runs
 }
 
-/// The fleets that run here.
+/// Returns the names of the fleets running on this machine.
 pub fn fleets() -> BTreeSet<String> {
     all_runs().into_iter().map(|run| run.fleet).collect()
 }
 
-/// Whether that may be a fleet's name, or one with the number of a run: `demo`, `demo.2`. Else it is where a control API is.
+/// Returns whether the text is a fleet name with an optional run number (`demo`, `demo.2`), as
+/// opposed to the address of a control API.
 pub fn is_name(text: &str) -> bool {
     let (fleet, number) = text.split_once('.').unwrap_or((text, "1"));
     let is_label_char = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
     !fleet.is_empty() && fleet.chars().all(is_label_char) && number.parse::<u32>().is_ok()
 }
 
-/// Where the fleet of that name is served on this machine; without a name, the only one.
+/// Returns the socket of the named local fleet, or of the only local fleet if no name is given.
 ///
 /// # Errors
-/// There is none, or which one is meant can't be told.
+/// Fails if no run matches, or if the choice is ambiguous.
 pub fn find(name: Option<&str>) -> Result<PathBuf, CliError> {
     let local_runs = all_runs();
     let fleets: BTreeSet<&str> = local_runs.iter().map(|run| &*run.fleet).collect();
@@ -114,7 +116,7 @@ pub fn find(name: Option<&str>) -> Result<PathBuf, CliError> {
         }
         [run] => Ok(run.path.clone()),
         _ => {
-            // One of them keeps the fleet, and the others wait for its end.
+            // Usually one run holds the lease and the others are on standby.
             let is_leader =
                 |run: &&&Run| Api::from_socket(&run.path).is_ok_and(|api| api.is_leader());
             let leaders: Vec<_> = runs.iter().filter(is_leader).collect();

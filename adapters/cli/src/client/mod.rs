@@ -1,4 +1,4 @@
-//! Asks fleets that run: here by their names, elsewhere by their URLs.
+//! Client for running fleets: local ones are found by name, remote ones by URL.
 
 pub mod api;
 pub mod leftovers;

@@ -1,30 +1,30 @@
-//! What the control API says of a fleet, as far as commands need it.
+//! The parts of the control API's responses that the subcommands need.
 
 use crate::{exit::CliError, messages};
 use evenkeel::{core::plan::Unmet, status::FleetStatus};
 use serde::Deserialize;
 
-/// There is no such group.
+/// Returns the error for a group that the fleet does not have.
 pub fn unknown_group(fleet: &FleetStatus, group: &str) -> CliError {
     let available: Vec<_> = fleet.groups.keys().map(|name| &**name).collect();
     let (fleet, available) = (&fleet.fleet, available.join(", "));
     format!("fleet {fleet} has no group {group:?}; it has {available}").into()
 }
 
-/// Whether that keeps any group of a fleet from its target.
+/// Returns whether any group of the fleet misses its target for the given reason.
 pub fn has_unmet(fleet: &FleetStatus, unmet: Unmet) -> bool {
     let mut groups = fleet.groups.values();
     groups.any(|group| group.unmet.contains_key(&unmet))
 }
 
-/// All that are not gone.
+/// The response of `GET /v1/executors`: all executors that still exist.
 #[derive(Deserialize)]
 pub struct Executors {
     pub executors: Vec<Executor>,
 }
 
 impl Executors {
-    /// Which there are, to be said after one that is not.
+    /// Returns a hint that lists the executors, for appending to a "not found" error.
     pub fn hint(&self) -> String {
         let ids: Vec<_> = self
             .executors
@@ -38,11 +38,11 @@ impl Executors {
     }
 }
 
-/// One of them.
+/// One executor in the response.
 #[derive(Deserialize)]
 pub struct Executor {
     pub id: String,
-    // Controllers before 0.2 don't tell.
+    // Controllers before 0.2 do not send this field.
     #[serde(default)]
     pub number: Option<u32>,
     #[serde(default)]
@@ -50,12 +50,12 @@ pub struct Executor {
     pub group: String,
     pub class: String,
     pub registered: bool,
-    /// The rule by which it is let go.
+    /// The rule under which the executor is being removed, if any.
     pub leaves_by: Option<String>,
 }
 
 impl Executor {
-    /// Whether its end is still to come.
+    /// Returns whether the executor has not exited yet.
     pub fn is_alive(&self) -> bool {
         !matches!(&*self.class, "failed" | "succeeded")
     }

@@ -1,9 +1,10 @@
-//! The control API's token, in a file.
+//! Reads the control API's bearer token from a file.
 
 use crate::{exit::CliError, print};
 use std::{os::unix::fs::PermissionsExt, path::Path};
 
-/// Whether other accounts of this machine can read that file. In a pod there are none.
+/// Returns whether other users on this machine can read the file. Always false in a pod, which has
+/// no other users.
 fn is_world_readable(file: &Path) -> bool {
     let has_mode = |path: &Path, bits: u32| {
         let metadata = path.metadata();
@@ -14,7 +15,7 @@ fn is_world_readable(file: &Path) -> bool {
     !in_pod && has_mode(&path, 0o004) && path.ancestors().skip(1).all(|dir| has_mode(dir, 0o001))
 }
 
-/// The text of a file that has tokens.
+/// Reads a file that contains tokens, and warns if other users can read it.
 pub fn read_secret(file: &Path) -> Result<String, CliError> {
     let text = evenkeel::file::text(file)?;
     if is_world_readable(file) {
@@ -26,7 +27,7 @@ pub fn read_secret(file: &Path) -> Result<String, CliError> {
     Ok(text)
 }
 
-/// The bearer token in that file: its first line.
+/// Reads the bearer token from the first line of a file.
 pub fn read_token(file: &Path) -> Result<String, CliError> {
     match read_secret(file)?.lines().next().unwrap_or_default().trim() {
         "" => Err(format!("{}: there is no token in its first line", file.display()).into()),

@@ -1,4 +1,4 @@
-//! Completion in bash: it splits words at = and :, and here they are made whole again.
+//! Bash completion. Bash splits words at `=` and `:`, so this module joins them again.
 
 use clap::Command;
 use clap_complete::{
@@ -12,13 +12,15 @@ use std::{
     path::Path,
 };
 
-/// Where the library's script puts in the word at the cursor, as far as that is before it.
+/// The line of `clap_complete`'s script that replaces the current word with its part before the
+/// cursor.
 const ORIGINAL_LINE: &str = r#"words[COMP_CWORD]="$2""#;
-/// The same, and an = or : there is kept: `small=` would look like `small `.
+/// The replacement for that line. It keeps a `=` or `:` at the cursor, because `small=` would
+/// otherwise look like `small `.
 const PATCHED_LINE: &str =
     r#"[[ "${COMP_WORDS[COMP_CWORD]}" == [=:]* ]] || words[COMP_CWORD]="$2""#;
 
-/// The library's, for whole words.
+/// Wraps `clap_complete`'s Bash completer so that it sees unsplit words.
 pub struct Bash;
 
 impl EnvCompleter for Bash {
@@ -58,7 +60,8 @@ impl EnvCompleter for Bash {
         words.truncate(index.saturating_add(1));
         let (words, prefix) = rejoin_words(words);
         let last = words.len().saturating_sub(1);
-        // Where options alone are left, bash would write the -- that they have in common.
+        // Offer options only once a word is started. If only options remained, Bash would insert
+        // their common prefix `--`.
         let is_started = words.last().is_some_and(|word| !word.is_empty());
         let candidates = engine::complete(command, words, last, dir)?;
         let candidates = candidates
@@ -78,7 +81,8 @@ impl EnvCompleter for Bash {
     }
 }
 
-/// The words as they are typed, and the part of the last one that bash leaves as it is.
+/// Joins the words that Bash split at `=` and `:`. Also returns the prefix of the last word that
+/// Bash will not replace.
 pub fn rejoin_words(parts: impl IntoIterator<Item = OsString>) -> (Vec<OsString>, OsString) {
     let (mut words, mut prefix) = (Vec::<OsString>::new(), OsString::new());
     let mut follows_separator = false;
@@ -102,7 +106,7 @@ pub fn rejoin_words(parts: impl IntoIterator<Item = OsString>) -> (Vec<OsString>
     (words, prefix)
 }
 
-/// Whether bash has split a word there.
+/// Returns whether the part is a separator at which Bash split a word.
 fn is_separator(part: &OsStr) -> bool {
     let part = part.as_encoded_bytes();
     !part.is_empty() && part.iter().all(|byte| b"=:".contains(byte))

@@ -1,4 +1,5 @@
-//! Completion in shells: they ask this command, and it asks the fleets that run here for their groups and executors.
+//! Dynamic shell completion. The shell calls this command, which queries local fleets for their
+//! groups and executors.
 
 mod bash;
 
@@ -23,22 +24,22 @@ use std::{
     time::Duration,
 };
 
-/// A shell that asks sets this.
+/// The environment variable that a shell sets to request completions.
 const COMPLETE_VAR: &str = "EVENKEEL_COMPLETE";
 const SHELLS: Shells<'_> = Shells(&[&bash::Bash, &Elvish, &Fish, &Powershell, &Zsh]);
-/// How long fleets may take to answer, all of it: somebody waits at a prompt.
+/// Total time allowed for querying fleets. It is short because the user is waiting at a prompt.
 const TIMEOUT: Duration = Duration::from_millis(700);
 
-/// Answers a shell that asks, and ends then.
+/// If a shell is requesting completions, prints them and exits.
 pub fn complete_if_requested() {
     let completer = CompleteEnv::with_factory(Cli::command).var(COMPLETE_VAR);
     completer.shells(SHELLS).complete();
 }
 
-/// Prints the script by which that shell asks.
+/// Prints the completion script for a shell.
 pub fn script(shell: Shell) -> Exit {
     let mut program = PathBuf::from(env::args_os().next().unwrap_or_default());
-    // By a name alone, it is found as it was now.
+    // Make a relative path absolute. A bare name is left for the shell to look up in `PATH` again.
     if program.components().count() > 1 {
         program = path::absolute(&program).unwrap_or(program);
     }
@@ -53,7 +54,8 @@ pub fn script(shell: Shell) -> Exit {
     }
 }
 
-/// The fleets that run here; and what may stand in their place, where there is only one.
+/// Completes the fleet argument with the names of local fleets. If there is only one, it may be
+/// omitted, so its groups or executors are offered too.
 pub fn fleets() -> Vec<CompletionCandidate> {
     let fleets = local::fleets();
     let operands = match (fleets.len(), partial_command()) {
@@ -64,7 +66,8 @@ pub fn fleets() -> Vec<CompletionCandidate> {
     candidates.map(CompletionCandidate::new).collect()
 }
 
-/// What the command that is being written takes after a fleet: its groups, or its executors.
+/// Completes the arguments after the fleet with its groups or executors, depending on the
+/// subcommand.
 pub fn groups_or_executors() -> Vec<CompletionCandidate> {
     let Some((command, args)) = partial_command() else {
         return Vec::new();
@@ -79,7 +82,7 @@ pub fn groups_or_executors() -> Vec<CompletionCandidate> {
         _ => false,
     };
     let fleet = fleet.filter(|arg| !is_operand(arg)).cloned();
-    // Other machines are not asked for a completion.
+    // Completion never contacts remote fleets.
     let is_remote = fleet.as_ref().is_some_and(|name| !local::is_name(name));
     if lacks_number || is_remote {
         return Vec::new();
@@ -88,7 +91,7 @@ pub fn groups_or_executors() -> Vec<CompletionCandidate> {
     candidates.map(CompletionCandidate::new).collect()
 }
 
-/// The command that is being written, and its arguments so far.
+/// Parses the command line being completed, and returns its subcommand and the arguments so far.
 fn partial_command() -> Option<(String, ArgMatches)> {
     let words = env::args_os().skip_while(|word| word != "--").skip(1);
     let (words, _) = bash::rejoin_words(words);
@@ -96,7 +99,8 @@ fn partial_command() -> Option<(String, ArgMatches)> {
     cli.try_get_matches_from(words).ok()?.remove_subcommand()
 }
 
-/// What that command takes of that fleet here, or of the only one; nothing, where the answer takes long.
+/// Fetches the groups or executors that a subcommand accepts from the given local fleet, or from
+/// the only one. Returns nothing on timeout.
 fn fetch_candidates(command: String, fleet: Option<String>) -> Vec<String> {
     let fetch = move || {
         let api = || Api::resolve(fleet.as_deref(), None).ok();
@@ -115,7 +119,7 @@ fn fetch_candidates(command: String, fleet: Option<String>) -> Vec<String> {
         }
     };
     let (sender, receiver) = mpsc::channel();
-    // It ends with this process.
+    // The thread is not joined; it ends when the process exits.
     thread::spawn(move || sender.send(fetch()));
     let result = receiver.recv_timeout(TIMEOUT).ok();
     result.flatten().unwrap_or_default()

@@ -1,24 +1,24 @@
-//! What a file is: told by what stands in it, whatever its name is.
+//! Detects the format of an input file from its content, regardless of its name.
 
 use super::{Application, emr, pods::Object, spark_application, submit};
 use crate::spark::{ImportError, Setting, properties};
 use evenkeel::{file, template::object};
 use serde_json::Value;
 
-/// What a file describes.
+/// The detected content of an input file.
 pub enum Content {
-    /// An application of Spark.
+    /// A Spark application.
     Spark(Application),
-    /// Objects that have pods.
+    /// Kubernetes objects that have pod templates.
     Pods(Vec<Object>),
-    /// Settings of others than Spark, and what is to be said of them.
+    /// Properties without any Spark setting, and the error to report if they cannot be used.
     Unrecognized(Vec<Setting>, ImportError),
 }
 
-/// For who brings something else.
+/// The hint for input in an unsupported format.
 const FORMATS_HINT: &str = "evenkeel import --help says what is taken";
 
-/// Tells what a text of that name is.
+/// Detects the format of `text` and parses it. `name` is used in messages.
 pub fn detect(text: &str, name: &str) -> Result<Content, ImportError> {
     let invalid = |message: &str| ImportError(format!("{name}: {message}"));
     let lines = || text.lines().map(str::trim_start);
@@ -68,10 +68,10 @@ pub fn detect(text: &str, name: &str) -> Result<Content, ImportError> {
     Ok(Content::Unrecognized(settings, error))
 }
 
-/// Objects of Kubernetes, or JSON of other tools.
+/// Parses Kubernetes objects, or the JSON of other tools.
 fn from_documents(documents: Vec<Value>, name: &str) -> Result<Content, ImportError> {
     let invalid = |message: String| ImportError(format!("{name}: {message}"));
-    // What kubectl gets is a list.
+    // `kubectl get` wraps multiple objects in a `List`.
     let documents = documents.into_iter().flat_map(|mut document| {
         if !object::kind_of(&document).is_some_and(|kind| kind.ends_with("List")) {
             return vec![document];
@@ -103,7 +103,8 @@ fn from_documents(documents: Vec<Value>, name: &str) -> Result<Content, ImportEr
             others.push(kind);
         }
     }
-    // Beside an application, a map of settings is what it mounts.
+    // A ConfigMap with Spark settings is only imported on its own. Next to an application, it is
+    // just a mounted file.
     if applications.is_empty() {
         applications = config_maps;
     }
@@ -128,7 +129,7 @@ fn from_documents(documents: Vec<Value>, name: &str) -> Result<Content, ImportEr
     }
 }
 
-/// The settings of Spark in a ConfigMap.
+/// Returns the Spark settings in a ConfigMap, if it has any.
 fn settings_in(document: &Value, name: &str) -> Option<Application> {
     if object::kind_of(document) != Some("ConfigMap") {
         return None;

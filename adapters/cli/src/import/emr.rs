@@ -1,11 +1,11 @@
-//! JSON by which other services are told of an application of Spark: configurations of EMR, jobs of EMR on Kubernetes, batches of Livy,
-//! or a plain map of settings.
+//! Imports a Spark application from the JSON of other services: EMR configurations, EMR on EKS
+//! jobs, Livy batches, or a plain map of settings.
 
 use super::{Application, items, submit};
 use crate::spark::{Setting, units};
 use serde_json::{Map, Value};
 
-/// Fields of a batch of Livy, and the settings that they are.
+/// The fields of a Livy batch, each with the Spark setting that it corresponds to.
 const LIVY: [(&str, &str); 5] = [
     ("name", "spark.app.name"),
     ("numExecutors", "spark.executor.instances"),
@@ -14,7 +14,7 @@ const LIVY: [(&str, &str); 5] = [
     ("pyFiles", "spark.submit.pyFiles"),
 ];
 
-/// The application in that document; None where there is none.
+/// Returns the application that the document describes, or `None` if it describes none.
 pub fn parse(document: &Value, name: &str) -> Option<Application> {
     let mut application = Application::default();
     match document {
@@ -32,14 +32,14 @@ pub fn parse(document: &Value, name: &str) -> Option<Application> {
     found.then_some(application)
 }
 
-/// A field by its name, whose first letter some tools write large.
+/// Looks up a field case-insensitively, because some tools capitalize the first letter.
 fn field<'a>(map: &'a Value, name: &str) -> Option<&'a Value> {
     let map = map.as_object()?;
     let is_match = |(key, _): &(&String, &Value)| key.eq_ignore_ascii_case(name);
     map.iter().find(is_match).map(|(_, value)| value)
 }
 
-/// `[{"Classification": "spark-defaults", "Properties": {…}}]`
+/// Reads EMR configurations: `[{"Classification": "spark-defaults", "Properties": {…}}]`.
 fn read_classifications(entries: &[Value], name: &str, application: &mut Application) {
     for entry in entries {
         let Some(kind) = field(entry, "classification").and_then(Value::as_str) else {
@@ -67,7 +67,8 @@ fn read_properties(properties: &Map<String, Value>, name: &str, application: &mu
     }
 }
 
-/// A job of EMR on Kubernetes or without servers: its options come after its configuration, as there.
+/// Reads an EMR on EKS or EMR Serverless job. As in EMR, its `spark-submit` options override its
+/// configuration.
 fn read_job(document: &Value, name: &str, application: &mut Application) {
     let overrides = field(document, "configurationOverrides");
     let overrides = overrides.and_then(|overrides| field(overrides, "applicationConfiguration"));
@@ -93,7 +94,7 @@ fn read_job(document: &Value, name: &str, application: &mut Application) {
     }
 }
 
-/// `{"file": "app.py", "executorMemory": "4g", "conf": {…}}`
+/// Reads a Livy batch: `{"file": "app.py", "executorMemory": "4g", "conf": {…}}`.
 fn read_livy_batch(map: &Map<String, Value>, name: &str, application: &mut Application) {
     if !map.contains_key("file") && !map.contains_key("conf") {
         return;
@@ -111,7 +112,7 @@ fn read_livy_batch(map: &Map<String, Value>, name: &str, application: &mut Appli
     }
 }
 
-/// A value as settings write it.
+/// Formats a JSON value as the value of a Spark setting.
 pub fn to_setting_value(value: &Value) -> String {
     match value {
         Value::String(text) => text.clone(),

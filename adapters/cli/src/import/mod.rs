@@ -1,4 +1,5 @@
-//! `evenkeel import`: a fleet file from a file of another tool that describes executors. What it is, is told by what stands in it.
+//! `evenkeel import`: generates a fleet file from another tool's description of executors. The
+//! format is detected from the content.
 
 mod content;
 mod emr;
@@ -22,24 +23,24 @@ use std::{
     path::Path,
 };
 
-/// A fleet file, and what is not in it.
+/// A generated fleet file, and the input that it does not cover.
 pub struct Generated {
     pub text: String,
-    /// What is probably not meant.
+    /// Warnings about likely mistakes.
     pub warnings: Vec<String>,
-    /// What could not be carried over, and why.
+    /// The items that could not be carried over, each with the reason.
     pub unsupported: Vec<(String, String)>,
 }
 
 impl Generated {
-    /// What nobody could run is not made.
+    /// Validates the generated text, so that an invalid fleet file is never written.
     pub fn new(
         text: String,
         name: &str,
         unsupported: Vec<(String, String)>,
     ) -> Result<Self, ImportError> {
         let file = file::parse(&text, name).map_err(|error| {
-            // Said of what the faulty value is from.
+            // Name the input that the invalid value came from, using the comment on its line.
             let line = error.at.and_then(|at| usize::try_from(at.line).ok());
             let line = line.and_then(|line| text.lines().nth(line.saturating_sub(1)));
             let from = line.and_then(|line| line.split_once("  # "));
@@ -61,30 +62,30 @@ impl Generated {
     }
 }
 
-/// What is known of a Spark application, wherever that was written.
+/// A Spark application, independent of the format that it was read from.
 #[derive(Debug, Default)]
 pub struct Application {
     pub settings: Vec<Setting>,
-    /// The pod template that the settings go over.
+    /// The pod template, which the settings override.
     pub template: Option<Value>,
-    /// What the settings don't say and could not be carried over, and why.
+    /// The items other than settings that could not be carried over, each with the reason.
     pub unsupported: Vec<(String, String)>,
-    /// What needs no counterpart, and why.
+    /// The items that need no equivalent, each with the reason.
     pub unneeded: Vec<(String, String)>,
 }
 
 impl Application {
-    /// That was set at that place.
+    /// Adds a setting. `origin` says where it was set.
     pub fn set(&mut self, key: &str, value: &str, origin: &str) {
         self.settings.push(Setting::new(key, value, origin));
     }
 
-    /// That could not be carried over.
+    /// Records an item that could not be carried over.
     pub fn mark_unsupported(&mut self, item: &str, reason: &str) {
         self.unsupported.push((item.to_owned(), reason.to_owned()));
     }
 
-    /// That needs no counterpart.
+    /// Records an item that needs no equivalent.
     pub fn mark_unneeded(&mut self, item: &str, reason: &str) {
         self.unneeded.push((item.to_owned(), reason.to_owned()));
     }
@@ -99,7 +100,7 @@ impl From<Vec<Setting>> for Application {
     }
 }
 
-/// `evenkeel import`.
+/// Runs `evenkeel import`.
 pub fn import(args: &ImportArgs) -> Result<Exit, CliError> {
     let (name, text) = read(&args.file)?;
     let generated = match content::detect(&text, &name)? {
@@ -108,7 +109,7 @@ pub fn import(args: &ImportArgs) -> Result<Exit, CliError> {
             "{name}: --set is for the settings of Spark, and there are none in this file"
         ))),
         Content::Pods(objects) => pods::generate(&objects, &name),
-        // Settings may all be on the command line.
+        // All settings may come from the command line.
         Content::Unrecognized(settings, _) if settings.is_empty() && !args.set.is_empty() => {
             spark::generate(Application::default(), &args.set, &name, false)
         }
@@ -117,16 +118,16 @@ pub fn import(args: &ImportArgs) -> Result<Exit, CliError> {
     finish(&generated?, &args.to)
 }
 
-/// `evenkeel import-spark`.
+/// Runs `evenkeel import-spark`.
 pub fn import_spark(args: &SparkArgs) -> Result<Exit, CliError> {
-    // Without a file there is --keys.
+    // clap requires either a file or `--keys`.
     let Some(path) = args.conf.as_ref().filter(|_| !args.keys) else {
         return write_output(&spark::keys_table(), &args.to);
     };
     let (name, text) = read(path)?;
     let application = match content::detect(&text, &name)? {
         Content::Spark(application) => application,
-        // What Spark needs may all be on the command line.
+        // All Spark settings may come from the command line.
         Content::Unrecognized(settings, _) if !args.set.is_empty() => settings.into(),
         Content::Unrecognized(_, error) => return Err(error.into()),
         Content::Pods(objects) => {
@@ -139,7 +140,7 @@ pub fn import_spark(args: &SparkArgs) -> Result<Exit, CliError> {
     finish(&generated, &args.to)
 }
 
-/// Writes what was made, and says what is not in it.
+/// Writes the fleet file, then prints the warnings and the items that were not carried over.
 fn finish(generated: &Generated, output: &OutputArgs) -> Result<Exit, CliError> {
     let result = write_output(&generated.text, output)?;
     for warning in &generated.warnings {
@@ -160,7 +161,7 @@ impl From<ImportError> for CliError {
     }
 }
 
-/// The name and the text of a file, or of standard input.
+/// Reads a file, or standard input for `-`. Returns its display name and its text.
 fn read(path: &Path) -> Result<(String, String), CliError> {
     if path == Path::new("-") {
         let name = "standard input";
@@ -172,13 +173,13 @@ fn read(path: &Path) -> Result<(String, String), CliError> {
     Ok((path.display().to_string(), file::text(path)?))
 }
 
-/// To the file that was named, or to standard output.
+/// Writes the text to the output file, or to standard output.
 fn write_output(text: &str, output: &OutputArgs) -> Result<Exit, CliError> {
     let Some(path) = &output.output else {
         return Ok(print::text(text));
     };
     let mut options = OpenOptions::new();
-    // What was imported may have had passwords in it.
+    // Make the file private, because the imported input may contain passwords.
     let options = options.write(true).create(true).truncate(true).mode(0o600);
     let file = options.create_new(!output.force).open(path);
     let result = file.and_then(|mut file| {
@@ -197,17 +198,17 @@ fn write_output(text: &str, output: &OutputArgs) -> Result<Exit, CliError> {
     Err(format!("{}: {message}", path.display()).into())
 }
 
-/// The items of a list; of what is none, nothing.
+/// Returns the items of a JSON array, or nothing if the value is not an array.
 pub fn items(list: &Value) -> &[Value] {
     list.as_array().map_or(&[], Vec::as_slice)
 }
 
-/// The entries of a map; of what is none, nothing.
+/// Returns the entries of a JSON object, or nothing if the value is not an object.
 pub fn entries(map: &Value) -> impl Iterator<Item = (&String, &Value)> {
     map.as_object().into_iter().flatten()
 }
 
-/// A list of what is not in a file, as comments at its end.
+/// Appends a titled list of items and reasons to the file as YAML comments.
 pub fn append_comments(text: &mut String, title: &str, keys: &[(String, String)]) {
     if keys.is_empty() {
         return;

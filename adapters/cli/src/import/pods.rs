@@ -1,4 +1,5 @@
-//! Fleets of what has pods in Kubernetes: workers of Dask and Ray, Deployments, Jobs, and single pods.
+//! Imports Kubernetes objects that have pod templates: Dask and Ray workers, Deployments, Jobs and
+//! single pods.
 
 use super::{
     Generated, append_comments, emr::to_setting_value, entries, items,
@@ -15,17 +16,17 @@ use evenkeel::{
 };
 use serde_json::{Value, json};
 
-/// An object, and the groups that it makes.
+/// A Kubernetes object and the groups derived from it.
 pub struct Object {
     pub kind: String,
     name: String,
     namespace: Option<String>,
     groups: Vec<Group>,
-    /// What could not be carried over, and why.
+    /// The items that could not be carried over, each with the reason.
     pub unsupported: Vec<(String, String)>,
 }
 
-/// Executors of one template.
+/// A group of executors with one pod template.
 struct Group {
     name: String,
     target: u64,
@@ -34,10 +35,11 @@ struct Group {
 }
 
 impl Object {
-    /// What that document describes; None where it has no pods.
+    /// Parses a document. Returns `None` if it has no pod template.
     ///
     /// # Errors
-    /// It does not say enough.
+    /// Fails if required information is missing, such as the cluster name of a RayJob that has not
+    /// started.
     pub fn parse(document: &Value) -> Result<Option<Self>, String> {
         let Some(kind) = object::kind_of(document).map(str::to_owned) else {
             return Ok(None);
@@ -70,7 +72,7 @@ impl Object {
         Ok(Some(object))
     }
 
-    /// Kubernetes' own kinds.
+    /// Imports one of the built-in Kubernetes kinds.
     fn import_builtin(&mut self, document: &Value) -> Option<()> {
         let mut template = object::template_in(document)?;
         let spec = &document["spec"];
@@ -105,7 +107,8 @@ impl Object {
         Some(())
     }
 
-    /// Some makers of pods take all that have their labels. Those of a Deployment ask for a hash, too.
+    /// Warns about controllers that adopt every pod with matching labels. A Deployment's ReplicaSet
+    /// does not, because it also selects on the template hash.
     fn warn_if_adopting(&mut self, document: &Value) {
         let metadata = &document["metadata"];
         let controller = match self.kind.as_str() {
@@ -132,7 +135,7 @@ impl Object {
         self.groups.last_mut().expect("it was just added")
     }
 
-    /// How many pods a job has at once.
+    /// Returns the parallelism of a Job, and records its unsupported fields.
     fn import_job(&mut self, spec: &Value) -> u64 {
         self.mark_field_unsupported(
             spec,
@@ -155,7 +158,7 @@ impl Object {
         spec["parallelism"].as_u64().unwrap_or(1)
     }
 
-    /// The jobs of a JobSet, each with its pods.
+    /// Adds a group for each replicated job of a JobSet.
     fn import_job_set(&mut self, jobs: &Value) {
         for job in items(jobs) {
             let spec = &job["template"]["spec"];
@@ -172,7 +175,7 @@ impl Object {
         }
     }
 
-    /// That could not be carried over.
+    /// Records an item that could not be carried over, unless it is already recorded.
     fn mark_unsupported(&mut self, item: &str, reason: &str) {
         let entry = (item.to_owned(), reason.to_owned());
         if !self.unsupported.contains(&entry) {
@@ -180,7 +183,8 @@ impl Object {
         }
     }
 
-    /// Workers of a Dask cluster, with the variables that its operator gives them. The scheduler stays as it is.
+    /// Adds the workers of a Dask cluster, with the environment variables that the Dask operator
+    /// sets. The scheduler is not imported.
     fn import_dask(&mut self, worker: &Value, cluster: &str) {
         let mut template = extract_template(&json!({"spec": worker["spec"]}));
         let labels = json!({"dask.org/cluster-name": cluster, "dask.org/component": "worker"});
@@ -202,7 +206,8 @@ impl Object {
         self.add_group("workers", target, template);
     }
 
-    /// The worker groups of a Ray cluster, started as its operator starts them. The head stays as it is.
+    /// Adds the worker groups of a Ray cluster, with the start command that KubeRay generates. The
+    /// head is not imported.
     fn import_ray(&mut self, document: &Value, spec: &Value) -> Result<(), String> {
         let port = spec.pointer("/headGroupSpec/rayStartParams/port");
         let port = port.map_or("6379".to_owned(), to_setting_value);
@@ -212,7 +217,7 @@ impl Object {
             _ => Some(self.name.as_str()),
         };
         let head = match (named.and_then(Value::as_str), cluster) {
-            // A service of its own leads to the cluster that serves.
+            // A RayService has its own Service, which points to the active cluster.
             (Some(named), _) if self.kind != "RayService" => named.to_owned(),
             (_, Some(cluster)) => format!("{cluster}-head-svc"),
             _ => {
@@ -259,7 +264,7 @@ impl Object {
         Ok(())
     }
 
-    /// The name by which a service of the object is found in the cluster.
+    /// Returns the DNS name of a Service in the object's namespace.
     fn service_host(&self, name: &str) -> String {
         match &self.namespace {
             Some(namespace) => format!("{name}.{namespace}.svc.cluster.local"),
@@ -268,18 +273,20 @@ impl Object {
     }
 }
 
-/// A pod template in the object of another tool, with what a group's may have.
+/// Extracts a pod template from another tool's object, without the fields that a group's template
+/// may not have.
 pub fn extract_template(source: &Value) -> Value {
     let mut template = object::template_in(source).unwrap_or_default();
     match template["spec"].as_object_mut() {
-        // Executors are replaced, and never restarted in their pods.
+        // Executors are replaced, never restarted in place.
         Some(spec) => drop(spec.remove("restartPolicy")),
         None => template["spec"] = json!({}),
     }
     template
 }
 
-/// Sets variables in all containers of a template.
+/// Sets environment variables in all containers of a template, unless a container already defines
+/// them.
 fn variables(template: &mut Value, variables: &[(&str, &str)]) {
     for key in ["initContainers", "containers"] {
         let containers = template["spec"].get_mut(key).and_then(Value::as_array_mut);
@@ -289,13 +296,14 @@ fn variables(template: &mut Value, variables: &[(&str, &str)]) {
             let is_defined = |name: &str| existing.iter().any(|variable| variable["name"] == name);
             let missing = variables.iter().filter(|(name, _)| !is_defined(name));
             let missing = missing.map(|(name, value)| json!({"name": name, "value": value}));
-            // In front, so that others may refer to them.
+            // Put them first, so that the container's own variables can refer to them.
             container["env"] = missing.chain(existing.iter().cloned()).collect();
         }
     }
 }
 
-/// Has the first container start Ray, where it does not say how; one that `overwrites` that finds the command in its environment.
+/// Makes the first container run `ray start`, unless it already does. With `overwrites`, the
+/// container keeps its command and gets the start command in an environment variable.
 fn start_ray(template: &mut Value, start_params: &Value, head: &str, overwrites: bool) {
     add_shared_memory(template);
     let container = template.pointer_mut("/spec/containers/0");
@@ -350,13 +358,14 @@ fn start_ray(template: &mut Value, start_params: &Value, head: &str, overwrites:
     container["args"] = json!([format!("{before}ulimit -n 65536; {start}")]);
 }
 
-/// A container's limit of that resource, else its request.
+/// Returns a container's limit for a resource, or else its request.
 fn amount<'a>(resources: &'a Value, name: &str) -> Option<&'a Value> {
     let amounts = ["limits", "requests"].map(|side| &resources[side][name]);
     amounts.into_iter().find(|amount| !amount.is_null())
 }
 
-/// Ray keeps its objects in /dev/shm, where a container has 64 MiB: its operator makes that as large as the container's memory.
+/// Mounts a `/dev/shm` as large as the container's memory, as KubeRay does. Ray keeps its object
+/// store there, and the default size is only 64 MiB.
 fn add_shared_memory(template: &mut Value) {
     const PATH: &str = "/dev/shm";
     let mounted = |container: &Value| {
@@ -378,7 +387,7 @@ fn add_shared_memory(template: &mut Value) {
     merge_field(&mut template["spec"], "volumes", &json!([volume]));
 }
 
-/// Makes one fleet of them, with a group for each.
+/// Generates one fleet file with the groups of all objects.
 pub fn generate(objects: &[Object], name: &str) -> Result<Generated, ImportError> {
     let Some(first) = objects.first() else {
         return Err(ImportError(format!("{name}: there is nothing in it")));

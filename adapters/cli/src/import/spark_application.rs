@@ -1,10 +1,12 @@
-//! A SparkApplication of the Spark operator: its fields are settings of Spark, and parts of the executors' pod.
+//! Imports a SparkApplication of the Spark operator. Its fields map to Spark settings and to parts
+//! of the executor pod.
 
 use super::{Application, emr::to_setting_value, entries, items, pods::extract_template};
 use crate::spark::document::ensure_map;
 use serde_json::{Value, json};
 
-/// Fields that are one setting each. The operator sets these first, and `sparkConf` goes over them.
+/// Fields that map to one setting each. The operator applies them first, so `sparkConf` overrides
+/// them.
 const BASE_FIELDS: &str = "
 /imagePullPolicy spark.kubernetes.container.image.pullPolicy
 /imagePullSecrets spark.kubernetes.container.image.pullSecrets
@@ -12,7 +14,8 @@ const BASE_FIELDS: &str = "
 /deps/pyFiles spark.submit.pyFiles
 ";
 
-/// Fields that go over `sparkConf`; the last wins.
+/// Fields that map to one setting each and override `sparkConf`. A later row overrides an earlier
+/// one.
 const OVERRIDE_FIELDS: &str = "
 /image spark.kubernetes.executor.container.image
 /driver/serviceAccount spark.kubernetes.authenticate.driver.serviceAccountName
@@ -34,7 +37,7 @@ const OVERRIDE_FIELDS: &str = "
 /dynamicAllocation/shuffleTrackingTimeout spark.dynamicAllocation.shuffleTracking.timeout
 ";
 
-/// Maps whose entries are settings.
+/// Maps whose entries are settings, each with the prefix for its keys.
 const MAPS: &str = "
 /sparkConf
 /nodeSelector spark.kubernetes.node.selector.
@@ -44,41 +47,42 @@ const MAPS: &str = "
 /executor/envVars spark.executorEnv.
 ";
 
-/// Fields of an executor that a pod has too, by the same name; there `podSecurityContext` has another.
+/// Executor fields that are copied to the pod spec under the same name. `podSecurityContext` is
+/// handled separately because its name differs.
 const POD_FIELDS: &str = "affinity tolerations hostNetwork dnsConfig terminationGracePeriodSeconds hostAliases \
     shareProcessNamespace runtimeClassName priorityClassName schedulerName";
 
-/// Fields of an executor that its container has too.
+/// Executor fields that are copied to the executor's container.
 const CONTAINER_FIELDS: &str = "env envFrom volumeMounts securityContext lifecycle ports";
 
-/// Other fields of an executor that are made use of.
+/// Other executor fields that are imported.
 const OTHER_EXECUTOR_FIELDS: &str = "template sidecars initContainers secrets configMaps envSecretKeyRefs gpu nodeSelector \
     podSecurityContext";
 
-/// Fields of an application that say nothing of executors.
+/// Application fields that do not affect executors.
 const DRIVER_FIELDS: &str = "server type sparkVersion mode proxyUser mainClass mainApplicationFile arguments hadoopConf \
     driver deps restartPolicy failureRetries retryInterval pythonVersion timeToLiveSeconds \
     sparkUIOptions driverIngressOptions suspend";
 
-/// Fields of an application that are made use of, beside those above.
+/// Application fields that are imported.
 const USED_FIELDS: &str = "image imagePullPolicy imagePullSecrets sparkConf volumes executor nodeSelector \
     memoryOverheadFactor dynamicAllocation sparkConfigMap hadoopConfigMap";
 
-/// The rows of such a text: a field, and the setting that it is.
+/// Parses one of the tables above into pairs of a field and its Spark setting.
 fn rows(text: &str) -> impl Iterator<Item = (&str, &str)> {
     let rows = text.trim().lines();
     rows.map(|row| row.split_once(' ').unwrap_or((row, "")))
 }
 
-/// Whether that word is in the list.
+/// Returns whether a space-separated list contains the word.
 fn list_contains(list: &str, word: &str) -> bool {
     list.split(' ').any(|item| item == word)
 }
 
-/// The container of the executor, as the operator and Spark name it.
+/// The name that the operator and Spark give to the executor's container.
 const MAIN_CONTAINER: &str = "spark-kubernetes-executor";
 
-/// What that document says of its application; None where it is of another kind.
+/// Returns the application that the document describes, or `None` if it is of another kind.
 pub fn parse(document: &Value, name: &str) -> Option<Application> {
     let spec = match document["kind"].as_str()? {
         "SparkApplication" | "SparkConnect" => &document["spec"],
@@ -157,7 +161,7 @@ fn import_secrets(executor: &Value, set: &mut impl FnMut(&str, &Value)) {
     }
 }
 
-/// The executors' pod, as far as Spark has no settings for it.
+/// Builds the parts of the executor pod that have no Spark setting.
 fn build_template(spec: &Value) -> Value {
     let executor = &spec["executor"];
     let mut template = extract_template(&executor["template"]);
@@ -220,7 +224,8 @@ fn build_template(spec: &Value) -> Value {
     pod["containers"] = containers.into();
     merge_field(pod, "containers", &executor["sidecars"]);
     merge_field(pod, "initContainers", &executor["initContainers"]);
-    // The application's volumes are the driver's, too.
+    // The application's volumes are shared with the driver, so copy only those that the executor
+    // pod refers to.
     let text = pod.to_string();
     let used = |volume: &&Value| text.contains(&format!("\"name\":{}", volume["name"]));
     let used_volumes = items(&spec["volumes"]).iter().filter(used);
@@ -229,7 +234,8 @@ fn build_template(spec: &Value) -> Value {
     template
 }
 
-/// Adds to a list; sets what is none.
+/// Appends `value` to the list at `key` if it is an array, and otherwise sets `key` to it. Ignores
+/// null and empty arrays.
 pub fn merge_field(to: &mut Value, key: &str, value: &Value) {
     match value {
         Value::Null => {}
@@ -239,7 +245,7 @@ pub fn merge_field(to: &mut Value, key: &str, value: &Value) {
     }
 }
 
-/// Names the fields that nothing was made of.
+/// Records the fields that were not imported.
 fn report_unused_fields(spec: &Value, application: &mut Application) {
     for (key, value) in entries(spec) {
         if list_contains(USED_FIELDS, key) || value.is_null() {

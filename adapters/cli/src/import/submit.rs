@@ -1,9 +1,9 @@
-//! The options of `spark-submit`: in a script, or as one text in the JSON of other tools.
+//! Parses the options of `spark-submit`, from a script or from a string in another tool's JSON.
 
 use super::Application;
 use crate::spark::{ImportError, Setting, is_carried, units};
 
-/// Options that are settings by another name.
+/// Options that are aliases of Spark settings.
 const OPTIONS: [(&str, &str); 13] = [
     ("--name", "spark.app.name"),
     ("--master", "spark.master"),
@@ -32,12 +32,12 @@ const SWITCHES: [&str; 8] = [
     "--load-spark-defaults",
 ];
 
-/// Stands for the $ of a variable: only the script knows what is there.
+/// Replaces the `$` of a shell expansion, whose value is only known when the script runs.
 const EXPANSION_MARK: char = '\u{e000}';
 
-/// The application that a script starts.
+/// Returns the application that a script submits.
 pub fn parse_script(text: &str, name: &str) -> Result<Application, ImportError> {
-    // The line goes on; on Windows, after a ^.
+    // Join continued lines, which end in a backslash or, on Windows, a caret.
     let text = text.replace("\\\n", " ").replace("^\n", " ");
     let commands: Vec<_> = text.lines().filter_map(submit_arguments).collect();
     let message = match &commands[..] {
@@ -52,13 +52,14 @@ pub fn parse_script(text: &str, name: &str) -> Result<Application, ImportError> 
     Err(ImportError(format!("{name}: {message}")))
 }
 
-/// The application that those options describe, without what only the script knows.
+/// Builds the application from the options. A setting whose value contains a shell expansion is
+/// dropped, or is an error if executors need it.
 fn build_application(words: &[String], name: &str) -> Result<Application, ImportError> {
     let mut application = Application::default();
     apply_options(words, name, &mut application);
     let settings = std::mem::take(&mut application.settings);
     for (index, setting) in settings.iter().enumerate() {
-        // The last one holds.
+        // The last value of a key wins.
         if settings[index + 1..]
             .iter()
             .any(|later| later.key == setting.key)
@@ -80,7 +81,7 @@ fn build_application(words: &[String], name: &str) -> Result<Application, Import
     Ok(application)
 }
 
-/// What follows `spark-submit` in a line that starts an application by it.
+/// Returns the arguments of `spark-submit` if the line submits an application.
 fn submit_arguments(line: &str) -> Option<Vec<String>> {
     let mut words = units::marked_words(line, EXPANSION_MARK);
     let first = words.first()?;
@@ -93,7 +94,7 @@ fn submit_arguments(line: &str) -> Option<Vec<String>> {
     };
     let mut arguments: Vec<String> = Vec::new();
     for word in words.split_off(words.iter().position(is_submit)? + 1) {
-        // $(what another command says) is one word.
+        // A command substitution, `$(…)`, counts as one word.
         let is_unclosed = |last: &&mut String| {
             last.contains("\u{e000}(") && last.matches('(').count() > last.matches(')').count()
         };
@@ -107,11 +108,11 @@ fn submit_arguments(line: &str) -> Option<Vec<String>> {
     arguments.iter().any(is_option_or_file).then_some(arguments)
 }
 
-/// Adds what those options say, up to the application's own file.
+/// Adds the options to the application, up to the name of the application's file.
 pub fn apply_options(words: &[String], origin: &str, application: &mut Application) {
     let mut words = words.iter();
     let (mut unknown, mut file) = (Vec::new(), None);
-    // Spark takes these over --conf, in whatever order they stand.
+    // Spark gives these options precedence over `--conf`, regardless of their order.
     let mut named_options = Vec::new();
     while let Some(word) = words.next() {
         if word.starts_with(EXPANSION_MARK) && !word.contains(['/', '.']) {
@@ -119,7 +120,7 @@ pub fn apply_options(words: &[String], origin: &str, application: &mut Applicati
             continue;
         }
         if !word.starts_with('-') {
-            // What follows is for the application itself.
+            // The remaining arguments belong to the application.
             file = Some(word);
             break;
         }
@@ -148,7 +149,7 @@ pub fn apply_options(words: &[String], origin: &str, application: &mut Applicati
     application.settings.extend(named_options);
     match file {
         Some(file) => apply_language(file, origin, application),
-        // Then the last of them is the application's file.
+        // Without a literal file name, the last unresolved word is the application's file.
         None => drop(unknown.pop()),
     }
     for word in unknown {
@@ -157,7 +158,8 @@ pub fn apply_options(words: &[String], origin: &str, application: &mut Applicati
     }
 }
 
-/// Adds the language of an application, by its file: beside the JVM's memory, some need more.
+/// Sets the application's language from its file extension. Python and R need more memory outside
+/// the JVM heap.
 pub fn apply_language(file: &str, origin: &str, application: &mut Application) {
     let extension = file.rsplit_once('.').map_or("", |(_, extension)| extension);
     let language = match extension.trim_end_matches([')', ';']) {

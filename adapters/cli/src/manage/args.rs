@@ -1,4 +1,5 @@
-//! What can be said to a fleet that runs: first which fleet, then what.
+//! Arguments and help text of the subcommands that manage a running fleet. The fleet is always the
+//! first positional argument.
 
 use crate::{args::path_parser, complete};
 use clap::{Args, ValueEnum};
@@ -81,115 +82,115 @@ Examples:
 
 ";
 
-/// Which fleet.
+/// Selects the running fleet that a subcommand talks to.
 #[derive(Clone, Debug, Args)]
 pub struct FleetSelector {
-    /// The fleet's name where it runs on this machine, else the URL of its control API [default: the only fleet that runs here]
+    /// Name of a local fleet, or the URL of a control API [default: the only local fleet]
     #[arg(add = ArgValueCandidates::new(complete::fleets))]
     pub fleet: Option<String>,
-    /// The file with the API's bearer token
+    /// File containing the bearer token for the control API
     #[arg(long, value_name = "FILE", value_parser = path_parser())]
     pub token_file: Option<PathBuf>,
 }
 
-/// How an answer is printed.
+/// Output format of `evenkeel status` and `evenkeel stop`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Format {
-    /// For people
+    /// Human-readable text
     Text,
     /// A JSON object
     Json,
 }
 
-/// `evenkeel status`.
+/// Arguments of `evenkeel status`.
 #[derive(Debug, Args)]
 pub struct StatusArgs {
-    /// Which fleet.
+    /// The fleet to query.
     #[command(flatten)]
     pub whom: FleetSelector,
-    /// Show each executor, too
+    /// Also list each executor
     #[arg(short, long)]
     pub executors: bool,
-    /// How to print it
+    /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text)]
     pub format: Format,
 }
 
-/// `evenkeel scale`.
+/// Arguments of `evenkeel scale`.
 #[derive(Debug, Args)]
 pub struct ScaleArgs {
-    /// Which fleet.
+    /// The fleet to scale.
     #[command(flatten)]
     pub whom: FleetSelector,
-    /// A group, and how many executors it is to have
+    /// Group name and desired number of executors
     #[arg(value_name = "GROUP=N", add = ArgValueCandidates::new(complete::groups_or_executors))]
     pub groups: Vec<String>,
 }
 
-/// `evenkeel roll`.
+/// Arguments of `evenkeel roll`.
 #[derive(Debug, Args)]
 pub struct RollArgs {
-    /// Which fleet.
+    /// The fleet that contains the group.
     #[command(flatten)]
     pub whom: FleetSelector,
-    /// The group
+    /// Group whose executors to replace
     #[arg(add = ArgValueCandidates::new(complete::groups_or_executors))]
     pub group: Option<String>,
 }
 
-/// `evenkeel kill`.
+/// Arguments of `evenkeel kill`.
 #[derive(Debug, Args)]
 pub struct KillArgs {
-    /// Which fleet.
+    /// The fleet that contains the executors.
     #[command(flatten)]
     pub whom: FleetSelector,
-    /// The executors' ids, as 1-3
+    /// IDs of the executors to terminate, e.g. 1-3
     #[arg(value_name = "EXECUTOR", add = ArgValueCandidates::new(complete::groups_or_executors))]
     pub executors: Vec<String>,
 }
 
-/// `evenkeel logs`.
+/// Arguments of `evenkeel logs`.
 #[derive(Debug, Args)]
 pub struct LogsArgs {
-    /// Which fleet.
+    /// The fleet that contains the executor.
     #[command(flatten)]
     pub whom: FleetSelector,
-    /// The executor's id, as 1-3
+    /// ID of the executor, e.g. 1-3
     #[arg(add = ArgValueCandidates::new(complete::groups_or_executors))]
     pub executor: Option<String>,
-    /// Go on with what it writes from now on, until it ends
+    /// Stream new output until the executor exits
     #[arg(short, long)]
     pub follow: bool,
-    /// Begin with so many last lines [default: all that is kept]
+    /// Number of recent lines to show [default: all retained lines]
     #[arg(long, value_name = "N")]
     pub tail: Option<u64>,
 }
 
-/// `evenkeel stop`.
+/// Arguments of `evenkeel stop`.
 #[derive(Debug, Args)]
 pub struct StopArgs {
-    /// Which fleet.
+    /// The fleet to shut down.
     #[command(flatten)]
     pub whom: FleetSelector,
-    /// What becomes of its executors [default: what `shutdown` says in its file]
+    /// Shutdown policy for the executors [default: `shutdown` in the fleet file]
     #[arg(long, value_enum, value_name = "HOW")]
     pub executors: Option<ShutdownPolicy>,
-    /// Do not wait until the fleet has ended
+    /// Return without waiting for the shutdown to finish
     #[arg(long)]
     pub no_wait: bool,
-    /// How to print what became of them
+    /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text)]
     pub format: Format,
 }
 
-/// What becomes of executors.
+/// The policy for the executors of a fleet that shuts down.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum ShutdownPolicy {
-    /// They are deleted
+    /// Delete the executors
     Delete,
-    /// They are drained, then deleted
+    /// Drain the executors, then delete them
     Drain,
-    /// They run on
+    /// Leave the executors running
     Leave,
 }
 

@@ -1,4 +1,4 @@
-//! `evenkeel scale`, `roll`, `suspend` and `resume`: what is wanted of a fleet is said anew.
+//! `evenkeel scale`, `roll`, `suspend` and `resume`: change the desired state of a running fleet.
 
 use super::args::{FleetSelector, RollArgs, ScaleArgs};
 use crate::{
@@ -15,12 +15,13 @@ use http::Method;
 use serde_json::{Value, json};
 use std::{collections::BTreeMap, fmt::Write};
 
-/// Whether that is a group with its target, as `small=5`, and no fleet: who leaves the fleet out has named one in its place.
+/// Returns whether the argument is a target such as `small=5`. If the fleet is omitted, clap parses
+/// the first target as the fleet.
 pub fn is_target(text: &str) -> bool {
     text.contains('=') && !text.contains("://")
 }
 
-/// Sets targets.
+/// Sets the targets of one or more groups.
 pub fn scale(args: &ScaleArgs) -> Result<Exit, CliError> {
     let mut selector = args.whom.clone();
     let first = selector.fleet.take_if(|fleet| is_target(fleet));
@@ -33,7 +34,8 @@ pub fn scale(args: &ScaleArgs) -> Result<Exit, CliError> {
         return Err("say which group is to have how many executors, as small=5".into());
     }
     let (api, fleet) = selector.leader()?;
-    // Before anything is changed. Before its first status a fleet has none.
+    // Check all group names before changing anything. A fleet lists no groups until its first
+    // status.
     let is_unknown_group =
         |group: &&String| !fleet.groups.is_empty() && !fleet.groups.contains_key(&***group);
     if let Some(group) = targets.keys().find(is_unknown_group) {
@@ -43,7 +45,7 @@ pub fn scale(args: &ScaleArgs) -> Result<Exit, CliError> {
     for (group, target) in &targets {
         let (path, body) = (format!("groups/{group}"), json!({"target": target}));
         if let Err(error) = api.send_json(Method::PUT, &path, &body) {
-            // What was done is done.
+            // Earlier changes are not rolled back, so report them.
             let _ = print::text(&text);
             return Err(error.into());
         }
@@ -55,7 +57,7 @@ pub fn scale(args: &ScaleArgs) -> Result<Exit, CliError> {
     Ok(print::text(&text))
 }
 
-/// `small=5`.
+/// Parses a `GROUP=N` argument such as `small=5`.
 fn parse_target(text: &str) -> Result<(String, u64), CliError> {
     let parsed = text.split_once('=').and_then(|(group, target)| {
         let is_name_char = |c: char| c.is_ascii_alphanumeric() || "-_.".contains(c);
@@ -74,7 +76,7 @@ fn parse_target(text: &str) -> Result<(String, u64), CliError> {
     }
 }
 
-/// Replaces a group's executors.
+/// Starts a rollout that replaces the executors of a group.
 pub fn roll(args: &RollArgs) -> Result<Exit, CliError> {
     let (selector, group) = args
         .whom
@@ -90,7 +92,7 @@ pub fn roll(args: &RollArgs) -> Result<Exit, CliError> {
     )))
 }
 
-/// Lets all executors go.
+/// Suspends the fleet, which releases all of its executors.
 pub fn suspend(selector: &FleetSelector) -> Result<Exit, CliError> {
     let (api, fleet) = selector.leader()?;
     let suspended = json!({"suspended": true});
@@ -102,15 +104,15 @@ pub fn suspend(selector: &FleetSelector) -> Result<Exit, CliError> {
     )))
 }
 
-/// Lets a fleet go on.
+/// Resumes a suspended or halted fleet.
 pub fn resume(selector: &FleetSelector) -> Result<Exit, CliError> {
     let (api, fleet) = selector.leader()?;
     let name = &fleet.fleet;
-    // Whatever the status says, which is a little behind.
+    // Always send the request, because the status can be slightly out of date.
     let suspended = json!({"suspended": false});
     api.send_json(Method::PUT, "fleet/suspension", &suspended)?;
     let is_halted = responses::has_unmet(&fleet, Unmet::Halted);
-    // Before the first listing of a new driver, that is all that the status says.
+    // Until a new driver has listed the pods, its status does not show whether the fleet is halted.
     let is_unknown = responses::has_unmet(&fleet, Unmet::NotSynced);
     if is_halted || is_unknown {
         api.send_json(Method::POST, "fleet/resume", &Value::Null)?;

@@ -1,4 +1,4 @@
-//! `evenkeel kill`: executors are ended, and others take their places.
+//! `evenkeel kill`: terminates executors, which the fleet then replaces.
 
 use super::{args::KillArgs, parse_executor};
 use crate::{
@@ -10,12 +10,13 @@ use crate::{
 use http::Method;
 use serde_json::Value;
 
-/// Whether that is an executor, and no fleet: who leaves the fleet out has named one in its place.
+/// Returns whether the argument names an executor. If the fleet is omitted, clap parses the first
+/// executor as the fleet.
 pub fn is_executor(text: &str) -> bool {
     parse_executor(text).is_ok()
 }
 
-/// Ends them.
+/// Terminates the given executors.
 pub fn kill(args: &KillArgs) -> Result<Exit, CliError> {
     let mut selector = args.whom.clone();
     let first = selector.fleet.take_if(|fleet| is_executor(fleet));
@@ -30,7 +31,7 @@ pub fn kill(args: &KillArgs) -> Result<Exit, CliError> {
     let (api, fleet) = selector.leader()?;
     let mut live: Executors = api.get("executors")?;
     live.executors.retain(Executor::is_alive);
-    // Before anybody goes.
+    // Resolve all arguments before terminating any executor.
     let mut ids = Vec::new();
     for (pod_fleet, id) in &requested {
         let name = &fleet.fleet;

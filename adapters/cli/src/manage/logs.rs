@@ -1,4 +1,4 @@
-//! `evenkeel logs`: what an executor writes.
+//! `evenkeel logs`: prints the output of an executor.
 
 use super::{args::LogsArgs, parse_executor};
 use crate::{
@@ -8,7 +8,7 @@ use crate::{
 };
 use std::io::{self, Write};
 
-/// Prints it.
+/// Prints the executor's log, and follows it if requested.
 pub fn logs(args: &LogsArgs) -> Result<Exit, CliError> {
     let (mut selector, executor) = args
         .whom
@@ -39,7 +39,7 @@ pub fn logs(args: &LogsArgs) -> Result<Exit, CliError> {
     while let Some(text) = log.next()? {
         match out.write_all(&text).and_then(|()| out.flush()) {
             Ok(()) => {}
-            // The reader has seen enough.
+            // The reader closed the pipe, as `head` does.
             Err(error) if error.kind() == io::ErrorKind::BrokenPipe => break,
             Err(error) => return Err(format!("standard output can't be written: {error}").into()),
         }
@@ -47,7 +47,7 @@ pub fn logs(args: &LogsArgs) -> Result<Exit, CliError> {
     Ok(Exit::Success)
 }
 
-/// Which executors there are.
+/// Returns a hint that lists the fleet's executors, for appending to a "not found" error.
 fn executors_hint(api: &Api) -> Option<String> {
     Some(api.get::<Executors>("executors").ok()?.hint())
 }

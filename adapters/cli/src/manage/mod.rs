@@ -1,4 +1,4 @@
-//! Commands for a fleet that runs: they ask its control API, on this machine by its name.
+//! Subcommands that manage a running fleet through its control API. A local fleet is found by name.
 
 pub mod args;
 mod change;
@@ -27,10 +27,11 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// A run that has just begun has its fleet's lease by then.
+/// How long to wait for a run that has just started to acquire its fleet's lease.
 const LEASE_WAIT: Duration = Duration::from_secs(5);
 
-/// The executor that is meant by its id, its number or the name of its pod, and its fleet where that says it.
+/// Parses an executor ID, executor number or pod name. Returns the fleet, which only a pod name
+/// contains, and the ID or number.
 fn parse_executor(text: &str) -> Result<(Option<String>, &str), CliError> {
     let (fleet, id) = match text.rsplit_once("-exec-") {
         Some((fleet, id)) => (Some(fleet.to_owned()), id),
@@ -44,13 +45,14 @@ fn parse_executor(text: &str) -> Result<(Option<String>, &str), CliError> {
 }
 
 impl FleetSelector {
-    /// Where that is asked.
+    /// Returns a client for the control API of the selected fleet.
     pub fn api(&self) -> Result<Api, CliError> {
         Api::resolve(self.fleet.as_deref(), self.token_file.as_ref())
     }
 
-    /// The run that is to change something, and how its fleet stands. One that waits for the lease would take the order, and the
-    /// fleet go on unchanged: that one has to be named by its number, or by where it is.
+    /// Returns a client for the run that holds the lease, and the fleet's status. A standby run
+    /// would accept a change without affecting the fleet, so it is only used if selected
+    /// explicitly, by run number or URL.
     fn leader(&self) -> Result<(Api, FleetStatus), CliError> {
         let is_explicit = |name: &String| name.contains('.') || !local::is_name(name);
         let is_explicit = self.fleet.as_ref().is_some_and(is_explicit);
@@ -72,7 +74,8 @@ impl FleetSelector {
         }
     }
 
-    /// Who leaves the fleet out has said the next thing in its place.
+    /// Returns the selector and the required argument that follows the fleet. If the fleet is
+    /// omitted, clap parses that argument as the fleet.
     fn split_argument(
         &self,
         argument: Option<&str>,

@@ -1,4 +1,4 @@
-//! `evenkeel status`: how a fleet stands, as a table.
+//! `evenkeel status`: prints the status of a fleet as a table.
 
 use super::args::{Format, StatusArgs};
 use crate::{
@@ -10,7 +10,7 @@ use evenkeel::{core::Span, status::FleetStatus};
 use serde_json::Value;
 use std::fmt::Write;
 
-/// Shows it.
+/// Prints the status of the fleet, and its executors if requested.
 pub fn status(args: &StatusArgs) -> Result<Exit, CliError> {
     let api = args.whom.api()?;
     let mut fleet: Value = api.get("fleet")?;
@@ -79,7 +79,7 @@ fn format_executors(executors: &[Executor]) -> String {
     table(&rows)
 }
 
-/// Rows in columns as wide as what is in them.
+/// Formats rows as a table, with each column as wide as its widest cell.
 fn table<const N: usize>(rows: &[[String; N]]) -> String {
     let width = |column: usize| rows.iter().map(|row| row[column].chars().count()).max();
     let widths: [usize; N] = std::array::from_fn(|column| width(column).unwrap_or(0));

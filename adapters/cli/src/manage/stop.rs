@@ -1,4 +1,4 @@
-//! `evenkeel stop`: a fleet is ended, and what became of its executors is told.
+//! `evenkeel stop`: shuts down a fleet and reports what happened to its executors.
 
 use super::args::{Format, StopArgs};
 use crate::{
@@ -19,10 +19,10 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// How long it is waited for the run's own end, once all is told.
+/// How long to wait for the run's process to exit after its last notice.
 const EXIT_WAIT: Duration = Duration::from_secs(5);
 
-/// Ends it.
+/// Shuts down the fleet and, unless `--no-wait` is given, waits for the shutdown to finish.
 pub fn stop(args: &StopArgs) -> Result<Exit, CliError> {
     let (api, fleet) = args.whom.leader()?;
     let name = &fleet.fleet;
@@ -31,7 +31,7 @@ pub fn stop(args: &StopArgs) -> Result<Exit, CliError> {
         let hint = "say so by --executors delete, drain or leave";
         format!("{name} does not say what becomes of its executors; {hint}")
     })?;
-    // Heard from now on, and so all of it.
+    // Subscribe before requesting the shutdown, so that no notice is lost.
     let notices = api.get_stream("notices")?;
     let mut progress = ShutdownProgress {
         policy,
@@ -64,7 +64,7 @@ pub fn stop(args: &StopArgs) -> Result<Exit, CliError> {
             json!({"fleet": name, "shutdown": policy, "lost": lost, "left": remaining}).to_string()
         }
     });
-    // In a container that the run is the first process of, we end with it: so this comes last.
+    // Wait last: if the run is PID 1 of this container, this process is killed when the run exits.
     wait_until_gone(&api);
     Ok(match policy {
         Shutdown::Delete | Shutdown::Drain if !remaining.is_empty() => Exit::Failed,
@@ -72,7 +72,7 @@ pub fn stop(args: &StopArgs) -> Result<Exit, CliError> {
     })
 }
 
-/// Those whose end is still to be told.
+/// Returns the IDs of the executors that have not exited yet.
 fn live_ids(response: Executors) -> BTreeSet<String> {
     let all = response.executors.into_iter();
     all.filter(Executor::is_alive)
@@ -80,18 +80,18 @@ fn live_ids(response: Executors) -> BTreeSet<String> {
         .collect()
 }
 
-/// What becomes of the executors.
+/// Tracks the executors during a shutdown.
 struct ShutdownProgress {
     policy: Shutdown,
     remaining: BTreeSet<String>,
-    /// How many are gone, by cause.
+    /// Number of terminated executors, by cause.
     lost: BTreeMap<String, u64>,
-    /// Who was there when notices were last missed.
+    /// The executors that were still alive when notices were last missed.
     live_after_gap: Option<BTreeSet<String>>,
 }
 
 impl ShutdownProgress {
-    /// Hears notices to their end.
+    /// Processes notices until the stream ends.
     fn read_notices(&mut self, api: &Api, mut notices: ResponseStream<'_>) -> Result<(), CliError> {
         let mut text = Vec::new();
         while let Some(chunk) = notices.next()? {
@@ -120,7 +120,8 @@ impl ShutdownProgress {
                 let cause = cause.as_str().or_else(detailed_cause).unwrap_or("lost");
                 *self.lost.entry(cause.to_owned()).or_default() += 1;
             }
-            // A fleet that has ended does not answer, and has none but those that it leaves.
+            // A fleet that has stopped does not respond. It has no executors unless its policy
+            // leaves them running.
             Some("missed") => {
                 self.live_after_gap = fetch_live().or_else(|| match self.policy {
                     Shutdown::Leave => None,
@@ -131,7 +132,7 @@ impl ShutdownProgress {
         }
     }
 
-    /// Those are gone, too, whose end was among the notices that were missed.
+    /// Counts executors whose `lost` notice was missed as terminated with an unknown cause.
     fn count_missed(&mut self) {
         if let Some(live) = &self.live_after_gap {
             let before = self.remaining.len();
@@ -163,7 +164,7 @@ impl ShutdownProgress {
     }
 }
 
-/// Its program has little left to do.
+/// Waits briefly for the run's process to finish exiting.
 fn wait_until_gone(api: &Api) {
     let deadline = Instant::now() + EXIT_WAIT;
     while Instant::now() < deadline && api.is_reachable() {

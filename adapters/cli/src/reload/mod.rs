@@ -1,4 +1,4 @@
-//! The fleet file while its fleet runs: what is edited there takes effect.
+//! Hot reload: applies edits of the fleet file to the running fleet.
 
 pub mod version;
 pub mod watch;
@@ -32,45 +32,49 @@ use tokio::{
     time::Instant,
 };
 
-/// An edited file is taken when it has been the same for so long: whoever writes it may not be done.
+/// How long an edited file must stay unchanged before it is applied, because the writer may not
+/// have finished.
 const DEBOUNCE: Duration = Duration::from_secs(1);
-/// The same where it makes no sense: that is told only if it stays so.
+/// How long an invalid file must stay unchanged before the error is reported.
 const DEBOUNCE_INVALID: Duration = Duration::from_secs(5);
-/// The same where executors would end by it. What a slow program has written of a file so far may be a good one that lacks groups.
+/// How long a file must stay unchanged if applying it would terminate executors. A partially
+/// written file can be valid and just lack some groups.
 const DEBOUNCE_DESTRUCTIVE: Duration = Duration::from_secs(15);
-/// So many changes are named; the file has the others.
+/// Maximum number of changed keys to list in a message.
 const MAX_LISTED_CHANGES: usize = 12;
-/// What makes it another fleet.
+/// The keys that identify the fleet. A file that changes one of them describes a different fleet.
 const IDENTITY_KEYS: [&str; 3] = ["fleet", "cluster", "namespace"];
 
-/// What has become of an edit.
+/// The outcome of a reload.
 #[derive(Clone, Debug, Default)]
 pub struct Edit {
-    /// What holds now.
+    /// Informational messages, such as the changes that were applied.
     pub messages: Vec<String>,
-    /// What does not.
+    /// Warnings, such as the changes that were rejected.
     pub warnings: Vec<String>,
-    /// What becomes of the executors at the end, and after which time that comes; None: as before.
+    /// The new shutdown policy and time limit, or `None` if nothing was applied.
     pub shutdown: Option<(Shutdown, Option<Span>)>,
 }
 
-/// Applies what is edited to the fleet.
+/// Applies edits of the fleet file to the running fleet.
 pub struct Reloader {
     observations: UnboundedReceiver<Observation>,
-    /// The change of the file that was dealt with last, and the one that was announced.
+    /// The change number of the last edit that was handled.
     settled: u64,
+    /// The change number of the last edit whose delay was announced.
     announced: u64,
     path: PathBuf,
-    /// As the fleet was started.
+    /// The keys that the fleet was started with.
     initial_keys: FleetKeys,
-    /// What of it the command line says: that holds, whatever the file says.
+    /// The values set on the command line, which override the file.
     overrides: Overrides,
-    /// The executors are collected with the pod that this runs in.
+    /// Whether the executors are garbage-collected with the pod that this process runs in.
     owned_by_driver: bool,
     start_time: Instant,
-    /// How long it is to run.
+    /// The current time limit of the run.
     run_for: Option<Span>,
-    /// What the fleet was told last. Of a group that could not be as the file says, that is what was said before.
+    /// The version that was last applied. A group whose edit was rejected keeps its previous
+    /// definition here.
     last: Version,
 }
 
@@ -82,7 +86,8 @@ struct Overrides {
 }
 
 impl Reloader {
-    /// From now on the file is looked at, and each time that `asked` says so.
+    /// Starts polling the file on a thread. A message on `reload_requests` forces an immediate
+    /// reload.
     pub fn watch(
         args: &RunArgs,
         source: Source,
@@ -126,12 +131,14 @@ impl Reloader {
         }
     }
 
-    /// What is seen next; None: nothing will be. Cancellation-safe.
+    /// Waits for the next observation, or returns `None` if the watcher has stopped.
+    /// Cancellation-safe.
     pub async fn next(&mut self) -> Option<Observation> {
         self.observations.recv().await
     }
 
-    /// Applies what has changed, once the file is whole.
+    /// Handles one poll of the file. An edit is applied once the file has been unchanged for long
+    /// enough.
     pub fn on_poll(&mut self, fleet: &Handle, snapshot: FileSnapshot) -> Edit {
         if !snapshot.forced && snapshot.change == self.settled {
             return Edit::default();
@@ -165,7 +172,8 @@ impl Reloader {
         }
     }
 
-    /// Which executors would end by that version, in words; None: none.
+    /// Returns a message that announces a delay if the new version would terminate executors or
+    /// removes keys. Otherwise returns `None`.
     fn describe_disruption(&self, fleet: &Handle, new: &Version) -> Option<String> {
         let (before, now) = (&self.last.file.groups, &new.file.groups);
         let status = fleet.status().borrow().clone();
@@ -186,7 +194,7 @@ impl Reloader {
                 }
                 Some(edited) if new.has_target(group) && edited.wish.target != old.wish.target => {
                     let excess = current.saturating_sub(edited.wish.target);
-                    // Those that serve an engine go on its word only.
+                    // Ready executors are only removed when the engine releases them.
                     match engine == EngineMode::Registering && group_config.shrink == Shrink::Asked
                     {
                         true => excess.min(current.saturating_sub(status.serving)),
@@ -201,7 +209,7 @@ impl Reloader {
         let changes = self.last.changes_to(new);
         let has_executors = status.groups.values().any(|group| group.counting > 0);
         let effect = match affected.len() {
-            // They may live by it, as by a longer time-out.
+            // Executors may depend on a removed key, such as a longer timeout.
             0 if has_executors && changes.iter().any(|change| change.is_removed) => {
                 "It lacks what was there".to_owned()
             }
@@ -221,7 +229,8 @@ impl Reloader {
         ))
     }
 
-    /// Applies what has changed since the last time. What was said to the fleet otherwise stays, where the file has not changed.
+    /// Applies the differences from the last applied version. Changes made at run time are kept
+    /// unless the file changes the same keys.
     fn apply(&mut self, fleet: &Handle, new: Result<Version, String>) -> Edit {
         let path = self.path.display();
         let unchanged = |reason: &str| Edit {
@@ -251,7 +260,8 @@ impl Reloader {
         let mut changes = self.last.changes_to(&new);
         changes.retain(|change| match change.path.as_str() {
             "for" => self.overrides.run_for.is_none() && !is_expired,
-            // Another one would be another fleet, but for what the command line says.
+            // Omit keys that had no effect. An identity key can only differ here if the command
+            // line overrides it.
             change => !IDENTITY_KEYS.contains(&change) && !immutable.contains(&change),
         });
         let message = match changes.len() {
@@ -296,10 +306,12 @@ impl Reloader {
         run_for.is_some_and(|limit| self.start_time.elapsed() >= Duration::from_millis(limit.0))
     }
 
-    /// Whether the fleet that runs can be as the file says; `fixed` are the keys that it can't follow.
+    /// Checks that the new file can be applied to the running fleet. `immutable` lists the changed
+    /// keys that require a restart.
     ///
     /// # Errors
-    /// Says what stands in the way.
+    /// Fails if the file describes a different fleet, or if its shutdown policy conflicts with the
+    /// executors' owner.
     fn check_compatible(&self, new: &FleetFile, immutable: &[&str]) -> Result<(), String> {
         let identity_changes: Vec<&str> = IDENTITY_KEYS
             .into_iter()
@@ -318,7 +330,8 @@ impl Reloader {
         owner(new).map(drop)
     }
 
-    /// Tells the fleet what has changed, and gives the groups that can't be so. That the fleet has ended meanwhile is told otherwise.
+    /// Sends the changes to the fleet and returns the groups that it rejected. Errors from a
+    /// stopped fleet are ignored, because the run loop reports that.
     fn send_changes(&self, fleet: &Handle, new: &Version) -> Vec<(Group, AddError)> {
         let (before, now) = (&self.last.file, &new.file);
         fleet.set_usual_shutdown(now.shutdown);
@@ -326,7 +339,7 @@ impl Reloader {
         if self.last.keys.config.main_container != *main {
             fleet.set_main_container(main.clone());
         }
-        // With `on_max_idle: shutdown` these say how the fleet ends, too.
+        // With `on_max_idle: shutdown`, the cost settings also contain the shutdown policy.
         let costs_changed = before.config.costs != now.config.costs;
         if costs_changed || self.last.keys.config != new.keys.config {
             let _ = fleet.configure(now.config.clone());
@@ -355,7 +368,8 @@ impl Reloader {
         rejected
     }
 
-    /// The keys that are not as the fleet was started, and hold for as long as it runs.
+    /// Returns the keys that differ from the initial file but cannot change while the fleet is
+    /// running.
     fn changed_immutable_keys(&self, now: &FleetKeys) -> Vec<&'static str> {
         let (initial, overrides) = (&self.initial_keys, self.overrides);
         let (old, new) = (&initial.config, &now.config);
@@ -405,13 +419,13 @@ mod tests {
 
     const FILE: &str = "fleet: f\nconfig: {engine: none}\ngroups: {a: {target: 3, image: i}}\n";
 
-    /// A fleet that was started by that file.
+    /// Starts a fleet from `FILE`.
     fn start() -> (Running, Reloader) {
         let (fleet, reloader, _) = start_from(FILE);
         (fleet, reloader)
     }
 
-    /// The same by another file, with its cluster.
+    /// Starts a fleet from the given file content, and also returns its cluster.
     pub fn start_from(text: &str) -> (Running, Reloader, FakeCluster) {
         let first = Version::from_text(text);
         let cluster = FakeCluster::new(World::new(WorldConfig::default()), &first.file.fleet);

@@ -1,4 +1,4 @@
-//! A fleet file at one time, and what differs between two of them.
+//! One version of a fleet file, and the differences between two versions.
 
 use crate::reload::work_dirs;
 use evenkeel::{
@@ -13,19 +13,19 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// Where a fleet file is to be found, now and later.
+/// The location of a fleet file, for reading it again later.
 #[derive(Clone, Debug)]
 pub struct Source {
-    /// As its user calls it.
+    /// The path as the user gave it, for messages.
     name: String,
-    /// The way to it, by the folder that the user sees: links on it may lead elsewhere later.
+    /// The absolute path. Symlinks are left unresolved, because they may point elsewhere later.
     pub path: PathBuf,
-    /// What it is read for, whatever it says.
+    /// The cluster kind that overrides the one in the file, if any.
     cluster: Option<ClusterKind>,
 }
 
 impl Source {
-    /// The file of that name, for that cluster.
+    /// Creates a source for a path, with an optional cluster override.
     pub fn new(file: &Path, cluster: Option<ClusterKind>) -> Self {
         Self {
             name: file.display().to_string(),
@@ -34,7 +34,7 @@ impl Source {
         }
     }
 
-    /// The same for that cluster.
+    /// Returns this source with the cluster override set.
     pub fn with_cluster(self, cluster: ClusterKind) -> Self {
         Self {
             cluster: Some(cluster),
@@ -42,19 +42,19 @@ impl Source {
         }
     }
 
-    /// The file as it is now.
+    /// Reads and parses the file.
     ///
     /// # Errors
-    /// Says what is wrong with it.
+    /// Fails if the file is unreadable or invalid.
     pub fn read(&self) -> Result<Version, String> {
         let text = file::text(&self.path).map_err(|error| self.with_name(error).to_string())?;
         self.parse(text)
     }
 
-    /// Its text, where it was read before.
+    /// Reads the text of the file again.
     ///
     /// # Errors
-    /// There is none: it may have come through a pipe.
+    /// Fails if the file is unreadable or can only be read once, like a pipe.
     pub fn reread(&self) -> Result<String, String> {
         let file = fs::metadata(&self.path);
         if file.is_ok_and(|file| !file.is_file() && !file.is_dir()) {
@@ -66,10 +66,10 @@ impl Source {
         file::text(&self.path).map_err(|error| self.with_name(error).to_string())
     }
 
-    /// What that text of it says.
+    /// Parses text that was read from this source.
     ///
     /// # Errors
-    /// Says what is wrong with it.
+    /// Fails if the text is not a valid fleet file.
     pub fn parse(&self, text: String) -> Result<Version, String> {
         let path = self.path.display().to_string();
         let read = file::parse_with_keys(&text, &path, self.cluster);
@@ -96,27 +96,28 @@ impl Source {
     }
 }
 
-/// The file at one time.
+/// The content of the fleet file at one point in time.
 #[derive(Clone, Debug)]
 pub struct Version {
-    /// As it was read.
+    /// The text as it was read.
     pub text: String,
-    /// What it says.
+    /// The parsed and validated file.
     pub file: FleetFile,
-    /// The same as it was written.
+    /// The typed values of the keys, before they are converted to `file`.
     pub keys: FleetKeys,
-    /// What is written there, each key as it is.
+    /// The untyped YAML, which contains only the keys that are written in the file.
     raw: Map<String, Value>,
 }
 
 impl Version {
-    /// Whether it says how many executors that group is to have.
+    /// Returns whether the file sets a target for the group.
     pub fn has_target(&self, group: &str) -> bool {
         let group = self.raw.get("groups").and_then(|groups| groups.get(group));
         group.is_some_and(|keys| keys.get("target").is_some())
     }
 
-    /// All that it says of a group, which keeps its target where none is given.
+    /// Returns the spec of a group. If the file sets no target, the spec leaves the current one
+    /// unchanged.
     pub fn spec(&self, group: &str) -> Option<GroupSpec> {
         let (spec, desired) = (self.file.spec(group)?, &self.file.groups.get(group)?.wish);
         Some(match self.has_target(group) {
@@ -125,14 +126,14 @@ impl Version {
         })
     }
 
-    /// The keys that differ, of the fleet, of its config and of each group.
+    /// Returns the keys that differ: top-level keys, keys of `config`, and keys of each group.
     pub fn changes_to(&self, after: &Self) -> Vec<Change> {
         let mut found = Vec::new();
         compare(&self.raw, &after.raw, "", &mut found);
         found
     }
 
-    /// Says of that group what the other version does.
+    /// Replaces the definition of a group with the one from another version.
     pub fn restore_group(&mut self, group: &Group, other: &Self) {
         let (file, before) = (&mut self.file, &other.file);
         set_or_remove(&mut file.groups, group, before.groups.get(group));
@@ -161,11 +162,12 @@ fn set_or_remove<T: Clone>(groups: &mut BTreeMap<Group, T>, group: &Group, value
 /// A key whose value differs.
 #[derive(Clone, Debug)]
 pub struct Change {
-    /// Which.
+    /// The dotted path of the key.
     pub path: String,
-    /// It is given no more.
+    /// Whether the key was removed.
     pub is_removed: bool,
-    /// What it is now, in words: a number, or whether it is new.
+    /// The suffix for display: the new value if it is a number, or whether the key is new or
+    /// removed.
     suffix: String,
 }
 
@@ -215,7 +217,7 @@ fn compare(
 
 #[cfg(test)]
 impl Version {
-    /// What a file of that text says.
+    /// Parses a version from the text of a fleet file.
     pub fn from_text(text: &str) -> Self {
         let source = Source::new(Path::new("fleet.yaml"), None);
         source.parse(text.to_owned()).expect("a good file")

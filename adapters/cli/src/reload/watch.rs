@@ -1,5 +1,5 @@
-//! Looks at the fleet file again and again while its fleet runs: people, scripts and deployment tools replace it in many ways, and some
-//! take their time.
+//! Polls the fleet file while the fleet runs. Editors, scripts and deployment tools replace files
+//! in many ways, some of them slowly.
 
 use crate::reload::{
     version::{Source, Version},
@@ -14,31 +14,31 @@ use std::{
 };
 use tokio::sync::mpsc::UnboundedSender;
 
-/// How often it is looked at.
+/// Interval between polls.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
-/// What was seen.
+/// An observation by the watcher thread.
 pub enum Observation {
-    /// The fleet file.
+    /// The result of polling the fleet file.
     File(FileSnapshot),
-    /// Processes begin in another folder, in words.
+    /// A message that a working directory was replaced.
     WorkDir(String),
 }
 
-/// The fleet file, at one look.
+/// The state of the fleet file at one poll.
 #[derive(Clone, Debug)]
 pub struct FileSnapshot {
-    /// What it says, or why that can't be told.
+    /// The parsed file, or the error from reading or parsing it.
     pub version: Result<Arc<Version>, String>,
-    /// How often it has changed so far.
+    /// Number of times that the file has changed so far.
     pub change: u64,
-    /// For how long it has been the same.
+    /// How long the file has been unchanged.
     pub unchanged_for: Duration,
-    /// Somebody wants it taken as it is.
+    /// Whether an immediate reload was requested with SIGHUP.
     pub forced: bool,
 }
 
-/// Who looks at a file.
+/// Polls a file and tracks how long it has been unchanged.
 pub struct Poller {
     source: Source,
     text: Result<String, String>,
@@ -47,10 +47,11 @@ pub struct Poller {
 }
 
 impl Poller {
-    /// For the file that said this, when it was read first.
+    /// Creates a poller for a file whose initial content was `first`.
     pub fn new(source: Source, first: Version, now: Instant) -> Self {
         let text = match source.reread() {
-            // It may have changed since, and then that is seen by the next look. What came through a pipe does not come again.
+            // Compare with the initial text, so that the next poll detects an edit made since then.
+            // A pipe cannot be read again, and that error must not count as a change.
             Ok(_) => Ok(first.text.clone()),
             Err(reason) => Err(reason),
         };
@@ -67,7 +68,7 @@ impl Poller {
         }
     }
 
-    /// What is there at that time.
+    /// Reads the file and returns its state at `now`.
     pub fn poll(&mut self, now: Instant, forced: bool) -> FileSnapshot {
         let text = self.source.reread();
         if text != self.text {
@@ -85,7 +86,8 @@ impl Poller {
     }
 }
 
-/// Tells what is seen, for as long as somebody listens; at once where `asked` says so.
+/// Sends an observation at every interval, and immediately on a reload request, until the receiver
+/// is dropped.
 pub fn watch(
     mut poller: Poller,
     mut work_dirs: Option<WorkDirs>,

@@ -1,5 +1,6 @@
-//! The folders in which processes begin, by the paths that lead there. With a link on the way, as `current` to the newest release,
-//! such a path leads elsewhere later; so it does where a folder is replaced by another of its name.
+//! Tracks the working directories of executor processes by path. A path can later resolve to a
+//! different directory, for example when a `current` symlink is switched to a new release or the
+//! directory is replaced.
 
 use std::{
     env, fs,
@@ -7,30 +8,32 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// The folder that this was started in, as the user sees it.
+/// Returns the logical working directory, with symlinks unresolved as in the user's shell.
 pub fn logical_cwd() -> PathBuf {
-    // A shell tells by which links it has come, and what it tells may be of another program's folder.
+    // `$PWD` preserves symlinks, but it may be stale if it was inherited from another program.
     let pwd = env::var_os("PWD").map(PathBuf::from);
     let pwd = pwd.filter(|path| path.is_absolute() && dir_id(path) == dir_id(Path::new(".")));
     pwd.or_else(|| env::current_dir().ok()).unwrap_or_default()
 }
 
-/// What tells a folder from all others.
+/// Returns the device and inode numbers that identify a directory.
 fn dir_id(dir: &Path) -> Option<(u64, u64)> {
     let dir = fs::metadata(dir).ok()?;
     Some((dir.dev(), dir.ino()))
 }
 
-/// Folders that are kept in view.
+/// The directories that are watched for replacement.
 pub struct WorkDirs {
-    /// Our own, where processes begin unless their group says otherwise.
+    /// The working directory of this process, where executors start unless their group sets
+    /// another.
     cwd: PathBuf,
-    /// That of the fleet file, beside which groups may have theirs, and which one it was.
+    /// The directory of the fleet file, against which groups' directories are resolved, and its
+    /// last known identity.
     file_dir: Option<(PathBuf, Option<(u64, u64)>)>,
 }
 
 impl WorkDirs {
-    /// Those of a run by that fleet file.
+    /// Starts tracking the directories of a run of the given fleet file.
     pub fn new(file: &Path) -> Self {
         let cwd = logical_cwd();
         let file_dir = file
@@ -43,7 +46,8 @@ impl WorkDirs {
         }
     }
 
-    /// Goes where our own path leads now. What is new, in words.
+    /// Changes to the directory that the working directory's path now resolves to. Returns a
+    /// message for each tracked directory that was replaced.
     pub fn follow(&mut self) -> Vec<String> {
         let mut moved = Vec::new();
         let current = dir_id(&self.cwd);

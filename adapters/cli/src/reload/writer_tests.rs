@@ -1,4 +1,5 @@
-//! Who writes a fleet file while its fleet runs, and how, is drawn from seeds. No executor ends that the whole file keeps.
+//! Randomized test of reloading while the fleet file is replaced in various ways. A partially
+//! written file must never terminate an executor that the complete file keeps.
 
 use super::tests::start_from;
 use crate::reload::{
@@ -14,10 +15,10 @@ use std::{
 };
 use tokio::time::{Instant, sleep_until, timeout};
 
-/// So long a writer may take.
+/// Maximum duration of a write, in milliseconds.
 const MAX_WRITE_MS: u64 = 10_000;
 
-/// Chance, from a seed.
+/// A seeded random number generator.
 struct Rng(u64);
 
 impl Rng {
@@ -28,10 +29,10 @@ impl Rng {
     }
 }
 
-/// How many executors each group is to have.
+/// The target of each group.
 type Targets = BTreeMap<&'static str, u64>;
 
-/// A file for those: its settings stand before or after the groups.
+/// Renders a fleet file with the given targets, with `config` before or after the groups.
 fn text(targets: &Targets, settings_first: bool) -> String {
     let settings = "config:\n  engine: none\n  healthy_after: 1s\n  max_failures: 100\n";
     let mut groups = "groups:\n".to_owned();
@@ -50,15 +51,16 @@ fn text(targets: &Targets, settings_first: bool) -> String {
 /// How a file is replaced.
 #[derive(Clone, Copy, Debug)]
 enum WriteMode {
-    /// It is emptied, and grows.
+    /// The file is truncated and then appended to.
     InPlace,
-    /// What is new is written over what was there.
+    /// The new content overwrites the old content without truncating it first.
     Overwrite,
-    /// It is deleted, and written anew.
+    /// The file is deleted and created again.
     Recreate,
-    /// Another one is written, and gets its name.
+    /// A temporary file is written and renamed over the file.
     Rename,
-    /// Another folder is written, and the link to the newest one is switched, at the end or while it is written.
+    /// A new directory is written and the `current` symlink is switched to it, at the end or, if
+    /// `early`, during the write.
     Link { early: bool },
 }
 
@@ -73,7 +75,8 @@ impl WriteMode {
         }
     }
 
-    /// Writes the file `new` up to there; `old` was in its place. The folder has `current`, which is a link to the newest one.
+    /// Writes the first `end` bytes of `new` in place of `old`. `dir` contains the symlink
+    /// `current`, which points to the latest release.
     fn write(self, dir: &Path, old: &str, new: &str, end: usize) {
         let (file, is_complete) = (dir.join("current/fleet.yaml"), end == new.len());
         let put = |path: &Path, text: String| fs::write(path, text).expect("written");
@@ -112,7 +115,7 @@ async fn run_seed(seed: u64) {
     let mut rng = Rng(seed);
     let (mut before, mut after) = (Targets::new(), Targets::new());
     for group in ["a", "b", "c", "d"] {
-        // Of 12, a part may be written.
+        // A partially written 12 reads as the valid target 1.
         let target = [1, 2, 3, 12][rng.below(4) as usize];
         before.insert(group, target);
         match rng.below(4) {

@@ -1,4 +1,5 @@
-//! The course of a run: from its start to its end, whatever ends it.
+//! The main loop of a run: it displays updates, decides when to shut down, and computes the exit
+//! status.
 
 use crate::{
     exit::Exit,
@@ -21,31 +22,33 @@ use tokio::{
     time::{Instant, MissedTickBehavior, interval, sleep_until},
 };
 
-/// How often the show is told that time has passed.
+/// Interval between ticks of the view.
 const TICK: Duration = Duration::from_millis(100);
-/// An end that takes longer is explained; and where the fleet was never led from here, and the cluster fails, it is given up.
+/// After a shutdown has taken this long, a waiting message is shown. If the cluster is failing and
+/// this run never held the lease, the shutdown is abandoned.
 const SLOW_SHUTDOWN: Duration = Duration::from_secs(2);
-/// The same where it was led, and its executors can't be listed: so long that it was tried several times.
+/// How long to try to shut down if this run held the lease but has never managed to list the
+/// executors. Allows for several attempts.
 const UNLISTED_SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(15);
 
-/// How a run is to go.
+/// The options of a run.
 #[derive(Clone, Debug)]
 pub struct RunOptions {
-    /// What is run.
+    /// The description shown at the start.
     pub info: RunInfo,
-    /// End after this time.
+    /// Shut down after this duration.
     pub run_for: Option<Span>,
-    /// End as soon as the fleet is at its target.
+    /// Shut down as soon as the fleet reaches its target.
     pub until_converged: bool,
-    /// What becomes of the executors at the end (LIVE-4).
+    /// The shutdown policy for the executors (LIVE-4).
     pub shutdown: Shutdown,
-    /// How long that may take.
+    /// Maximum duration of the shutdown.
     pub shutdown_timeout: Span,
-    /// Whether to stand in for an engine: to register and to drain.
+    /// Whether to act as the engine, which registers executors and confirms drains.
     pub act_as_engine: bool,
 }
 
-/// Why a run is ended, in words for the user.
+/// The reasons for a shutdown, as shown to the user.
 const TIME_LIMIT: &str = "the time is over";
 const CONVERGED: &str = "at target";
 const HALTED: &str = "halted, and will not get to its target";
@@ -53,42 +56,46 @@ const STOPPED: &str = "stopped";
 const API_REQUEST: &str = "asked over HTTP";
 const IDLE: &str = "nobody had work";
 const ORPHANED: &str = "the program that started this is gone";
-/// Why an end is given up: nothing was begun, and nobody can be asked what is there.
+/// The reasons for abandoning a shutdown: this run has changed nothing and cannot find out which
+/// executors exist.
 const NEVER_LED: &str = "the fleet was never led from here, and the cluster can't be asked: what may be there stays as it is";
 const NEVER_LISTED: &str =
     "the cluster does not say which executors there are: what may be there stays as it is";
 
-/// How far a run has come.
+/// The state of the run loop.
 struct Run<'a> {
-    /// An edited file may change it.
+    /// The run's options. Editing the fleet file can change them.
     options: RunOptions,
     fleet: &'a mut dyn FleetControl,
     view: &'a mut dyn RunView,
-    /// Nobody reads what is shown any more.
+    /// Whether writing output has failed. Nothing more is shown after that.
     output_failed: bool,
     tally: Tally,
     started: Instant,
-    /// The engine is gone with the program that started this: nobody else registers and drains.
+    /// Whether this command registers executors and confirms drains itself, because there is no
+    /// engine or the parent process has exited.
     acts_as_engine: bool,
-    /// So many wishes to end it mean no more than that: whoever goes may take the terminal along.
+    /// Number of further stop requests to ignore. An exiting parent may also close the terminal,
+    /// and that signal must not abort the shutdown.
     stops_to_ignore: u32,
-    /// Those that the engine was asked to drain, and that are still there.
+    /// The executors that the engine was asked to drain and that still exist.
     draining: BTreeSet<ExecutorId>,
-    /// When the end began, and whether the fleet was at its target then.
+    /// When the shutdown began, and whether the fleet was at its target at that time.
     shutdown_started: Option<(Instant, bool)>,
-    /// It was ended since its time was over.
+    /// Whether the shutdown was triggered by the time limit.
     out_of_time: bool,
-    /// The executors are to go with it.
+    /// Whether the shutdown terminates the executors.
     terminates_executors: bool,
-    /// That it takes time was said.
+    /// Whether the message about a slow shutdown has been shown.
     wait_reported: bool,
-    /// What fails between us and the cluster.
+    /// The cluster operations that are currently failing.
     failing_operations: BTreeSet<&'static str>,
-    /// How many executors there are.
+    /// Current number of executors.
     executor_count: u64,
 }
 
-/// Runs the fleet to its end. Each message of `stops` is a wish to end it; the second one ends it at once.
+/// Runs the fleet until it stops. The first message on `stops` starts a shutdown, and the second
+/// one exits immediately.
 pub async fn run(
     options: &RunOptions,
     fleet: &mut dyn FleetControl,
@@ -175,7 +182,7 @@ impl Run<'_> {
         Span(u64::try_from(self.started.elapsed().as_millis()).unwrap_or(u64::MAX))
     }
 
-    /// When something is due by time alone.
+    /// Returns the time at which the time limit or the shutdown timeout expires.
     fn deadline(&self) -> Option<Instant> {
         let (from, span) = match self.shutdown_started {
             None => (self.started, self.options.run_for?),
@@ -245,7 +252,7 @@ impl Run<'_> {
         }
     }
 
-    /// Says what an end waits for, once.
+    /// Shows what the shutdown is waiting for, at most once.
     fn report_wait(&mut self) {
         if !std::mem::replace(&mut self.wait_reported, true) {
             let (now, executor_count) = (self.now(), self.executor_count);
@@ -274,7 +281,7 @@ impl Run<'_> {
         }
     }
 
-    /// Begins the end, where it has not begun.
+    /// Starts the shutdown unless it has already begun.
     fn begin_shutdown(&mut self, reason: &str) {
         self.detect_shutdown();
         if self.shutdown_started.is_none() {
@@ -284,7 +291,8 @@ impl Run<'_> {
         }
     }
 
-    /// Somebody else may have asked for the end, or it has come by itself.
+    /// Detects a shutdown that was requested through the control API or started by the idle
+    /// timeout.
     fn detect_shutdown(&mut self) {
         if let Some(policy) = self.fleet.requested_shutdown() {
             let reason = match self.fleet.has_idled_out() {
@@ -295,7 +303,7 @@ impl Run<'_> {
         }
     }
 
-    /// The end has begun.
+    /// Records and shows that the shutdown has begun.
     fn on_shutdown_started(&mut self, policy: Shutdown, reason: &str) {
         if self.shutdown_started.is_none() {
             self.shutdown_started = Some((Instant::now(), self.tally.so_far.at_target));
@@ -344,13 +352,13 @@ mod tests {
         time::sleep,
     };
 
-    /// A fleet that plays a script, and ends a second after its shutdown.
+    /// A fake fleet that emits scripted updates and stops one second after `shutdown`.
     struct Script {
         updates: VecDeque<(u64, Update)>,
         started: Instant,
         hangs: bool,
         sync_state: SyncState,
-        /// Somebody else asks for the end, then.
+        /// When another client requests a shutdown, and with which policy.
         external_shutdown: Option<(Duration, Shutdown)>,
         recorded: Mutex<Vec<String>>,
         ended: Mutex<Option<Instant>>,
@@ -435,12 +443,12 @@ mod tests {
         }
     }
 
-    /// Remembers the summary; breaks after so many tellings.
+    /// A view that records what it is shown, and can fail after a given number of calls.
     #[derive(Default)]
     struct RecordingView {
         summary: Option<Summary>,
         notes: Vec<String>,
-        /// What was said to become of the executors.
+        /// The shutdown policy passed to `stopping`.
         policy: Option<Option<Shutdown>>,
         breaks_after: Option<u32>,
     }
@@ -562,7 +570,7 @@ mod tests {
         assert_eq!(script.recorded(), ["shutdown Leave"]);
     }
 
-    /// Somebody wishes it to end, then.
+    /// Returns a channel that receives a stop request after `span`.
     fn stopped_after(span: Duration) -> UnboundedReceiver<Stop> {
         let (stop, stops) = unbounded_channel();
         tokio::spawn(async move {
@@ -580,7 +588,8 @@ mod tests {
         let mut stops = stopped_after(Duration::from_secs(8));
         let mut view = RecordingView::default();
         let exit = run(&default_options(), &mut script, &mut view, &mut stops).await;
-        // One stop ends it at once, and nothing else is asked for.
+        // The shutdown has already begun, so one stop request exits immediately without requesting
+        // another shutdown.
         assert_eq!(exit, Exit::Interrupted);
         assert!(script.recorded().is_empty());
     }
@@ -704,7 +713,8 @@ mod tests {
         }
     }
 
-    /// What was never led from here is not ours to end, where nobody can be asked.
+    /// If the cluster is failing, a run that never held the lease or never listed the executors
+    /// does not wait for the full shutdown timeout.
     #[tokio::test(start_paused = true)]
     async fn shutdown_is_abandoned_early_if_never_synced() {
         for (sync_state, seconds) in [
@@ -771,7 +781,7 @@ mod tests {
         assert_eq!(stopped(2, true).await, (Exit::Interrupted, recorded));
     }
 
-    /// Whoever started it may take the terminal along, which is told by a signal.
+    /// An exiting parent may also close the terminal, which sends a signal.
     #[tokio::test(start_paused = true)]
     async fn orphaned_run_ignores_one_signal() {
         for (signals, expected) in [(1, Exit::Success), (2, Exit::Interrupted)] {

@@ -1,4 +1,4 @@
-//! What the library counts, as text for Prometheus.
+//! Records the library's metrics and renders them in the Prometheus text format.
 
 use metrics::{Counter, Gauge, Histogram, Key, KeyName, Metadata, Recorder, SharedString, Unit};
 use std::{
@@ -10,22 +10,22 @@ use std::{
     },
 };
 
-/// Everything that was counted or measured so far. Clones share it.
+/// A registry of all metrics recorded so far. Clones share the same registry.
 #[derive(Clone, Default)]
 pub struct Metrics(Arc<Mutex<BTreeMap<String, Family>>>);
 
-/// All that has one name.
+/// All time series with the same metric name.
 #[derive(Default)]
 struct Family {
     help: String,
-    /// Its values are the bits of a float.
+    /// Whether the metric is a gauge, whose values hold the bits of an `f64`.
     is_gauge: bool,
-    /// By its labels, as they are written.
+    /// The values, keyed by their formatted label set.
     series: BTreeMap<String, Arc<AtomicU64>>,
 }
 
 impl Metrics {
-    /// The text that Prometheus reads.
+    /// Renders all metrics in the Prometheus text format.
     pub fn render(&self) -> String {
         let mut text = String::new();
         for (name, family) in self.families().iter() {
@@ -98,7 +98,7 @@ impl Recorder for Metrics {
         Gauge::from_arc(self.value(key, true))
     }
 
-    /// The library has none.
+    /// The library records no histograms.
     fn register_histogram(&self, _: &Key, _: &Metadata<'_>) -> Histogram {
         Histogram::noop()
     }

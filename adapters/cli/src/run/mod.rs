@@ -1,4 +1,4 @@
-//! `evenkeel run`: from a fleet file to a fleet that runs.
+//! `evenkeel run`: starts a fleet from a fleet file.
 
 pub mod lifecycle;
 pub mod metrics;
@@ -60,23 +60,24 @@ use tokio::{
 };
 use tracing_subscriber::filter::LevelFilter;
 
-/// How much of the flight record is kept for those who ask by `--listen`, in bytes: some 50,000 inputs.
+/// Size in bytes of the in-memory flight record with `--listen`. Holds about 50,000 inputs.
 const RECORD_BYTES: usize = 16 << 20;
-/// The same without `--listen`: enough for `evenkeel explain` to tell the last failures.
+/// Size in bytes of the in-memory flight record without `--listen`. Enough for `evenkeel explain`
+/// to show recent failures.
 const RECORD_BYTES_LOCAL: usize = 2 << 20;
 
-/// A cluster that takes longer to answer is waited for with a word.
+/// How long to wait for the cluster at startup before printing a waiting message.
 const WAIT_MESSAGE_DELAY: Duration = Duration::from_secs(2);
-/// For whom, mostly.
+/// Default subject of the waiting message.
 const DEFAULT_WAIT_SUBJECT: &str = "the cluster";
 
-/// Where the fleet runs.
+/// The cluster that the fleet runs on.
 struct Backend {
     cluster: Arc<dyn Cluster>,
-    /// The same, where it is Kubernetes.
+    /// A typed handle to `cluster`, if it is Kubernetes.
     kube: Option<Arc<KubeCluster>>,
     owner: Option<OwnerReference>,
-    /// In words.
+    /// Human-readable description of the cluster.
     name: String,
 }
 
@@ -91,7 +92,7 @@ impl Backend {
     }
 }
 
-/// Runs the fleet that the file describes. Its lines are told from that level on.
+/// Runs the fleet described by the fleet file. `level` filters the plain-text output.
 pub fn run(args: &RunArgs, level: LevelFilter) -> Result<Exit, CliError> {
     let source = Source::new(&args.file, args.cluster.map(Into::into));
     let version = source.read()?;
@@ -100,7 +101,7 @@ pub fn run(args: &RunArgs, level: LevelFilter) -> Result<Exit, CliError> {
     let runtime = runtime()
         .map_err(|error| CliError(Exit::Failed, format!("no threads to run on: {error}")))?;
     let result = runtime.block_on(start(args, (source, version), level));
-    // A credential plugin may still be at work, and nobody waits for it.
+    // Do not wait long for a credential plugin that is still running.
     runtime.shutdown_timeout(Duration::from_secs(1));
     result
 }
@@ -110,7 +111,8 @@ async fn start(
     (source, version): (Source, Version),
     level: LevelFilter,
 ) -> Result<Exit, CliError> {
-    // Before all else: the first process of a container hears no signal that it has no handler for.
+    // Install the handlers first: PID 1 of a container does not receive signals that it has no
+    // handler for.
     let (stop, mut stops) = unbounded_channel();
     let (reload_sender, reload_requests) = mpsc::channel();
     stop::on_signals(stop.clone(), reload_sender)
@@ -131,7 +133,7 @@ async fn start(
     .await
 }
 
-/// What comes of it, where nobody ends it before.
+/// Awaits `future`, or fails if a stop request arrives first.
 async fn unless_stopped<T>(
     stops: &mut UnboundedReceiver<Stop>,
     future: impl Future<Output = Result<T, CliError>>,
@@ -145,7 +147,7 @@ async fn unless_stopped<T>(
     }
 }
 
-/// What would become of the fleet.
+/// Reads the fleet's current state from the cluster and prints what running the file would change.
 async fn run_dry(args: &RunArgs, file: &FleetFile) -> Result<Exit, CliError> {
     let (location, listing, lease) = match file.cluster {
         ClusterKind::Fake => {
@@ -199,7 +201,8 @@ async fn run_dry(args: &RunArgs, file: &FleetFile) -> Result<Exit, CliError> {
     Ok(dry_run::print_preview(file, current, args.format))
 }
 
-/// What comes of asking the cluster at the start: for as long as the run may take, and not without a word.
+/// Awaits a startup request to the cluster for at most the run's time limit. Prints a waiting
+/// message if the request is slow.
 async fn await_cluster<T>(
     args: &RunArgs,
     file: &FleetFile,
@@ -320,7 +323,7 @@ async fn run_file(
     let mut fleet = RunningFleet::new(running, server, users.flatten(), socket, reporter, reloader);
     let exit = lifecycle::run(&options, &mut fleet, &mut *view, &mut stops).await;
     fleet.close().await;
-    // What is said now is to stay on the terminal.
+    // Close the live view first, so that later messages stay on the terminal.
     drop(view);
     if exit == Exit::Interrupted && executors_outlive_run {
         print::info(
@@ -330,7 +333,8 @@ async fn run_file(
     Ok(exit)
 }
 
-/// Without a seed of the user's, controllers on a real cluster draw each their own, so that they spread.
+/// Applies `--seed`. Without it, a controller on Kubernetes picks a random seed, so that different
+/// controllers do not retry in lockstep.
 fn apply_seed(args: &RunArgs, file: &mut FleetFile) {
     if let Some(seed) = args.seed {
         file.config.seed = seed;
@@ -349,10 +353,10 @@ fn fake_backend(file: &mut FleetFile) -> Backend {
     Backend::new(cluster, "the fake cluster".to_owned())
 }
 
-/// Where the state of processes is kept.
+/// Returns the state directory of a process cluster.
 fn state_dir(args: &RunArgs, file: &FleetFile) -> Result<PathBuf, CliError> {
     let default_dir = || Some(leftovers::state_root()?.join(&*file.fleet));
-    // Our own folder may be another one later, and what it was then may be gone.
+    // Resolve the path now: the working directory may change later, and the old one may be deleted.
     let resolve = |path: &PathBuf| {
         let dir = path.parent().map(|dir| Path::new(".").join(dir));
         let dir = dir.and_then(|dir| dir.canonicalize().ok());
@@ -376,12 +380,13 @@ fn process_backend(args: &RunArgs, file: &FleetFile) -> Result<Backend, CliError
     Ok(Backend::new(cluster, describe_machine(&state)))
 }
 
-/// What the executors of a run by that file are collected with.
+/// Returns the owner with which the executors are garbage-collected. An error names the fleet file.
 fn executor_owner(args: &RunArgs, file: &FleetFile) -> Result<Owner, String> {
     owner(file).map_err(|reason| format!("{}: {reason}", args.file.display()))
 }
 
-/// The cluster that answers, and its version. Says for whom it waits.
+/// Connects to Kubernetes and returns the cluster and its version. Keeps `waiting_for` set to the
+/// subject of the waiting message.
 async fn connect(
     args: &RunArgs,
     file: &FleetFile,
@@ -389,12 +394,12 @@ async fn connect(
 ) -> Result<(KubeCluster, String), CliError> {
     let unreachable =
         |error: &dyn std::fmt::Display| CliError(Exit::Unreachable, error.to_string());
-    // All else that it looks at is at hand.
+    // The credential plugin is the only slow part of this step; everything else is local.
     waiting_for.set("the kubeconfig's credential plugin");
     let connected = KubeCluster::connect(&args.kube.options(file), &file.fleet).await;
     waiting_for.set(DEFAULT_WAIT_SUBJECT);
-    // No request was made yet: what fails here are files, but for a plugin that asks for credentials, and for no
-    // cluster at all.
+    // No request has been sent yet, so errors are about local files and count as usage errors. The
+    // exceptions are a failed credential plugin and a missing cluster.
     let cluster = connected.map_err(|error| match error {
         ConnectError::Credentials
         | ConnectError::Unreachable { .. }
@@ -442,10 +447,11 @@ async fn kube_backend(
     })
 }
 
-/// A file for the flight record, for the user's eyes only: names and messages of a cluster are in it. A record that is there
-/// may be of the crash that led to this run, and is put aside; what is no record is not touched.
+/// Opens the flight record file with mode 0600, because it contains names and messages from the
+/// cluster. An existing record may show the crash that led to this run, so it is renamed. Any other
+/// existing file is left untouched.
 fn open_record(path: &Path) -> Result<Sink, CliError> {
-    // A link stays one.
+    // Resolve symlinks, so that the target is renamed and the link stays in place.
     let path = &path.canonicalize().unwrap_or_else(|_| path.to_owned());
     let path_error = |reason: String| CliError::from(format!("{}: {reason}", path.display()));
     let metadata = path.metadata().ok();
@@ -478,9 +484,10 @@ fn open_record(path: &Path) -> Result<Sink, CliError> {
             .mode(0o600)
             .open(path)?;
         if is_regular {
-            // One that was there keeps its mode otherwise.
+            // `mode` only applies to new files, so set the permissions of an existing one too.
             file.set_permissions(Permissions::from_mode(0o600))?;
-            // For others to see that it is written. Some file systems have no locks.
+            // The lock shows other runs that the file is in use. Some file systems do not support
+            // locks.
             let _ = file.try_lock();
         }
         Ok(Box::new(BufWriter::new(file)))
@@ -492,7 +499,7 @@ fn is_locked(file: &File) -> bool {
     matches!(file.try_lock_shared(), Err(TryLockError::WouldBlock))
 }
 
-/// `flight.jsonl` is kept as `flight.before.jsonl`.
+/// Returns the backup path of a record: `flight.before.jsonl` for `flight.jsonl`.
 fn backup_path(path: &Path) -> PathBuf {
     let mut name = path.file_stem().unwrap_or_default().to_owned();
     name.push(".before");
@@ -503,7 +510,8 @@ fn backup_path(path: &Path) -> PathBuf {
     path.with_file_name(name)
 }
 
-/// How the run is shown, and whether keys are to be read for it.
+/// Chooses the view for the run. Also returns whether key presses must be read, which the live view
+/// requires.
 fn choose_view(
     format: Format,
     info: &RunInfo,
@@ -517,7 +525,7 @@ fn choose_view(
     if format == Format::Json {
         return (Box::new(Json::new(out(), fleet)), false);
     }
-    // Where the terminal can't be taken over, lines will do.
+    // Fall back to plain lines if the terminal does not support the live view.
     if io::stdout().is_terminal()
         && !dumb
         && let Ok(live) = Live::new(info.clone(), !is_set("NO_COLOR"), fleet.clone())

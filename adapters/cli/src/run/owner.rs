@@ -1,4 +1,4 @@
-//! Who owns the executors of a fleet file (LIVE-3).
+//! Determines the owner of the executors of a fleet file (LIVE-3).
 
 use evenkeel::{
     api::owner::Owner,
@@ -7,10 +7,11 @@ use evenkeel::{
     kube::driver_pod,
 };
 
-/// What the executors are collected with.
+/// Returns the object with which the executors are garbage-collected.
 ///
 /// # Errors
-/// They would be collected, and are to be left.
+/// Fails if the file has `shutdown: leave` but the default owner would cause the executors to be
+/// deleted.
 pub fn owner(file: &FleetFile) -> Result<Owner, String> {
     match (&file.owner, driver_pod()) {
         _ if file.cluster != ClusterKind::Kube => Ok(Owner::None),

@@ -1,4 +1,5 @@
-//! The one place that touches a running fleet: what the rest of the command sees of it.
+//! The interface between the run loop and a running fleet. It merges all event sources into one
+//! stream of updates.
 
 use crate::{
     reload::{
@@ -18,79 +19,81 @@ use evenkeel::{
 use std::{collections::BTreeMap, sync::Arc};
 use tokio::{net::UnixListener, sync::watch};
 
-/// What comes from a running fleet.
+/// An update from a running fleet.
 #[derive(Clone, Debug)]
 pub enum Update {
-    /// Something happened.
+    /// An event from the fleet.
     Event(Event),
-    /// The newest status.
+    /// The latest status.
     Status(Arc<Status>),
     /// The fleet file was edited.
     Edited(Edit),
-    /// Something else that is good to know.
+    /// An informational message.
     Note(String),
-    /// It has ended, well or not.
+    /// The fleet has stopped, successfully or with an error.
     Finished(Result<(), String>),
 }
 
-/// How far a fleet is known from here.
+/// How far this controller has got in taking over the fleet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SyncState {
-    /// It was never led from here.
+    /// The controller has never held the lease.
     NeverLed,
-    /// It was, and its executors never seen.
+    /// The controller has held the lease but has never listed the executors.
     NotListed,
-    /// So are its executors; or it has ended, and nobody waits for it.
+    /// The controller has listed the executors, or has already stopped so that there is nothing to
+    /// wait for.
     Synced,
 }
 
-/// A running fleet.
+/// The operations that the run loop needs from a fleet. Tests implement it with a script.
 #[async_trait]
 pub trait FleetControl: Send {
-    /// What comes next. Nothing comes after `Finished`. May be dropped and asked again without loss.
+    /// Waits for the next update. `Finished` is the last one. Cancellation-safe.
     async fn next(&mut self) -> Update;
 
-    /// End the fleet (LIVE-4).
+    /// Starts shutting down the fleet (LIVE-4).
     fn shutdown(&self, policy: Shutdown);
 
-    /// How it is to end, where anybody has said so: others may by the control API.
+    /// Returns the policy of a requested shutdown, if any. The request may have come through the
+    /// control API.
     fn requested_shutdown(&self) -> Option<Shutdown>;
 
-    /// Whether it ends by itself, since nobody had work.
+    /// Returns whether the fleet is shutting itself down because it was idle for too long.
     fn has_idled_out(&self) -> bool;
 
-    /// How far the fleet is known from here.
+    /// Returns how far this controller has got in taking over the fleet.
     async fn sync_state(&self) -> SyncState;
 
-    /// The executor has registered.
+    /// Reports that the executor has registered.
     fn registered(&self, executor: ExecutorId);
 
-    /// The executor has drained.
+    /// Reports that the executor has drained.
     fn drained(&self, executor: ExecutorId);
 
-    /// How many requests were sent so far, by verb.
+    /// Returns the number of requests sent so far, by verb.
     fn calls(&self) -> BTreeMap<&'static str, u64>;
 }
 
-/// The library's fleet.
+/// A fleet run by the library, together with the services around it.
 pub struct RunningFleet {
     running: Running,
-    /// Where others hear what happens, too.
+    /// The control API server, which forwards events to its clients.
     server: Option<Server>,
-    /// Who may hire from its pools.
+    /// The file of users that may hire from the fleet's pools.
     users: Option<UsersFile>,
-    /// By which users of this machine ask.
+    /// The Unix socket through which local commands reach the fleet.
     socket: ControlSocket,
-    /// Who tells the cluster why the fleet is not well.
+    /// Reports the fleet's problems as Kubernetes Events.
     reporter: Option<Reporter>,
     reloader: Reloader,
     status: watch::Receiver<Arc<Status>>,
-    /// Whether events, and whether statuses, may still come.
+    /// Whether the event channel and the status channel, in that order, are still open.
     open: (bool, bool),
 }
 
 impl RunningFleet {
-    /// Drives a fleet that was just started, and passes on to the others what happens.
+    /// Wraps a fleet that has just started, and serves its control API on the local socket.
     pub fn new(
         running: Running,
         server: Option<Server>,
@@ -116,7 +119,7 @@ impl RunningFleet {
         fleet
     }
 
-    /// Serves on that socket, in place of the one before.
+    /// Serves the control API on `listener`, replacing the previous local socket.
     fn serve(&mut self, listener: UnixListener) {
         match &mut self.server {
             Some(server) => server.replace_local(listener),
@@ -134,7 +137,7 @@ impl RunningFleet {
         Update::Event(event)
     }
 
-    /// Lets those who listen hear the end.
+    /// Closes the server, letting its clients receive the final notices.
     pub async fn close(self) {
         if let Some(server) = self.server {
             server.close().await;
@@ -147,7 +150,7 @@ impl FleetControl for RunningFleet {
     async fn next(&mut self) -> Update {
         while self.open != (false, false) {
             tokio::select! {
-                // What happened comes before the status that it led to, and all of it before the end.
+                // Deliver events before the status that they caused, and both before `Finished`.
                 biased;
                 event = self.running.events.recv(), if self.open.0 => match event {
                     Some(event) => {
@@ -199,7 +202,8 @@ impl FleetControl for RunningFleet {
         Update::Finished(result.map_err(|error| error.to_string()))
     }
 
-    // That the fleet has ended meanwhile is told by `next`.
+    // The methods below ignore errors: they only fail if the fleet has stopped, which `next`
+    // reports.
 
     fn shutdown(&self, policy: Shutdown) {
         let _ = self.running.handle.shutdown(policy);

@@ -1,4 +1,4 @@
-//! `--listen`: the control API beside a run.
+//! `--listen`: serves the control API of a run over TCP.
 
 use crate::{
     args::RunArgs,
@@ -19,10 +19,12 @@ use std::{
 };
 use tokio::net::TcpListener;
 
-/// How many open files the driver of a pool asks for. Its processes inherit that, and some programs go through all there may be.
+/// The open-file limit that the driver of a pool requests. It is capped because child processes
+/// inherit it, and some programs iterate over every possible descriptor.
 const MAX_OPEN_FILES: u64 = 65_536;
 
-/// A place to serve at, taken before the fleet starts: it may be in use, and executors are told of it.
+/// The listener for the control API. It is bound before the fleet starts, because the address may
+/// be in use and executors need to know it.
 pub struct ApiListener {
     listener: TcpListener,
     options: Options,
@@ -31,7 +33,8 @@ pub struct ApiListener {
 }
 
 impl ApiListener {
-    /// The one that the command line asks for, or a pool needs.
+    /// Binds the `--listen` address, or a local port if a pool needs one. Returns `None` if no
+    /// listener is needed.
     pub async fn bind(args: &RunArgs, file: &FleetFile) -> Result<Option<Self>, CliError> {
         let Some(addr) = listen_address(args, file)? else {
             return Ok(None);
@@ -72,13 +75,14 @@ impl ApiListener {
         }))
     }
 
-    /// Where it is, as seen from this machine.
+    /// Returns the URL of the control API as seen from this machine.
     pub fn url(&self) -> Option<String> {
         let addr = self.listener.local_addr().ok()?;
         Some(format!("http://{addr}"))
     }
 
-    /// Where executors find it: `far`, where they are on other machines. None: they can't, or it is not known.
+    /// Returns the URL at which executors reach the control API, or `None` if it is unknown or
+    /// unreachable for them. `is_remote` means that they run on other machines.
     pub fn url_for_executors(&self, is_remote: bool) -> Option<String> {
         let addr = self.listener.local_addr().ok()?.ip();
         let is_unreachable = addr.is_unspecified() || (is_remote && addr.is_loopback());
@@ -87,12 +91,12 @@ impl ApiListener {
             .or_else(|| self.url().filter(|_| !is_unreachable))
     }
 
-    /// What who asks must have.
+    /// Returns the bearer token that clients must send, if any.
     pub fn token(&self) -> Option<&str> {
         self.options.token.as_deref()
     }
 
-    /// Serves that fleet. With the file of its users, where there is one.
+    /// Starts serving the fleet. Returns the server and the users file, if there is one.
     pub fn serve(self, handle: Handle) -> Result<(Server, Option<UsersFile>), CliError> {
         let server = Server::start(self.listener, handle, self.options);
         let server = server.map_err(|error| error.to_string())?;
@@ -102,7 +106,7 @@ impl ApiListener {
     }
 }
 
-/// How many of its groups are pools whose executors call in.
+/// Returns the number of pool groups whose executors connect to the control API.
 fn count_pools(file: &FleetFile) -> usize {
     let groups = file.groups.keys().map(|group| file.config.group(group));
     let executors_connect = file.cluster != ClusterKind::Fake;
@@ -111,7 +115,8 @@ fn count_pools(file: &FleetFile) -> usize {
         .count()
 }
 
-/// Each executor of a pool has a connection, and each hirer. Where the limit stays, connections wait until others have closed.
+/// Raises the open-file limit, because each pool executor and each client needs a connection. If
+/// that fails, new connections wait until others close.
 fn raise_nofile_limit() {
     let files = getrlimit(Resource::Nofile);
     let limit = files
@@ -121,7 +126,7 @@ fn raise_nofile_limit() {
     let _ = setrlimit(Resource::Nofile, Rlimit { current, ..files });
 }
 
-/// Where to listen: as the command line says, or on this machine where a pool needs it.
+/// Returns the address to listen on: `--listen`, or a free loopback port if a pool needs one.
 fn listen_address(args: &RunArgs, file: &FleetFile) -> Result<Option<SocketAddr>, CliError> {
     let pools = count_pools(file);
     if args.listen.is_some() || pools == 0 {

@@ -1,5 +1,6 @@
-//! The socket on which a run serves its control API to its own user: `demo.sock` in a folder that nobody else can open. A second run of
-//! the same name has `demo.2.sock`. Whoever removes one finds it made again.
+//! The Unix socket on which a run serves its control API to its own user: `demo.sock` in a private
+//! directory. A second run of the same fleet name gets `demo.2.sock`. A deleted socket is
+//! recreated.
 
 use rustix::process::geteuid;
 use socket2::{Domain, SockAddr, Type};
@@ -16,18 +17,19 @@ use std::{
 };
 use tokio::time::{Instant, Interval, MissedTickBehavior, interval};
 
-/// So many runs of one name are told apart.
+/// Maximum number of runs with the same fleet name.
 const MAX_RUNS: u32 = 100;
-/// How often it is looked whether the socket is still there.
+/// Interval between checks that the socket file still exists.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
-/// One that is older is replaced by a new one, or cleaners of old files would take it for left behind.
+/// A socket older than this is recreated, because temp file cleaners would otherwise delete it as
+/// stale.
 const MAX_AGE: Duration = Duration::from_secs(3600);
 
-/// A socket that is listened at. Its file goes with it.
+/// A listening socket. Dropping it removes its file.
 struct Socket {
     listener: Option<UnixListener>,
-    /// Open until the file is gone: nobody takes that for a dead one's and puts another in its place, and its number is given to no other
-    /// file.
+    /// Keeps the socket open until its file is removed, so that no other run replaces it as stale
+    /// and its inode number is not reused.
     _held: UnixListener,
     path: PathBuf,
     number: u32,
@@ -36,10 +38,11 @@ struct Socket {
 }
 
 impl Socket {
-    /// One for a fleet of that name: where the one before was, if that can be. What a killed run has left there is replaced.
+    /// Binds a socket for a fleet, at the path of the previous socket if possible. Replaces a stale
+    /// socket left by a killed run.
     ///
     /// # Errors
-    /// There is no folder to have it in, for this reason.
+    /// Fails with the last error if no directory is usable.
     fn bind(fleet: &str, previous: Option<&Self>) -> Result<Self, String> {
         let mut reason = String::new();
         let all_dirs = all_socket_dirs();
@@ -55,16 +58,17 @@ impl Socket {
         Err(reason)
     }
 
-    /// One there, with a number that no other run has in any of all folders.
+    /// Binds a socket in `dir`, with a run number that no other run uses in any of `all_dirs`.
     fn bind_in(
         dir: &Path,
         fleet: &str,
         all_dirs: &[PathBuf],
         previous: Option<&Self>,
     ) -> io::Result<Self> {
-        // The folder that it is in may have gone with it.
+        // When rebinding, the parent directory may have been deleted too.
         create_private_dir(dir, previous.is_some())?;
-        // Who comes at the same time does not take what is left by a dead one for it, too. Some file systems have no locks.
+        // Lock the directory, so that two runs starting together do not both take over the same
+        // stale socket. Some file systems do not support locks.
         let dir_lock = File::open(dir)?;
         let _ = dir_lock.lock();
         let previous_number = previous.map(|socket| socket.number);
@@ -76,7 +80,8 @@ impl Socket {
             if !is_ours && (is_listening(&path)? || all_dirs.iter().any(is_taken)) {
                 continue;
             }
-            // At no time is there none.
+            // Bind to a temporary name and rename it, so that an existing socket is replaced
+            // atomically.
             let temp_path = dir.join("new");
             match fs::remove_file(&temp_path) {
                 Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
@@ -99,7 +104,7 @@ impl Socket {
         )))
     }
 
-    /// Whether its file is still the one that others find by its path.
+    /// Returns whether the path still refers to this socket's file.
     fn is_present(&self) -> bool {
         file_id(&self.path).is_ok_and(|file| file == self.id)
     }
@@ -113,30 +118,31 @@ impl Drop for Socket {
     }
 }
 
-/// What tells that file from all others.
+/// Returns the device and inode numbers that identify a file.
 fn file_id(path: &Path) -> io::Result<(u64, u64)> {
     fs::symlink_metadata(path).map(|file| (file.dev(), file.ino()))
 }
 
-/// Sees to it that a run is found by its fleet's name for as long as it lives.
+/// Keeps a run reachable by its fleet's name, recreating the socket when necessary.
 pub struct ControlSocket {
     fleet: String,
     socket: Option<Socket>,
     checks: Interval,
-    /// That there is no place for a socket was said.
+    /// Whether the failure to bind a socket has been reported.
     error_reported: bool,
 }
 
-/// A socket in place of the one before.
+/// The result of recreating the socket.
 pub struct Rebound {
-    /// What it is listened with; None: there is no place for one.
+    /// The new listener, or `None` if no socket could be bound.
     pub listener: Option<tokio::net::UnixListener>,
-    /// What the user is to know of it.
+    /// A message for the user, if any.
     pub message: Option<String>,
 }
 
 impl ControlSocket {
-    /// For a fleet of that name, and why it has no socket so far, if so. Must be called within a tokio runtime.
+    /// Opens the control socket of a fleet. Also returns the error if it could not be bound yet.
+    /// Must be called within a Tokio runtime.
     pub fn open(fleet: &str) -> (Self, Option<String>) {
         let socket = Socket::bind(fleet, None);
         let reason = socket.as_ref().err().cloned();
@@ -151,13 +157,13 @@ impl ControlSocket {
         (control, reason)
     }
 
-    /// What its socket is listened with, once.
+    /// Takes the listener of the current socket. Later calls return `None`.
     pub fn take_listener(&mut self) -> Option<tokio::net::UnixListener> {
         let listener = self.socket.as_mut()?.listener.take()?;
         tokio::net::UnixListener::from_std(listener).ok()
     }
 
-    /// The next socket, when the one before is gone or old. Cancellation-safe.
+    /// Waits until the socket is missing or too old, then recreates it. Cancellation-safe.
     pub async fn next_rebind(&mut self) -> Rebound {
         loop {
             self.checks.tick().await;
@@ -206,7 +212,7 @@ fn file_name(fleet: &str, number: u32) -> String {
     }
 }
 
-/// Where sockets may be, the better place first.
+/// Returns the directories to bind a socket in, in order of preference.
 fn socket_dirs() -> Vec<PathBuf> {
     let temp_dir = env::temp_dir().join(format!("evenkeel-{}", geteuid().as_raw()));
     session_dir().into_iter().chain([temp_dir]).collect()
@@ -217,9 +223,10 @@ fn session_dir() -> Option<PathBuf> {
     dir.is_absolute().then(|| dir.join("evenkeel"))
 }
 
-/// Where sockets of this user may be, if another program has chosen their place.
+/// Returns all directories in which other runs of this user may have bound their sockets.
 pub fn all_socket_dirs() -> Vec<PathBuf> {
-    // A program that is not of the session, as cron's, finds its fleets all the same.
+    // A process outside the login session, such as a cron job, has no `XDG_RUNTIME_DIR` but must
+    // still find the session's fleets.
     let session = PathBuf::from(format!("/run/user/{}/evenkeel", geteuid().as_raw()));
     let session = session_dir().is_none().then_some(session);
     let all_dirs = session.into_iter().chain(socket_dirs());
@@ -228,7 +235,8 @@ pub fn all_socket_dirs() -> Vec<PathBuf> {
         .collect()
 }
 
-/// Makes the folder where it is not there, or with `all` also those that it is in. One that others could have their hands in does not do.
+/// Creates the directory if needed, with its parents if `recursive`, and makes it private. Fails if
+/// another user owns it.
 fn create_private_dir(dir: &Path, recursive: bool) -> io::Result<()> {
     match DirBuilder::new()
         .mode(0o700)
@@ -244,7 +252,7 @@ fn create_private_dir(dir: &Path, recursive: bool) -> io::Result<()> {
     Ok(())
 }
 
-/// What that folder is, where it is this user's, and no link.
+/// Returns the metadata of a directory. Fails if it is a symlink or belongs to another user.
 fn owned_dir_metadata(dir: &Path) -> io::Result<Metadata> {
     let metadata = fs::symlink_metadata(dir)?;
     match metadata.is_dir() && metadata.uid() == geteuid().as_raw() {
@@ -253,7 +261,7 @@ fn owned_dir_metadata(dir: &Path) -> io::Result<Metadata> {
     }
 }
 
-/// Does not wait for an answer.
+/// Returns whether a process is listening on the socket, without blocking.
 pub fn is_listening(path: &Path) -> io::Result<bool> {
     let socket = socket2::Socket::new(Domain::UNIX, Type::STREAM, None)?;
     socket.set_nonblocking(true)?;
@@ -261,7 +269,7 @@ pub fn is_listening(path: &Path) -> io::Result<bool> {
         Ok(()) => Ok(true),
         Err(error) => match error.kind() {
             io::ErrorKind::NotFound | io::ErrorKind::ConnectionRefused => Ok(false),
-            // Too many wait there already.
+            // The listener's backlog is full.
             io::ErrorKind::WouldBlock => Ok(true),
             _ => Err(error),
         },
@@ -286,7 +294,7 @@ mod tests {
             names.sort();
             names
         };
-        // Its listener is closed, and nobody has put it in order.
+        // A stale socket: its listener is closed, but its file was not removed.
         fs::create_dir(&dir).expect("made");
         drop(UnixListener::bind(dir.join("demo.sock")).expect("bound"));
         let mut first = socket(&dir, &[], None);
@@ -294,11 +302,11 @@ mod tests {
         assert_eq!(names(), ["demo.2.sock", "demo.sock"]);
         let mode = fs::metadata(&dir).expect("it is there").mode();
         assert_eq!(mode & 0o777, 0o700);
-        // Numbers are given once, whatever folder a run has.
+        // Run numbers are unique across all directories.
         let elsewhere = tempfile::tempdir().expect("a folder");
         let third = socket(elsewhere.path(), std::slice::from_ref(&dir), None);
         assert!(third.path.ends_with("demo.3.sock"));
-        // One that ends has its place until its file is gone.
+        // A run that is shutting down keeps its number until its file is removed.
         drop(first.listener.take());
         let fourth = socket(&dir, &[], None);
         drop(first);
@@ -314,16 +322,16 @@ mod tests {
         fs::create_dir_all(&dir).expect("made");
         let first = socket(&dir, &[], None);
         let second = socket(&dir, &[], None);
-        // An old one is replaced, and the first run's number stays free for nobody.
+        // An old socket is replaced at the same path.
         let fresh = socket(&dir, &[], Some(&second));
         assert!(!second.is_present() && fresh.path == second.path);
         drop(second);
         assert!(fresh.is_present() && is_listening(&fresh.path).expect("an answer"));
-        // A last logout takes the folder, too.
+        // The user's last logout also removes the directory.
         fs::remove_dir_all(dir.parent().expect("a folder")).expect("it was there");
         let again = socket(&dir, &[], Some(&fresh));
         assert!(!fresh.is_present() && again.path == fresh.path);
-        // Another run has come in the meantime.
+        // Another run has taken the first number in the meantime.
         let other = socket(&dir, &[], None);
         let moved = socket(&dir, &[], Some(&first));
         assert!(other.path == first.path && moved.path.ends_with("demo.3.sock"));
@@ -338,7 +346,7 @@ mod tests {
         let link = dir.path().join("link");
         std::os::unix::fs::symlink(dir.path(), &link).expect("made");
         assert!(owned_dir_metadata(&link).is_err());
-        // Where too many wait, nobody waits with them.
+        // The check must not block on a listener whose backlog is full.
         let path = dir.path().join("full.sock");
         let full = socket2::Socket::new(Domain::UNIX, Type::STREAM, None).expect("a socket");
         full.bind(&SockAddr::unix(&path).expect("an address"))

@@ -1,5 +1,5 @@
-//! What ends a run: Ctrl-C, SIGTERM, a terminal that goes away, and on a terminal in raw mode the keys that stand for them; and
-//! the end of the program that started it.
+//! The sources of stop requests: Ctrl-C, SIGTERM, a closed terminal, key presses in raw mode, and
+//! the exit of the parent process.
 
 use crossterm::event::{self, Event, KeyCode, KeyEventKind, KeyModifiers};
 use std::{
@@ -16,24 +16,25 @@ use tokio::{
     time::sleep,
 };
 
-/// How often it is looked whether the terminal is still there.
+/// Interval between checks that the terminal still exists.
 const CHECK_INTERVAL: Duration = Duration::from_millis(500);
-/// A SIGHUP is of the terminal's end where they come so close to each other.
+/// A SIGHUP within this time of losing the terminal counts as a hangup, not as a reload request.
 const HANGUP_WINDOW: Duration = Duration::from_secs(3);
 
-/// Why a run is to end.
+/// The reason for a stop request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stop {
-    /// Somebody asks for it; the second time, for its end at once.
+    /// The user requested a shutdown. A second request exits immediately.
     Requested,
-    /// Whoever started it is gone, and so is the engine.
+    /// The parent process, which was also the engine, has exited.
     Orphaned,
 }
 
-/// Sends a message when standard input closes.
+/// Sends `Stop::Orphaned` when standard input closes.
 ///
 /// # Errors
-/// It can't tell that: it is no pipe that somebody holds open.
+/// Fails if standard input is not a pipe or socket, because the parent's exit cannot be detected
+/// then.
 pub fn on_parent_exit(stop: UnboundedSender<Stop>) -> Result<(), String> {
     let input = io::stdin();
     if input.is_terminal() {
@@ -48,20 +49,20 @@ pub fn on_parent_exit(stop: UnboundedSender<Stop>) -> Result<(), String> {
         return Err(format!("standard input is no pipe; {reason}"));
     }
     thread::spawn(move || {
-        // What comes is of no interest, only that nothing more will.
+        // Discard the input; only the end of file matters.
         let _ = io::copy(&mut input.lock(), &mut io::sink());
         let _ = stop.send(Stop::Orphaned);
     });
     Ok(())
 }
 
-/// Sends a message for each Ctrl-C and SIGTERM, and one when the terminal that this was started from goes with a SIGHUP. Any other
-/// SIGHUP asks for the fleet file to be read again.
+/// Sends a stop request for each Ctrl-C and SIGTERM, and one for a SIGHUP caused by the terminal
+/// closing. Any other SIGHUP requests a reload of the fleet file.
 ///
 /// # Errors
-/// The system does not let signals be handled.
+/// Fails if the signal handlers cannot be installed.
 pub fn on_signals(stop: UnboundedSender<Stop>, reload: Sender<()>) -> io::Result<()> {
-    // With nohup it is to outlive its terminal.
+    // Under nohup, the run must outlive its terminal.
     let is_attached = has_terminal() && !ignores_hangups();
     let mut terminal = Terminal {
         is_attached,
@@ -82,11 +83,12 @@ pub fn on_signals(stop: UnboundedSender<Stop>, reload: Sender<()>) -> io::Result
                 else => return,
             };
             if got_sighup {
-                // The system says so first, and takes the terminal away then.
+                // The kernel sends SIGHUP before it detaches the terminal.
                 sleep(Duration::from_millis(100)).await;
             }
             if terminal.detect_hangup(Instant::now(), got_sighup, has_terminal()) {
-                // The shell may say the same once more: that is no second wish.
+                // Stop listening afterwards: the shell may send another SIGHUP, which must not
+                // count as a second request.
                 let _ = stop.send(Stop::Requested);
                 return;
             }
@@ -98,19 +100,20 @@ pub fn on_signals(stop: UnboundedSender<Stop>, reload: Sender<()>) -> io::Result
     Ok(())
 }
 
-/// The terminal that a run is to end with, if any.
+/// Tracks the controlling terminal, if the run should stop when it closes.
 #[derive(Default)]
 struct Terminal {
     is_attached: bool,
-    /// When it was there last.
+    /// When the terminal was last seen.
     last_seen: Option<Instant>,
-    /// When SIGHUP came last.
+    /// When the last SIGHUP arrived.
     last_sighup: Option<Instant>,
 }
 
 impl Terminal {
-    /// Takes in a look at it, after a SIGHUP or not. Whether it has gone with one: a shell may send it before it goes, and one that
-    /// comes long after is of somebody who wants the file read.
+    /// Records a check of the terminal, and returns whether it was lost at about the same time as a
+    /// SIGHUP. A shell may send the signal just before it exits; a much later signal is a reload
+    /// request.
     fn detect_hangup(&mut self, now: Instant, got_sighup: bool, is_attached: bool) -> bool {
         if got_sighup {
             self.last_sighup = Some(now);
@@ -131,7 +134,8 @@ fn has_terminal() -> bool {
     File::open("/dev/tty").is_ok()
 }
 
-/// Whether whoever started this had it ignore SIGHUP; not known where there is no `/proc`.
+/// Returns whether this process was started with SIGHUP ignored. Always false on systems without
+/// `/proc`.
 fn ignores_hangups() -> bool {
     let status = fs::read_to_string("/proc/self/status").unwrap_or_default();
     let mask = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));
@@ -143,11 +147,12 @@ async fn forward(mut received: Signal, stop: UnboundedSender<Stop>) {
     while received.recv().await.is_some() && stop.send(Stop::Requested).is_ok() {}
 }
 
-/// Sends a message for each Ctrl-C and each q that is typed: in raw mode they are no signals.
+/// Sends a stop request for each Ctrl-C or `q` key press. In raw mode, Ctrl-C does not raise a
+/// signal.
 pub fn on_keys(stop: UnboundedSender<Stop>) {
     thread::spawn(move || {
         while !stop.is_closed() {
-            // The wait is bounded, so that the thread ends with the run.
+            // Poll with a timeout, so that the thread exits when the run ends.
             let typed = event::poll(Duration::from_millis(200))
                 .and_then(|is_ready| is_ready.then(event::read).transpose());
             match typed {
@@ -178,7 +183,7 @@ mod tests {
     #[test]
     fn sighup_stops_run_only_when_terminal_closes() {
         let start = Instant::now();
-        // When SIGHUP comes, and when the terminal goes, in half seconds.
+        // The times of the SIGHUP and of the terminal closing, in half seconds.
         for (signal, closes, expected) in [
             (9, 9, true),
             (9, 13, true),

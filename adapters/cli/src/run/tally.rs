@@ -1,4 +1,4 @@
-//! What a run comes to.
+//! Collects the statistics for the summary of a run.
 
 use crate::run::running_fleet::Event;
 use evenkeel::core::{
@@ -10,14 +10,15 @@ use evenkeel::core::{
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Counts while a fleet runs.
+/// Accumulates statistics while a fleet runs.
 #[derive(Debug, Default)]
 pub struct Tally {
-    /// What it came to by now.
+    /// The summary so far.
     pub so_far: Summary,
-    /// Whether the fleet is not ours to change: another controller may keep it (LIVE-1).
+    /// Whether this run is on standby and may not change the fleet, because another controller may
+    /// hold the lease (LIVE-1).
     pub is_standby: bool,
-    /// Whether its failure budget is spent.
+    /// Whether the fleet's failure budget is exhausted.
     pub halted: bool,
     in_flight: BTreeMap<ActionId, ActionKind>,
 }
@@ -29,7 +30,7 @@ enum ActionKind {
 }
 
 impl Tally {
-    /// Counts what happened.
+    /// Updates the counters for an event.
     pub fn record_event(&mut self, event: &Event) {
         match event {
             Event::Action { id, action } => {
@@ -59,21 +60,23 @@ impl Tally {
         }
     }
 
-    /// Takes the newest status in, at `now`.
+    /// Records the latest status, received at `now`.
     pub fn record_status(&mut self, status: &Status, now: Span) {
         self.so_far.at_target = status.at_target;
         let mut groups = status.groups.values();
-        // Where the namespace is missing nobody has the lease; where it is ending, there are executors yet.
+        // If the namespace does not exist, no controller holds the lease. If it is only
+        // terminating, it still has executors.
         self.is_standby = groups.any(|group| {
             let namespace_gone = group.unmet.contains_key(&Unmet::NamespaceGone);
             group.unmet.contains_key(&Unmet::NoLease)
                 || (namespace_gone && group.by_class.is_empty())
         });
-        // A fleet that ends is at its target, too.
+        // A fleet that is shutting down is also at its target of zero, which must not clear
+        // `halted`.
         let wants_executors = status.groups.values().any(|group| group.target > 0);
         let is_halted = |group: &GroupStatus| group.unmet.contains_key(&Unmet::Halted);
         if status.at_target && wants_executors && !status.groups.values().any(is_halted) {
-            // Its engine, or somebody else, has let it go on.
+            // The engine or another client has resumed the fleet.
             self.halted = false;
         }
         if status.at_target {
@@ -82,7 +85,7 @@ impl Tally {
         }
     }
 
-    /// What it all came to. `at_target` is that of the moment when the run was ended, before its shutdown.
+    /// Returns the final summary. `at_target` is the state just before the shutdown began.
     pub fn summary(&self, at_target: bool, calls: BTreeMap<&'static str, u64>) -> Summary {
         Summary {
             at_target,
@@ -92,7 +95,7 @@ impl Tally {
     }
 }
 
-/// A span in seconds, as JSON has it.
+/// Converts a span to fractional seconds for JSON output.
 #[allow(
     clippy::cast_precision_loss,
     reason = "milliseconds of a run are far below 2^52"
@@ -101,23 +104,23 @@ pub fn seconds(span: Span) -> f64 {
     span.0 as f64 / 1000.0
 }
 
-/// What a run came to: the last line of `--format json`.
+/// The summary of a run, which is the last line of `--format json`.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 #[serde(tag = "type", rename = "summary")]
 pub struct Summary {
-    /// Whether the fleet was at its target when the run was ended.
+    /// Whether the fleet was at its target when the shutdown began.
     pub at_target: bool,
-    /// How long it took to get there first; None: it never did.
+    /// Time until the fleet first reached its target, or `None` if it never did.
     pub seconds_to_target: Option<f64>,
-    /// Creates that were answered done.
+    /// Number of successful creates.
     pub created: u64,
-    /// Deletes that were answered done.
+    /// Number of successful deletes.
     pub deleted: u64,
     /// Executors lost, by cause.
     pub lost: BTreeMap<&'static str, u64>,
     /// Requests sent, by verb.
     pub api_calls: BTreeMap<&'static str, u64>,
-    /// All that was ever found.
+    /// All findings raised during the run.
     pub findings: BTreeSet<Finding>,
 }
 

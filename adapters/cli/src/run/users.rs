@@ -1,4 +1,4 @@
-//! `--users-file`: who may hire executors of a pool.
+//! `--users-file`: the users that may hire executors from a pool.
 
 use crate::{client::token::read_secret, exit::CliError};
 use evenkeel::{file, http::PoolUser};
@@ -8,20 +8,21 @@ use std::{
 };
 use tokio::time::{Interval, MissedTickBehavior, interval};
 
-/// How often the file is read again.
+/// Interval between reads of the file.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
-/// A file of users, and what it said last.
+/// A users file that is polled for changes.
 pub struct UsersFile {
     path: PathBuf,
     text: String,
-    /// What it said at the last look: it counts when it says the same at the next, as it may be half written.
+    /// The content at the last poll. A change only applies once two polls agree, because the file
+    /// may be partially written.
     last_polled: String,
     polls: Interval,
 }
 
 impl UsersFile {
-    /// The file, and the users in it.
+    /// Reads the file. Returns a watcher for it and the users that it lists.
     pub fn read(path: &Path) -> Result<(Self, Vec<PoolUser>), CliError> {
         let text = read_secret(path)?;
         let users = parse(path, &text)?;
@@ -37,7 +38,8 @@ impl UsersFile {
         Ok((file, users))
     }
 
-    /// Waits until it says something else. One that is gone changes nothing. Cancellation-safe.
+    /// Waits until the content changes, then parses it. A missing file is ignored.
+    /// Cancellation-safe.
     pub async fn changed(&mut self) -> Result<Vec<PoolUser>, String> {
         loop {
             self.polls.tick().await;
@@ -52,7 +54,8 @@ impl UsersFile {
     }
 }
 
-/// A line is `NAME TOKEN`, or `NAME TOKEN LIMIT`. No word of it is repeated in an error: it may be a token in the wrong place.
+/// Parses lines of the form `NAME TOKEN [LIMIT]`. Errors never quote the line, because any field
+/// could be a misplaced token.
 fn parse(path: &Path, text: &str) -> Result<Vec<PoolUser>, String> {
     let mut users: Vec<PoolUser> = Vec::new();
     for (line, number) in text.lines().zip(1..) {

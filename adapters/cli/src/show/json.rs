@@ -1,4 +1,4 @@
-//! A run as JSON: an object a line, each with its `type`; the last one is the summary.
+//! JSON output of a run: one object per line, each with a `type`. The last one is the summary.
 
 use super::{RunInfo, RunView};
 use crate::{
@@ -24,7 +24,7 @@ use std::{
 /// Writes JSON lines.
 pub struct Json<W> {
     out: W,
-    /// Tells executors' numbers.
+    /// Used to look up executor numbers and queue lengths.
     fleet: Option<Handle>,
 }
 
@@ -38,7 +38,7 @@ struct Line {
 }
 
 impl<W: Write> Json<W> {
-    /// Writes to `out`.
+    /// Creates a view that writes to `out`.
     pub fn new(out: W, fleet: Option<Handle>) -> Self {
         Self { out, fleet }
     }

@@ -1,10 +1,11 @@
-//! How much what happens matters: from which level of the log on it is told.
+//! Assigns a log level to each event of a run.
 
 use crate::run::running_fleet::Event;
 use evenkeel::core::output::{Cause, Notice};
 use tracing::Level;
 
-/// The level of an event. What went wrong and that it is over have the same, so that no reader has one without the other.
+/// Returns the level of an event. A problem and its recovery have the same level, so a filter never
+/// shows one without the other.
 pub fn for_event(event: &Event) -> Level {
     match event {
         Event::Notice(notice) => match notice {
@@ -17,12 +18,12 @@ pub fn for_event(event: &Event) -> Level {
             Notice::Started { .. } | Notice::Drain { .. } | Notice::Refuse { .. } => Level::INFO,
         },
         Event::Action { .. } => Level::INFO,
-        // Only those that are trouble are told.
+        // Responses are only printed if the request failed.
         Event::Answer { .. } | Event::Trouble(_) => Level::WARN,
     }
 }
 
-/// Whether the engine, the fleet or the executor itself meant it to end so.
+/// Returns whether the engine, the fleet or the executor itself intended the termination.
 fn is_intended(cause: &Cause) -> bool {
     matches!(
         cause,

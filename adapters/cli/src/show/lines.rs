@@ -1,4 +1,4 @@
-//! A run as plain lines, one for each event.
+//! Plain-text output of a run, with one line per event.
 
 use super::{RunInfo, RunView, describe_shutdown, level};
 use crate::{
@@ -17,29 +17,30 @@ use std::{
 use tracing::Level;
 use tracing_subscriber::filter::LevelFilter;
 
-/// How often the status is told at most.
+/// Minimum interval between status lines.
 const STATUS_INTERVAL: Span = Span::seconds(1);
 
 /// Writes plain lines.
 pub struct Lines<W> {
     out: W,
-    /// Tells who is queued.
+    /// Used to look up queue lengths.
     fleet: Option<Handle>,
-    /// From which level on lines are told.
+    /// Lines that are less severe than this level are omitted.
     level_filter: LevelFilter,
-    /// What the open effects are, for answers that are trouble.
+    /// Descriptions of the actions in flight, for reporting the ones that fail.
     in_flight: BTreeMap<ActionId, String>,
-    /// The newest status, until it is told.
+    /// The latest status, if it has not been printed yet.
     pending_status: Option<Arc<Status>>,
-    /// The last status line, without the times that were left, and when it was told.
+    /// The last status line without its countdowns, and the time at which it was printed.
     last_status: (String, Option<Span>),
     at_target: bool,
-    /// The end has begun: what is there is told until nothing is.
+    /// Whether the shutdown has begun. From then on, the status is only printed while executors
+    /// remain.
     stopping: bool,
 }
 
 impl<W: Write> Lines<W> {
-    /// Writes to `out` what is of that level or matters more.
+    /// Creates a view that writes lines of the given level or a more severe one to `out`.
     pub fn new(out: W, level_filter: LevelFilter, fleet: Option<Handle>) -> Self {
         Self {
             out,
@@ -68,11 +69,12 @@ impl<W: Write> Lines<W> {
             return Ok(());
         }
         let status = self.pending_status.take();
-        // At the end nothing is wanted, and to have that is no target.
+        // A fleet that has shut down wants no executors and has none. Do not report that as "at
+        // target".
         let Some(status) = status.filter(|status| !self.stopping || has_executors(status)) else {
             return Ok(());
         };
-        // That time runs is no news.
+        // Compare without countdowns, so that the passing of time alone does not print a new line.
         let queued = self.fleet.as_ref().map(Handle::queued).unwrap_or_default();
         let state = messages::status(&status, &queued, None);
         if state == self.last_status.0 {
@@ -169,7 +171,7 @@ pub fn listen_message(info: &RunInfo) -> Option<String> {
     Some(format!("dashboard and control API at {url}"))
 }
 
-/// What a run came to, in plain words.
+/// Formats the summary of a run as lines of text.
 pub fn summary_lines(summary: &Summary) -> Vec<String> {
     let target = match (summary.at_target, summary.seconds_to_target) {
         (true, Some(seconds)) => format!("at target, first after {seconds:.1} s"),

@@ -1,4 +1,4 @@
-//! A run on a terminal: a view that is drawn anew several times a second.
+//! The live terminal view of a run, redrawn several times per second.
 
 use super::{
     RunInfo, RunView, describe_shutdown,
@@ -20,21 +20,22 @@ use std::{
     sync::Arc,
 };
 
-/// How many lines of news are kept.
+/// Maximum number of event lines to keep.
 const MAX_EVENT_LINES: usize = 200;
-/// The width of a group's bar.
+/// The width of a group's progress bar.
 const BAR_WIDTH: u64 = 20;
-/// Rows that are always there: the head and what sets it off, a row of news, the foot.
+/// Number of rows that are always shown: the header, a blank line, one event line and the two
+/// footer lines.
 const FIXED_ROWS: usize = 5;
 
-/// A view of a run.
+/// The live view of a run.
 pub struct Live {
-    /// The terminal that it is on; None once that was given back.
+    /// The terminal to draw on. `None` after the terminal has been restored.
     screen: Option<Screen>,
-    /// What is drawn is old: something has happened, or another second has begun.
+    /// Whether a redraw is needed because an event arrived or the clock advanced by a second.
     stale: bool,
     info: RunInfo,
-    /// Tells who is queued.
+    /// Used to look up queue lengths.
     fleet: Option<Handle>,
     use_color: bool,
     now: Span,
@@ -43,16 +44,16 @@ pub struct Live {
     events: VecDeque<(Span, String, TextStyle)>,
     in_flight: BTreeMap<ActionId, String>,
     stopping: Option<String>,
-    /// Why the fleet is kept no more.
+    /// The error that ended the run, if any.
     failed: Option<String>,
 }
 
-/// How what is good looks, and what is not.
+/// The styles of good and bad events.
 const GOOD: TextStyle = TextStyle::Green;
 const BAD: TextStyle = TextStyle::Red;
 
 impl Live {
-    /// Nothing to show yet, and nowhere; without colours where they are not wanted.
+    /// Creates an empty view that is not attached to a terminal.
     fn detached(info: RunInfo, use_color: bool, fleet: Option<Handle>) -> Self {
         Self {
             screen: None,
@@ -70,10 +71,10 @@ impl Live {
         }
     }
 
-    /// Takes the terminal over.
+    /// Creates a view and takes over the terminal.
     ///
     /// # Errors
-    /// It is none that can be drawn on.
+    /// Fails if the terminal does not support the live view.
     pub fn new(info: RunInfo, use_color: bool, fleet: Option<Handle>) -> io::Result<Self> {
         let mut live = Self::detached(info, use_color, fleet);
         live.screen = Some(Screen::enter()?);
@@ -104,7 +105,7 @@ impl Live {
         }
     }
 
-    /// All of it, in so many rows where that is enough.
+    /// Renders the whole view into `height` rows, or more if the fixed rows do not fit.
     fn rows(&self, height: usize) -> Vec<Row> {
         let mut rows = vec![self.header_row(), Vec::new()];
         let mut groups = self.groups();
@@ -146,7 +147,7 @@ impl Live {
         ]
     }
 
-    /// The table of groups, with its header.
+    /// Renders the table of groups with its header.
     fn groups(&self) -> Vec<Row> {
         let names = self.status.groups.keys().map(|name| name.chars().count());
         let name_width = names.max().unwrap_or(0).clamp(5, 24);
@@ -179,7 +180,8 @@ impl Live {
     }
 }
 
-/// `ready` of `desired` as full cells, the others of `current` as dots.
+/// Renders a progress bar on a scale of `desired`: full cells for `ready`, and dots for the rest of
+/// `current`.
 fn bar(ready: u64, current: u64, desired: u64) -> String {
     let cells = |n: u64| match desired {
         0 => 0,
@@ -231,7 +233,7 @@ impl RunView for Live {
     }
 
     fn failed(&mut self, _: Span, reason: &str) -> io::Result<()> {
-        // What is shown is gone in a moment.
+        // The live view is about to disappear, so `end` prints the error after it.
         self.failed = Some(reason.to_owned());
         Ok(())
     }
@@ -356,7 +358,8 @@ mod tests {
                 "{height}: {rows:?}"
             );
         }
-        // None of these has room for all; whoever draws cuts off what is over.
+        // The fixed rows do not fit these heights. Rendering must not panic; `Screen::write` drops
+        // the excess.
         for height in 0..5 {
             view(true).rows(height);
         }

@@ -1,4 +1,4 @@
-//! How a run is shown: live on a terminal, line by line, or as JSON.
+//! The output of a run: a live terminal view, plain lines, or JSON.
 
 pub mod json;
 mod level;
@@ -13,53 +13,55 @@ use crate::run::{running_fleet::Event, tally::Summary};
 use evenkeel::core::{Span, Status, input::Shutdown};
 use std::{collections::BTreeMap, io, sync::Arc};
 
-/// What is run, to be told at the start.
+/// A description of the run, shown when it starts.
 #[derive(Clone, Debug)]
 pub struct RunInfo {
     /// The fleet's name.
     pub fleet: String,
-    /// Where it runs, in words.
+    /// Human-readable description of the cluster.
     pub cluster: String,
-    /// How many groups there are.
+    /// Number of groups.
     pub groups: usize,
-    /// How many executors they want in all.
+    /// Total desired number of executors.
     pub desired: u64,
-    /// Where its control API is, if anywhere.
+    /// The URL of the control API, if it is served over TCP.
     pub url: Option<String>,
 }
 
-/// Shows a run. An error means that nobody is there any more to be shown anything.
+/// Displays the progress of a run. An error from any method means that no more output can be
+/// written.
 pub trait RunView: Send {
-    /// The run begins.
+    /// Called when the run starts.
     fn begin(&mut self, info: &RunInfo) -> io::Result<()>;
 
-    /// Something happened.
+    /// Called for each event from the fleet.
     fn event(&mut self, now: Span, event: &Event) -> io::Result<()>;
 
-    /// The fleet is kept no more, for this reason.
+    /// Called when the run ends with an error.
     fn failed(&mut self, now: Span, reason: &str) -> io::Result<()> {
         self.event(now, &Event::Trouble(reason.to_owned().into()))
     }
 
-    /// Something is good to know.
+    /// Shows an informational message.
     fn note(&mut self, now: Span, message: &str) -> io::Result<()> {
         self.event(now, &Event::Trouble(message.to_owned().into()))
     }
 
-    /// The status has changed.
+    /// Called when the fleet's status changes.
     fn status(&mut self, now: Span, status: &Arc<Status>) -> io::Result<()>;
 
-    /// Time has passed; comes several times a second.
+    /// Called several times per second, with the number of API requests by verb.
     fn tick(&mut self, now: Span, calls: &BTreeMap<&'static str, u64>) -> io::Result<()>;
 
-    /// The fleet is being ended; or left to whoever keeps it, where `how` is None.
+    /// Called when the shutdown begins. `policy` is `None` if this run does not hold the lease and
+    /// leaves the fleet unchanged.
     fn stopping(&mut self, now: Span, policy: Option<Shutdown>, reason: &str) -> io::Result<()>;
 
-    /// The run is over.
+    /// Called when the run has ended.
     fn end(&mut self, now: Span, summary: &Summary) -> io::Result<()>;
 }
 
-/// What a shutdown does, in words.
+/// Describes what a shutdown with the given policy does.
 pub fn describe_shutdown(policy: Option<Shutdown>) -> &'static str {
     match policy {
         Some(Shutdown::Delete) => "deleting all executors",

@@ -1,4 +1,5 @@
-//! Standard output by a thread of its own: a reader who takes its time holds up neither the fleet nor its end.
+//! Writes standard output on a separate thread, so that a slow reader blocks neither the fleet nor
+//! its shutdown.
 
 use crate::print;
 use std::{
@@ -12,24 +13,24 @@ use std::{
     time::Duration,
 };
 
-/// So many lines wait for a slow reader; what comes then is left out.
+/// Maximum number of lines queued for a slow reader. Further lines are dropped.
 const MAX_QUEUED_LINES: usize = 100_000;
-/// How long the reader is waited for at the end.
+/// How long to wait on drop for the reader to consume the queued lines.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Passes on what is written, at each flush.
+/// A writer that buffers text and hands it to the output thread on each flush.
 pub struct Printer {
     text: Vec<u8>,
     lines: Option<SyncSender<Vec<u8>>>,
-    /// Why nothing can be written any more.
+    /// The error that stopped the output thread, if any.
     failed: Arc<OnceLock<ErrorKind>>,
-    /// Closes when all is written.
+    /// Disconnects when the output thread has finished.
     done: Receiver<()>,
     dropped: u64,
 }
 
 impl Printer {
-    /// Writes to `out`.
+    /// Starts a thread that writes to `out`.
     pub fn new(mut out: impl Write + Send + 'static) -> Self {
         let (lines, queue) = sync_channel::<Vec<u8>>(MAX_QUEUED_LINES);
         let (done_sender, done) = sync_channel::<()>(0);
@@ -91,7 +92,7 @@ mod tests {
     use super::*;
     use std::sync::{Mutex, mpsc::channel};
 
-    /// Takes what is written once it is told to.
+    /// A writer that blocks each write until it receives a message.
     struct SlowWriter(Receiver<()>, Arc<Mutex<Vec<u8>>>);
 
     impl Write for SlowWriter {

@@ -1,4 +1,5 @@
-//! The terminal as a sheet of rows that is written anew, and given back as it was, whatever happens.
+//! Full-screen drawing on a terminal. The terminal is always restored afterwards, even after a
+//! panic.
 
 use crossterm::{
     cursor::{Hide, MoveTo, Show},
@@ -18,15 +19,15 @@ use std::{
     sync::atomic::{AtomicBool, Ordering::Relaxed},
 };
 
-/// Whether standard error is a terminal that is taken over.
+/// Whether standard error goes to the terminal that the live view has taken over.
 static LOG_SUPPRESSED: AtomicBool = AtomicBool::new(false);
 
-/// Whether a line on standard error would be written across rows that are shown.
+/// Returns whether the log must be suppressed because it would overwrite the live view.
 pub fn is_log_suppressed() -> bool {
     LOG_SUPPRESSED.load(Relaxed)
 }
 
-/// How a piece of text looks.
+/// The style of a piece of text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TextStyle {
     Plain,
@@ -36,20 +37,21 @@ pub enum TextStyle {
     Red,
 }
 
-/// Pieces of text, side by side.
+/// One row of styled pieces of text.
 pub type Row = Vec<(TextStyle, String)>;
 
-/// A terminal that shows rows, and nothing else.
+/// A terminal in raw mode that shows its alternate screen.
 pub struct Screen {
     out: Stdout,
     size: (u16, u16),
 }
 
 impl Screen {
-    /// Takes the terminal over.
+    /// Takes over the terminal.
     ///
     /// # Errors
-    /// It is none that can be written on so: it has no size, as in a pod, or is another's, which stops who changes it.
+    /// Fails if the terminal has no size, as in a pod, or if this process is in the background,
+    /// where changing the terminal would stop it.
     pub fn enter() -> io::Result<Self> {
         let (width, height) = terminal::size()?;
         let is_background = tcgetpgrp(io::stdout()).is_ok_and(|foreground| foreground != getpgrp());
@@ -57,7 +59,8 @@ impl Screen {
             return Err(io::ErrorKind::Unsupported.into());
         }
         terminal::enable_raw_mode()?;
-        // A panic is told on a terminal that shows it.
+        // Restore the terminal before a panic message is printed, so that the message stays
+        // visible.
         let previous_hook = panic::take_hook();
         panic::set_hook(Box::new(move |panic| {
             restore_terminal();
@@ -74,7 +77,8 @@ impl Screen {
         Ok(screen)
     }
 
-    /// Writes the rows that there is room for: `rows` is told how many. A long one is cut off at the edge.
+    /// Redraws the screen. `rows` is called with the terminal's height. Excess rows are dropped and
+    /// long rows are clipped.
     pub fn write(&mut self, rows: impl FnOnce(usize) -> Vec<Row>) -> io::Result<()> {
         let size = terminal::size()?;
         queue!(self.out, BeginSynchronizedUpdate)?;
@@ -97,7 +101,7 @@ impl Drop for Screen {
     }
 }
 
-/// Errors are passed over: there is nothing left to say them on.
+/// Restores the terminal. Errors are ignored because there is nowhere to report them.
 fn restore_terminal() {
     let _ = execute!(io::stdout(), EnableLineWrap, Show, LeaveAlternateScreen);
     let _ = terminal::disable_raw_mode();
@@ -114,7 +118,7 @@ fn write_row(out: &mut impl Write, row: &Row) -> io::Result<()> {
             TextStyle::Green => style.green(),
             TextStyle::Red => style.red(),
         };
-        // What a cluster says is text, and never a command to the terminal.
+        // Text from the cluster is untrusted and must not send escape sequences to the terminal.
         let text = text.replace(char::is_control, " ");
         queue!(out, PrintStyledContent(style.apply(text)))?;
     }

@@ -1,20 +1,20 @@
-//! The settings of a Spark application, and what becomes of each.
+//! The settings of a Spark application, and the outcome of importing each.
 
 use super::{properties::Setting, table};
 use serde_json::Value;
 use std::{cell::RefCell, collections::BTreeMap};
 
-/// All settings, the last of each key.
+/// All settings, with the last value of each key.
 #[derive(Debug, Default)]
 pub struct Conf {
     settings: BTreeMap<String, Setting>,
-    /// What became of keys so far.
+    /// The outcomes recorded so far, by key.
     outcomes: RefCell<BTreeMap<String, Outcome>>,
-    /// The pod template, where it is known without a file.
+    /// The pod template, if it was given inline instead of in a file.
     pub template: Option<Value>,
 }
 
-/// Names that settings once had, and have: Spark takes both.
+/// Deprecated names of settings, each with its current name. Spark accepts both.
 const DEPRECATED: [(&str, &str); 3] = [
     (
         "spark.yarn.executor.memoryOverhead",
@@ -30,12 +30,12 @@ const DEPRECATED: [(&str, &str); 3] = [
     ),
 ];
 
-/// A setting that Spark itself would refuse.
+/// An error for input that cannot be imported, such as a setting that Spark would reject.
 #[derive(Debug, PartialEq, Eq)]
 pub struct ImportError(pub String);
 
 impl Conf {
-    /// Settings in the order in which they were made.
+    /// Collects the settings. A later setting overrides an earlier one with the same key.
     pub fn new(settings: impl IntoIterator<Item = Setting>) -> Self {
         let keyed = settings
             .into_iter()
@@ -54,7 +54,8 @@ impl Conf {
         }
     }
 
-    /// The value of that key, with what it refers to.
+    /// Returns the value of a key with its `${…}` references resolved, and marks the key as carried
+    /// over. An unresolvable reference marks it as unsupported and yields `None`.
     pub fn get(&self, key: &str) -> Option<String> {
         debug_assert!(
             table::row(key).is_some_and(table::Row::is_carried),
@@ -73,13 +74,13 @@ impl Conf {
         }
     }
 
-    /// The first of these keys that is set: its value, and which it is.
+    /// Returns the value and the key of the first of these keys that is set.
     pub fn first<const N: usize>(&self, keys: [&'static str; N]) -> Option<(String, &'static str)> {
         let mut keys = keys.into_iter();
         keys.find_map(|key| Some((self.get(key)?, key)))
     }
 
-    /// The value of that key, as `read` reads it.
+    /// Returns the value of a key, parsed with `read`.
     pub fn read<T>(
         &self,
         key: &str,
@@ -91,12 +92,13 @@ impl Conf {
             .map_err(|message| self.invalid(key, &message))
     }
 
-    /// The keys that are set, in order.
+    /// Returns the keys that are set, in sorted order.
     pub fn keys(&self) -> impl Iterator<Item = &str> {
         self.settings.keys().map(String::as_str)
     }
 
-    /// The settings whose keys begin so: each key, the rest of it, and its value.
+    /// Returns the full key, the suffix and the value of each setting whose key starts with
+    /// `prefix`.
     pub fn with_prefix(&self, prefix: &str) -> Vec<(String, String, String)> {
         let entry = |key: &String| {
             let suffix = key.strip_prefix(prefix)?.to_owned();
@@ -105,7 +107,7 @@ impl Conf {
         self.settings.keys().filter_map(entry).collect()
     }
 
-    /// That setting can't be carried over.
+    /// Records that a setting cannot be carried over.
     pub fn mark_unsupported(&self, key: &str, reason: &str) {
         let unsupported = Outcome::Unsupported(reason.to_owned());
         self.outcomes
@@ -113,19 +115,19 @@ impl Conf {
             .insert(key.to_owned(), unsupported);
     }
 
-    /// That setting needs no counterpart, for the way in which the file is made.
+    /// Records that a setting needs no equivalent in this fleet file.
     pub fn mark_unneeded(&self, key: &str, reason: &str) {
         let unneeded = Outcome::Unneeded(reason.to_owned());
         self.outcomes.borrow_mut().insert(key.to_owned(), unneeded);
     }
 
-    /// All settings as one text, the same whatever their order was.
+    /// Returns all settings as canonical text that does not depend on their order.
     pub fn text(&self) -> String {
         let line = |(key, setting): (&String, &Setting)| format!("{key}={}\n", setting.value);
         self.settings.iter().map(line).collect()
     }
 
-    /// What Spark would not take.
+    /// Returns an error for a setting that Spark would reject.
     pub fn invalid(&self, key: &str, message: &str) -> ImportError {
         match self.settings.get(key) {
             Some(setting) => ImportError(format!("{}: {key}: {message}", setting.origin)),
@@ -133,7 +135,7 @@ impl Conf {
         }
     }
 
-    /// What became of each setting, once all is made of them.
+    /// Returns the outcome of each setting. Call this after the fleet file has been generated.
     pub fn outcomes(&self) -> Vec<(&str, Outcome)> {
         let outcomes = self.outcomes.borrow();
         let outcome = |key: &String| {
@@ -146,7 +148,8 @@ impl Conf {
         keys.map(|key| (key.as_str(), outcome(key))).collect()
     }
 
-    /// `${spark.x}` is the value of that key.
+    /// Replaces each `${key}` with the value of that key. Fails with the name of a reference that
+    /// cannot be resolved.
     fn resolve(&self, value: &str, depth: u8) -> Result<String, String> {
         let Some((before, rest)) = value.split_once("${") else {
             return Ok(value.to_owned());
@@ -161,7 +164,7 @@ impl Conf {
     }
 }
 
-/// What becomes of a setting that nothing has asked for.
+/// Returns the outcome of a setting that the import never read.
 fn default_outcome(key: &str) -> Outcome {
     if let Some(suggestion) = table::suggest(key) {
         return Outcome::Unsupported(format!(
@@ -180,13 +183,13 @@ fn default_outcome(key: &str) -> Outcome {
     }
 }
 
-/// What became of a setting.
+/// The outcome of importing a setting.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Outcome {
-    /// It is in the file.
+    /// The setting is in the fleet file.
     Carried,
-    /// It needs no counterpart.
+    /// The setting needs no equivalent, for the given reason.
     Unneeded(String),
-    /// It could not be carried over.
+    /// The setting could not be carried over, for the given reason.
     Unsupported(String),
 }

@@ -1,4 +1,4 @@
-//! A YAML document in the making: values, and for each what it was made from.
+//! A YAML document builder that annotates each value with the input that it came from.
 
 use evenkeel::{
     api::waits::one_line,
@@ -7,24 +7,24 @@ use evenkeel::{
 use serde_json::{Map, Value, json};
 use std::{collections::BTreeMap, fmt::Write};
 
-/// What people look for first in a map.
+/// The keys that are written first in a map, in this order, because readers look for them first.
 const KEY_ORDER: &str =
     "fleet cluster namespace config groups target maximum metadata name image size path every";
 
-/// Values, and comments beside them.
+/// A tree of values, with optional trailing comments.
 #[derive(Debug, Default)]
 pub struct Document {
     value: Value,
     comments: BTreeMap<FieldPath, String>,
 }
 
-/// A path below a document's root, as `config.engine`.
+/// Parses a dotted path from the document's root, such as `config.engine`.
 pub fn path(keys: &str) -> FieldPath {
     FieldPath(keys.split('.').map(Step::from).collect())
 }
 
 impl Document {
-    /// Sets the value there; `from` is written beside it, where it says something.
+    /// Sets the value at a path. A non-empty `origin` becomes its trailing comment.
     pub fn set(&mut self, at: &FieldPath, value: impl Into<Value>, origin: &str) {
         let mut node = &mut self.value;
         for step in &at.0 {
@@ -45,19 +45,19 @@ impl Document {
         }
     }
 
-    /// The same, where there is a value.
+    /// Like `set`, but does nothing if the value is `None`.
     pub fn set_if_some(&mut self, at: &FieldPath, value: Option<impl Into<Value>>, origin: &str) {
         if let Some(value) = value {
             self.set(at, value, origin);
         }
     }
 
-    /// Adds to the list there.
+    /// Appends a value to the list at a path.
     pub fn push(&mut self, at: &FieldPath, value: impl Into<Value>, origin: &str) {
         self.set(&at.then(self.list(at).len()), value, origin);
     }
 
-    /// What is there.
+    /// Returns the value at a path.
     pub fn get(&self, at: &FieldPath) -> Option<&Value> {
         at.0.iter().try_fold(&self.value, |node, step| match step {
             Step::Key(key) => node.get(key),
@@ -65,13 +65,13 @@ impl Document {
         })
     }
 
-    /// The list there; an empty one where there is none.
+    /// Returns the list at a path, or an empty slice if there is none.
     pub fn list(&self, at: &FieldPath) -> &[Value] {
         let list = self.get(at).and_then(Value::as_array);
         list.map_or(&[], Vec::as_slice)
     }
 
-    /// Adds to the list of maps there, in place of one of the same name.
+    /// Adds a map to the list at a path, replacing an item with the same `name`.
     pub fn upsert_named(&mut self, at: &FieldPath, value: Value, origin: &str) {
         let list = self.list(at);
         let existing = list.iter().position(|item| item["name"] == value["name"]);
@@ -82,13 +82,13 @@ impl Document {
         }
     }
 
-    /// Sets a variable in the environment of the container there.
+    /// Sets an environment variable of the container at a path.
     pub fn set_env(&mut self, container: &FieldPath, name: &str, value: &str, origin: &str) {
         let variable = json!({"name": name, "value": value});
         self.upsert_named(&container.then("env"), variable, origin);
     }
 
-    /// As YAML.
+    /// Renders the document as YAML.
     pub fn to_yaml(&self) -> String {
         let mut out = String::new();
         if let Value::Object(root) = &self.value {
@@ -97,7 +97,7 @@ impl Document {
         out
     }
 
-    /// What is written beside the value there.
+    /// Returns the trailing comment for the value at a path.
     fn comment(&self, at: &FieldPath) -> String {
         let origin = self.comments.get(at);
         let text = |origin| one_line(origin).replace(char::is_control, " ");
@@ -142,7 +142,7 @@ impl Document {
             Value::Object(entries) if !entries.is_empty() => {
                 let mut nested = String::new();
                 self.write_entries(&mut nested, &format!("{indent}  "), entries, at);
-                // The first of its lines begins the item.
+                // Replace the indentation of the first line with the list marker.
                 let nested = nested.strip_prefix(indent).map_or("", |rest| &rest[2..]);
                 write!(out, "{indent}- {nested}")
             }
@@ -151,7 +151,7 @@ impl Document {
     }
 }
 
-/// That value as a map: made one, where it is none.
+/// Returns the value as a map, replacing it with an empty map if it is not one.
 pub fn ensure_map(value: &mut Value) -> &mut Map<String, Value> {
     if !value.is_object() {
         *value = Value::Object(Map::new());
@@ -166,7 +166,7 @@ fn ensure_list(value: &mut Value) -> &mut Vec<Value> {
     value.as_array_mut().expect("it was made one")
 }
 
-/// In one line.
+/// Renders a value in YAML flow style, on one line.
 fn flow(value: &Value) -> String {
     match value {
         Value::String(text) => scalar(text),
@@ -184,12 +184,12 @@ fn flow(value: &Value) -> String {
     }
 }
 
-/// Text, in quotes where YAML could take it for something else.
+/// Renders a string, with quotes if YAML could parse it as something else.
 fn scalar(text: &str) -> String {
     const KEYWORDS: [&str; 9] = ["true", "false", "null", "yes", "no", "on", "off", "y", "n"];
     let letters = text.starts_with(|c: char| c.is_ascii_alphabetic() || c == '/');
     let plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '-' | '.' | '/');
-    // An amount with its unit, and not a number of YAML's own, as 0x1f.
+    // A quantity with a unit needs no quotes, unless YAML would parse it as a number, like 0x1f.
     let number = text.trim_end_matches(|c: char| c.is_ascii_alphabetic());
     let digits = !number.is_empty() && number.bytes().all(|b| b.is_ascii_digit());
     let amount = digits && number.len() < text.len() && !text.starts_with("0x");
@@ -201,7 +201,7 @@ fn scalar(text: &str) -> String {
     }
 }
 
-/// JSON takes some characters as they are that YAML has no place for.
+/// Escapes the characters that JSON allows unescaped but YAML does not.
 fn escaped(json: &str) -> String {
     let mut out = String::with_capacity(json.len());
     for c in json.chars() {

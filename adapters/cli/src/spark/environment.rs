@@ -1,4 +1,5 @@
-//! What an executor of Spark's finds in its environment: who it is, its Java options, its class path, and the user's own variables.
+//! The environment of a Spark executor: its identity, Java options, class path and user-defined
+//! variables.
 
 use super::{
     conf::{Conf, ImportError},
@@ -8,13 +9,14 @@ use super::{
 use evenkeel::template::{FieldPath, names};
 use serde_json::json;
 
-/// Evenkeel fills these in: they come first in a container's environment.
+/// References to variables that Evenkeel sets. They expand because those variables come first in a
+/// container's environment.
 const NUMBER: &str = "$(EVENKEEL_EXECUTOR_NUMBER)";
 const FLEET: &str = "$(EVENKEEL_FLEET)";
 
 const SPARK_DEFAULT: &str = "as Spark sets it";
 
-/// Writes the variables of the container there.
+/// Sets the environment variables and ports of the container at the given path.
 pub fn set_environment(
     conf: &Conf,
     doc: &mut Document,
@@ -27,7 +29,7 @@ pub fn set_environment(
     doc.set_env(container, "SPARK_APPLICATION_ID", &id, origin);
     doc.set_env(container, "SPARK_EXECUTOR_ID", NUMBER, SPARK_DEFAULT);
     doc.set_env(container, "SPARK_RESOURCE_PROFILE_ID", "0", SPARK_DEFAULT);
-    // Where the driver is, if that is known before it runs.
+    // Set the driver's URL if its address is known in advance.
     let port = conf.read("spark.driver.port", |text| units::number(text, 0))?;
     let key = "spark.driver.host";
     if let Some(address) = conf.get(key) {
@@ -72,7 +74,7 @@ pub fn set_environment(
     set_ports(conf, doc, container)
 }
 
-/// The variables that the settings name.
+/// Sets the environment variables that the user's settings define.
 fn set_user_variables(conf: &Conf, doc: &mut Document, container: &FieldPath) {
     for (key, name, value) in conf.with_prefix("spark.executorEnv.") {
         if names::is_env_name(&name) {
@@ -96,8 +98,8 @@ fn set_user_variables(conf: &Conf, doc: &mut Document, container: &FieldPath) {
     }
 }
 
-/// The options of the Java machine, each with the key that it is from: the user's, then what an executor needs to know before it
-/// can ask its driver.
+/// Returns the JVM options, each with the key that it came from: first the user's options, then the
+/// settings that an executor needs before it can contact its driver.
 fn jvm_options(conf: &Conf, application: &str) -> Vec<(String, String)> {
     let mut options = Vec::new();
     for key in [
@@ -123,7 +125,7 @@ fn jvm_options(conf: &Conf, application: &str) -> Vec<(String, String)> {
             options.push((format!("-D{key}={value}"), format!("{key}{note}")));
         }
     }
-    // Who encrypts all that is said needs the passwords before anything is.
+    // With encrypted RPC, an executor needs the passwords before it can contact its driver.
     if conf.get("spark.ssl.rpc.enabled").as_deref() == Some("true") {
         let is_password = |key: &&str| key.starts_with("spark.ssl") && key.ends_with("Password");
         for key in conf.keys().filter(is_password) {
@@ -133,7 +135,7 @@ fn jvm_options(conf: &Conf, application: &str) -> Vec<(String, String)> {
     options
 }
 
-/// The rows of the settings that executors have from their start.
+/// The table rows of the settings that executors need at startup.
 const STARTUP_KEYS: &str =
     "spark.auth* spark.network* spark.rpc* spark.ssl* spark.*.port spark.port.*";
 
@@ -153,7 +155,7 @@ fn set_ports(conf: &Conf, doc: &mut Document, container: &FieldPath) -> Result<(
     Ok(())
 }
 
-/// The executor's arguments: the entry point of Spark's images looks there for what it is to start.
+/// Adds the argument `executor`, which selects what the entrypoint of Spark's images starts.
 pub fn set_arguments(doc: &mut Document, container: &FieldPath) {
     let args = container.then("args");
     if !doc.list(&args).contains(&"executor".into()) {

@@ -1,4 +1,4 @@
-//! The fleet file that a Spark application's settings make.
+//! Builds the fleet file for the settings of a Spark application.
 
 use super::{
     conf::{Conf, ImportError},
@@ -12,7 +12,8 @@ use serde_json::{Value, json};
 const BATCH: &str = "spark.kubernetes.allocation.batch";
 const BACKOFF: &str = "spark.kubernetes.allocation.executor.backoff";
 
-/// Makes the document; `keep_ramp`: with the batches of Spark's, in place of the governor.
+/// Builds the document. With `keep_ramp`, creates use Spark's fixed batches instead of the
+/// concurrency limiter.
 pub fn build_document(conf: &Conf, keep_ramp: bool) -> Result<Document, ImportError> {
     let mut doc = Document::default();
     let (name, origin) = name_and_origin(conf);
@@ -28,14 +29,14 @@ pub fn build_document(conf: &Conf, keep_ramp: bool) -> Result<Document, ImportEr
     Ok(doc)
 }
 
-/// What the application is called, and by which key.
+/// Returns the application's name and the key that sets it.
 pub fn given_name(conf: &Conf) -> Option<(String, &'static str)> {
     let keys = ["spark.kubernetes.executor.podNamePrefix", "spark.app.name"];
     let given = conf.first(keys);
     given.filter(|(text, _)| text.chars().any(char::is_alphanumeric))
 }
 
-/// The fleet's name, and where it is from.
+/// Returns the fleet's name and a comment about its origin.
 fn name_and_origin(conf: &Conf) -> (String, String) {
     let Some((text, origin)) = given_name(conf) else {
         let origin = "made of the settings: no application is named there";
@@ -49,10 +50,11 @@ fn name_and_origin(conf: &Conf) -> (String, String) {
     (name, format!("{origin}{note}"))
 }
 
-/// As long as a fleet's name may be.
+/// Maximum length of a fleet name.
 const MAX_NAME_LEN: usize = 40;
 
-/// The name of the fleet for what is called so: two of them only where the names differ in no letter or digit.
+/// Derives a fleet name from any text. Two texts only get the same name if their letters and digits
+/// are the same.
 pub fn fleet_name(text: &str) -> String {
     let name = slug(text);
     let loses_characters = text.chars().any(|c| !c.is_ascii() && c.is_alphanumeric());
@@ -62,7 +64,7 @@ pub fn fleet_name(text: &str) -> String {
     }
 }
 
-/// What can stand in a name of Kubernetes.
+/// Converts text to lowercase ASCII words joined by hyphens, as Kubernetes names require.
 fn slug(text: &str) -> String {
     let letters = text.to_lowercase();
     let words = letters.split(|c: char| !c.is_ascii_alphanumeric());
@@ -70,9 +72,9 @@ fn slug(text: &str) -> String {
     words.join("-")
 }
 
-/// The name with a number that is of that text only.
+/// Appends a hash of `text` to the name, truncating the name to fit.
 fn with_hash(name: &str, text: &str) -> String {
-    // FNV-1a: the same in every version.
+    // FNV-1a, which is stable across releases.
     let hash = text.bytes().fold(0x811c_9dc5_u32, |hash, byte| {
         (hash ^ u32::from(byte)).wrapping_mul(0x0100_0193)
     });
@@ -84,7 +86,7 @@ fn with_hash(name: &str, text: &str) -> String {
     }
 }
 
-/// What a setting says, as a fleet file says it.
+/// The value of a setting converted for a fleet file, or a parse error.
 type Converted = Result<Value, String>;
 
 fn millis(text: &str) -> Converted {
@@ -99,7 +101,7 @@ fn number(text: &str) -> Converted {
     Ok(units::number(text, 0)?.into())
 }
 
-/// A bound; Spark's largest number means none.
+/// Converts a limit. Spark's `Int.MaxValue` means no limit.
 fn bound(text: &str) -> Converted {
     Ok(match units::number(text, 1)? {
         max @ 0..2_147_483_647 => max.into(),
@@ -107,7 +109,7 @@ fn bound(text: &str) -> Converted {
     })
 }
 
-/// A length of time, of which 0 and less are for ever.
+/// Converts a duration for which zero or a negative value means forever.
 fn window(text: &str) -> Converted {
     if text.starts_with('-') || units::time(text, 1)? == 0 {
         return Ok("never".into());
@@ -179,7 +181,7 @@ fn set_fleet_config(conf: &Conf, keep_ramp: bool, doc: &mut Document) -> Result<
     carry("backoff_max", &key, millis)
 }
 
-/// How many executors.
+/// Sets the group's target, limits and scale-down policy.
 fn set_scaling(conf: &Conf, group: &FieldPath, doc: &mut Document) -> Result<(), ImportError> {
     let number = |key: &str| conf.read(key, |text| units::number(text, 0));
     let instances = number("spark.executor.instances")?;
@@ -221,7 +223,7 @@ fn set_scaling(conf: &Conf, group: &FieldPath, doc: &mut Document) -> Result<(),
     Ok(())
 }
 
-/// Rolling and resizing.
+/// Sets the group's rollout and resize settings.
 fn set_roll_and_resize(
     conf: &Conf,
     group: &FieldPath,
@@ -258,7 +260,7 @@ fn set_roll_and_resize(
     Ok(())
 }
 
-/// A share of an executor's memory.
+/// Converts a fraction of an executor's memory to a percentage.
 #[allow(
     clippy::cast_possible_truncation,
     clippy::cast_sign_loss,

@@ -1,4 +1,4 @@
-//! How much memory an executor's pod gets, reckoned as Spark does.
+//! Computes the memory of an executor pod the way Spark does.
 
 use super::{
     conf::{Conf, ImportError},
@@ -10,13 +10,13 @@ use super::{
 pub struct Memory {
     /// The Java heap.
     pub heap: u64,
-    /// All that the pod asks for.
+    /// The total that the pod requests.
     pub total: u64,
-    /// How that comes about.
+    /// A breakdown of the total, for the comment in the fleet file.
     pub breakdown: String,
 }
 
-/// The heap, the overhead, and what is beside the heap.
+/// Adds up the heap, the overhead, off-heap memory and Python memory.
 pub fn compute(conf: &Conf) -> Result<Memory, ImportError> {
     let mib = |key: &str, unit: u64| {
         let read = |text: &str| Ok(units::size(text, unit)? / MIB);
@@ -25,7 +25,8 @@ pub fn compute(conf: &Conf) -> Result<Memory, ImportError> {
     let heap = mib("spark.executor.memory", MIB)?.unwrap_or(1024);
     let kind = conf.get("spark.kubernetes.resource.type");
     let python = mib("spark.executor.pyspark.memory", MIB)?;
-    // spark-submit sees what it is given. Here only Python's own settings tell.
+    // `spark-submit` knows the language from the application's file. Here it can only be inferred
+    // from Python-specific settings.
     let files = || conf.get("spark.submit.pyFiles").unwrap_or_default();
     let has_python_settings = || python.is_some() || !files().is_empty();
     let kind = kind.or_else(|| has_python_settings().then(|| "python".to_owned()));
@@ -73,7 +74,7 @@ pub fn compute(conf: &Conf) -> Result<Memory, ImportError> {
 mod tests {
     use super::{super::properties, *};
 
-    /// Settings, and what the memory comes to.
+    /// Test cases: settings and the expected terms of the total.
     const CASES: &str = r#"
  | 1024 + 384
 spark.executor.memory 4g | 4096 + 409

@@ -1,4 +1,4 @@
-//! A fleet file from the settings of a Spark application.
+//! Generates a fleet file from the settings of a Spark application.
 
 mod conf;
 pub mod document;
@@ -18,17 +18,18 @@ use evenkeel::api::waits::one_line;
 pub use fleet::fleet_name;
 pub use properties::Setting;
 
-/// The table of Spark's keys, as Markdown.
+/// Returns the table of Spark keys as Markdown.
 pub fn keys_table() -> String {
     table::markdown()
 }
 
-/// Whether executors depend on that key.
+/// Returns whether the key is carried over to the fleet file.
 pub fn is_carried(key: &str) -> bool {
     table::row(key).is_some_and(table::Row::is_carried)
 }
 
-/// The fleet file of that application, with those settings over its own.
+/// Generates the fleet file for an application. The settings in `set` override the application's
+/// own.
 pub fn generate(
     application: Application,
     set: &[(String, String)],

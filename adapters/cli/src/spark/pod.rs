@@ -1,4 +1,5 @@
-//! The pod of a Spark executor: the template file, where there is one, and what the settings put over it.
+//! Builds the pod of a Spark executor from the optional template file and the settings that
+//! override it.
 
 use super::{
     conf::{Conf, ImportError},
@@ -16,7 +17,7 @@ const FILE: &str = "spark.kubernetes.executor.podTemplateFile";
 const CONTAINER: &str = "spark.kubernetes.executor.podTemplateContainerName";
 const EXECUTOR: &str = "spark.kubernetes.executor";
 
-/// Where the parts of the executors' pod are.
+/// The paths of the parts of the executor pod in the document.
 pub struct PodPaths {
     /// The group.
     pub group: FieldPath,
@@ -26,7 +27,7 @@ pub struct PodPaths {
     pub main: FieldPath,
 }
 
-/// Makes the group's template, and its claims.
+/// Builds the group's pod template and its claims.
 pub fn build_pod(conf: &Conf, doc: &mut Document, group: &FieldPath) -> Result<(), ImportError> {
     let template = load_template(conf)?;
     let is_from_file = template.is_some() && conf.template.is_none();
@@ -54,7 +55,8 @@ pub fn build_pod(conf: &Conf, doc: &mut Document, group: &FieldPath) -> Result<(
     volumes::add_volumes(conf, doc, &paths)
 }
 
-/// The text of the template file, less what is not a template's.
+/// Loads the pod template, inline or from the template file, without the fields that a template may
+/// not have.
 fn load_template(conf: &Conf) -> Result<Option<Value>, ImportError> {
     let Some(name) = conf.get(FILE) else {
         return Ok(conf.template.clone());
@@ -88,7 +90,7 @@ fn load_template(conf: &Conf) -> Result<Option<Value>, ImportError> {
         return Err(invalid(&message));
     };
     match &mut template["spec"] {
-        // Spark sets these itself; Evenkeel too.
+        // Both Spark and Evenkeel set these fields themselves.
         Value::Object(spec) => ["restartPolicy", "hostname"]
             .into_iter()
             .for_each(|key| drop(spec.remove(key))),
@@ -101,7 +103,8 @@ fn load_template(conf: &Conf) -> Result<Option<Value>, ImportError> {
     Ok(Some(template))
 }
 
-/// Which container is the executor's; says so where that was named.
+/// Returns the index of the executor's container, and sets `config.main_container` if the settings
+/// name it.
 fn main_container(conf: &Conf, doc: &mut Document, spec: &FieldPath) -> usize {
     let list = doc.list(&spec.then("containers"));
     let configured = (!list.is_empty()).then(|| conf.get(CONTAINER)).flatten();

@@ -1,4 +1,4 @@
-//! spark-defaults.conf as Spark reads it: Java properties.
+//! Parses `spark-defaults.conf` as Java properties, the way Spark does.
 
 /// A key, its value, and where it was set.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -19,7 +19,8 @@ impl Setting {
     }
 }
 
-/// Reads the text of a file of that name. No text is refused: Spark takes any.
+/// Parses a properties file. `name` is used for the origin of each setting. Like Spark, this
+/// accepts any text.
 pub fn read(text: &str, name: &str) -> Vec<Setting> {
     let mut settings = Vec::new();
     let mut lines = text.lines().enumerate();
@@ -29,7 +30,7 @@ pub fn read(text: &str, name: &str) -> Vec<Setting> {
             continue;
         }
         let mut logical_line = line.to_owned();
-        // An odd number of backslashes at its end: it goes on in the next line.
+        // An odd number of trailing backslashes continues the line.
         while is_continued(&logical_line) {
             logical_line.pop();
             match lines.next() {
@@ -42,7 +43,7 @@ pub fn read(text: &str, name: &str) -> Vec<Setting> {
         let (key, value) = split_key_value(&logical_line);
         settings.push(Setting {
             key,
-            // Spark trims what it reads; Java does not.
+            // Spark trims values, although Java does not.
             value: value
                 .trim_matches(|c: char| (c <= ' ' || is_blank(c)) && c != '\n' && c != '\r')
                 .to_owned(),
@@ -52,14 +53,15 @@ pub fn read(text: &str, name: &str) -> Vec<Setting> {
     settings
 }
 
-/// What separates a key from its value. Java knows the first three only, and takes the others, which no editor shows, for letters of
-/// the key: then Spark goes without the setting that was meant.
+/// Returns whether a character separates a key from its value. Java only accepts space, tab and
+/// form feed. It treats other invisible characters as part of the key, so Spark would silently miss
+/// the intended setting.
 fn is_blank(c: char) -> bool {
     matches!(c, ' ' | '\t' | '\u{c}')
         || c != '\n' && c != '\r' && (c.is_whitespace() || is_zero_width(c))
 }
 
-/// Characters without a width.
+/// Returns whether a character has zero width.
 fn is_zero_width(c: char) -> bool {
     matches!(c, '\u{200b}'..='\u{200d}' | '\u{2060}' | '\u{feff}')
 }
@@ -69,7 +71,7 @@ fn is_continued(line: &str) -> bool {
     backslashes % 2 == 1
 }
 
-/// The key up to the first blank, `=` or `:` that is not escaped, and the value after it.
+/// Splits a line into its key and value at the first unescaped blank, `=` or `:`.
 fn split_key_value(line: &str) -> (String, String) {
     let mut escaped = false;
     let is_separator = |(_, c): &(usize, char)| {
@@ -116,7 +118,8 @@ fn unescape(text: &str) -> String {
     out
 }
 
-/// A character beyond 16 bits is written as two escapes.
+/// Decodes the pending UTF-16 units together, because a character beyond 16 bits is written as two
+/// escapes.
 fn flush(units: &mut Vec<u16>, out: &mut String) {
     if !units.is_empty() {
         out.push_str(&String::from_utf16_lossy(units));

@@ -1,27 +1,28 @@
-//! What becomes of each key of Spark's: the one table. docs/from-spark.md shows the rows in which something differs or is lost.
+//! The table that defines how each Spark key is imported. docs/from-spark.md shows the rows that
+//! differ from Spark or are not carried over.
 
 use std::{fmt::Write, sync::LazyLock};
 
-/// A key of Spark's, or all that begin and end with what stands around its `*`.
+/// One Spark key, or a pattern in which `*` matches any text.
 #[derive(Clone, Copy, Debug)]
 pub struct Row {
     pub key: &'static str,
     pub mapping: Mapping,
-    /// How it is carried over, or why it is not.
+    /// How the key is carried over, or why it is not.
     pub note: &'static str,
-    /// Settings under which it has its effect: a test plays each.
+    /// Example settings under which the key has an effect. A test imports each example.
     #[cfg_attr(not(test), expect(dead_code, reason = "only the test plays them"))]
     pub example: &'static str,
 }
 
-/// What becomes of a key.
+/// How a key is imported.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Mapping {
-    /// It becomes this.
+    /// The key is carried over to the given part of the fleet file.
     Carried(&'static str),
-    /// It needs no counterpart.
+    /// The key needs no equivalent.
     Unneeded,
-    /// There is none.
+    /// The key has no equivalent.
     Unsupported,
 }
 
@@ -41,7 +42,8 @@ impl Row {
         }
     }
 
-    /// How much it says of a key that it covers: what is said of all that end so goes before what is said of all that begin so.
+    /// Returns the precedence among matching rows: an exact key, then a pattern with a suffix, then
+    /// a prefix pattern. Ties go to the longer key.
     fn specificity(&self) -> (u8, usize) {
         let kind = match self.key.split_once('*') {
             None => 2,
@@ -52,7 +54,8 @@ impl Row {
     }
 }
 
-/// All rows, in sections: a key, what it becomes, a note, and settings under which it has its effect, with `;` between them.
+/// All rows, in sections. The cells are the key, its equivalent, a note, and example settings
+/// separated by `;`.
 const TABLE: &str = r#"
 ### The fleet
 spark.app.name | `fleet` | in lower case, with - for invalid characters; a number tells long and foreign names apart | spark.app.name My App
@@ -220,7 +223,7 @@ fn parse_row(row: &'static str) -> Row {
     }
 }
 
-/// The row of that key: the one that says most of it.
+/// Returns the most specific row that matches a key.
 pub fn row(key: &str) -> Option<&'static Row> {
     let matching = sections()
         .flat_map(|(_, rows)| rows)
@@ -228,7 +231,7 @@ pub fn row(key: &str) -> Option<&'static Row> {
     matching.max_by_key(|row| row.specificity())
 }
 
-/// The key that was probably meant by one that Spark does not know.
+/// Suggests the intended key for a likely misspelling.
 pub fn suggest(key: &str) -> Option<&'static str> {
     let known = row(key).filter(|row| !["spark.*", "spark.kubernetes.*"].contains(&row.key));
     if known.is_some() {
@@ -244,7 +247,7 @@ pub fn suggest(key: &str) -> Option<&'static str> {
     (distance <= 2).then_some(key)
 }
 
-/// All rows, in sections.
+/// Returns the title and the rows of each section.
 pub fn sections() -> impl Iterator<Item = (&'static str, &'static [Row])> {
     static SECTIONS: LazyLock<Vec<(&str, Vec<Row>)>> = LazyLock::new(|| {
         let section = |text: &'static str| {
@@ -256,7 +259,7 @@ pub fn sections() -> impl Iterator<Item = (&'static str, &'static [Row])> {
     SECTIONS.iter().map(|(title, rows)| (*title, &**rows))
 }
 
-/// The table as Markdown.
+/// Renders the table as Markdown.
 pub fn markdown() -> String {
     let mut out = String::new();
     for (title, rows) in sections() {

@@ -1,8 +1,10 @@
-//! How Spark writes lengths of time, sizes, numbers and switches.
+//! Parses Spark's formats for durations, sizes, numbers and booleans, and splits command lines into
+//! words.
 
 use evenkeel::{core::Span, file::Duration};
 
-/// A length of time in milliseconds: `100ms`, `30s`, `5min`; without a unit, in `unit` milliseconds.
+/// Parses a duration such as `100ms`, `30s` or `5min` into milliseconds. A bare number is
+/// multiplied by `unit` milliseconds.
 pub fn time(text: &str, unit: u64) -> Result<u64, String> {
     let micros = amount(text, |suffix| {
         Some(match suffix {
@@ -25,12 +27,12 @@ pub fn time(text: &str, unit: u64) -> Result<u64, String> {
     millis.ok_or_else(invalid)
 }
 
-/// That many milliseconds, as a fleet file writes them.
+/// Formats milliseconds as a duration for a fleet file.
 pub fn duration(millis: u64) -> String {
     Duration(Span(millis)).to_string()
 }
 
-/// A size in bytes: `512m`, `4g`; without a unit, in `unit` bytes.
+/// Parses a size such as `512m` or `4g` into bytes. A bare number is multiplied by `unit` bytes.
 pub fn size(text: &str, unit: u64) -> Result<u64, String> {
     let bytes = amount(text, |suffix| {
         Some(match suffix {
@@ -50,7 +52,8 @@ pub fn size(text: &str, unit: u64) -> Result<u64, String> {
     })
 }
 
-/// A whole number of what `each` says that a suffix stands for.
+/// Parses a whole number with a suffix, and multiplies it by the value that `multiplier` returns
+/// for the suffix.
 fn amount(text: &str, multiplier: impl FnOnce(&str) -> Option<u64>) -> Option<u128> {
     let text = text.trim();
     let end = text.find(|c: char| !c.is_ascii_digit());
@@ -59,10 +62,10 @@ fn amount(text: &str, multiplier: impl FnOnce(&str) -> Option<u64>) -> Option<u1
     Some(u128::from(number) * u128::from(multiplier(&suffix.to_lowercase())?))
 }
 
-/// Bytes.
+/// Number of bytes in a mebibyte.
 pub const MIB: u64 = 1 << 20;
 
-/// `true` or `false`.
+/// Parses `true` or `false`, ignoring case.
 pub fn boolean(text: &str) -> Result<bool, String> {
     match text.to_lowercase().as_str() {
         "true" => Ok(true),
@@ -71,38 +74,39 @@ pub fn boolean(text: &str) -> Result<bool, String> {
     }
 }
 
-/// A whole number from `least`.
+/// Parses a whole number that is at least `min`.
 pub fn number(text: &str, min: u64) -> Result<u64, String> {
     let number = text.parse().ok().filter(|number| *number >= min);
     number.ok_or_else(|| format!("{text:?} is no whole number from {min}"))
 }
 
-/// A number of 0 or more.
+/// Parses a finite, non-negative number.
 pub fn factor(text: &str) -> Result<f64, String> {
     let number = text.parse::<f64>().ok();
     let valid = number.filter(|number| number.is_finite() && *number >= 0.0);
     valid.ok_or_else(|| format!("{text:?} is no number of 0 or more"))
 }
 
-/// Java options as Spark splits them: only within double quotes does a backslash keep what follows.
+/// Splits Java options the way Spark does: a backslash only escapes the next character inside
+/// double quotes.
 pub fn java_options(text: &str) -> Vec<String> {
     split(text, '$', |quote, _| quote.is_some())
 }
 
-/// Words as a shell would see them.
+/// Splits text into words the way a shell does.
 pub fn shell_words(text: &str) -> Vec<String> {
     marked_words(text, '$')
 }
 
-/// The same, with that mark for each $ by which the shell would put something else there.
+/// Like `shell_words`, but replaces each `$` that the shell would expand with `mark`.
 pub fn marked_words(text: &str, mark: char) -> Vec<String> {
     split(text, mark, |quote, next| {
         quote.is_none() || ['"', '\\', '$', '`', '\n'].contains(&next)
     })
 }
 
-/// `keeps` says, outside single quotes, whether a backslash stands for the character after it: by the quote that is open, and by
-/// that character.
+/// Splits text into words. Outside single quotes, `escapes` decides from the open quote and the
+/// next character whether a backslash escapes that character.
 fn split(text: &str, mark: char, escapes: impl Fn(Option<char>, char) -> bool) -> Vec<String> {
     let mut words = Vec::new();
     let (mut word, mut quote, mut in_word) = (String::new(), None, false);
@@ -118,7 +122,7 @@ fn split(text: &str, mark: char, escapes: impl Fn(Option<char>, char) -> bool) -
             (None, '"' | '\'') => quote = Some(c),
             (Some(open), c) if open == c => quote = None,
             (None | Some('"'), '\\') => match chars.next_if(|next| escapes(quote, *next)) {
-                // The line goes on.
+                // A line continuation.
                 Some('\n') => continue,
                 escaped => word.push(escaped.unwrap_or(c)),
             },

@@ -1,4 +1,4 @@
-//! Volumes, secrets, claims, and the folders that shuffle data is written to.
+//! Imports volumes, secrets, claims and the local directories for shuffle data.
 
 use super::{
     conf::{Conf, ImportError},
@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 const VOLUMES: &str = "spark.kubernetes.executor.volumes.";
 const LOCAL: &str = "spark-local-dir-";
 
-/// Adds all volumes; an OnDemand claim becomes the group's.
+/// Adds all volumes to the pod. An `OnDemand` claim becomes the group's `claims`.
 pub fn add_volumes(conf: &Conf, doc: &mut Document, paths: &PodPaths) -> Result<(), ImportError> {
     for (key, secret, mount) in conf.with_prefix("spark.kubernetes.executor.secrets.") {
         let name = format!("{secret}-volume");
@@ -74,7 +74,8 @@ fn add_volume(doc: &mut Document, paths: &PodPaths, volume: Value, mut mount: Va
     doc.push(&paths.main.then("volumeMounts"), mount, "");
 }
 
-/// Where executors write what they spill: what is mounted under a name for it, else an emptyDir for each folder.
+/// Sets the directories that executors spill to: the volumes named `spark-local-dir-…`, or else an
+/// `emptyDir` for each configured directory.
 fn set_local_dirs(
     conf: &Conf,
     doc: &mut Document,
@@ -110,7 +111,7 @@ fn set_local_dirs(
     Ok(())
 }
 
-/// What a container's mount is made from.
+/// The options that make up a container's volume mount.
 const MOUNT: [&str; 4] = [
     "mount.path",
     "mount.subPath",
@@ -118,7 +119,8 @@ const MOUNT: [&str; 4] = [
     "mount.readOnly",
 ];
 
-/// The executor's own claim has another name here than in the settings: containers that mount it by that one find it, too.
+/// Renames the mounts that refer to the executor's claim by its Spark name, because Evenkeel names
+/// that volume differently.
 fn rename_claim_mounts(doc: &mut Document, paths: &PodPaths, name: &str, mut mount: Value) {
     let mut found = mount.as_object().is_some_and(|mount| mount.len() > 1);
     for key in ["initContainers", "containers"] {
@@ -134,7 +136,8 @@ fn rename_claim_mounts(doc: &mut Document, paths: &PodPaths, name: &str, mut mou
             }
         }
     }
-    // Who mounts it says so for all containers.
+    // Once any container mounts the claim explicitly, Evenkeel adds no mount itself, so the main
+    // container needs one too.
     let mounts = paths.main.then("volumeMounts");
     let is_main_mount =
         |item: &Value| item["name"] == VOLUME && item["mountPath"] == mount["mountPath"];
@@ -144,10 +147,10 @@ fn rename_claim_mounts(doc: &mut Document, paths: &PodPaths, name: &str, mut mou
     }
 }
 
-/// One volume of the settings.
+/// One volume defined in the settings.
 struct Volume<'a> {
     conf: &'a Conf,
-    /// What its keys begin with.
+    /// The common prefix of the volume's keys.
     key: String,
 }
 
@@ -156,7 +159,7 @@ impl Volume<'_> {
         format!("{}.{option}", self.key)
     }
 
-    /// What is set of it: each key, the rest of it, and its value.
+    /// Returns the full key, the suffix and the value of each of the volume's settings.
     fn options(&self) -> Vec<(String, String, String)> {
         self.conf.with_prefix(&self.key(""))
     }
@@ -165,7 +168,7 @@ impl Volume<'_> {
         self.conf.get(&self.key(option))
     }
 
-    /// That is wrong with it.
+    /// Returns an error about this volume.
     fn invalid(&self, message: &str) -> ImportError {
         let first = self.options().into_iter().next();
         let (key, ..) = first.unwrap_or_default();
@@ -194,7 +197,7 @@ impl Volume<'_> {
         Ok(configured.unwrap_or(false))
     }
 
-    /// How the executor's container has it.
+    /// Returns the volume mount for the executor's container.
     fn mount(&self, path: &str) -> Result<Value, ImportError> {
         let mut mount = json!({"mountPath": path});
         for field in ["subPath", "subPathExpr"] {
@@ -208,13 +211,13 @@ impl Volume<'_> {
         Ok(mount)
     }
 
-    /// Spark makes a claim for each executor.
+    /// Returns whether Spark would create a claim for each executor.
     fn is_on_demand(&self) -> Result<bool, ImportError> {
         let claim = self.required("options.claimName")?;
         Ok(claim.contains("OnDemand") || claim.contains("SPARK_EXECUTOR_ID"))
     }
 
-    /// Makes it the group's claims, where it can be.
+    /// Imports the volume as the group's `claims`. Returns `false` if it has no size.
     fn import_claim(
         &self,
         path: &str,
@@ -256,7 +259,7 @@ impl Volume<'_> {
         Ok(true)
     }
 
-    /// The volume's source.
+    /// Returns the volume source for the pod spec.
     fn source(&self, kind: &str) -> Result<Value, ImportError> {
         Ok(match kind {
             "hostPath" => {
@@ -293,7 +296,7 @@ impl Volume<'_> {
         })
     }
 
-    /// Names what nothing was made of.
+    /// Records the options that were not imported.
     fn report_unused_options(&self) {
         for (key, option, _) in self.options() {
             if !MOUNT.contains(&&*option) && !option.starts_with("options.") {

@@ -1,4 +1,4 @@
-//! What a cluster says of the pods that a fleet file describes. Nothing is made there.
+//! Validates the pods of a fleet file with a server-side dry run. No pod is created.
 
 use crate::{args::ValidateArgs, print, runtime::runtime};
 use evenkeel::{
@@ -21,18 +21,20 @@ use std::{
 };
 use tokio::sync::Semaphore;
 
-/// How long all of it may take.
+/// Total time allowed for the check.
 const TIMEOUT: Duration = Duration::from_secs(3);
-/// How many groups are asked about at a time.
+/// Maximum number of groups checked concurrently.
 const MAX_CONCURRENT: usize = 8;
 
-/// What the cluster says of a group's pods, in words: none where it has nothing against them.
+/// A group and the warnings for its pods. The list is empty if the API server accepts them without
+/// warnings.
 type GroupWarnings = Result<(Group, Vec<String>), ConnectError>;
 
-/// Asks the cluster about one pod of each group, and tells what it says as warnings.
+/// Dry-runs one pod of each group and prints the API server's objections as warnings.
 pub fn check_pods(args: &ValidateArgs, file: FleetFile) {
     let deadline = Instant::now() + TIMEOUT;
-    // Not on this thread: a kubeconfig's credential plugin may keep its own for as long as it likes.
+    // Run on another thread, because a kubeconfig credential plugin can block its thread
+    // indefinitely.
     let runtime = match runtime() {
         Ok(runtime) => runtime,
         Err(error) => return print_skipped(&error),
@@ -84,7 +86,7 @@ fn print_skipped(reason: &dyn std::fmt::Display) {
 }
 
 async fn check_groups(options: KubeOptions, file: FleetFile, sender: Sender<GroupWarnings>) {
-    // That nobody listens any more is no trouble.
+    // Send errors are ignored: the receiver stops listening after the timeout or the first error.
     let cluster = match KubeCluster::connect(&options, &file.fleet).await {
         Ok(cluster) => Arc::new(cluster),
         Err(error) => return drop(sender.send(Err(error))),
@@ -110,7 +112,8 @@ async fn check_groups(options: KubeOptions, file: FleetFile, sender: Sender<Grou
     }
 }
 
-/// What the cluster says of the pods of a group: of each template once, and of a fallback what it does not say of the group's own.
+/// Returns the warnings for the templates of a group. A fallback does not repeat the warnings for
+/// the group's main template.
 async fn check_group(
     cluster: &KubeCluster,
     group: &GroupFile,
@@ -134,7 +137,8 @@ async fn check_template(
     template: &PodTemplate,
     placement: &Place,
 ) -> Result<Vec<String>, ConnectError> {
-    // The same for all groups, so that the same is said of them; and no executor's.
+    // An ID that no real executor has. All groups use it, so that their warnings are identical and
+    // can be merged.
     let placeholder_id = ExecutorId::new(1, ID_PART_MAX);
     let namespace = cluster.namespace();
     let mut warnings = Vec::new();

@@ -1,4 +1,5 @@
-//! `evenkeel run --dry-run`: what would become of a fleet by its file. Nothing is made, deleted or led.
+//! `evenkeel run --dry-run`: predicts what running a fleet file would do, without creating or
+//! deleting anything or taking the lease.
 
 use crate::{args::Format, exit::Exit, messages, print};
 use evenkeel::{
@@ -16,7 +17,8 @@ use evenkeel::{
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// What keeps executors from being made at once, as the last controller has left it: its word, and in full.
+/// States inherited from the previous controller that delay creates, each with its JSON name and
+/// its description.
 const HELD_BACK: [(Unmet, &str, &str); 4] = [
     (
         Unmet::Halted,
@@ -40,34 +42,34 @@ const HELD_BACK: [(Unmet, &str, &str); 4] = [
     ),
 ];
 
-/// What is there already.
+/// The current state of the fleet in the cluster.
 pub struct CurrentState {
-    /// Where that is, in words.
+    /// Human-readable description of the cluster.
     pub location: String,
     /// The fleet's executors.
     pub listing: Listing,
-    /// The fleet's Lease, where there is one; or why that is not known.
+    /// The fleet's Lease if it exists, or the error from reading it.
     pub lease: Result<Option<Lease>, Failure>,
 }
 
-/// What would become of a group.
+/// The predicted changes to one group.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct GroupPreview {
-    /// How many executors it is to have.
+    /// Desired number of executors.
     pub desired: u64,
-    /// How many would be made, beside those that replace others.
+    /// Number of executors that would be created, not counting replacements.
     pub create: u64,
-    /// Why they would not all be made at once: the word in `HELD_BACK`.
+    /// The reason that creates would be delayed, as named in `HELD_BACK`.
     pub held_back: Option<&'static str>,
-    /// How many stay.
+    /// Number of executors that would be kept.
     pub keep: u64,
-    /// How many would be replaced, one after another: they were made from another template.
+    /// Number of executors that a rollout would replace because their template is outdated.
     pub replace: u64,
-    /// How many would be let go, by the reason.
+    /// Number of executors that would be released, by reason.
     pub release: BTreeMap<&'static str, u64>,
 }
 
-/// Says what would be.
+/// Prints the predicted changes.
 pub fn print_preview(file: &FleetFile, current: CurrentState, format: Format) -> Exit {
     let lease = current.lease.as_ref().ok().and_then(Option::as_ref);
     let memory = lease.map(shell::memory_of).unwrap_or_default();
@@ -97,7 +99,7 @@ pub fn print_preview(file: &FleetFile, current: CurrentState, format: Format) ->
     print::text(&lines)
 }
 
-/// Which fleet it is, and who keeps it.
+/// Formats the header line, which names the fleet and its current lease holder.
 fn format_header(file: &FleetFile, current: &CurrentState) -> String {
     let holder = current.lease.as_ref();
     let holder = match holder.map(|lease| lease.as_ref().and_then(shell::keeper_of)) {
@@ -137,7 +139,8 @@ fn format_group(group: &Group, preview: &GroupPreview) -> String {
     format!("{group}: {} desired; {}", preview.desired, parts.join("; "))
 }
 
-/// Plays a controller's start with that listing and what the last one has left, and looks at what it decides.
+/// Starts a controller on the given pod list and the previous controller's saved state, and
+/// collects its decisions.
 fn predict(file: &FleetFile, listing: Listing, memory: Memory) -> BTreeMap<Group, GroupPreview> {
     let id = |text: &str| text.parse::<ExecutorId>().ok();
     let templates: BTreeMap<ExecutorId, Option<u64>> = listing
@@ -147,7 +150,7 @@ fn predict(file: &FleetFile, listing: Listing, memory: Memory) -> BTreeMap<Group
         .collect();
     let newest = templates.keys().map(|id| id.incarnation).max();
     let mut config = file.config.clone();
-    // What is only a matter of time is to be seen at once.
+    // Remove the limits that only delay actions, so that all decisions appear in the first pass.
     config.growing.max_in_flight = u32::MAX;
     config.shrinking.pending_protection = Span(0);
     config.shrinking.max_deletes = None;
@@ -185,7 +188,8 @@ fn predict(file: &FleetFile, listing: Listing, memory: Memory) -> BTreeMap<Group
         };
         let group = state.group();
         let (group_file, group_config) = (file.groups.get(group), file.config.group(group));
-        // Where a better template finds its place again, those of a fallback may have to go.
+        // With `replace_fallbacks`, executors on a fallback are replaced once the group is back on
+        // its main template.
         let keeps_fallbacks = !group_config.replace_fallbacks || on_fallbacks.contains(group);
         let is_replaced = |hash: u64| {
             let is_main = group_file.is_some_and(|group| group.wish.template == hash);
@@ -203,9 +207,9 @@ fn predict(file: &FleetFile, listing: Listing, memory: Memory) -> BTreeMap<Group
                 let reason = release_reason(reason, group_file.is_some());
                 *preview.release.entry(reason).or_default() += 1;
             }
-            // It goes already.
+            // The executor is already terminating.
             None if !state.counts() => {}
-            // One without that label says nothing.
+            // A pod without the template label is never considered outdated.
             None if template.is_some_and(is_replaced) => preview.replace += 1,
             None => preview.keep += 1,
         }
@@ -225,7 +229,7 @@ fn predict(file: &FleetFile, listing: Listing, memory: Memory) -> BTreeMap<Group
 
 fn release_reason(reason: Why, is_in_file: bool) -> &'static str {
     match reason {
-        // With no engine the file asks.
+        // A dry run has no engine, so both kinds of scale-down come from the file's target.
         Why::Shrink1 | Why::Shrink2 => "more than desired",
         Why::Shrink4 if is_in_file => "the fleet or the group rests (max_idle, minimum)",
         Why::Shrink4 => "the file has no such group",
@@ -300,7 +304,7 @@ mod tests {
             (halted, Some("halted")),
             (backs_off, Some("backing_off")),
             (suspended(3), Some("suspended")),
-            // The file wants others by now.
+            // The file's target has changed since the fleet was suspended.
             (suspended(2), None),
         ] {
             let preview = &predict(&file, listing(), memory)["a"];

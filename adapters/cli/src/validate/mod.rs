@@ -1,4 +1,4 @@
-//! `evenkeel validate`: a fleet file is checked, and nothing is run.
+//! `evenkeel validate`: checks a fleet file without running it.
 
 pub mod cluster_check;
 pub mod dry_run;
@@ -14,7 +14,7 @@ use evenkeel::{
     process::ProcessCluster,
 };
 
-/// Checks the file, and says what it is.
+/// Validates the file and prints a one-line summary.
 pub fn validate(args: &ValidateArgs) -> Result<Exit, CliError> {
     let file = file::read_for(&args.file, args.cluster.map(Into::into))?;
     print_warnings(&file);
@@ -26,7 +26,7 @@ pub fn validate(args: &ValidateArgs) -> Result<Exit, CliError> {
     Ok(print::line(&summary))
 }
 
-/// Says what is probably not meant, and what is not there to run.
+/// Prints the file's warnings, and warns about process groups that cannot start on this machine.
 pub fn print_warnings(file: &FleetFile) {
     for warning in &file.warnings {
         print::warning(warning);
@@ -40,7 +40,7 @@ pub fn print_warnings(file: &FleetFile) {
     }
 }
 
-/// Says which flags are for another cluster than the fleet's own.
+/// Warns about flags that do not apply to the fleet's kind of cluster.
 pub fn warn_unused_flags(kube: &KubeArgs, has_state_flag: bool, cluster: ClusterKind) {
     use ClusterKind::{Kube, Process};
     for (flag, is_given, applies_to) in [
@@ -66,7 +66,7 @@ fn cluster_name(cluster: ClusterKind) -> &'static str {
     }
 }
 
-/// What a file describes, in a few words.
+/// Summarizes a valid file in one line.
 fn summarize(file: &FleetFile) -> String {
     let desired = file.groups.values().map(|group| group.wish.target).sum();
     let groups = pluralize(file.groups.len() as u64, "group");

@@ -1,4 +1,4 @@
-//! Pods that end as real ones do, by the core's table of ends.
+//! Terminates pods as real ones terminate, following the examples in the core's `ends` table.
 
 use super::super::{
     Answer,
@@ -11,18 +11,19 @@ use crate::api::{
 };
 use evenkeel_core::ends::Example;
 
-/// How `kubectl` names the ends of init containers.
+/// The prefix that `kubectl` gives to the termination reasons of init containers.
 const INIT_PREFIX: &str = "Init:";
 
 impl World {
-    /// A pod ends now, and shows what the example shows: its node ends it, or refuses it, or its containers end, or it is
-    /// deleted.
+    /// Terminates a pod now, so that its status matches `example`. Depending on the example, the
+    /// node terminates or rejects the pod, its containers exit, or it is deleted.
     ///
-    /// Nothing happens where that can't be: the pod has finished or is being deleted, is on no node, or its node is silent; it
-    /// has come further than such pods do, or not so far; it has no other container to fail.
+    /// Does nothing if the example does not apply: the pod has finished, is being deleted, is
+    /// unscheduled, or is on a silent node; it is in an earlier or later phase than the example
+    /// requires; or it has no second container that could fail.
     ///
     /// # Errors
-    /// There is no such pod.
+    /// Returns 404 if the pod does not exist.
     pub fn end_as(&mut self, name: &str, example: &Example) -> Answer<()> {
         let existing = self.get_pod(name)?;
         let is_terminating = existing.metadata.deletion_timestamp.is_some();
@@ -84,7 +85,7 @@ impl World {
     }
 }
 
-/// How the main container ends; where the example does not say, as one that is killed.
+/// Returns the main container's exit in the example, or a SIGKILL if the example specifies none.
 fn main_exit(example: &Example) -> Exit {
     let killed = Exit::with_code(137);
     let main = example.main.map(|(exit_code, reason)| Exit {
@@ -97,7 +98,7 @@ fn main_exit(example: &Example) -> Exit {
     }
 }
 
-/// The containers that the example says end by themselves.
+/// Marks the containers that exit on their own in the example as terminated.
 fn end_containers(pod: &mut Pod, example: &Example) {
     let main = main_container(pod).map(str::to_owned);
     for status in &mut pod.status.container_statuses {
@@ -113,7 +114,8 @@ fn end_containers(pod: &mut Pod, example: &Example) {
     }
 }
 
-/// What a kubelet writes of a pod that it ended, refused, or could not start.
+/// Sets the status that a kubelet writes for a pod that it terminated, rejected, or could not
+/// start.
 fn set_final_status(pod: &mut Pod, example: &Example) {
     let main = main_container(pod).map(str::to_owned);
     let exit = main_exit(example);

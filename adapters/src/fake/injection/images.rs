@@ -1,23 +1,24 @@
-//! Pods that their kubelets can't start: images and configuration that are not as they must be.
+//! Faults that keep kubelets from starting pods: bad images and missing configuration.
 
 use super::super::{overrides::StartTrouble, timers::PodStep, world::World};
 use crate::api::pod::Pod;
 use evenkeel_core::{Name, Span};
 use std::sync::Arc;
 
-/// How long a kubelet waits before it tries again to make a container that it could not make.
+/// A kubelet's delay before it retries creating a container.
 const CREATE_RETRY: Span = Span::seconds(10);
 
 impl World {
-    /// The pods whose kubelets begin with them from now on have that trouble; with None those that begin later are
-    /// well. Pods that have it once keep it, as long as it says or until [`heal_starts`](Self::heal_starts).
+    /// Applies `fault` to every pod that a kubelet sets up from now on. With `None`, later pods
+    /// start normally. A pod that is already affected stays so until the fault runs out or
+    /// [`heal_starts`](Self::heal_starts) is called.
     pub fn set_start_trouble(&mut self, fault: Option<StartTrouble>) {
         self.overrides.start_fault = fault;
         self.overrides.start_fault_generation += 1;
     }
 
-    /// All images can be pulled, all names are right and all configuration is there, for the pods that are there by
-    /// now: their kubelets go on with the next try.
+    /// Clears the image and configuration faults of all existing pods. Their kubelets succeed on
+    /// the next attempt.
     pub fn heal_starts(&mut self) {
         let pods: Vec<Name> = self.runtimes.keys().cloned().collect();
         for pod in pods {
@@ -28,7 +29,7 @@ impl World {
         }
     }
 
-    /// The trouble of these days strikes a pod that is to be started, once.
+    /// Applies the current start fault to a pod that is about to start, at most once per fault.
     pub(in crate::fake) fn apply_start_fault(&mut self, pod: &str) {
         let generation = self.overrides.start_fault_generation;
         let runtime = self.runtimes.get_mut(pod);
@@ -46,7 +47,7 @@ impl World {
         }
     }
 
-    /// The kubelet could not make the containers, and will try again.
+    /// Reports that the containers could not be created, and plans a retry.
     pub(in crate::fake) fn report_create_error(&mut self, pod: &Arc<Pod>, fault: StartTrouble) {
         self.plan_pod_step(CREATE_RETRY, pod, PodStep::Prepare);
         let (reason, message) = match fault {

@@ -1,4 +1,4 @@
-//! Kubelets that reject pods, start them slowly, or take long to stop them; and pods that don't become ready.
+//! Kubelet faults: rejected pods, slow starts, slow stops, and pods that do not become ready.
 
 use super::super::{
     Answer,
@@ -11,18 +11,19 @@ use crate::api::pod::{Pod, PodStatus};
 use evenkeel_core::Span;
 use std::sync::Arc;
 
-/// A kubelet takes about this long to hear of a pod that was bound to its node.
+/// Approximate time a kubelet takes to notice a pod that was bound to its node.
 const NOTICE_DELAY: Span = Span(10);
 
 impl World {
-    /// The pods that are bound from now on are rejected by their kubelets: the next `pods` of them, or with None all
-    /// until this is called again. None for `rejection` ends it.
+    /// Makes kubelets reject the pods that are bound from now on. `pods` limits how many; with
+    /// `None`, all are rejected until the next call. A `rejection` of `None` clears the fault.
     pub fn set_rejection(&mut self, rejection: Option<Rejection>, pods: Option<u32>) {
         let rejected = rejection.filter(|_| pods != Some(0));
         self.overrides.rejection = rejected.map(|rejection| (rejection, pods));
     }
 
-    /// The kubelet has heard of a pod. Says whether it rejects it.
+    /// Plans the rejection of a newly bound pod if that fault is active. Returns whether the pod
+    /// will be rejected.
     pub(in crate::fake) fn plan_rejection(&mut self, pod: &Arc<Pod>) -> bool {
         let Some((rejection, remaining)) = &mut self.overrides.rejection else {
             return false;
@@ -40,7 +41,7 @@ impl World {
 
     pub(in crate::fake) fn reject_pod(&mut self, pod: &Arc<Pod>, rejection: Rejection) {
         let (reason, message) = rejection.reason_and_message();
-        // The kubelet knows of no conditions of a pod that it never took.
+        // A kubelet reports no conditions for a pod that it never admitted.
         let status = PodStatus {
             phase: "Failed".to_owned(),
             reason: Some(reason.to_owned()),
@@ -50,22 +51,23 @@ impl World {
         self.update_pod(pod, |pod| pod.status = status);
     }
 
-    /// The pods whose kubelets hear of them from now on take so many times as long to start; 1 as usual.
+    /// Multiplies the startup time of the pods that kubelets see from now on by `times`. 1 restores
+    /// the normal speed.
     pub fn set_slowness(&mut self, times: u32) {
         self.overrides.slowness = times;
     }
 
-    /// Whether the pods that start from now on run without becoming ready. Those that are not ready stay so; see
-    /// [`set_ready`](Self::set_ready).
+    /// Sets whether pods that start from now on run without becoming ready. Pods that are already
+    /// not ready stay so; see [`set_ready`](Self::set_ready).
     pub fn set_never_ready(&mut self, never: bool) {
         self.overrides.never_ready = never;
     }
 
-    /// The probes of a pod that runs say that it is ready, or that it is not. One of which a container has ended does
-    /// not become ready.
+    /// Sets the result of a running pod's readiness probes. A pod with an exited container does not
+    /// become ready.
     ///
     /// # Errors
-    /// There is no such pod.
+    /// Returns 404 if the pod does not exist.
     pub fn set_ready(&mut self, name: &str, ready: bool) -> Answer<()> {
         let existing = self.get_pod(name)?;
         if existing.status.phase == "Running" && self.is_kubelet_running(&existing) {
@@ -80,12 +82,12 @@ impl World {
         };
         let all: Vec<Arc<Pod>> = self.pods().filter(running).cloned().collect();
         for pod in all {
-            // It is there.
+            // This cannot fail, because the pod exists.
             let _ = self.set_ready(&pod.metadata.name, true);
         }
     }
 
-    /// How containers end that are asked to from now on.
+    /// Sets how containers react to SIGTERM from now on.
     pub fn set_stopping(&mut self, stopping: Stopping) {
         self.overrides.stopping = stopping;
     }

@@ -1,4 +1,5 @@
-//! What goes wrong on demand, as against by chance: each trouble begins and ends when the world is told so.
+//! Faults that are injected on demand instead of at random. Each starts and ends with a call on the
+//! world.
 
 mod ends;
 mod images;
@@ -17,9 +18,10 @@ use super::{overrides::Stopping, world::World};
 use evenkeel_core::Name;
 
 impl World {
-    /// Puts right what the scheduler and the kubelets were told to do wrong: nodes are uncordoned and return, pods that
-    /// were held are scheduled, images are there, pods become ready, and all start and stop as the weather has it. What
-    /// the API server, its administrators and strangers do is theirs to end.
+    /// Clears all injected scheduler and kubelet faults: nodes are uncordoned and come back, held
+    /// pods are scheduled, images can be pulled, pods become ready, and start and stop times follow
+    /// the `Weather` again. Faults of the API server, admission settings and changes by other
+    /// clients are not undone.
     pub fn heal(&mut self) {
         let overrides = &mut self.overrides;
         overrides.rejection = None;

@@ -1,20 +1,21 @@
-//! A namespace that is ending or gone, and one without its service account.
+//! Namespace faults: a terminating or missing namespace, and a missing service account.
 
 use super::super::{Answer, overrides::Namespace, refusal, world::World};
 
 impl World {
-    /// Changes how the namespace is. That it ends does not delete what is in it: a test deletes what it means to go.
+    /// Sets the namespace's state. `Terminating` does not delete the objects in the namespace; a
+    /// test must do that itself.
     pub fn set_namespace(&mut self, state: Namespace) {
         self.overrides.namespace = state;
     }
 
-    /// Whether the namespace has its service account `default`: that of a new one is made a moment after it, and until
-    /// then no pods can be.
+    /// Sets whether the namespace has its `default` service account. In a new namespace it appears
+    /// after a moment, and no pods can be created until then.
     pub fn set_service_account(&mut self, exists: bool) {
         self.overrides.no_service_account = !exists;
     }
 
-    /// Whether the namespace takes an object.
+    /// Checks that the namespace accepts new objects.
     pub(in crate::fake) fn check_namespace(&self, resource: &str, name: &str) -> Answer<()> {
         let namespace = &self.config.namespace;
         match self.overrides.namespace {

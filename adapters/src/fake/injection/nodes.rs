@@ -1,5 +1,5 @@
-//! Nodes that say nothing any more: what the control plane makes of their pods, and what becomes of these when such a
-//! node returns.
+//! Nodes that stop reporting: how the control plane treats their pods, and what happens to the pods
+//! when such a node returns.
 
 use super::super::{
     containers::{Exit, is_finished, set_readiness, set_terminated},
@@ -11,21 +11,22 @@ use crate::api::pod::Pod;
 use evenkeel_core::{Name, Span};
 use std::sync::Arc;
 
-/// The control plane takes a node for unreachable that has said nothing for so long (`--node-monitor-grace-period`).
+/// The control plane marks a node unreachable after this long without a heartbeat
+/// (`--node-monitor-grace-period`).
 const UNREACHABLE_AFTER: Span = Span::seconds(50);
-/// Pods tolerate an unreachable node for so long: what the API server writes into each.
+/// How long pods tolerate an unreachable node. The API server adds this toleration to every pod.
 const TOLERATION: Span = Span::seconds(300);
 
 impl World {
-    /// The node's machine dies, or can't be reached: its kubelet says nothing, and hears of nothing. The Node object
-    /// stays, so nobody collects its pods.
+    /// Simulates a machine that dies or is cut off from the network, so that its kubelet neither
+    /// sends nor receives updates. The Node object remains, so PodGC does not collect its pods.
     ///
-    /// For 50 s the scheduler goes on binding pods to it. Then its pods are marked not ready, and after another 300 s
-    /// deleted with reason `DeletionByTaintManager`; these, and all that anyone deletes with a grace, are stuck
-    /// Terminating until the node returns, the Node object goes ([`lose_node`](Self::lose_node)), or somebody deletes
-    /// them by force.
+    /// For 50 s, the scheduler keeps binding pods to the node. Its pods are then marked not ready,
+    /// and after another 300 s they are deleted with the reason `DeletionByTaintManager`. All
+    /// gracefully deleted pods on the node stay Terminating until the node returns, the Node object
+    /// is deleted ([`lose_node`](Self::lose_node)), or they are force-deleted.
     ///
-    /// Returns whether there is such a node that said something until now.
+    /// Returns whether the node exists and was not already silent.
     pub fn silence_node(&mut self, name: &str) -> bool {
         let Some(node_state) = self
             .nodes
@@ -42,7 +43,7 @@ impl World {
         true
     }
 
-    /// Whether the node still is in that outage.
+    /// Returns whether the node is still in the outage with this number.
     fn is_in_outage(&self, node: &str, outage: u64) -> bool {
         let node_state = self.nodes.get(node);
         node_state.is_some_and(|node_state| node_state.silent && node_state.outage == outage)
@@ -78,18 +79,19 @@ impl World {
         }
     }
 
-    /// A node that said nothing, or was lost, is back, and its containers have been running all the while: the pods
-    /// bound to it go on, and those that were deleted in the meantime end and go.
+    /// Brings back a silent or lost node whose containers kept running. Its pods continue, and
+    /// those that were deleted in the meantime stop and are removed.
     ///
-    /// Returns whether it was away.
+    /// Returns whether the node was silent or lost.
     pub fn return_node(&mut self, name: &str) -> bool {
         self.bring_back(name, false)
     }
 
-    /// A node that said nothing, or was lost, is back after it was started anew: all containers that ran there have
-    /// ended with code 255 and reason `Unknown`, so their pods have failed; those that had not started yet do now.
+    /// Brings back a silent or lost node after a reboot. All containers that were running have
+    /// exited with code 255 and reason `Unknown`, so their pods fail. Pods that had not started yet
+    /// start now.
     ///
-    /// Returns whether it was away.
+    /// Returns whether the node was silent or lost.
     pub fn reboot_node(&mut self, name: &str) -> bool {
         self.bring_back(name, true)
     }
@@ -116,9 +118,10 @@ impl World {
         true
     }
 
-    /// The kubelet says how a pod is, and goes on with it.
+    /// Makes a returning kubelet report the pod's status and resume processing it.
     fn kubelet_reconnect(&mut self, pod: &Arc<Pod>) {
-        // What the control plane has said of it meanwhile was that it is not ready.
+        // During the outage, the control plane marked the pod as not ready. Undo that if its
+        // containers are ready.
         let mut containers = pod.status.container_statuses.iter();
         let ready = containers.all(|container| container.ready);
         let updated = self.update_pod(pod, |pod| {

@@ -1,10 +1,10 @@
-//! What strangers do to pods, by kubectl or as controllers of their own.
+//! Changes that other clients, such as `kubectl` users and other controllers, make to pods.
 
 use super::super::{Answer, DeleteOptions, Patch, world::World};
 use crate::api::pod::Pod;
 use std::{collections::BTreeMap, sync::Arc};
 
-/// Who strangers are in the audit log.
+/// The client name under which these requests appear in the audit log.
 const OTHER_CLIENT: &str = "stranger";
 
 #[allow(
@@ -12,12 +12,12 @@ const OTHER_CLIENT: &str = "stranger";
     reason = "each is refused as the API server refuses it: 404 where there is no such pod"
 )]
 impl World {
-    /// Somebody makes a pod.
+    /// Creates a pod from a JSON manifest, as another client.
     pub fn create_as_stranger(&mut self, manifest: &str) -> Answer<Arc<Pod>> {
         self.api(OTHER_CLIENT).create(manifest)
     }
 
-    /// Somebody makes a pod of one container, with these labels.
+    /// Creates a single-container pod with these labels, as another client.
     pub fn create_labelled(&mut self, name: &str, labels: &[(&str, &str)]) -> Answer<Arc<Pod>> {
         let labels: BTreeMap<&str, &str> = labels.iter().copied().collect();
         let manifest = serde_json::json!({
@@ -27,20 +27,20 @@ impl World {
         self.create_as_stranger(&manifest.to_string())
     }
 
-    /// Somebody deletes the pod, with its own grace.
+    /// Deletes a pod with its own grace period, as another client.
     pub fn delete_as_stranger(&mut self, name: &str) -> Answer<Arc<Pod>> {
         self.api(OTHER_CLIENT)
             .delete(name, &DeleteOptions::default())
     }
 
-    /// Somebody deletes the pod by force, as `kubectl delete --force` does: with grace 0. It goes at once, wherever it
-    /// is, but where a finalizer holds it.
+    /// Deletes a pod with a grace period of zero, as `kubectl delete --force` does. The pod is
+    /// removed immediately, even from a node, unless a finalizer holds it.
     pub fn delete_by_force(&mut self, name: &str) -> Answer<Arc<Pod>> {
         self.api(OTHER_CLIENT)
             .delete(name, &DeleteOptions::immediate())
     }
 
-    /// Somebody sets labels of a pod, or with None takes them away.
+    /// Sets labels on a pod, as another client. A value of `None` removes the label.
     pub fn set_labels(&mut self, name: &str, labels: &[(&str, Option<&str>)]) -> Answer<Arc<Pod>> {
         let labels: BTreeMap<String, Option<String>> = labels
             .iter()
@@ -53,8 +53,8 @@ impl World {
         self.api(OTHER_CLIENT).patch(name, &patch)
     }
 
-    /// Somebody adds a finalizer to a pod: it will not go before that is removed. To one that is being deleted no new
-    /// one can be added (422).
+    /// Adds a finalizer, which keeps the pod from being removed, as another client. Fails with 422
+    /// if the pod is already being deleted.
     pub fn add_finalizer(&mut self, name: &str, finalizer: &str) -> Answer<Arc<Pod>> {
         self.change_finalizers(name, |finalizers| {
             if finalizers.iter().all(|existing| existing != finalizer) {
@@ -63,8 +63,9 @@ impl World {
         })
     }
 
-    /// Somebody removes a finalizer: a pod that waits for nothing else goes. The answer is then the pod as it was last,
-    /// at a revision older than its going.
+    /// Removes a finalizer, as another client. A terminating pod that waits for nothing else is
+    /// removed. In that case, the result is its last state, with the revision from before the
+    /// removal.
     pub fn remove_finalizer(&mut self, name: &str, finalizer: &str) -> Answer<Arc<Pod>> {
         self.change_finalizers(name, |finalizers| {
             finalizers.retain(|existing| existing != finalizer)

@@ -1,4 +1,4 @@
-//! Requests that go wrong: the next ones, all until it is put right, or as the weather has it.
+//! Injects faults into API requests: once, until cleared, or at random.
 
 use super::super::{
     api::Api,
@@ -11,7 +11,7 @@ use crate::api::{answer::Refused, labels};
 use evenkeel_core::Name;
 use serde_json::Value;
 
-/// Why a request has no answer, or a bad one.
+/// Why a request failed: an error response, a lost request or response, or no connection.
 #[derive(Clone, Debug)]
 pub(in crate::fake) enum RequestError {
     Refused(Refused),
@@ -20,15 +20,17 @@ pub(in crate::fake) enum RequestError {
 }
 
 impl World {
-    /// The next request of that verb to that kind of object that a fleet sends goes wrong so. Several are taken in the
-    /// order in which they were given. Requests made through [`World::api`] are not touched.
+    /// Injects `fault` into the next request with this kind and verb that a fleet sends. Multiple
+    /// faults are used in the order they were added. Requests made through [`World::api`] are not
+    /// affected.
     pub fn fail_next(&mut self, kind: Kind, verb: Verb, fault: Fault) {
         let queued = self.overrides.next_faults.entry((kind, verb)).or_default();
         queued.push_back(fault);
     }
 
-    /// Takes the API server away from all fleets: open watches end, and no request is sent until it is back. It comes
-    /// back as after [`restart_api_server`](Self::restart_api_server).
+    /// Makes the API server unreachable for all fleets, or reachable again. Open watches end, and
+    /// no request is sent while it is unreachable. It comes back as after
+    /// [`restart_api_server`](Self::restart_api_server).
     pub fn set_reachable(&mut self, reachable: bool) {
         if self.overrides.api_unreachable == reachable {
             self.restart_api_server();
@@ -36,7 +38,8 @@ impl World {
         self.overrides.api_unreachable = !reachable;
     }
 
-    /// What the weather or the script does to this request.
+    /// Returns the fault to inject into this request, if any. One-time faults take precedence over
+    /// persistent ones, and those over random ones.
     fn next_fault(&mut self, kind: Kind, verb: Verb) -> Option<Fault> {
         if self.overrides.api_unreachable {
             return Some(Fault::NotSent);
@@ -63,7 +66,7 @@ impl World {
         })
     }
 
-    /// Sends one request of a fleet through the weather.
+    /// Sends one request of a fleet, subject to injected faults and RBAC.
     pub(in crate::fake) fn send<T, E: Into<Refused>>(
         &mut self,
         client_name: &Name,
@@ -96,13 +99,14 @@ impl World {
             Some(Fault::AnswerAfterEffect(refused)) => RequestError::Refused(refused),
             Some(Fault::LostReply) => RequestError::Lost,
         };
-        // It takes effect, and nobody gets the answer.
+        // The request takes effect, but its real response is discarded.
         drop(request(&mut api));
         Err(error)
     }
 
-    /// All requests of that verb to that kind of object that a fleet sends go wrong so, until this is called with None.
-    /// What [`fail_next`](Self::fail_next) says comes first. Requests made through [`World::api`] are not touched.
+    /// Injects `fault` into every request with this kind and verb that a fleet sends, until this is
+    /// called with `None`. Faults from [`fail_next`](Self::fail_next) take precedence. Requests
+    /// made through [`World::api`] are not affected.
     pub fn set_fault(&mut self, kind: Kind, verb: Verb, fault: Option<Fault>) {
         match fault {
             Some(fault) => self.overrides.faults.insert((kind, verb), fault),
@@ -110,8 +114,9 @@ impl World {
         };
     }
 
-    /// Creates of that group's pods that a fleet sends go wrong so, until this is called with None; as by a webhook that is asked
-    /// about these pods alone ([`Fault::webhook_fails`]). What [`fail_next`](Self::fail_next) says comes first.
+    /// Injects `fault` into every create of this group's pods that a fleet sends, until this is
+    /// called with `None`. This simulates a webhook that matches only these pods
+    /// ([`Fault::webhook_fails`]). Faults from [`fail_next`](Self::fail_next) take precedence.
     pub fn set_group_fault(&mut self, group: &str, fault: Option<Fault>) {
         match fault {
             Some(fault) => self.overrides.group_faults.insert(group.into(), fault),
@@ -119,7 +124,8 @@ impl World {
         };
     }
 
-    /// That pod is about to be created by a fleet: what its group's go wrong by is next.
+    /// Before a fleet creates the pod in `manifest`, queues the fault of its group, unless another
+    /// fault is already queued.
     pub(in crate::fake) fn queue_group_fault(&mut self, manifest: &str) {
         if self.overrides.group_faults.is_empty() || self.overrides.api_unreachable {
             return;

@@ -1,4 +1,5 @@
-//! Containers that are started again in the same pod, as where a webhook has changed its `restartPolicy`.
+//! Containers that restart in the same pod, as they do if a webhook has changed its
+//! `restartPolicy`.
 
 use super::super::{
     Answer,
@@ -10,12 +11,12 @@ use crate::api::{pod::Pod, view::main_container};
 use evenkeel_core::Span;
 
 impl World {
-    /// A container ends now, and is started again in the same pod after a while: in between the pod is Running and
-    /// its container is Terminated, and then that runs again, with one more restart. Nothing happens where it does not
-    /// run.
+    /// Makes a container exit now and restart in the same pod `after` a delay. In between, the pod
+    /// is Running and the container is Terminated; then it runs again with its restart count
+    /// incremented. Does nothing if the container is not running.
     ///
     /// # Errors
-    /// There is no such pod.
+    /// Returns 404 if the pod does not exist.
     pub fn restart_container(&mut self, name: &str, exit: &Exit, after: Span) -> Answer<()> {
         let existing = self.get_pod(name)?;
         let target = exit

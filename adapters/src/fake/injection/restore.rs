@@ -1,4 +1,5 @@
-//! etcd is restored from an older backup: what came after it never was, and the kubelets say what they know.
+//! Restores etcd from an older backup. Later changes are lost, and the kubelets report the state
+//! that they know.
 
 use super::super::{
     audit::Kind,
@@ -12,20 +13,21 @@ use evenkeel_core::{Name, Span};
 use im::OrdMap;
 use std::sync::Arc;
 
-/// Kubelets take about this long to find the API server again, and to tell it what they know.
+/// Approximate time kubelets take to reconnect to the API server and report their pods' status.
 const RECONNECT_DELAY: Span = Span::seconds(1);
 
 impl World {
-    /// etcd is restored from a backup that was made at that revision, and the API server is started anew on it. Pods,
-    /// claims and leases are as they were then, and revisions are counted on from there: so numbers are used a second
-    /// time. All watches are closed; those resumed from before are 410, and those from a revision still to come are
-    /// silent until it is reached.
+    /// Restores etcd from a backup taken at `revision` and restarts the API server. Pods, claims
+    /// and leases return to their state at that revision, and later revision numbers are reused.
+    /// All watches are closed. Resuming from an earlier revision fails with 410, and a watch from a
+    /// future revision stays silent until that revision is reached.
     ///
-    /// The kubelets were not restored. A pod that they know to have gone on is soon shown so; one whose containers they
-    /// were stopping has failed; one that had gone altogether is run again; and one that the backup has as not yet bound
-    /// is scheduled again. Pods made after the backup are gone, and no event says so.
+    /// The kubelets keep their state. They soon report the newer status of pods that have
+    /// progressed, and pods that they were stopping fail. A pod that had been removed runs again,
+    /// and a pod that is unbound in the backup is scheduled again. Pods created after the backup
+    /// disappear without an event.
     ///
-    /// Returns whether it could be done: the revision is not still to come, and the history goes back so far
+    /// Returns `false` and does nothing if the revision is in the future or older than the history
     /// ([`WorldConfig::history`](super::super::WorldConfig::history)).
     pub fn restore(&mut self, revision: u64) -> bool {
         let known = self.claims.at(revision).is_some() && self.leases.at(revision).is_some();
@@ -45,7 +47,7 @@ impl World {
         true
     }
 
-    /// Makes anew what follows from the pods and claims that are there.
+    /// Rebuilds all state that is derived from the stored pods and claims.
     fn rebuild_derived_state(&mut self, before_restore: &OrdMap<Name, Arc<Pod>>) {
         let mut runtimes = std::mem::take(&mut self.runtimes);
         self.queue.clear();
@@ -78,7 +80,8 @@ impl World {
         }
     }
 
-    /// What the kubelet makes of a pod as the backup has it; `known` is how the kubelet knows it, where it does.
+    /// Reconciles a restored pod with `known`, the kubelet's view of it from before the restore, if
+    /// any.
     fn reconcile_restored_pod(&mut self, pod: &Arc<Pod>, known: Option<&Arc<Pod>>) {
         let node = &pod.spec.node_name;
         let known = known.filter(|known| node.is_some() && known.spec.node_name == *node);
@@ -96,14 +99,14 @@ impl World {
 
     fn status_known_to_kubelet(&self, pod: &Pod) -> PodStatus {
         let mut pod = pod.clone();
-        // Conditions that others than the kubelet have set are lost with etcd.
+        // Conditions that components other than the kubelet set were lost in the restore.
         let conditions = &mut pod.status.conditions;
         conditions.retain(|condition| {
             condition.kind != "DisruptionTarget"
                 || condition.reason.as_deref() == Some("TerminationByKubelet")
         });
         if pod.metadata.deletion_timestamp.is_some() && !is_finished(&pod) {
-            // A kubelet that has begun to stop a pod goes through with it.
+            // A kubelet that has started stopping a pod finishes doing so.
             let graceful_exit = Exit::with_code(self.config.stop_exit_code);
             for status in &mut pod.status.container_statuses {
                 if status.state.terminated.is_none() {

@@ -1,4 +1,5 @@
-//! Pods that are not scheduled: on cordoned or full nodes, behind gates, or because the scheduler leaves them alone.
+//! Faults that keep pods from being scheduled: cordoned or full nodes, scheduling gates, and pods
+//! that the scheduler ignores.
 
 use super::super::world::World;
 use crate::api::pod::Pod;
@@ -6,28 +7,29 @@ use evenkeel_core::Name;
 use std::sync::Arc;
 
 impl World {
-    /// Cordons a node, as `kubectl cordon` does: what is there stays, and nothing more is scheduled there.
+    /// Cordons a node, as `kubectl cordon` does. Its pods stay, but no new pods are scheduled on
+    /// it.
     ///
-    /// Returns whether there is such a node.
+    /// Returns whether the node exists.
     pub fn cordon(&mut self, node: &str) -> bool {
         self.set_cordoned(node, true)
     }
 
-    /// Puts a node back to use, and with it pods that found no place.
+    /// Uncordons a node and retries unschedulable pods.
     ///
-    /// Returns whether there is such a node.
+    /// Returns whether the node exists.
     pub fn uncordon(&mut self, node: &str) -> bool {
         let exists = self.set_cordoned(node, false);
         self.retry_unschedulable();
         exists
     }
 
-    /// Cordons all nodes: pods stay Pending until they are uncordoned, or other nodes come.
+    /// Cordons all nodes. New pods stay Pending until a node is uncordoned or added.
     pub fn cordon_all(&mut self) {
         self.set_all_cordoned(true);
     }
 
-    /// Puts all nodes back to use.
+    /// Uncordons all nodes.
     pub fn uncordon_all(&mut self) {
         self.set_all_cordoned(false);
         self.retry_unschedulable();
@@ -47,22 +49,24 @@ impl World {
             .is_some()
     }
 
-    /// The scheduler leaves the pod of that name alone, be it there by now or not, and says nothing about it: as one
-    /// that is far behind, or that has forgotten it. A pod that is on a node already stays there.
+    /// Makes the scheduler ignore the named pod without setting a condition, as an overloaded or
+    /// faulty scheduler would. The pod need not exist yet. A pod that is already bound stays on its
+    /// node.
     pub fn hold_scheduling(&mut self, pod: &str) {
         self.overrides.held.insert(pod.into());
     }
 
-    /// The scheduler takes the pod of that name as any other.
+    /// Undoes [`hold_scheduling`](Self::hold_scheduling) for the named pod.
     pub fn release_scheduling(&mut self, pod: &str) {
         if let Some(name) = self.overrides.held.remove(pod) {
             self.unpark(&name);
         }
     }
 
-    /// Takes all scheduling gates from a pod, as Kueue and its like do when its turn has come.
+    /// Removes all scheduling gates from a pod, as a queue such as Kueue does when it admits the
+    /// pod.
     ///
-    /// Returns whether it had any.
+    /// Returns whether the pod had any gates.
     pub fn lift_gates(&mut self, pod: &str) -> bool {
         let runtime = self
             .runtimes
@@ -81,7 +85,8 @@ impl World {
         true
     }
 
-    /// A webhook gives each new pod a scheduling gate, as that of Kueue does; once it does no more, all gates are lifted.
+    /// Sets whether a webhook adds a scheduling gate to every new pod, as Kueue's does. Turning
+    /// this off removes all gates.
     pub fn set_gating(&mut self, gating: bool) {
         self.overrides.gating = gating;
         if !gating {
@@ -96,9 +101,10 @@ impl World {
         }
     }
 
-    /// Puts a node in a zone. Pods that are bound to it from now on get the zone's label, as from a real API server.
+    /// Puts a node in a zone. Pods that are bound to it from now on get the zone label, as on a
+    /// real API server.
     ///
-    /// Returns whether there is such a node.
+    /// Returns whether the node exists.
     pub fn set_zone(&mut self, node: &str, zone: &str) -> bool {
         let node_state = self.nodes.get_mut(node);
         node_state
@@ -106,7 +112,8 @@ impl World {
             .is_some()
     }
 
-    /// What other fleets' pods do to this one: they take all the room that is left, and all that comes free. What runs goes on.
+    /// Sets whether other workloads take all free capacity, including any that is freed later.
+    /// Running pods are not affected.
     pub fn set_crowded(&mut self, crowded: bool) {
         self.overrides.crowded = crowded;
         if !crowded {

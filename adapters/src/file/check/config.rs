@@ -1,4 +1,4 @@
-//! Keys of `config` that do not go together.
+//! Checks for conflicts between the keys of `config`.
 
 use super::{
     super::{
@@ -13,7 +13,8 @@ use evenkeel_core::{
     config::{EngineMode, Failing, TooMany},
 };
 
-/// Contradictions are errors; what one key makes of no use to another is a warning, where that one was given.
+/// Checks the keys of `config` against each other. A contradiction is an error. A key that is set
+/// but has no effect because of another key produces a warning.
 pub(super) fn check_conflicts(keys: &ConfigKeys, diagnostics: &mut Diagnostics) {
     check_lease_keys(keys, diagnostics);
     check_watch_keys(keys, diagnostics);
@@ -22,7 +23,8 @@ pub(super) fn check_conflicts(keys: &ConfigKeys, diagnostics: &mut Diagnostics) 
     check_engine_keys(keys, diagnostics);
 }
 
-/// Both, in one error: the first is more than the second, and must not be.
+/// Reports an error if the `value` of `key` exceeds the `limit` set by `limit_key`. `consequence`
+/// is appended to the explanation.
 fn check_not_greater(
     key: &str,
     value: Span,
@@ -184,7 +186,7 @@ fn check_failure_keys(keys: &ConfigKeys, diagnostics: &mut Diagnostics) {
     }
 }
 
-/// What only an engine makes use of, and what only its absence does.
+/// Warns about keys that are set but have no effect in the configured `engine` mode.
 fn check_engine_keys(keys: &ConfigKeys, diagnostics: &mut Diagnostics) {
     let default_config = defaults::config();
     let unused_without_engine = [

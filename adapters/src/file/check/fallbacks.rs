@@ -1,4 +1,4 @@
-//! NEXT, GANG: fallbacks and minima that would do nothing, or too much.
+//! NEXT, GANG: checks for fallback and `minimum` settings that are invalid or have no effect.
 
 use super::{
     super::{fields, group::GroupKeys, values::Duration},

@@ -1,4 +1,4 @@
-//! Keys of a group, and of the file, that do not go together with those of `config`.
+//! Checks group keys and top-level keys for conflicts with the keys of `config`.
 
 use super::{
     super::{config::OnMaxIdle, fleet::FleetKeys},
@@ -93,7 +93,7 @@ fn check_top_level(keys: &FleetKeys, diagnostics: &mut Diagnostics) {
     }
 }
 
-/// COST: keys that say nothing without others.
+/// COST: checks cost keys that depend on or conflict with other keys.
 fn check_costs(keys: &FleetKeys, diagnostics: &mut Diagnostics) {
     let fleet_config = &keys.config;
     let shuts_down = fleet_config.on_max_idle == OnMaxIdle::Shutdown;

@@ -1,4 +1,5 @@
-//! ROLL, CLAIM, SIZE, MORE, POOL: keys of a group that do not go together, or not with an engine that says nothing.
+//! ROLL, CLAIM, SIZE, MORE, POOL: checks for group keys that conflict with each other or with
+//! `engine: none`.
 
 use super::{
     super::{
@@ -76,7 +77,7 @@ fn check_roll(group: &GroupKeys, path: &FieldPath, diagnostics: &mut Diagnostics
     }
 }
 
-/// What nobody reports where there is no engine.
+/// Rejects keys that need executor metrics, which are not reported with `engine: none`.
 fn check_metrics_unused(group: &GroupKeys, path: &FieldPath, diagnostics: &mut Diagnostics) {
     let conflict = "does not go with config.engine: none, where nobody reports metrics";
     let policy = &group.roll.policy;
@@ -118,7 +119,8 @@ fn check_resize(
     check_memory_limit("resize", resize.max, group, path, keys, diagnostics);
 }
 
-/// An executor without a memory limit can't be given more, and none is given less.
+/// Checks that the group has a memory limit for `key` to increase, and that `max` is not below that
+/// limit.
 fn check_memory_limit(
     key: &str,
     max: Option<Bytes>,
@@ -192,7 +194,8 @@ fn check_resource_increases(
     }
 }
 
-/// The memory limit of a template's main container, where it has a request too.
+/// Returns the memory limit of the template's main container, or `None` unless it has both a memory
+/// request and a limit.
 fn main_memory_limit(template: &Value, keys: &ConfigKeys) -> Option<QuantityText> {
     let annotated = template["metadata"]["annotations"][labels::MAIN_CONTAINER].as_str();
     let main = keys.main_container.as_deref().or(annotated);

@@ -1,4 +1,5 @@
-//! What no single key can tell: contradictions, zeros that make no sense, and what deserves a warning.
+//! Validation that goes beyond decoding a single key: conflicting keys, invalid zero durations, and
+//! likely mistakes.
 
 mod config;
 mod fallbacks;
@@ -22,10 +23,10 @@ use crate::{
 use evenkeel_core::{Span, config::EngineMode, input::Shutdown};
 use serde_json::Value;
 
-/// What was found: the field, and what is to be said of it.
+/// An error or warning: the path of the field and the message.
 pub(super) type Diagnostic = (FieldPath, String);
 
-/// Errors and warnings, each in the order of the keys.
+/// The errors and warnings found in a file, each in the order of the keys.
 #[derive(Default)]
 pub(super) struct Diagnostics {
     pub errors: Vec<Diagnostic>,
@@ -50,7 +51,7 @@ fn config(key: &str) -> FieldPath {
     root("config").then(key)
 }
 
-/// All that is to be said of a fleet on that cluster.
+/// Validates a fleet file for the given cluster kind and returns all errors and warnings.
 pub(super) fn check_fleet(keys: &FleetKeys, cluster: ClusterKind) -> Diagnostics {
     let mut diagnostics = Diagnostics::default();
     if !names::is_dns_label(&keys.fleet, 40) {
@@ -92,7 +93,7 @@ pub(super) fn check_fleet(keys: &FleetKeys, cluster: ClusterKind) -> Diagnostics
     diagnostics
 }
 
-/// Zero times that would mean no rest, or nothing at all.
+/// Rejects durations of zero that would cause a busy loop or disable the feature.
 fn check_zero_durations(keys: &ConfigKeys, diagnostics: &mut Diagnostics) {
     let mut reject_zero = |key: &str, value: Option<Span>, consequence: &str| {
         if value == Some(Span(0)) {
@@ -148,7 +149,7 @@ fn check_zero_durations(keys: &ConfigKeys, diagnostics: &mut Diagnostics) {
     }
 }
 
-/// What the place where pods live does not allow.
+/// Checks the keys that depend on the cluster kind or on the executors' owner.
 fn check_cluster_keys(keys: &FleetKeys, cluster: ClusterKind, diagnostics: &mut Diagnostics) {
     if cluster != ClusterKind::Fake && !keys.config.lease {
         diagnostics.error(config("lease"),
@@ -166,7 +167,8 @@ fn check_cluster_keys(keys: &FleetKeys, cluster: ClusterKind, diagnostics: &mut 
     }
 }
 
-/// What a cluster would pass over or refuse of a template, or of a whole pod in its place.
+/// Warns about fields that the API server would ignore or reject. `template` is a pod template or a
+/// complete Pod.
 fn check_pod_fields(
     template: &Value,
     path: &FieldPath,
@@ -195,7 +197,7 @@ fn check_pod_fields(
     fields::check_template(&template, path, &mut diagnostics.warnings);
 }
 
-/// What is said of keys and fields that are for pods only.
+/// The warning for keys and fields that apply only to pods.
 const NO_EFFECT: &str = "this has no effect on processes, which run as the driver's user";
 
 fn check_group(

@@ -1,4 +1,5 @@
-//! What is odd about the pods of a group, once their template is made of its keys.
+//! Warnings about a group's pod template, checked after the template is built from the group's
+//! keys.
 
 use super::Diagnostic;
 use crate::{
@@ -6,7 +7,7 @@ use crate::{
     template::{FieldPath, PodTemplate},
 };
 
-/// What is to be said of that template of the group whose keys are at `at`.
+/// Returns the warnings for the template of the group whose keys are at `path`.
 pub(in crate::file) fn template_warnings(
     template: &PodTemplate,
     keys: &GroupKeys,
@@ -27,7 +28,8 @@ pub(in crate::file) fn template_warnings(
     };
     let containers = template.value()["spec"]["containers"].as_array();
     for (index, container) in containers.into_iter().flatten().enumerate() {
-        // An image may begin with a shell.
+        // Without a `command`, the image's entrypoint runs, and it may be a shell that expands the
+        // arguments.
         if container["command"].is_null() {
             continue;
         }
@@ -51,7 +53,7 @@ pub(in crate::file) fn template_warnings(
     warnings
 }
 
-/// As `-c` and `-lc` of shells.
+/// Returns whether `arg` is a shell flag such as `-c` or `-lc`, which is followed by a script.
 fn is_script_flag(arg: &str) -> bool {
     let letters = arg
         .strip_prefix('-')
@@ -59,8 +61,9 @@ fn is_script_flag(arg: &str) -> bool {
     letters.is_some_and(|rest| rest.bytes().all(|byte| byte.is_ascii_alphabetic()))
 }
 
-/// What a shell would put a variable's value for, and that variable: `$NAME`, `${NAME}`, and `~` at the beginning. Only names in
-/// capitals count: others may be of a language of the program's own.
+/// Finds syntax in `arg` that only a shell would expand: `$NAME`, `${NAME}`, or a leading `~`.
+/// Returns that syntax and the variable's name. Only uppercase names count, because others may
+/// belong to the program's own language, as in awk.
 fn find_shell_variable(arg: &str) -> Option<(String, String)> {
     if arg == "~" || arg.starts_with("~/") {
         return Some(("~".to_owned(), "HOME".to_owned()));

@@ -1,4 +1,5 @@
-//! The fields of a pod template, as Kubernetes publishes them. It refuses pods with others: they are asked for so that it does.
+//! Checks a pod template against the fields that Kubernetes publishes. Pods are created with strict
+//! field validation, so the API server rejects unknown fields.
 
 use super::{check::Diagnostic, decode::closest, values::exact_integer};
 use crate::template::{
@@ -7,7 +8,8 @@ use crate::template::{
 };
 use serde_json::Value;
 
-/// Makes numbers and switches of what is written as text where a pod has those, as YAML's older rules and `kubectl` do: `defaultMode: 0400`.
+/// Converts strings to integers and booleans in the pod fields that have those types, as YAML 1.1
+/// and `kubectl` do. For example, `defaultMode: 0400` becomes 256.
 pub(super) fn coerce_scalars(template: &mut Value) {
     coerce_fields(template, "PodTemplateSpec");
 }
@@ -28,7 +30,7 @@ fn coerce_fields(value: &mut Value, type_name: &str) {
         };
         let (marker, type_name) = field.split_once(':').unwrap_or((field, ""));
         let coerced = match (marker, value.as_str()) {
-            // 30.0
+            // An integer written as a float, such as `30.0`.
             ("#", None) => value.as_f64().and_then(exact_integer).map(Value::from),
             ("#", Some(text)) => {
                 let octal = text.strip_prefix("0o").or_else(|| text.strip_prefix('0'));
@@ -50,12 +52,12 @@ fn coerce_fields(value: &mut Value, type_name: &str) {
     }
 }
 
-/// What is wrong with the fields of that template.
+/// Adds a warning for each unknown or mistyped field of `template`.
 pub(super) fn check_template(template: &Value, path: &FieldPath, warnings: &mut Vec<Diagnostic>) {
     check_object(template, path, "PodTemplateSpec", warnings);
 }
 
-/// What is wrong with the fields of such tolerations.
+/// Adds a warning for each unknown or mistyped field of `tolerations`.
 pub(super) fn check_tolerations(
     tolerations: &[Value],
     path: &FieldPath,
@@ -77,7 +79,7 @@ fn check_object(value: &Value, path: &FieldPath, type_name: &str, warnings: &mut
     }
 }
 
-/// What is wrong with a field that Kubernetes knows.
+/// Checks that the value of a known field has the type that the schema entry `field` describes.
 fn check_field(value: &Value, path: &FieldPath, field: &str, warnings: &mut Vec<Diagnostic>) {
     let (marker, type_name) = field.split_once(':').unwrap_or((field, ""));
     let is_text = |value: &Value| value.is_string() || value.is_null();

@@ -1,16 +1,19 @@
-//! How a struct of keys is written: each key once, with all that is said of it.
+//! The `keys!` macro, which defines each key once, together with its default and documentation.
 
-/// A key in the table: its path, its rule, what it takes, its default, an example of another value, and what it means.
+/// A row of the key table: path, rule, accepted values, default, a non-default example, and
+/// description.
 pub(in crate::file) type Row = [&'static str; 6];
 
-/// Makes a struct of keys, their defaults, the core's settings that they stand for, and their rows of the table of keys.
+/// Generates a struct of keys, its `Default` impl, its conversion to the core's config, and its
+/// rows in the key table.
 ///
 /// ```text
-/// /// What it means.
-/// name: Type => where.the.core.has.it | "RULE" | "what it takes" | "its default" | "an example",
+/// /// Description.
+/// name: Type => path.in.core.config | "RULE" | "accepted values" | "default" | "example",
 /// ```
-/// The default of a key that the core has is the one in [`defaults`](crate::defaults). Another one's is written behind its type, or is
-/// that of the type.
+/// A key that maps to a field of the core's config takes its default from
+/// [`defaults`](crate::defaults). Any other key takes the `= value` after its type, or else the
+/// type's default.
 macro_rules! keys {
     (
         $(#[$of_all:meta])*
@@ -44,7 +47,7 @@ macro_rules! keys {
                 [concat!($path, stringify!($key)), $rule, $takes, $default, $example, concat!($($meaning),+)]
             ),+];
 
-            /// The core's settings with those that stand here.
+            /// Returns the core's default config, overridden by these keys.
             fn settings(&self) -> $core {
                 let mut settings: $core = $usual;
                 $($(settings.$($field).+ = self.$key.clone().into();)?)+

@@ -1,6 +1,7 @@
-//! Keys that other tools have, and what does the same here.
+//! Hints for keys that other tools use, pointing to the equivalent in a fleet file.
 
-/// What they are called elsewhere, the key that must be known in their place, and what to do.
+/// Each entry has the names that other tools use, a key that must be valid in the same map for the
+/// hint to apply, and the hint.
 const KEYS: [(&[&str], &str, &str); 5] = [
     (
         &[
@@ -36,7 +37,7 @@ const KEYS: [(&[&str], &str, &str); 5] = [
     ),
 ];
 
-/// What to do instead of writing `found`, where those keys are known.
+/// Returns the hint for the unknown key `found` in a map whose valid keys are `known`.
 pub(in crate::file) fn foreign_key_hint(found: &str, known: &[&str]) -> Option<&'static str> {
     let found = found.to_lowercase().replace('-', "_");
     let mut keys = KEYS.iter();

@@ -1,9 +1,11 @@
-//! The keys of a fleet file as a table: what each means, what it takes, and what holds where it is not given.
+//! The table of all fleet file keys, with their descriptions, accepted values and defaults.
 //!
-//! `evenkeel config` and docs/config.md are made from it. Most keys are in it by the struct that reads them. Tests hold the others
-//! against their types: each key that they take is in it and no other, and each default in it is the one in force.
+//! `evenkeel config` and docs/config.md are generated from this table. Most rows come from the
+//! structs that deserialize the keys. Tests check the table against those types: it lists exactly
+//! the keys they accept, with the defaults they apply.
 //!
-//! Programs know the keys by the names that they had first, which the table has. People are shown those of now.
+//! The table stores each key under its original name, which programs rely on. Output for people
+//! shows the current name.
 
 mod define;
 mod foreign;
@@ -20,62 +22,63 @@ pub(super) use renamed::{current_name, old_name, with_names_as_written};
 pub use show::{json, markdown, text};
 pub use skeleton::skeleton;
 
-/// What stands for a group's name in the paths of keys.
+/// The placeholder for a group's name in key paths.
 pub const NAME: &str = "NAME";
 
 /// A key of a fleet file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Key {
-    /// The way to it, as `config.max_pending` or `groups.NAME.roll.every`, in the names that keys had first: see
-    /// [`Key::standard_path`].
+    /// The key's path, such as `config.max_pending` or `groups.NAME.roll.every`, using the original
+    /// key names. See [`Key::standard_path`] for the current names.
     pub path: &'static str,
-    /// The rule that it is a knob of, as `GROW-2`; empty where no rule decides by it.
+    /// The rule that the key configures, such as `GROW-2`. Empty if no rule depends on it.
     pub rule: &'static str,
-    /// What it takes, with its unit.
+    /// A description of the accepted values, including the unit.
     pub takes: &'static str,
-    /// What holds where it is not given.
+    /// The default that applies if the key is omitted.
     pub default: Default,
-    /// A value of it, as it may be written; empty for a map whose keys are in the table too.
+    /// An example value in YAML. Empty for a map whose keys have their own rows.
     pub example: &'static str,
-    /// What it means, in a line.
+    /// A one-line description.
     pub meaning: &'static str,
 }
 
-/// What holds where a key is not given.
+/// The default that applies if a key is omitted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Default {
-    /// It must be given.
+    /// The key is required.
     Required,
-    /// As if this were written.
+    /// The key defaults to this YAML value.
     Value(&'static str),
-    /// As if this were written, where another key asks for it at all.
+    /// The key defaults to this YAML value, but only applies if another key enables it.
     Implied(&'static str),
-    /// No single value, but this, in words.
+    /// The default is not a single value; the text describes it.
     Words(&'static str),
-    /// The defaults of the keys below it.
+    /// The key is a map whose own keys have defaults.
     Below,
 }
 
 impl Key {
-    /// Its last word, as it may be written in the file.
+    /// Returns the last segment of the path, which is the key's original name in a file.
     #[must_use]
     pub fn name(&self) -> &'static str {
         self.path.rsplit('.').next().unwrap_or(self.path)
     }
 
-    /// The path of the map that it is in; empty for the file itself.
+    /// Returns the path of the enclosing map, or an empty string for a top-level key.
     #[must_use]
     pub fn parent(&self) -> &'static str {
         self.path.rsplit_once('.').map_or("", |(parent, _)| parent)
     }
 
-    /// Its path in the names that a file is best written with; the same where it has had one name only.
+    /// Returns the path with the current, preferred key names. It equals `path` unless a segment
+    /// was renamed.
     #[must_use]
     pub fn standard_path(&self) -> String {
         renamed::standard_path(self.path)
     }
 
-    /// Its default in words: as it is written, or what holds.
+    /// Returns the default as text: either a YAML value or a description.
     #[must_use]
     pub fn default_text(&self) -> &'static str {
         match self.default {
@@ -86,13 +89,14 @@ impl Key {
     }
 }
 
-/// All keys, in the order in which a file is best read.
+/// Returns all keys in documentation order.
 pub fn all() -> impl Iterator<Item = &'static Key> {
     table::KEYS.iter()
 }
 
-/// The keys that `name` means, with those below them: a whole path, or its end where that says enough. A group's own
-/// name may stand for NAME, and its path may have the older names or those of now.
+/// Returns the keys that match `name`, and all keys nested below them. `name` is a full path or its
+/// last segments, with either the original or the current key names. In a full path, any group name
+/// matches `NAME`.
 #[must_use]
 pub fn find(name: &str) -> Vec<&'static Key> {
     let query: Vec<&str> = name.split('.').collect();
@@ -118,7 +122,7 @@ pub fn find(name: &str) -> Vec<&'static Key> {
         .collect()
 }
 
-/// The keys whose names are most like `name`, the likest first: at most three.
+/// Returns up to three keys whose names are most similar to `name`, best match first.
 #[must_use]
 pub fn nearest(name: &str) -> Vec<&'static Key> {
     let last = |path: &str| {

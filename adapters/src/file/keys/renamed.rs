@@ -1,6 +1,7 @@
-//! Keys and words of fleet files that have a new name. The older ones are still read, and programs find them in the table of keys.
+//! Keys and values that were renamed. The old names are still accepted, and the key table keeps
+//! them for programs.
 
-/// The path that a key had first, and its last word now.
+/// Renamed keys: the original path and the current name of its last segment.
 const KEYS: [(&str, &str); 14] = [
     ("weather", "simulation"),
     ("config.max_in_flight", "max_concurrent_creates"),
@@ -18,32 +19,33 @@ const KEYS: [(&str, &str); 14] = [
     ("groups.NAME.claims.path", "mount_path"),
 ];
 
-/// Words that stand as values: as they were, and as they are.
+/// Renamed values: the original name and the current name.
 const VALUES: [(&str, &str); 2] = [("governed", "adaptive"), ("asked", "manual")];
 
 fn last_segment(path: &str) -> &str {
     path.rsplit('.').next().unwrap_or(path)
 }
 
-/// All, each as it was and as it is.
+/// Returns the original and the current name of every renamed key and value.
 pub(super) fn all() -> impl Iterator<Item = (&'static str, String)> {
     let keys = KEYS.into_iter().map(|(old, _)| (old, standard_path(old)));
     keys.chain(VALUES.map(|(old, new)| (old, new.to_owned())))
 }
 
-/// The older name of the key that is called so.
+/// Returns the original name of the key that is now called `name`, if it was renamed.
 pub(in crate::file) fn old_name(name: &str) -> Option<&'static str> {
     let mut keys = KEYS.iter();
     keys.find(|(_, new)| *new == name)
         .map(|(old, _)| last_segment(old))
 }
 
-/// `text` with the names of keys that a file has: the older ones where `is_in_it` finds them.
+/// Rewrites key names in the message `text` to their original names if the file uses those.
+/// `file_has_key` returns whether the file contains a key.
 pub(in crate::file) fn with_names_as_written(
     text: &str,
     file_has_key: impl Fn(&str) -> bool,
 ) -> String {
-    // The others are words of other sentences too.
+    // Names without an underscore, such as `window`, also occur in messages as ordinary words.
     let keys = KEYS.iter().filter(|(_, new)| new.contains('_'));
     keys.fold(text.to_owned(), |text, (old, new)| {
         match text.contains(new) && file_has_key(last_segment(old)) && !file_has_key(new) {
@@ -53,14 +55,14 @@ pub(in crate::file) fn with_names_as_written(
     })
 }
 
-/// The standard name for `name`, which is one of those that are known in its place.
+/// Returns the current name for `name`, which is one of the `known` names of its map or enum.
 pub(in crate::file) fn current_name<'a>(name: &'a str, known: &[&'a str]) -> &'a str {
     let mut renames = KEYS.iter().chain(&VALUES);
     let new = renames.find(|(old, new)| last_segment(old) == name && known.contains(new));
     new.map_or(name, |(_, new)| *new)
 }
 
-/// The path in standard names.
+/// Returns `path` with every segment under its current name.
 pub(super) fn standard_path(path: &str) -> String {
     let steps: Vec<&str> = path.split('.').collect();
     let standard = |index: usize| {
@@ -72,7 +74,7 @@ pub(super) fn standard_path(path: &str) -> String {
     standard.join(".")
 }
 
-/// What a key takes, or its default, in standard words.
+/// Replaces renamed values with their current names in a key's accepted values or default.
 pub(super) fn with_current_values(text: &str) -> String {
     let renamed = VALUES.iter();
     renamed.fold(text.to_owned(), |text, (old, new)| text.replace(old, new))

@@ -1,4 +1,4 @@
-//! The table as text, as Markdown and as JSON.
+//! Renders the key table as text, Markdown and JSON.
 
 use super::{
     Default, Key, all,
@@ -8,7 +8,8 @@ use super::{
 use serde_json::{Value, json};
 use std::fmt::Write;
 
-/// These keys as text: for each a line with its path, and what there is to say of it below.
+/// Renders keys as text: for each key, its path and rule, followed by indented lines with the
+/// accepted values, default and description.
 #[must_use]
 pub fn text(keys: &[&Key]) -> String {
     let mut out = String::new();
@@ -37,12 +38,12 @@ pub fn text(keys: &[&Key]) -> String {
     out
 }
 
-/// Without the marks of code.
+/// Removes Markdown backticks.
 pub(super) fn strip_backticks(text: &str) -> String {
     text.replace('`', "")
 }
 
-/// These keys as a JSON array of objects.
+/// Renders keys as a JSON array of objects.
 #[must_use]
 pub fn json(keys: &[&Key]) -> Value {
     let object = |key: &&Key| {
@@ -60,7 +61,8 @@ pub fn json(keys: &[&Key]) -> Value {
     keys.iter().map(object).collect()
 }
 
-/// What a key takes, for a table: without an article, and without the examples that the head of the page has.
+/// Shortens a key's accepted values for the Markdown table: drops the article, and the examples
+/// that the page's introduction already gives.
 fn short_type(takes: &str) -> &str {
     let takes = match takes {
         DURATION | QUANTITY => takes.split(':').next().unwrap_or(takes),
@@ -70,7 +72,7 @@ fn short_type(takes: &str) -> &str {
     takes.strip_prefix("a ").unwrap_or(takes)
 }
 
-/// The page docs/config.md.
+/// Renders the page docs/config.md.
 #[must_use]
 pub fn markdown() -> String {
     let mut out = String::from(HEADER);

@@ -1,13 +1,14 @@
-//! The table as a fleet file to start from.
+//! Renders the key table as a commented fleet file to start from.
 
 use super::{Default, Key, NAME, all, renamed::with_current_values, show::strip_backticks};
 use std::fmt::Write;
 
-/// The group that the skeleton has.
+/// The name of the skeleton's only group.
 const GROUP: &str = "workers";
 
-/// A fleet file with every key: those with a default at it, the others commented out, so that it is the least file there
-/// is. Each has its rule, what it takes, and its meaning above it.
+/// Returns a fleet file that contains every key. Keys with a default are set to it and optional
+/// keys without one are commented out, so the file is equivalent to a minimal one. A comment above
+/// each key gives its rule, description and accepted values.
 #[must_use]
 pub fn skeleton() -> String {
     let mut out = String::from(HEADER);
@@ -21,15 +22,17 @@ const HEADER: &str = "\
 # be given.
 ";
 
-/// Writes the keys of the map at `parent`; `off` is the depth at which it was commented out.
+/// Writes the keys of the map at `parent`. `comment_depth` is the depth of the ancestor that is
+/// commented out, if any.
 fn write_keys(out: &mut String, parent: &str, depth: usize, comment_depth: Option<usize>) {
     for key in all().filter(|key| key.parent() == parent && key.path != parent) {
         let is_leaf = !key.example.is_empty();
-        // One of two ways: an image, or a template.
+        // A group needs either `image` or `template`; the skeleton sets `image`.
         let active_value = match key.default {
             Default::Value(text) => Some(text),
             Default::Required => Some(key.example),
-            // A map with nothing in it is none.
+            // An empty map would parse as null, so write the map only if one of its keys has a
+            // default.
             Default::Below => all()
                 .any(|child| {
                     child.parent() == key.path && matches!(child.default, Default::Value(_))
@@ -69,7 +72,8 @@ fn write_keys(out: &mut String, parent: &str, depth: usize, comment_depth: Optio
     }
 }
 
-/// What there is to say above a key: its rule, meaning, what it takes, and its default where the value is not that.
+/// Returns the comment above a key: its rule, description and accepted values, plus its default if
+/// the value shown is not the default.
 fn key_comment(key: &Key, example: &str) -> String {
     let rule = match key.rule {
         "" => String::new(),

@@ -1,4 +1,4 @@
-//! The table itself.
+//! The data of the key table.
 
 use super::{
     super::{ConfigKeys, GroupKeys, RollKeys},
@@ -9,7 +9,7 @@ use std::sync::LazyLock;
 pub(super) const DURATION: &str = "a duration: `500ms`, `90s`, `10m`, `1h`";
 pub(super) const QUANTITY: &str = "a quantity: `500m`, `2`, `1Gi`";
 
-/// What many keys take.
+/// Abbreviations for common descriptions of accepted values.
 const TAKES: [(&str, &str); 10] = [
     ("DURATION", DURATION),
     ("OR_NEVER", "a duration, or `never`"),
@@ -23,7 +23,7 @@ const TAKES: [(&str, &str); 10] = [
     ("PERCENT", "percent: a whole number from 0 to 100"),
 ];
 
-/// The keys that no struct has with all that is said of them, a row each.
+/// Rows for the keys that are not defined with the `keys!` macro, one per line.
 const TABLE: &str = r#"
 fleet | LIVE-1 | a DNS label of at most 40 characters | must be given | demo | The fleet's name, also used for its pods and Lease.
 cluster | | `fake`, `kube` or `process` | `fake` | kube | Where executors run: simulated, in Kubernetes, or as processes of this machine. `--cluster` overrides it.
@@ -98,7 +98,8 @@ pub(super) static KEYS: LazyLock<Vec<Key>> = LazyLock::new(|| {
     keys
 });
 
-/// Each key is followed by those below it.
+/// Appends the children of `parent` to `keys` depth-first, so that each key is followed by its
+/// nested keys.
 fn append_children(parent: &str, rows: &[Row], keys: &mut Vec<Key>) {
     for key in rows.iter().map(key_from_row) {
         if key.parent() == parent {
@@ -121,7 +122,7 @@ fn key_from_row([path, rule, takes, default, example, meaning]: &Row) -> Key {
     }
 }
 
-/// A value is in backticks.
+/// Parses the `default` cell of a row. Backticks mark a literal value.
 fn default(cell: &'static str) -> Default {
     let value = |cell: &'static str| cell.strip_prefix('`')?.strip_suffix('`');
     match cell.strip_prefix("implied ").and_then(value) {

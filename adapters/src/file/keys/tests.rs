@@ -1,4 +1,4 @@
-//! The table against the types that read a fleet file.
+//! Tests that the key table matches the types that deserialize a fleet file.
 
 use super::{
     super::{FleetKeys, decode, node, parse},
@@ -6,7 +6,7 @@ use super::{
 };
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Maps whose keys are the user's.
+/// Maps whose keys the user chooses.
 const FREE_FORM_MAPS: [&str; 4] = [
     "groups",
     "groups.NAME.env",
@@ -14,7 +14,7 @@ const FREE_FORM_MAPS: [&str; 4] = [
     "groups.NAME.template",
 ];
 
-/// A YAML document to be written, in flow style.
+/// A builder for a YAML document in flow style.
 #[derive(Clone, Debug, Default)]
 struct Doc {
     value: Option<String>,
@@ -43,7 +43,8 @@ impl Doc {
     }
 }
 
-/// A document with every key at its example: those below a map that has one of its own, in place of that.
+/// Returns a document that sets every key to its example. Examples of nested keys replace the
+/// example of their map.
 fn full() -> Doc {
     let mut doc = Doc::default();
     for key in all().filter(|key| !key.example.is_empty()) {
@@ -52,13 +53,13 @@ fn full() -> Doc {
     doc
 }
 
-/// As errors and the skeleton call it.
+/// Returns the key's current name, as errors and the skeleton show it.
 fn standard_name(key: &Key) -> String {
     let path = key.standard_path();
     path.rsplit('.').next().unwrap_or(&path).to_owned()
 }
 
-/// The words that an error lists after `mark`.
+/// Returns the names that the document's decode error lists after `marker`.
 fn names_in_error(doc: &Doc, marker: &str) -> Option<BTreeSet<String>> {
     let text = doc.text();
     let tree = node::Node::read(&text, "f").unwrap_or_else(|error| panic!("{error}\n{text}"));
@@ -96,7 +97,7 @@ fn table_lists_exactly_the_accepted_keys() {
             .filter(|key| key.path == map)
             .map(|key| renamed::with_current_values(key.takes))
             .collect::<String>();
-        // A way to write a value is told with the value.
+        // An enum variant without its own row must appear in the accepted values of its key.
         let (missing, unexpected): (Vec<_>, Vec<_>) = (
             known
                 .iter()
@@ -127,12 +128,13 @@ fn table_lists_every_accepted_value() {
     }
 }
 
-/// Without the fake, nobody looks into the simulation.
+/// Returns whether the key is deserialized. Without the `fake` feature, the `simulation` section is
+/// not.
 fn is_read(key: &Key) -> bool {
     cfg!(feature = "fake") || !key.path.starts_with("weather")
 }
 
-/// The least file in which that key counts.
+/// Returns the smallest file in which `key` has an effect.
 fn minimal_doc(key: &Key) -> Doc {
     let mut doc = Doc::default();
     doc.set("fleet", "demo");
@@ -157,7 +159,7 @@ fn minimal_doc(key: &Key) -> Doc {
     doc
 }
 
-/// What a document says: its keys as they were read, and the whole that is made of them.
+/// Returns the debug output of the document's decoded keys and of the validated file.
 fn read(doc: &Doc) -> (String, String) {
     let text = doc.text();
     let tree = node::Node::read(&text, "f").expect("YAML");
@@ -187,7 +189,7 @@ fn documented_defaults_match_actual_defaults() {
 #[test]
 fn examples_differ_from_defaults() {
     for key in all().filter(|key| !key.example.is_empty() && key.default != Default::Required) {
-        // Those below a map that is given whole are part of its example.
+        // If the enclosing map has an example, that example already covers this key.
         let covers_key = |above: &Key| {
             key.path.starts_with(&format!("{}.", above.path)) && !above.example.is_empty()
         };
@@ -234,7 +236,7 @@ fn skeleton_equals_minimal_file_and_has_every_key() {
     let minimal = "{fleet: demo, groups: {workers: {image: 'worker:2'}}}";
     let minimal = parse(minimal, "f").expect("the least file");
     assert_eq!(format!("{file:?}"), format!("{minimal:?}"));
-    // With each key that is commented out, one block at a time.
+    // Uncomment one block at a time, and check that the file still decodes.
     let lines: Vec<&str> = text.lines().collect();
     let starts_block = |line: &str| {
         line.trim_start()

@@ -1,4 +1,5 @@
-//! The dashboard: static files, which hold no data and so need no token. What they show they ask of the control API.
+//! The dashboard. Its static files contain no fleet data, so they need no token. The pages fetch
+//! their data from the control API.
 
 use super::Api;
 use crate::{meaning, page};
@@ -13,14 +14,15 @@ use axum::{
 use serde_json::json;
 use std::collections::BTreeMap;
 
-/// Scripts, styles and data from here alone: whatever text of a cluster is shown, none of it can do anything.
+/// Content security policy: allows only same-origin scripts, styles and data, so displayed text
+/// from a cluster can never execute.
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
 const HTML: &str = "text/html; charset=utf-8";
 const CSS: &str = "text/css; charset=utf-8";
 const SCRIPT: &str = "text/javascript; charset=utf-8";
 
-/// What each part needs comes before it.
+/// The dashboard's scripts, in dependency order.
 const SCRIPTS: [&str; 11] = [
     include_str!("script/words.js"),
     include_str!("script/state.js"),
@@ -35,7 +37,8 @@ const SCRIPTS: [&str; 11] = [
     include_str!("script/dashboard.js"),
 ];
 
-/// What reasons, findings and rules mean, as the command says it: a script with a table of each.
+/// Generates a script with lookup tables that explain unmet reasons, findings and rules, in the
+/// same wording as the CLI.
 fn explanations_script() -> String {
     let [reasons, findings] = meaning::all_explanations().map(BTreeMap::from_iter);
     let page::Names {
@@ -50,7 +53,7 @@ fn explanations_script() -> String {
     )
 }
 
-/// Each file: where it is, of which type, and what is in it.
+/// Returns the path, content type and content of each file.
 fn files() -> [(&'static str, &'static str, String); 9] {
     let script = |parts: &[&str]| format!("\"use strict\";\n{}", parts.concat());
     let past = include_str!("past.html").replace("{{body}}", page::BODY);
@@ -67,7 +70,7 @@ fn files() -> [(&'static str, &'static str, String); 9] {
             SCRIPT,
             script(&[&explanations_script(), &SCRIPTS.concat()]),
         ),
-        // The fleet's past, in the page of reports.
+        // The fleet's history, shown with the HTML report page.
         ("/past", HTML, past),
         ("/past.css", CSS, page::STYLE.to_owned()),
         (
@@ -76,7 +79,7 @@ fn files() -> [(&'static str, &'static str, String); 9] {
             script(&[include_str!("script/past.js")]),
         ),
         ("/page.js", SCRIPT, script(&page::SCRIPTS)),
-        // Both have these.
+        // Shared by both pages.
         (
             "/look.css",
             CSS,

@@ -1,4 +1,4 @@
-//! What a program is told of its executors, line by line.
+//! The stream of JSON lines that informs a client about its hired executors.
 
 use super::{Api, User};
 use crate::{json as to_json, pool::Step, port::LogWish};
@@ -15,7 +15,8 @@ use tokio::{
     time::timeout,
 };
 
-/// How long an executor's end waits for the rest of its output: a node that is dead does not close it.
+/// How long a `lost` notice waits for the rest of the executor's output. A dead node never closes
+/// the log stream.
 const LOG_FLUSH_TIMEOUT: Duration = Duration::from_secs(1);
 
 type Lines = BoxStream<'static, Value>;
@@ -23,11 +24,13 @@ type Lines = BoxStream<'static, Value>;
 struct HireEvents {
     api: Api,
     user: Option<User>,
-    /// The outputs that are followed: what ends each, and what tells that it has ended. None: they are not asked for.
+    /// The logs being followed, each with a handle to abort it and a receiver that resolves when it
+    /// ends. `None` if the client did not request logs.
     logs: Option<BTreeMap<ExecutorId, (AbortHandle, oneshot::Receiver<()>)>>,
 }
 
-/// The lines for these steps; with `log`, with what the executors write.
+/// Converts the pool's steps into response lines. If `log` is set, also streams the executors'
+/// output.
 pub(super) fn lines(
     api: Api,
     user: Option<User>,
@@ -39,7 +42,7 @@ pub(super) fn lines(
     let steps = stream::poll_fn(move |context| steps.poll_recv(context));
     steps.flat_map_unordered(None, move |step| match step {
         Step::Start(_, executor) => events.hired("hired", executor, None),
-        // What it wrote before was told before.
+        // Earlier output was already sent over the previous connection.
         Step::Kept(_, executor) => events.hired("kept", executor, Some(0)),
         Step::Tell(_, notice) => events.notice(&notice),
         Step::Report(_) | Step::Kill(..) | Step::Done(_) => stream::empty().boxed(),
@@ -60,7 +63,7 @@ impl HireEvents {
         };
         let handle = self.api.handle.clone();
         let log = async move { handle.log(executor, LogWish { follow: true, tail }).await };
-        // Where it can't be read, the executor's end has its last lines.
+        // If the log cannot be read, the `lost` notice still contains the last lines.
         let log = log.map(|log| log.unwrap_or_else(|_| stream::empty().boxed()));
         let (log, abort) = stream::abortable(log.flatten_stream());
         let (alive, ended) = oneshot::channel();
@@ -92,7 +95,8 @@ impl HireEvents {
     }
 }
 
-/// Takes the text out of these bytes, but for a last character of which a part is still to come.
+/// Removes and returns the text in `bytes`, leaving an incomplete trailing UTF-8 character for the
+/// next chunk.
 fn take_complete_text(bytes: &mut Vec<u8>) -> String {
     let last = bytes.utf8_chunks().last();
     let incomplete = bytes.split_off(bytes.len() - last.map_or(0, |last| last.invalid().len()));

@@ -1,4 +1,5 @@
-//! POOL: the requests by which executors wait, and programs hire them. Both answers go on for long, with a JSON object in each line.
+//! POOL: the routes on which executors wait and clients hire them. Both responses are long-lived
+//! streams with one JSON object per line.
 
 mod events;
 mod service;
@@ -31,19 +32,20 @@ use service::ConnectionGuard;
 use std::{collections::BTreeMap, convert::Infallible, time::Duration};
 use tokio::time::{sleep, timeout};
 
-/// The most that a request for executors may say, in bytes: it is kept while it waits.
+/// Maximum size of a hire request in bytes. The request is held in memory while it waits.
 pub(super) const MAX_HIRE_BYTES: usize = 256 << 10;
-/// So many requests of one user may lack executors.
+/// Maximum number of requests per user that may be waiting for executors.
 const MAX_PENDING_HIRES: usize = 1000;
-/// After so long without news, an empty line shows that the connection works.
+/// Idle time after which an empty line is sent to show that the connection is alive.
 const HEARTBEAT: Duration = Duration::from_secs(15);
-/// The name of whoever may do all.
+/// The user name for clients with full access.
 const OWNER: &str = "the owner";
 
-/// An executor of a pool waits until it is hired
+/// Wait, as an executor of a pool, until hired
 ///
-/// The answer has an empty line every 15 s. Its only other line is `{"args": […], "env": {…}}`: what the executor is to run with. If the
-/// answer ends without that, or is silent for 45 s, ask again; never after that line.
+/// The response has an empty line every 15 s. Its only other line is `{"args": […], "env": {…}}`:
+/// the arguments and environment that the executor must run with. If the response ends without that
+/// line, or is silent for 45 s, repeat the request. Never repeat it after receiving that line.
 #[cfg_attr(feature = "openapi", utoipa::path(post, path = "/v1/executors/{id}/standby", params(("id" = String, Path,)),
     responses((status = 200, content_type = "application/x-ndjson", body = String),
         (status = 404, body = Problem, description = "The driver does not know it, or not yet"),
@@ -66,34 +68,36 @@ pub(super) async fn standby(
     Ok(streaming_response(&api, &peer, connection, launch_spec))
 }
 
-/// Asks a pool for executors.
+/// A request to hire executors from a pool.
 #[derive(Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub(super) struct Hire {
-    /// Their group; needed only where the fleet has several pools.
+    /// The group to hire from. Required only if the fleet has several pools.
     group: Option<String>,
-    /// How many: 1, or with `keep` none, where this is not given.
+    /// Number of executors to hire. Defaults to 1, or to 0 if `keep` is given.
     count: Option<u64>,
-    /// The arguments that each of them gets.
+    /// The arguments to pass to each executor.
     #[serde(default)]
     args: Vec<String>,
-    /// The environment variables that each of them gets.
+    /// The environment variables to set for each executor.
     #[serde(default)]
     env: BTreeMap<String, String>,
-    /// The receipts of executors that were hired over a connection that broke.
+    /// Receipts of executors to keep that were hired over a connection that was lost.
     #[serde(default)]
     keep: Vec<String>,
-    /// Whether what they write is passed on.
+    /// Whether to stream the executors' output.
     #[serde(default)]
     log: bool,
 }
 
-/// Hire executors of a pool, for as long as the connection is open
+/// Hire executors from a pool for as long as the connection stays open
 ///
-/// Each line of the answer is a notice: `hired` or `kept` with `executor` and `receipt`, `log` with `text`, and `drain` and `lost` as in
-/// `/v1/notices`. An empty line comes every 15 s. The answer ends when all executors were hired and have ended. If the connection closes
-/// before, they are deleted after 5 s, unless another request has their receipts in `keep`. To give one back, kill it.
+/// Each line of the response is a notice: `hired` or `kept` with `executor` and `receipt`, `log`
+/// with `text`, and `drain` and `lost` as in `/v1/notices`. An empty line is sent every 15 s. The
+/// response ends when all executors have been hired and have terminated. If the connection closes
+/// earlier, the executors are deleted after 5 s, unless another request lists their receipts in
+/// `keep`. To return an executor, kill it.
 #[cfg_attr(feature = "openapi", utoipa::path(post, path = "/v1/hires", request_body = Hire,
     responses((status = 200, content_type = "application/x-ndjson", body = String),
         (status = 403, body = Problem, description = "A receipt is not this user's"),
@@ -142,7 +146,8 @@ pub(super) async fn hire(
     ))
 }
 
-/// The executor that a receipt is for. Whoever may do all needs no proof.
+/// Returns the executor that `receipt` was issued for. For a client with full access, the receipt
+/// is just the executor's id.
 fn verify_receipt(user: Option<&User>, receipt: &str) -> Result<ExecutorId, Problem> {
     let executor = match user {
         Some(user) => user.receipts.verify(receipt.as_bytes()),
@@ -152,7 +157,7 @@ fn verify_receipt(user: Option<&User>, receipt: &str) -> Result<ExecutorId, Prob
     executor.ok_or_else(|| Problem::new(StatusCode::FORBIDDEN, reason))
 }
 
-/// The pool of that name, or the only one.
+/// Returns the pool with the given name, or the only pool if no name is given.
 fn select_pool(api: &Api, name: Option<&str>) -> Result<Group, Problem> {
     let status = api.handle.status().borrow().clone();
     let pools = status
@@ -175,7 +180,8 @@ fn not_a_pool(group: &str) -> Problem {
     Problem::new(StatusCode::CONFLICT, reason)
 }
 
-/// What executors are sent: nothing that a process can't be given.
+/// Builds the line that is sent to hired executors. Rejects arguments and variables that cannot be
+/// passed to a process.
 fn launch_spec(Hire { args, env, .. }: &Hire) -> Result<Bytes, Problem> {
     let is_valid_name = |name: &String| !name.is_empty() && !name.contains(['=', '\0']);
     let mut texts = args.iter().chain(env.values());
@@ -193,14 +199,14 @@ fn as_line(value: &Value) -> Bytes {
     format!("{value}\n").into()
 }
 
-/// These lines, and empty ones between them; until they end, or the server does.
+/// Streams `lines`, with empty lines as heartbeats, until they end or the server shuts down.
 fn streaming_response(
     api: &Api,
     peer: &Peer,
     connection: ConnectionGuard,
     lines: impl Stream<Item = Bytes> + Send + 'static,
 ) -> Response {
-    // There are as many of these as executors, so they take no place from other clients.
+    // There is one such connection per executor, so they must not take slots from other clients.
     peer.slot.release();
     let lines = stream::unfold(
         (lines.boxed(), connection),
@@ -214,7 +220,7 @@ fn streaming_response(
         (header::CONTENT_TYPE, "application/x-ndjson"),
         (header::CONNECTION, "close"),
     ];
-    // The ends of the fleet's last executors may still be on their way.
+    // The `lost` notices of the fleet's last executors may still be in flight.
     let closed = api.notices.closed().then(|()| sleep(SHUTDOWN_GRACE));
     let body = Body::from_stream(lines.take_until(closed));
     (headers, body).into_response()

@@ -1,4 +1,5 @@
-//! Joins the [`Pool`] to the fleet, and to the connections of executors and programs.
+//! Connects the [`Pool`] state machine to the fleet and to the HTTP connections of executors and
+//! clients.
 
 use crate::{
     Handle,
@@ -18,12 +19,12 @@ use tokio::{
     time::sleep,
 };
 
-/// How often timers are looked at, while there are any.
+/// Interval at which the pool's timers are checked, while it has any.
 const TICK: Duration = Duration::from_millis(250);
-/// So many lines for the log are kept until somebody reads them.
+/// Maximum number of unread log lines that are buffered.
 const MAX_LOG_LINES: usize = 10_000;
 
-/// A fleet's pool, with all who are connected to it.
+/// A fleet's pool, together with the connections of its executors and clients.
 pub(in crate::http) struct PoolService {
     handle: Handle,
     state: Mutex<State>,
@@ -34,7 +35,7 @@ pub(in crate::http) struct PoolService {
 #[derive(Default)]
 struct State {
     pool: Pool,
-    /// The newest connection of each waiting executor, with its number.
+    /// The newest connection of each waiting executor, with its connection number.
     executors: BTreeMap<ExecutorId, (u64, oneshot::Sender<Bytes>)>,
     connections: u64,
     clients: BTreeMap<HireId, Client>,
@@ -43,12 +44,13 @@ struct State {
 
 struct Client {
     user: Name,
-    /// What its executors are sent.
+    /// The arguments and environment to send to each executor that this client hires.
     launch_spec: Bytes,
     steps: mpsc::UnboundedSender<Step>,
 }
 
-/// A connection to the pool: it is closed when this is dropped.
+/// Guard for a connection to the pool. Dropping it notifies the pool that the connection has
+/// closed.
 pub(super) struct ConnectionGuard(Arc<PoolService>, Endpoint);
 
 enum Endpoint {
@@ -57,7 +59,8 @@ enum Endpoint {
 }
 
 impl PoolService {
-    /// The pool of that fleet, and the lines for the log that say who has hired whom.
+    /// Creates the fleet's pool service, and a receiver for log lines that record which user hired
+    /// which executors.
     pub fn new(handle: Handle) -> (Arc<Self>, mpsc::Receiver<String>) {
         let (log_lines, log_receiver) = mpsc::channel(MAX_LOG_LINES);
         let service = Self {
@@ -74,12 +77,13 @@ impl PoolService {
         self.change(|state, now| state.pool.hear(now, notice, is_pool));
     }
 
-    /// What the pool says just now.
+    /// Calls `read` with the current state of the pool.
     pub fn read<T>(&self, read: impl FnOnce(&Pool) -> T) -> T {
         read(&lock(&self.state).pool)
     }
 
-    /// An executor waits for its arguments. An older connection of it gets none.
+    /// Registers an executor that waits for its arguments. This supersedes any older connection of
+    /// the same executor.
     pub(super) fn stand_by(
         self: &Arc<Self>,
         id: ExecutorId,
@@ -97,7 +101,8 @@ impl PoolService {
         )
     }
 
-    /// A program asks for executors, which are sent `order`. It hears the steps that are about it, until it is done.
+    /// Registers a client's request for executors, each of which is sent `launch_spec`. The
+    /// receiver yields the steps for this request until it is done.
     pub(super) fn hire(
         self: &Arc<Self>,
         request: Ask,
@@ -123,7 +128,8 @@ impl PoolService {
         )
     }
 
-    /// Changes the pool, and carries out what comes of it. All under one lock: the fleet hears of a hire before its executor does.
+    /// Applies `change` to the pool and executes the resulting steps. One lock covers both, so the
+    /// fleet learns of a hire before the executor does.
     fn change<T>(self: &Arc<Self>, change: impl FnOnce(&mut State, Time) -> T) -> T {
         let mut state = lock(&self.state);
         let result = change(&mut state, self.handle.now());
@@ -147,7 +153,8 @@ impl PoolService {
         result
     }
 
-    /// Whoever has gone meanwhile is found out when the connection closes; a fleet that has ended needs nothing.
+    /// Executes one step. Send errors are ignored: a disconnected peer is handled when its
+    /// connection guard is dropped, and a fleet that has shut down needs no updates.
     fn execute(&self, state: &mut State, step: Step) {
         match step {
             Step::Report(report) => drop(self.handle.report([report])),

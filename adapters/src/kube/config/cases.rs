@@ -1,4 +1,4 @@
-//! The table of kubeconfigs, `cases.yaml`, as files.
+//! Loads the kubeconfig test cases in `cases.yaml` and writes them out as files.
 
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use serde::Deserialize;
@@ -7,7 +7,8 @@ use std::{collections::BTreeMap, fs, os::unix::fs::PermissionsExt, path::Path};
 #[derive(Deserialize)]
 pub struct Table {
     pub cases: Vec<Case>,
-    /// Variables, and `to` and `of`.
+    /// Proxy test cases: environment variables, plus the server URL (`to`) and the expected proxy
+    /// (`of`).
     pub proxies: Vec<BTreeMap<String, String>>,
 }
 
@@ -21,19 +22,19 @@ pub struct Case {
     more: Option<String>,
     #[serde(default)]
     files: BTreeMap<String, String>,
-    /// KUBECONFIG, where that names several.
+    /// The value of `KUBECONFIG`, for cases with several files.
     pub list: Option<String>,
     pub kubectl: String,
     evenkeel: Option<String>,
 }
 
-/// What is filled in.
+/// Values substituted for the placeholders in a test case.
 pub struct Placeholders<'a> {
     /// `https://HOST:PORT`.
     pub server: &'a str,
     pub token: &'a str,
     pub other_token: &'a str,
-    /// The server's authority, in PEM.
+    /// The server's CA certificate, in PEM format.
     pub authority: &'a str,
 }
 
@@ -46,7 +47,7 @@ impl Case {
         self.evenkeel.as_deref().unwrap_or(&self.kubectl)
     }
 
-    /// Writes its files into that folder: what KUBECONFIG is then.
+    /// Writes the case's files to `dir` and returns the value for `KUBECONFIG`.
     pub fn write(&self, dir: &Path, placeholders: &Placeholders<'_>) -> String {
         let data = STANDARD.encode(placeholders.authority);
         let lines: Vec<_> = data

@@ -1,4 +1,4 @@
-//! The client that such a configuration makes.
+//! Builds a kube-rs client from a config.
 
 use super::error::ConnectError;
 use crate::kube::transport;
@@ -11,17 +11,18 @@ use kube::{
 };
 use tower::{BoxError, ServiceBuilder};
 
-/// How many connections wait for the next request at most.
+/// Maximum number of idle connections kept in the pool.
 const MAX_IDLE_CONNECTIONS: usize = 16;
 
 pub fn build_client(config: Config) -> Result<Client, ConnectError> {
-    // Where a program's crates bring several TLS providers, rustls wants to be told; a second call changes nothing.
+    // rustls needs an explicit default if a program links several crypto providers. This does
+    // nothing if one is already installed.
     #[allow(
         deprecated,
         reason = "the newest rustls prefers another one, which kube is not built with"
     )]
     let _ = rustls::crypto::ring::default_provider().install_default();
-    // kube panics over a token that no header can hold.
+    // kube panics on a token that is not a valid header value.
     let user = serde_json::to_value(&config.auth_info).unwrap_or_default();
     let token = user["token"].as_str().unwrap_or_default();
     if HeaderValue::from_bytes(token.as_bytes()).is_err() {
@@ -37,7 +38,7 @@ pub fn build_client(config: Config) -> Result<Client, ConnectError> {
                 )
             }
             kube::Error::Auth(_) => return ConnectError::Credentials,
-            // Its words give the proxy's URL, which may hold a password.
+            // This error's message includes the proxy URL, which may contain a password.
             kube::Error::ProxyProtocolUnsupported { .. } => {
                 "the proxy's protocol is not known".into()
             }
@@ -47,11 +48,12 @@ pub fn build_client(config: Config) -> Result<Client, ConnectError> {
     })
 }
 
-/// kube's client, but for how many idle connections are kept: it would keep all that a ramp has opened, each with buffers of
-/// some 40 kB here and as many there.
+/// Builds a client like kube's default one, but with a limit on idle connections. The default keeps
+/// every connection opened during a scale-up, and each uses about 40 kB of buffers on both the
+/// client and the server.
 fn pooled_client(config: Config) -> kube::Result<Client> {
     if config.proxy_url.is_some() {
-        // How kube reaches a proxy is its own business.
+        // Leave proxy connections to kube's default client.
         return Client::try_from(config);
     }
     let mut connector = TimeoutConnector::new(config.rustls_https_connector()?);

@@ -1,4 +1,4 @@
-//! What a kubeconfig says of one of its contexts, as kube's client takes it.
+//! Converts a kubeconfig context into a kube-rs `Config`.
 
 use super::{
     error::ConnectError,
@@ -14,7 +14,7 @@ use kube::{
 use rustls::pki_types::{CertificateDer, pem::PemObject};
 use std::{fs, path::Path};
 
-/// The way to that context's cluster, as its user.
+/// Builds the client config for the cluster and user of the context `name`.
 pub fn read(file: &Kubeconfig, name: &str) -> Result<Config, ConnectError> {
     let (context, cluster) = file.find_context(name)?;
     let user = file.user(context);
@@ -30,7 +30,7 @@ pub fn read(file: &Kubeconfig, name: &str) -> Result<Config, ConnectError> {
     if let Some(namespace) = &context.namespace {
         config.default_namespace.clone_from(namespace);
     }
-    // That it is plain HTTP was nobody's word: no credentials go there, as with kubectl.
+    // Like kubectl, don't send credentials over plain HTTP unless that scheme was given explicitly.
     let scheme_is_inferred = cluster
         .server
         .as_ref()
@@ -38,7 +38,7 @@ pub fn read(file: &Kubeconfig, name: &str) -> Result<Config, ConnectError> {
     if scheme_is_inferred && config.cluster_url.scheme() == Some(&Scheme::HTTP) {
         return Ok(config);
     }
-    // What stands in the kubeconfig itself goes before a file.
+    // Inline data takes precedence over a file.
     let data = cluster.certificate_authority_data.as_deref();
     let from_file = cluster.certificate_authority.as_deref();
     let what = "the cluster's certificate authority";
@@ -55,7 +55,7 @@ pub fn read(file: &Kubeconfig, name: &str) -> Result<Config, ConnectError> {
             return Err(unusable(format!("{what} holds no certificate in PEM")));
         }
         config.root_cert = Some(certificates);
-        // The client reads it again each minute, as it does in a pod.
+        // The client rereads this file every minute, as it does in a pod.
         config.root_cert_file = from_file.filter(|_| data.is_none()).map(Into::into);
     }
     config.auth_info = auth_info(user, || ExecAuthCluster {
@@ -69,8 +69,8 @@ pub fn read(file: &Kubeconfig, name: &str) -> Result<Config, ConnectError> {
     Ok(config)
 }
 
-/// The server's address. Where it has no scheme, it is that of a server with TLS if anything is said of its certificate or of
-/// ours; else plain HTTP is spoken, as by kubectl.
+/// Returns the server's URL. Like kubectl, defaults a missing scheme to HTTPS if any server or
+/// client certificate option is set, and to HTTP otherwise.
 fn server_url(cluster: &Cluster, user: &User) -> Result<Uri, ConnectError> {
     let server = cluster.server.as_deref();
     let server = server.ok_or_else(|| unusable("the cluster has no server"))?;
@@ -132,7 +132,8 @@ fn auth_info(
         }
         None => None,
     };
-    // One in a file goes first. kube takes it with the newline at its end, and not at all where another one stands beside it.
+    // The token file takes precedence. Read it here, because kube keeps the trailing newline and
+    // ignores the file if an inline token is also set.
     let from_file = user.token_file.as_ref();
     let from_file = from_file.and_then(|path| fs::read_to_string(path).ok());
     let from_file = from_file.map(|text| text.trim().to_owned());
@@ -158,7 +159,7 @@ fn auth_info(
     })
 }
 
-/// What is given in the kubeconfig itself, with line breaks or without, or in a file.
+/// Returns the inline base64 `data`, which may contain line breaks, or else the contents of `file`.
 fn inline_or_file(
     what: &str,
     data: Option<&str>,

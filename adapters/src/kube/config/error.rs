@@ -1,37 +1,38 @@
-//! Why there is no way to a cluster.
+//! Errors from connecting to a cluster.
 
 use std::path::PathBuf;
 
-/// Why there is no connection to a cluster: whose fault that is, and the way out. Holds no credentials.
+/// Why connecting to a cluster failed. Messages name the cause, suggest a fix, and never contain
+/// credentials.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ConnectError {
-    /// Nothing says where the cluster is.
+    /// No kubeconfig or service account was found.
     #[error(
         "no cluster is configured: there is no {looked_at}, and this is no pod with a service account; \
          give a kubeconfig by --kubeconfig or KUBECONFIG"
     )]
     NotConfigured {
-        /// What was looked for.
+        /// A description of the location that was searched.
         looked_at: String,
     },
     /// A kubeconfig can't be read.
     #[error("kubeconfig {} cannot be read: {why}", path.display())]
     Unreadable {
-        /// Which.
+        /// The file's path.
         path: PathBuf,
-        /// The system's reason.
+        /// The underlying error.
         why: String,
     },
-    /// A kubeconfig, or what it refers to, is not as it should be.
+    /// A kubeconfig, or a file that it refers to, is invalid.
     #[error("the kubeconfig is not usable: {what}; `kubectl config view` shows what it says")]
     Unusable {
-        /// What is wrong.
+        /// A description of the problem.
         what: String,
     },
-    /// There is no such context.
+    /// The requested context does not exist.
     #[error("the kubeconfig has no context {name:?}; `kubectl config get-contexts` lists them")]
     NoSuchContext {
-        /// Which.
+        /// The context's name.
         name: String,
     },
     /// No context was given, and the kubeconfig has no current one.
@@ -42,31 +43,32 @@ pub enum ConnectError {
     /// The pod's service account can't be used.
     #[error("the pod's service account is not usable: {what}; is its token mounted?")]
     ServiceAccount {
-        /// What is wrong.
+        /// A description of the problem.
         what: String,
     },
-    /// The credential plugin, token file or auth provider of the kubeconfig's user gave nothing.
+    /// The credential plugin, token file or auth provider of the kubeconfig's user returned no
+    /// credentials.
     #[error(
         "the kubeconfig's user gives no credentials: its plugin, token file or provider failed; `kubectl auth whoami` shows more"
     )]
     Credentials,
-    /// No connection, or no credentials from the kubeconfig's plugin.
+    /// The server is unreachable, or the kubeconfig's credential plugin failed.
     #[error("{}", unreachable_message(server, why))]
     Unreachable {
         /// The API server's address, or the plugin's command.
         server: String,
-        /// The reason given by network or TLS, or what is wrong with the plugin: nothing of what it printed.
+        /// The network, TLS or plugin error. Never includes the plugin's output.
         why: String,
     },
-    /// No answer in time.
+    /// The server did not respond in time.
     #[error("{server} did not answer within {seconds} s; is that the right cluster, and is it up?")]
     TimedOut {
         /// The API server's address.
         server: String,
-        /// How long was waited.
+        /// The timeout, in seconds.
         seconds: u64,
     },
-    /// The server does not know us.
+    /// The server rejected the credentials.
     #[error(
         "{server} does not accept the credentials (401): they have expired or are for another cluster; log in anew"
     )]
@@ -74,12 +76,12 @@ pub enum ConnectError {
         /// The API server's address.
         server: String,
     },
-    /// Something answers, but not as an API server does.
+    /// The server responded, but is not a Kubernetes API server.
     #[error("{server} answers, but not as a Kubernetes API server does (HTTP {code})")]
     NotKubernetes {
-        /// Its address.
+        /// The server's address.
         server: String,
-        /// Its status code.
+        /// The HTTP status code of the response.
         code: u16,
     },
 }

@@ -1,5 +1,5 @@
-//! What kubeconfig files say, taken together as kubectl takes them: what is empty is not set, and where several say something under
-//! one name, the first of them is right.
+//! Parses and merges kubeconfig files as kubectl does: empty values count as unset, and if several
+//! entries have the same name, the first one wins.
 
 use super::error::ConnectError;
 use crate::encoding::utf16;
@@ -13,7 +13,7 @@ use std::{
     path::{Component, Path, PathBuf},
 };
 
-/// One file, or several.
+/// The contents of one kubeconfig file, or of several merged files.
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "kebab-case")]
 pub struct Kubeconfig {
@@ -54,7 +54,7 @@ struct NamedContext {
     context: Context,
 }
 
-/// Who goes where.
+/// A kubeconfig context: a cluster, a user and a default namespace.
 #[derive(Clone, Default, PartialEq, Eq, Deserialize)]
 #[serde(default)]
 pub struct Context {
@@ -66,7 +66,7 @@ pub struct Context {
     pub namespace: Option<String>,
 }
 
-/// Where a cluster is, and how it is known.
+/// A cluster's address and TLS settings.
 #[derive(Clone, Default, Deserialize)]
 #[serde(default, rename_all = "kebab-case")]
 pub struct Cluster {
@@ -96,7 +96,7 @@ struct Extension {
     extension: Value,
 }
 
-/// Who somebody is.
+/// A user's credentials and impersonation settings.
 #[derive(Clone, Default, Deserialize)]
 #[serde(default, rename_all = "kebab-case")]
 pub struct User {
@@ -128,7 +128,7 @@ pub struct User {
     pub exec: Option<Plugin>,
 }
 
-/// Something that client-go has built in to get credentials.
+/// An `auth-provider` entry, which names one of client-go's built-in credential sources.
 #[derive(Clone, Default, Deserialize)]
 #[serde(default)]
 pub struct Provider {
@@ -138,7 +138,7 @@ pub struct Provider {
     pub config: HashMap<String, String>,
 }
 
-/// A program that gives credentials.
+/// An `exec` credential plugin.
 #[derive(Clone, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct Plugin {
@@ -167,7 +167,7 @@ struct Variable {
     value: String,
 }
 
-/// What is empty is not set.
+/// Deserializes an optional string, treating an empty one as unset.
 fn filled<'de, D: Deserializer<'de>, T: From<String>>(
     deserializer: D,
 ) -> Result<Option<T>, D::Error> {
@@ -182,7 +182,7 @@ fn or_default<'de, D: Deserializer<'de>, T: Default + Deserialize<'de>>(
 }
 
 impl Kubeconfig {
-    /// What these files say. Of several, some may be missing.
+    /// Reads and merges `files`. If there are several, missing ones are skipped.
     pub fn read(files: &[PathBuf]) -> Result<Self, ConnectError> {
         let mut merged = Self::default();
         for path in files {
@@ -201,7 +201,7 @@ impl Kubeconfig {
                 duplicate_keys: DuplicateKeyPolicy::LastWins,
                 with_snippet: false,
             };
-            // The parser's own words quote the file, which holds secrets.
+            // Omit the parser's message, because it may quote secrets from the file.
             let parts: Vec<Option<Self>> = serde_saphyr::from_multiple_with_options(&text, options)
                 .map_err(|error| {
                     let line = error.location().map(|at| format!(" (line {})", at.line()));
@@ -218,7 +218,7 @@ impl Kubeconfig {
         Ok(merged)
     }
 
-    /// Paths in a file are seen from its folder.
+    /// Resolves relative paths against the directory of `file`.
     fn resolve_paths(&mut self, file: &Path) {
         let file = std::path::absolute(file).unwrap_or_else(|_| file.to_owned());
         let dir = file.parent().unwrap_or(&file);
@@ -234,7 +234,7 @@ impl Kubeconfig {
             resolve(&mut user.token_file);
             resolve(&mut user.client_certificate);
             resolve(&mut user.client_key);
-            // One without a slash is looked for in PATH.
+            // A command without a slash is looked up in `PATH`.
             let command = user.exec.as_mut().and_then(|exec| exec.command.as_mut());
             if let Some(command) =
                 command.filter(|command| command.contains('/') && !command.starts_with('/'))
@@ -253,12 +253,12 @@ impl Kubeconfig {
         self.contexts.extend(next.contexts);
     }
 
-    /// The names of its contexts.
+    /// Returns the names of all contexts.
     pub fn context_names(&self) -> impl Iterator<Item = &String> + Clone {
         self.contexts.iter().map(|entry| &entry.name)
     }
 
-    /// The context of that name, and its cluster.
+    /// Returns the context `name` and its cluster.
     pub fn find_context(&self, name: &str) -> Result<(&Context, &Cluster), ConnectError> {
         let context = self.contexts.iter().find(|entry| entry.name == name);
         let context = context.ok_or_else(|| ConnectError::NoSuchContext {
@@ -275,7 +275,7 @@ impl Kubeconfig {
         Ok((context, &cluster.cluster))
     }
 
-    /// A user that is not there is nobody.
+    /// Returns the context's user, or an anonymous user if it is not defined.
     pub fn user(&self, context: &Context) -> User {
         let mut users = self.users.iter();
         let user = users.find(|entry| Some(&entry.name) == context.user.as_ref());
@@ -284,7 +284,7 @@ impl Kubeconfig {
 }
 
 impl Cluster {
-    /// What plugins are told beside.
+    /// Returns the extension that is passed to credential plugins as part of the cluster info.
     pub fn exec_extension(&self) -> Option<&Value> {
         let mut all = self.extensions.iter();
         let extension = all.find(|entry| entry.name == "client.authentication.k8s.io/exec");
@@ -323,7 +323,7 @@ impl Plugin {
     }
 }
 
-/// `..` leads out of the folder that is written, wherever that is a link to.
+/// Joins `path` to `dir`, resolving `..` lexically without following symlinks.
 fn join_lexically(dir: &Path, path: &Path) -> PathBuf {
     let mut joined = dir.to_owned();
     for part in path.components() {

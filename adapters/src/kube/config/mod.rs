@@ -1,4 +1,5 @@
-//! Finding the cluster and the credentials, as kubectl does; saying whose fault it is when that fails.
+//! Locates the cluster and its credentials as kubectl does, with errors that identify the cause of
+//! a failure.
 
 #[cfg(test)]
 pub(super) mod cases;
@@ -22,38 +23,39 @@ use jiff::{SignedDuration, Timestamp};
 use kube::{Client, Config};
 use std::path::PathBuf;
 
-/// For how long a token from a file is used before the file is read again, as by kubectl.
+/// How long a token from a file is used before the file is reread. Matches kubectl.
 const TOKEN_FILE_TTL: SignedDuration = SignedDuration::from_secs(60);
 
-/// Where to look for the cluster. Each that is None is found as kubectl finds it.
+/// Options for locating the cluster. Fields that are `None` use kubectl's defaults.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KubeOptions {
-    /// The kubeconfig file; else those that `KUBECONFIG` lists, `~/.kube/config`, or the pod's service account.
+    /// The kubeconfig file. Defaults to the files in `KUBECONFIG`, then `~/.kube/config`, then the
+    /// pod's service account.
     pub kubeconfig: Option<PathBuf>,
-    /// The context in it; else its current one.
+    /// The kubeconfig context. Defaults to the current context.
     pub context: Option<String>,
-    /// The namespace; else the context's, the pod's own, or `default`.
+    /// The namespace. Defaults to the context's namespace, the pod's own namespace, or `default`.
     pub namespace: Option<String>,
 }
 
-/// A configuration with its credentials, and what they are of.
+/// A client config with its credentials, and the source that it was loaded from.
 pub(super) struct LoadedConfig {
     pub config: Config,
     source: ConfigSource,
-    /// Where a plugin gave them.
+    /// Set if the credentials came from a plugin.
     credentials: Option<Credentials>,
     loaded_at: Timestamp,
 }
 
 impl LoadedConfig {
-    /// Where these options lead.
+    /// Loads the config that `options` select.
     pub(super) async fn load(options: &KubeOptions) -> Result<Self, ConnectError> {
         let source = ConfigSource::new(options, &Environment::current())?;
         Self::load_from(source, None).await
     }
 
-    /// What is there by now. Credentials that a plugin gave are kept where they are accepted, until it is time for others; with
-    /// `to_the_end` until they have run out.
+    /// Reloads the config from the same source. If `accepted` is true, plugin credentials are
+    /// reused until their refresh time, or with `keep_until_expiry` until they expire.
     pub(super) async fn reload(
         &self,
         accepted: bool,
@@ -69,7 +71,7 @@ impl LoadedConfig {
         };
         let cached = self.credentials.clone().filter(is_reusable);
         let mut loaded = Self::load_from(self.source.clone(), cached).await?;
-        // Some remove the file with their token once it was read.
+        // Some setups delete the token file after it has been read, so keep the previous token.
         let (user, before) = (&mut loaded.config.auth_info, &self.config.auth_info);
         let same_file = user.token_file.is_some() && user.token_file == before.token_file;
         if accepted && same_file && user.token.is_none() {
@@ -92,28 +94,29 @@ impl LoadedConfig {
         })
     }
 
-    /// Whether a plugin gave the credentials.
+    /// Returns whether the credentials came from a plugin.
     pub(super) fn uses_plugin(&self) -> bool {
         self.credentials.is_some()
     }
 
-    /// When its credentials run out, as far as that is known.
+    /// Returns when the credentials expire, if known.
     pub(super) fn expires_at(&self) -> Option<Timestamp> {
         self.credentials.as_ref()?.expires_at
     }
 
-    /// When it is time for others.
+    /// Returns when the credentials should be refreshed.
     pub(super) fn refresh_at(&self) -> Option<Timestamp> {
         if let Some(credentials) = &self.credentials {
             return credentials.refresh_at;
         }
-        // In a pod, there is none but in the file: the client reads that itself.
+        // An in-cluster config has only a token file and no `token`; the client rereads that file
+        // itself.
         let user = &self.config.auth_info;
         let from_file = user.token_file.is_some() && user.token.is_some();
         from_file.then(|| self.loaded_at + TOKEN_FILE_TTL)
     }
 
-    /// Whether it leads to the same server in the same way.
+    /// Returns whether both configs have the same server, TLS settings, proxy and credentials.
     pub(super) fn is_equivalent(&self, previous: &Self) -> bool {
         let (this, other) = (&self.config, &previous.config);
         let user = |config: &Config| serde_json::to_value(&config.auth_info).ok();
@@ -130,7 +133,7 @@ impl LoadedConfig {
         if config.auth_info.auth_provider.is_none() {
             return build_client(config);
         }
-        // It may run a command, and kube waits for that on the spot.
+        // An auth provider may run a command, and kube blocks the thread while waiting for it.
         let result = tokio::task::spawn_blocking(|| build_client(config));
         match tokio::time::timeout(plugin::PLUGIN_TIMEOUT, result).await {
             Ok(Ok(result)) => result,
@@ -139,7 +142,7 @@ impl LoadedConfig {
     }
 }
 
-/// The API server's address, without what a URL may hold besides.
+/// Returns the API server's scheme, host and port, without any user info or path.
 pub(super) fn address(config: &Config) -> String {
     let url = &config.cluster_url;
     let host = url.host().unwrap_or("?");

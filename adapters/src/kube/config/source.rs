@@ -1,4 +1,5 @@
-//! Where the way to the cluster is written, and which of the contexts there it is.
+//! Selects the source of the cluster config: a context in kubeconfig files, or the pod's service
+//! account.
 
 use super::{KubeOptions, context, error::ConnectError, file::Kubeconfig};
 use kube::Config;
@@ -8,11 +9,11 @@ use std::{
     time::Duration,
 };
 
-/// How long a connection may take to be made.
+/// Timeout for establishing a connection.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 const SERVICE_ACCOUNT_DIR: &str = "/var/run/secrets/kubernetes.io/serviceaccount";
 
-/// What of this process's surroundings says where the cluster is.
+/// The parts of the process environment that determine where the cluster config is found.
 pub struct Environment {
     pub kubeconfig: Option<OsString>,
     pub home: Option<PathBuf>,
@@ -29,28 +30,31 @@ impl Environment {
     }
 }
 
-/// Whether this process runs in a pod with a service account.
+/// Returns whether this process runs in a pod with a service account.
 pub fn in_cluster() -> bool {
     std::env::var_os("KUBERNETES_SERVICE_HOST").is_some()
         && Path::new(SERVICE_ACCOUNT_DIR).join("token").exists()
 }
 
-/// The namespace of the pod that we run in.
+/// Returns the namespace of the pod that this process runs in.
 pub fn own_namespace() -> Option<String> {
     let text = std::fs::read_to_string(Path::new(SERVICE_ACCOUNT_DIR).join("namespace")).ok()?;
     Some(text.trim().to_owned()).filter(|name| !name.is_empty())
 }
 
-/// Where a configuration was found. It is read there again, whatever kubectl would find by then: somebody may have switched its
-/// context, and the fleet's executors are where they were. That a context of the same name leads to the same cluster is relied
-/// on: the cluster's address and its authority may change. One with another name must lead to the same address, as the same user.
+/// The source from which a config was first loaded.
+///
+/// Reloads always use this source, because the executors stay in the same cluster even if the user
+/// switches kubectl's current context. A context with the same name is assumed to refer to the same
+/// cluster, although its address and CA may change. A renamed context is accepted only if it has
+/// the same server address and user.
 #[derive(Clone, Debug)]
 pub struct ConfigSource {
-    /// The kubeconfig files, in kubectl's order; none: the pod's service account.
+    /// The kubeconfig files, in kubectl's order. Empty if the pod's service account is used.
     files: Vec<PathBuf>,
-    /// The context in them. From the first reading on it is the one that was read.
+    /// The context's name. The first read pins it to the context that was used.
     context: Option<String>,
-    /// The address of its cluster and the name of its user, once it was read.
+    /// The context's server address and user name, as last read.
     server_and_user: Option<(String, Option<String>)>,
     namespace: Option<String>,
     in_cluster: bool,
@@ -74,7 +78,7 @@ impl ConfigSource {
             false => self.read_files(),
         };
         let mut config = match from_files {
-            // Files that say nothing are as good as none.
+            // In a pod, fall back to the service account if the files select no context.
             Err(ConnectError::NoContext) if self.files.is_empty() || self.in_cluster => {
                 self.files.clear();
                 let unusable = |description| ConnectError::ServiceAccount { what: description };
@@ -86,9 +90,10 @@ impl ConfigSource {
             config.default_namespace.clone_from(namespace);
         }
         config.connect_timeout = Some(CONNECT_TIMEOUT);
-        // A watch may say nothing for a minute: how long is too long is the core's business (SEE-4).
+        // A healthy watch can be silent for a minute. The core decides when it has been silent for
+        // too long (SEE-4).
         config.read_timeout = None;
-        // It repeats POSTs.
+        // kube's default retry policy also repeats POST requests.
         config.default_retry = false;
         Ok(config)
     }
@@ -100,7 +105,7 @@ impl ConfigSource {
         context::read(&kubeconfig, name)
     }
 
-    /// The one that was read before, though it may have another name by now.
+    /// Selects the context that was used before, even if it has been renamed.
     fn find_context(&mut self, kubeconfig: &Kubeconfig) {
         let server_and_user_of = |name: &String| {
             let (context, cluster) = kubeconfig.find_context(name).ok()?;
@@ -130,7 +135,8 @@ impl ConfigSource {
     }
 }
 
-/// The kubeconfig files, in kubectl's order; none: the pod's service account.
+/// Returns the kubeconfig files in kubectl's order, or an empty list to use the pod's service
+/// account.
 fn kubeconfig_files(
     options: &KubeOptions,
     env: &Environment,
@@ -152,7 +158,7 @@ fn kubeconfig_files(
         }
         (None, None) => (vec![], "home directory".into()),
     };
-    // One that may not be looked at is told of when it is read.
+    // Treat an inaccessible file as present, so that reading it reports the error.
     match files.iter().any(|path| path.try_exists().unwrap_or(true)) {
         true => Ok(files),
         false if env.in_cluster => Ok(vec![]),

@@ -1,4 +1,4 @@
-//! The tables of kubeconfigs and proxies, and what they do not have.
+//! Tests of kubeconfig loading: the cases in `cases.yaml`, and behavior that they do not cover.
 
 use super::{
     cases::{Placeholders, table},
@@ -6,7 +6,7 @@ use super::{
 };
 use std::path::Path;
 
-/// An authority's certificate that nobody has the key of.
+/// A CA certificate whose private key was discarded.
 const AUTHORITY: &str = "-----BEGIN CERTIFICATE-----
 MIIBbzCCARWgAwIBAgIUFw1vl8Hgn/ZGOcikGdqohyIQErcwCgYIKoZIzj0EAwIw
 DDEKMAgGA1UEAwwBYTAgFw0yNjEyMjExNjA5MDBaGA8yMTI2MTEyNzE2MDkwMFow
@@ -19,7 +19,8 @@ AiEAmS0qVwjzW1Q2jR4txvGDvWxTKzKDge1kphttI0JbFrk=
 -----END CERTIFICATE-----
 ";
 
-/// Which namespace is asked for by that KUBECONFIG, and by whom, in the words of the table.
+/// Loads the config for the `KUBECONFIG` value `list`, and returns its namespace and user in the
+/// notation of `cases.yaml`.
 async fn outcome(list: String, server: &str) -> Result<String, ConnectError> {
     let env = Environment {
         kubeconfig: Some(list.into()),
@@ -201,7 +202,7 @@ async fn token_file_takes_precedence_and_is_reread() {
     std::fs::write(&file, "second\n").expect("written");
     let second = first.reload(true, false).await.expect("found");
     assert_eq!(token(&second).as_deref(), Some("second"));
-    // Some remove it once it was read.
+    // Some setups delete the token file after it has been read.
     std::fs::write(&path, user.replace("token: expired, ", "")).expect("written");
     std::fs::remove_file(&file).expect("it is there");
     let kept = second.reload(true, false).await.expect("found");

@@ -1,7 +1,9 @@
-//! Kubernetes Events that say why a fleet is not well, for `kubectl describe` and `kubectl get events`.
+//! Writes Kubernetes Events that explain why a fleet is unhealthy, for `kubectl describe` and
+//! `kubectl get events`.
 //!
-//! They are about the executors' owner, else about the fleet's Lease. A fleet that is well has none, and however bad a day
-//! is, each kind of trouble is written once in five minutes at most.
+//! The Events are attached to the executors' owner, or to the fleet's Lease if there is no owner. A
+//! healthy fleet produces none. By default, each kind of problem is written at most once every five
+//! minutes.
 
 mod problems;
 mod throttle;
@@ -28,15 +30,16 @@ use tokio::{
     time::{Instant, sleep, sleep_until, timeout},
 };
 
-/// The status of a fleet that grows changes all the time: it is looked at this often at most.
+/// Minimum interval between status checks, because the status changes constantly during a scale-up.
 const MIN_CHECK_INTERVAL: Duration = Duration::from_secs(1);
-/// How long an answer is waited for.
+/// Timeout for writing an Event.
 const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Writes Events of a fleet, until the fleet ends or this is dropped. Pass each [`Event`] of the fleet to
-/// [`tell`](Self::tell).
+/// Writes Kubernetes Events about a fleet's problems until the fleet ends or the reporter is
+/// dropped. Pass each of the fleet's [`Event`]s to [`tell`](Self::tell).
 ///
-/// Needs the verbs `create` and `patch` on `events.events.k8s.io`; without, it says so once.
+/// Requires the verbs `create` and `patch` on `events.events.k8s.io`. If they are missing,
+/// [`trouble`](Self::trouble) returns a warning once.
 #[derive(Debug)]
 pub struct Reporter {
     observations: watch::Sender<Observations>,
@@ -45,7 +48,8 @@ pub struct Reporter {
 }
 
 impl Reporter {
-    /// Begins to write, about that owner, or the fleet's Lease where there is none. Must be called within a tokio runtime.
+    /// Starts writing Events about `owner`, or about the fleet's Lease if it is `None`. Must be
+    /// called within a tokio runtime.
     #[must_use]
     pub fn start(
         cluster: Arc<KubeCluster>,
@@ -79,7 +83,8 @@ impl Reporter {
         }
     }
 
-    /// Takes note of what no status says.
+    /// Passes a fleet event to the reporter. It uses diagnostics and executor failures, which the
+    /// status does not include.
     pub fn tell(&self, event: &Event) {
         match event {
             Event::Trouble(diagnostic) => {
@@ -104,7 +109,8 @@ impl Reporter {
         }
     }
 
-    /// Why no Events can be written: said once at most. Cancellation-safe.
+    /// Waits for a warning that Events cannot be written. Returns a warning at most once, and
+    /// `None` after that or when the reporter stops. Cancellation-safe.
     pub async fn trouble(&mut self) -> Option<String> {
         self.warning_rx.recv().await
     }
@@ -146,9 +152,9 @@ struct Writer {
     owner: Option<OwnerReference>,
     instance: String,
     path: String,
-    /// The newest Event of each reason: told again, it is counted there.
+    /// The newest Event for each reason. A repeat with the same note increments its series count.
     last_events: BTreeMap<String, LastEvent>,
-    /// None: it was said.
+    /// `None` once the permission warning has been sent.
     warning_tx: Option<mpsc::Sender<String>>,
 }
 
@@ -159,7 +165,8 @@ struct LastEvent {
 }
 
 impl Writer {
-    /// One request, or two where the server has forgotten the last Event. What fails is due again with the next one.
+    /// Writes an Event, or increments the count of the previous one. This takes a second request if
+    /// the previous Event has expired. A failed write is not retried until the reason is next due.
     async fn write(&mut self, reason: String, note: String) {
         let now = format!("{:.6}", Timestamp::now());
         let mut outcome = Outcome::Absent;
@@ -188,7 +195,7 @@ impl Writer {
         {
             let message = "Events that say why the fleet is not well can't be written: that needs create and patch on events in \
                 events.k8s.io";
-            // Nobody may listen.
+            // The receiver may have been dropped.
             let _ = warning_tx.try_send(message.to_owned());
         }
     }

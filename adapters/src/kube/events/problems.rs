@@ -1,7 +1,8 @@
-//! What of a fleet's state somebody is to look at: a word for each kind of it, and a sentence.
+//! Extracts the problems that need an operator's attention from a fleet's status, each as an Event
+//! reason and note.
 //!
-//! Left out is what ends by itself, what a pod's own Events tell, and what somebody set on purpose (a target over
-//! `max_executors`, say): `evenkeel explain` has all of it.
+//! This omits transient states, problems that a pod's own Events already show, and deliberate
+//! settings such as a target above `max_executors`. `evenkeel explain` shows all of them.
 
 use crate::{json::variant_name, meaning, messages};
 use evenkeel_core::{
@@ -11,21 +12,21 @@ use evenkeel_core::{
 };
 use std::collections::BTreeMap;
 
-/// Kubernetes takes no longer ones.
+/// Kubernetes' limit on the length of an Event's note.
 const MAX_NOTE_BYTES: usize = 1024;
-/// More pods or groups are counted and not named.
+/// Maximum number of pods or groups named in a note. The rest are only counted.
 const MAX_NAMED_SUBJECTS: usize = 5;
 
-/// What no status says.
+/// Information from the fleet's events that the status does not include.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Observations {
-    /// What fails between the fleet and the cluster, and how that was told.
+    /// The diagnostic message for each cluster operation that is currently failing.
     pub(super) failing_operations: BTreeMap<&'static str, String>,
-    /// The last failure of an executor.
+    /// The cause of the most recent executor failure.
     pub(super) last_failure: Option<Cause>,
 }
 
-/// All that is wrong, by an Event's `reason`.
+/// Returns a note for each current problem, keyed by Event `reason`.
 pub(super) fn collect_problems(
     status: &Status,
     observations: &Observations,
@@ -44,7 +45,7 @@ pub(super) fn collect_problems(
         }
     }
     for finding in &status.findings {
-        // They are deleted, or let go, and all is well.
+        // These pods are deleted or released automatically, so no action is needed.
         if !matches!(finding, Finding::GhostPod(_) | Finding::UnknownGroup(_)) {
             add(
                 variant_name(finding),
@@ -85,7 +86,8 @@ pub(super) fn collect_problems(
     all
 }
 
-/// Whether executors that are short for this are somebody's business. That RBAC refuses creates is a finding, too.
+/// Returns whether a shortfall for this reason needs an operator's attention. Creates denied by
+/// RBAC are omitted because they are already reported as a finding.
 const fn needs_attention(unmet: Unmet) -> bool {
     matches!(
         unmet,
@@ -93,7 +95,7 @@ const fn needs_attention(unmet: Unmet) -> bool {
     )
 }
 
-/// `name_taken` as `NameTaken`: Kubernetes' way.
+/// Converts `name_taken` to `NameTaken`, the Kubernetes convention for reasons.
 fn event_reason(name: &str) -> String {
     let capital = |part: &str| {
         let (first, rest) = part.split_at(part.len().min(1));
@@ -122,7 +124,8 @@ fn subject_of(finding: &Finding) -> Option<String> {
     }
 }
 
-/// Without what an engine wrote: more people may read Events than logs.
+/// Describes `cause`, omitting any text supplied by the engine, because Events may have a wider
+/// audience than logs.
 fn describe_cause(cause: &Cause) -> String {
     match cause {
         Cause::Unhealthy { .. } => cause.name().to_owned(),

@@ -1,22 +1,24 @@
-//! When something is told: what lasts, once when it begins, and now and then while it goes on.
+//! Rate limiting for Events. A problem is reported once it has persisted, and then periodically
+//! until it ends.
 
 use std::{collections::BTreeMap, time::Duration};
 use tokio::time::Instant;
 
-/// Told when nothing is wrong any more.
+/// The Event reason written when all problems have ended.
 pub(super) const RECOVERED: &str = "Recovered";
 
-/// How soon, and how often, something is told.
+/// Controls how soon and how often a [`Reporter`](super::Reporter) writes an Event for a problem.
 #[derive(Clone, Copy, Debug)]
 pub struct Pace {
-    /// What is over sooner is not told.
+    /// How long a problem must persist before it is reported.
     pub lasts: Duration,
-    /// The same kind of thing is not told again before this has passed; and then it is, while it goes on.
+    /// Interval between repeated Events for the same kind of problem.
     pub again: Duration,
 }
 
 impl Default for Pace {
-    /// What is wrong for 10 seconds, every 5 minutes: Kubernetes forgets Events after an hour.
+    /// Reports a problem after 10 seconds and repeats it every 5 minutes, because Kubernetes
+    /// deletes Events after an hour.
     fn default() -> Self {
         Self {
             lasts: Duration::from_secs(10),
@@ -25,18 +27,19 @@ impl Default for Pace {
     }
 }
 
-/// What was wrong lately.
+/// Tracks recent problems and decides when each is due to be reported.
 pub(super) struct Throttle {
     pace: Pace,
     problems: BTreeMap<String, Problem>,
-    /// Something was told, and not yet that it is over.
+    /// Whether a problem has been reported and the `Recovered` Event is still outstanding.
     recovery_pending: bool,
 }
 
 struct Problem {
     note: String,
     since: Instant,
-    /// Since when it is away. What comes back soon was never over: a full quota is tried now and then.
+    /// When the problem disappeared. If it returns soon, it counts as continuous: for example, an
+    /// exhausted quota is retried periodically.
     absent_since: Option<Instant>,
     reported_at: Option<Instant>,
 }
@@ -62,7 +65,7 @@ impl Throttle {
         }
     }
 
-    /// Takes in what is wrong now.
+    /// Records the current problems, as a map from reason to note.
     pub(super) fn observe(&mut self, now: Instant, current: BTreeMap<String, String>) {
         for (reason, problem) in &mut self.problems {
             if !current.contains_key(reason) {
@@ -84,7 +87,7 @@ impl Throttle {
         }
     }
 
-    /// What is to be told now, and counts as told from here on.
+    /// Returns the Events that are due, and marks them as reported.
     pub(super) fn take_due(&mut self, now: Instant) -> Vec<(String, String)> {
         let pace = self.pace;
         let mut due = Vec::new();
@@ -103,7 +106,7 @@ impl Throttle {
         due
     }
 
-    /// When it is to be told that nothing is wrong any more, if nothing changes.
+    /// Returns when the `Recovered` Event is due, assuming nothing changes.
     fn recovery_due_at(&self) -> Option<Instant> {
         let absent_since = self.problems.values().map(|problem| problem.absent_since);
         let last = absent_since
@@ -113,7 +116,7 @@ impl Throttle {
         self.recovery_pending.then_some(last + self.pace.lasts)
     }
 
-    /// When something is due, if nothing changes.
+    /// Returns when the next Event is due, assuming nothing changes.
     pub(super) fn next_wake(&self) -> Option<Instant> {
         let due = self
             .problems
@@ -127,7 +130,8 @@ impl Throttle {
 mod tests {
     use super::*;
 
-    /// What is told, and in which second, where this is wrong in each of them.
+    /// Returns the reported reasons, each with the second in which it was reported. `problems_at`
+    /// gives the problems present in each second.
     fn simulate(
         seconds: u64,
         problems_at: impl Fn(u64) -> Vec<&'static str>,

@@ -1,5 +1,6 @@
-//! What was written down for a fleet is written anew while it runs: what has changed there holds, and all else stays as it was
-//! said since.
+//! Applies a reloaded definition to a running fleet as a three-way merge. Values that changed
+//! between the old and new definitions are applied. All others keep their current value, including
+//! changes made at runtime.
 
 use crate::shell::{
     Handle,
@@ -15,17 +16,18 @@ use evenkeel_core::{
     input::{DesiredChange, GroupWish},
 };
 
-/// What was said anew, where that is another than before; else what holds now.
+/// Returns `after` if it differs from `before`, otherwise `current`.
 fn changed_or_current<T: PartialEq>(before: &T, after: T, current: T) -> T {
     if *before == after { current } else { after }
 }
 
 impl Handle {
-    /// Applies the difference between two versions of a group. What they have in common stays as it is now, such as a target that
-    /// was set in between. A missing group is added.
+    /// Applies the difference between two versions of a group's spec. Values that are equal in both
+    /// keep their current value, for example a target that was set at runtime. The group is added
+    /// if it does not exist.
     ///
     /// # Errors
-    /// The fleet has ended, or there can't be such a group.
+    /// Fails if the fleet has ended or the group is invalid.
     pub fn amend_group(
         &self,
         group: impl Into<Group>,
@@ -40,8 +42,9 @@ impl Handle {
         self.put_group(&mut desired, group, spec, DesiredChange::default())
     }
 
-    /// Changes the fleet's settings, without those of its groups, which [`set_group`](Self::set_group) changes, and without those that
-    /// can't change while it runs ([`Config::for_running`]).
+    /// Updates the fleet's config. Per-group config is ignored (use
+    /// [`set_group`](Self::set_group)), as are settings that cannot change at runtime (see
+    /// [`Config::for_running`]).
     ///
     /// # Errors
     /// The fleet has ended.
@@ -55,11 +58,12 @@ impl Handle {
             *group_config = desired.rolls.apply_to_config(group, group_config.clone());
         }
         self.send(Message::Config(Box::new(config)))?;
-        // The controller decides by it with what it hears next.
+        // The controller applies a new config on its next input, so send an empty change.
         self.change(&mut desired, DesiredChange::default())
     }
 
-    /// Changes the main container of groups that are added by the control API; None: their template says it.
+    /// Sets the name of the main container for groups added through the control API. With `None`,
+    /// each group's template determines it.
     pub fn set_main_container(&self, name: Option<String>) {
         lock(&self.desired).main_container = name;
     }
@@ -89,7 +93,7 @@ fn merge_spec(
     }
 }
 
-/// The template of now, with what differs between the others.
+/// Returns the `current` template with the changes from `before` to `after` applied.
 pub(in crate::shell) fn merge_template(
     before: &Template,
     after: Template,
@@ -114,14 +118,15 @@ fn merge_config(before: &GroupConfig, after: GroupConfig, current: &GroupConfig)
         [before, &after, current].map(|config| serde_json::to_value(config).unwrap_or_default());
     let merged = serde_json::from_value(merge(&old, &new, &current_json));
     GroupConfig {
-        // Those of the spec are put in their place.
+        // The caller replaces these with the spec's fallbacks.
         fallbacks: current.fallbacks.clone(),
         ..merged.unwrap_or(after)
     }
 }
 
-/// NEXT: where both say the same, the group keeps those that it has. Else each is merged as its own template is; one that is new
-/// differs from that as it was said to.
+/// Merges a group's fallbacks (NEXT). If `before` and `after` list the same fallbacks, the group
+/// keeps its current ones. Otherwise each is merged like the primary template. A newly added
+/// fallback is the merged primary template plus the fallback's differences from `after.template`.
 fn merge_fallbacks(
     desired: &DesiredState,
     group: &Group,

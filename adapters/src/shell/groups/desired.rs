@@ -1,5 +1,6 @@
-//! What an engine has said that it wants, kept so that a part of it can be said anew. The controller hears of a change later, on
-//! another thread: a template is here before it is wished for.
+//! The shell's copy of the desired state, kept so that the engine can update part of it. The
+//! controller receives each change later, on another thread, so a template is stored here before
+//! any change that refers to it is sent.
 
 use crate::shell::{RequestMaker, rolls::Rolls};
 use crate::template::{
@@ -16,40 +17,41 @@ use std::{
 };
 
 pub(in crate::shell) struct DesiredState {
-    /// What is wanted of each group, as it was said last.
+    /// The latest target and template of each group.
     pub groups: BTreeMap<Group, GroupWish>,
-    /// What its executors are made with, as it was said last. The fleet's task shares it while it makes a request, so that a template's
-    /// function runs without the lock.
+    /// The latest templates and config used to create executors. The fleet's task clones the `Arc`
+    /// while it builds a request, so that template functions run without the lock held.
     pub requests: Arc<RequestMaker>,
-    /// The main container in every group (SEE-1), where the fleet says so.
+    /// The name of the main container in every group (SEE-1), if the fleet sets one.
     pub main_container: Option<String>,
-    /// What of it was rolled since.
+    /// Rollouts triggered for these groups.
     pub rolls: Rolls,
-    /// The groups of which something was said before the start. That holds whenever they come.
+    /// Groups configured before the fleet started. Their config is always kept, so it applies
+    /// whenever they are added.
     pub initial_groups: BTreeSet<Group>,
-    /// The fleet's end; the harshest that was said.
+    /// The most forceful shutdown mode requested so far.
     pub shutdown: Option<Shutdown>,
-    /// That is since nobody had work.
+    /// Whether the shutdown was triggered because all executors were idle for `max_idle`.
     pub idled_out: bool,
-    /// How it is to end where somebody ends it and does not say that.
+    /// The mode to use when a shutdown request does not specify one.
     pub default_shutdown: Option<Shutdown>,
 }
 
-/// Why there can't be such a group.
+/// Why a group is invalid.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum GroupError {
-    /// Its name does not do.
+    /// The group's name is not a valid label value.
     #[error(
         "{0:?} is no group name: it must be a label value (at most 63 of a-z, A-Z, 0-9, -, _ and ., with a letter or digit at both ends)"
     )]
     Name(String),
-    /// Its pods can't mount their claims where they should.
+    /// The group's pods cannot mount their claims at the configured path.
     #[error("group {0}: claims.path: {1}")]
     ClaimPath(Group, #[source] ClaimPathError),
 }
 
 impl DesiredState {
-    /// Nothing yet of a fleet whose executors are made so.
+    /// Creates a desired state with no groups.
     pub fn new(requests: RequestMaker) -> Self {
         Self {
             groups: BTreeMap::new(),
@@ -67,7 +69,8 @@ impl DesiredState {
         Arc::make_mut(&mut self.requests)
     }
 
-    /// The store, once it has that template with the mark of the group's roll.
+    /// Registers `template` with the marker of the group's rollout, if any, and returns the
+    /// template store.
     fn register_rolled(&mut self, group: &Group, template: &Template) -> &mut Templates {
         let rolled = self.rolls.rolled_template(group, template.clone());
         let templates = &mut self.requests_mut().templates;
@@ -75,13 +78,15 @@ impl DesiredState {
         templates
     }
 
-    /// The group is made from this template, or from the same with the mark of its roll; its hash.
+    /// Makes `template` the group's primary template and returns its hash. Also registers its
+    /// rolled variant, if any.
     pub fn add_template(&mut self, group: &Group, template: Template) -> u64 {
         let templates = self.register_rolled(group, &template);
         templates.insert(group.clone(), template)
     }
 
-    /// What a group may be made from beside its template; there before the knobs that name it.
+    /// Registers a group's fallback templates. They must be registered before the config that
+    /// refers to them is sent.
     pub fn add_fallbacks(
         &mut self,
         group: &Group,
@@ -96,7 +101,7 @@ impl DesiredState {
         added.collect()
     }
 
-    /// All that is said of groups by now is from before the start.
+    /// Records the groups configured so far as `initial_groups`. Called when the fleet starts.
     pub fn record_initial_groups(&mut self) {
         let requests = &self.requests;
         let templates = requests.templates.groups().map(|(group, _)| group);
@@ -118,7 +123,7 @@ impl DesiredState {
         self.rolls.retain_groups(&self.groups);
     }
 
-    /// Whether there can be a group of that name with that template and these knobs.
+    /// Validates a group's name and, if the group uses claims, its claim mount path.
     pub fn validate(
         group: &Group,
         template: &Template,
@@ -136,13 +141,13 @@ impl DesiredState {
         Ok(())
     }
 
-    /// What the group's executors are made from.
+    /// Returns the group's primary template.
     pub fn template(&self, group: &Group) -> Option<&Template> {
         let desired_group = self.groups.get(group)?;
         self.requests.templates.get(desired_group.template)
     }
 
-    /// What else they may be made from, and when (NEXT).
+    /// Returns the group's fallback templates, each with the delay after which it is used (NEXT).
     pub fn fallbacks(&self, group: &Group) -> Vec<(Span, Template)> {
         let fallbacks = self.requests.config.group(group).fallbacks.iter();
         let known = fallbacks.filter_map(|fallback| {
@@ -157,14 +162,14 @@ impl DesiredState {
 }
 
 impl RequestMaker {
-    /// Keeps what those groups are made with, and no others.
+    /// Drops the templates, config and claim paths of groups for which `is_kept` returns false.
     pub(in crate::shell) fn retain_groups(&mut self, is_kept: impl Fn(&Group) -> bool) {
         self.templates.retain_groups(&is_kept);
         self.config.groups.retain(|group, _| is_kept(group));
         self.claim_paths.retain(|group, _| is_kept(group));
     }
 
-    /// Whether there can be a group of that name with that template and the knobs that it has.
+    /// Validates a group's name and `template` against the group's current config.
     pub(in crate::shell) fn validate(
         &self,
         group: &Group,
@@ -174,7 +179,7 @@ impl RequestMaker {
         DesiredState::validate(group, template, self.config.group(group), path)
     }
 
-    /// The group has these knobs from now on, and finds its claims there.
+    /// Sets the group's config and claim mount path.
     pub(in crate::shell) fn configure(
         &mut self,
         group: Group,

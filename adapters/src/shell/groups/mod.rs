@@ -1,4 +1,4 @@
-//! Groups that come, change and go while a fleet runs.
+//! Adding, changing and scaling groups while a fleet is running.
 
 pub(in crate::shell) mod amend;
 pub(in crate::shell) mod desired;
@@ -19,7 +19,7 @@ use evenkeel_core::{
     types::ID_PART_MAX,
 };
 
-/// A group with all its settings, for [`Handle::set_group`].
+/// The template, target and config of a group, for [`Handle::set_group`].
 #[derive(Clone, Debug)]
 pub struct GroupSpec {
     pub(crate) template: Template,
@@ -31,7 +31,8 @@ pub struct GroupSpec {
 }
 
 impl GroupSpec {
-    /// A group whose executors are created from this template, with the [default settings](crate::defaults::group).
+    /// Creates a spec for a group whose executors use `template`, with the [default
+    /// config](crate::defaults::group).
     pub fn new(template: impl Into<Template>) -> Self {
         Self {
             template: template.into(),
@@ -43,36 +44,39 @@ impl GroupSpec {
         }
     }
 
-    /// The number of executors. Without this call, an existing group keeps its target, and a new one has none.
+    /// Sets the desired number of executors. By default, an existing group keeps its target and a
+    /// new group has a target of 0.
     #[must_use]
     pub fn target(mut self, target: u64) -> Self {
         self.target = Some(target);
         self
     }
 
-    /// The highest target you expect: it sets how many failures halt the fleet.
+    /// Sets the highest target you expect. It determines how many failures halt the fleet.
     #[must_use]
     pub fn maximum(mut self, maximum: Option<u64>) -> Self {
         self.maximum = maximum;
         self
     }
 
-    /// The group's settings. Begin with [`defaults::group`](crate::defaults::group).
+    /// Sets the group's config. Start from [`defaults::group`](crate::defaults::group).
     #[must_use]
     pub fn config(mut self, config: GroupConfig) -> Self {
         self.config = config;
         self
     }
 
-    /// Adds a fallback template: new executors are created from it when one of the template before it got no node for `after`, or
-    /// when they are repeatedly preempted. Each call adds one, in order.
+    /// Adds a fallback template. New executors use it once an executor of the previous template has
+    /// been unscheduled for `after`, or when executors are repeatedly preempted. Fallbacks are
+    /// tried in the order they were added.
     #[must_use]
     pub fn fallback(mut self, after: Span, template: impl Into<Template>) -> Self {
         self.fallbacks.push((after, template.into()));
         self
     }
 
-    /// The absolute path at which the main container mounts its persistent volume claim; `/data` by default.
+    /// Sets the absolute path at which the main container mounts its persistent volume claim.
+    /// Defaults to `/data`.
     #[must_use]
     pub fn claim_path(mut self, path: impl Into<String>) -> Self {
         self.claim_path = Some(path.into());
@@ -81,16 +85,17 @@ impl GroupSpec {
 }
 
 impl Handle {
-    /// Adds a group, or gives an existing one these settings. If the template differs, its executors are replaced, one after another.
-    /// Changes of `claims` and `resize` apply to new executors.
+    /// Adds a group or updates an existing one. If the template changes, the group's executors are
+    /// replaced in a rollout. Changes to `claims` and `resize` apply to new executors.
     ///
     /// # Errors
-    /// The fleet has ended, or there can't be such a group.
+    /// Fails if the fleet has ended or the group is invalid.
     pub fn set_group(&self, group: impl Into<Group>, spec: GroupSpec) -> Result<(), AddError> {
         self.set_group_with_removals(group.into(), spec, DesiredChange::default())
     }
 
-    /// The same, with those who go with it.
+    /// Like [`set_group`](Self::set_group), but also releases or kills the executors in `removals`
+    /// in the same step.
     pub(crate) fn set_group_with_removals(
         &self,
         group: Group,
@@ -129,11 +134,12 @@ impl Handle {
         Ok(self.change(desired, change)?)
     }
 
-    /// Sets a group's target, and drains and deletes these executors, in one step: no others are deleted for a smaller target, and
-    /// these are not replaced.
+    /// Atomically sets a group's target and drains and deletes the given executors. Because both
+    /// happen in one step, the lower target does not remove other executors, and the given ones are
+    /// not replaced.
     ///
     /// # Errors
-    /// The fleet has ended, or has no such group; or no fleet can have that many.
+    /// Fails if the fleet has ended, the group does not exist, or the target is too large.
     pub fn scale_and_release(
         &self,
         group: impl Into<Group>,
@@ -147,10 +153,11 @@ impl Handle {
         self.scale_with_removals(group.into(), Some(target), removals)
     }
 
-    /// Like [`scale_and_release`](Self::scale_and_release), but deletes the executors now, with their pods' own grace period.
+    /// Like [`scale_and_release`](Self::scale_and_release), but deletes the executors without
+    /// draining. Their pods' grace period still applies.
     ///
     /// # Errors
-    /// The fleet has ended, or has no such group; or no fleet can have that many.
+    /// Fails if the fleet has ended, the group does not exist, or the target is too large.
     pub fn scale_and_kill(
         &self,
         group: impl Into<Group>,
@@ -164,7 +171,8 @@ impl Handle {
         self.scale_with_removals(group.into(), Some(target), removals)
     }
 
-    /// Without a target it stays as it is.
+    /// Applies `change` and sets the group's target in one step. With `None`, the target is
+    /// unchanged.
     pub(crate) fn scale_with_removals(
         &self,
         group: Group,
@@ -186,16 +194,17 @@ impl Handle {
         Ok(self.change(&mut desired, change)?)
     }
 
-    /// Whether that group is a pool (POOL).
+    /// Returns whether the group is a pool (POOL).
     #[cfg(feature = "http")]
     pub(crate) fn is_pool(&self, group: &Group) -> bool {
         lock(&self.desired).requests.config.group(group).pool
     }
 
-    /// What keys of a fleet file say of a group, in the place of that fleet.
+    /// Parses a group definition in fleet-file syntax, using this fleet's config and cluster as
+    /// context.
     ///
     /// # Errors
-    /// Says which key is wrong, and what to write.
+    /// The message names the invalid key and explains how to fix it.
     #[cfg(feature = "http")]
     pub(crate) fn parse_group(&self, name: &Group, keys: &str) -> Result<GroupSpec, String> {
         let desired = lock(&self.desired);
@@ -212,7 +221,8 @@ impl Handle {
         crate::file::running::parse_group(keys, name, context)
     }
 
-    /// NEXT: the group is to have this template, and its fallbacks differ from that as they did from the one before.
+    /// Rebases the group's fallbacks onto a new primary template (NEXT), so that each differs from
+    /// `template` in the same way as it differed from the previous one.
     pub(super) fn derive_fallbacks(
         &self,
         desired: &mut DesiredState,
@@ -229,7 +239,7 @@ impl Handle {
         Ok(())
     }
 
-    /// Makes another template of each of the group's fallbacks.
+    /// Replaces each of the group's fallback templates with the result of `change`.
     pub(super) fn map_fallbacks(
         &self,
         desired: &mut DesiredState,

@@ -1,4 +1,5 @@
-//! From an action, which knows only ids and hashes, to a request that a cluster can carry out.
+//! Converts the core's actions, which contain only ids and template hashes, into requests that a
+//! cluster can execute.
 
 use crate::{
     api::pod::OwnerReference,
@@ -11,42 +12,45 @@ use std::{
     panic::{AssertUnwindSafe, catch_unwind},
 };
 
-/// What a fleet's requests are made with.
+/// Builds a fleet's cluster requests from its templates and config.
 #[derive(Clone, Debug)]
 pub struct RequestMaker {
-    /// The fleet.
+    /// The fleet's name.
     pub fleet: Name,
-    /// The knobs: claims are made as their groups' say (CLAIM).
+    /// The fleet's config. Each group's entry determines how its claims are created (CLAIM).
     pub config: Config,
-    /// What its pods are made from.
+    /// The pod templates of all groups.
     pub templates: Templates,
-    /// Where the main containers of groups find their claims; [`CLAIM_PATH`] for groups that are not among these.
+    /// The claim's mount path in each group's main container. Groups without an entry use
+    /// [`CLAIM_PATH`].
     pub claim_paths: BTreeMap<Group, String>,
-    /// The only owner of pods and claims (LIVE-3).
+    /// The sole owner reference set on pods and claims (LIVE-3).
     pub owner: Option<OwnerReference>,
-    /// Where executors find their engine.
+    /// The URL at which executors reach the engine.
     pub url: Option<String>,
 }
 
 impl RequestMaker {
-    /// The request of that action.
+    /// Builds the request for `action`.
     ///
     /// # Errors
-    /// There is nothing to make it from (no template of the hash, no claims in the group's config), or the template's
-    /// function panicked: certainly no effect.
+    /// Fails if there is no template with the action's hash, the group's config has no claims, or
+    /// the template function panicked. Nothing has been sent to the cluster in these cases.
     pub fn request(&mut self, action: &Action) -> Result<Request, Refusal> {
         self.build(action, &self.config, &Extras::default())
     }
 
-    /// The request of that action, with all that this controller has decided of the executor that it is about.
+    /// Builds the request for `action`, including the per-executor settings that `controller` has
+    /// chosen, such as extra memory.
     ///
     /// # Errors
-    /// As of [`request`](Self::request).
+    /// Fails in the same cases as [`request`](Self::request).
     pub fn decided(&self, action: &Action, controller: &Controller) -> Result<Request, Refusal> {
         self.build(action, controller.config(), &extras_for(action, controller))
     }
 
-    /// The same with these extras, where a pod is made. A claim is as that config says, by which it was decided: ours may be newer.
+    /// Builds the request for `action`, applying `extras` if it creates a pod. Claims use `config`,
+    /// the config under which the action was planned, because `self.config` may be newer.
     pub(in crate::shell) fn build(
         &self,
         action: &Action,
@@ -88,8 +92,8 @@ impl RequestMaker {
                     name: name(executor),
                     uid: uid.clone(),
                     container: template.main_container().into(),
-                    // The request grows by as much as the limit: so the pod keeps its quality of service, which a resize
-                    // may not change.
+                    // Raise the request by the same amount as the limit. This preserves the pod's
+                    // QoS class, which a resize must not change.
                     request: memory.saturating_sub(template.memory_to_spare()),
                     limit: *memory,
                 }
@@ -105,7 +109,8 @@ impl RequestMaker {
         })
     }
 
-    /// The request of a create with its pod as Pod Security's `restricted` asks, where it can be made so.
+    /// Builds a create request whose pod meets the `restricted` Pod Security Standard. Returns
+    /// `None` if the action is not a create or the template cannot be restricted.
     pub(in crate::shell) fn build_restricted(
         &self,
         action: &Action,
@@ -156,7 +161,7 @@ impl RequestMaker {
         manifest.ok_or_else(|| invalid(group, &format!("no template has the hash {template:016x}")))
     }
 
-    /// The group's newest template, as it is for that executor.
+    /// Returns the group's newest template, instantiated for `executor`.
     fn newest_template(&self, executor: ExecutorId, group: &Group) -> Result<PodTemplate, Refusal> {
         let newest_template = self.templates.newest(group);
         let template = newest_template.and_then(|hash| self.templates.get(hash));
@@ -175,7 +180,8 @@ impl RequestMaker {
     }
 }
 
-/// What that controller has decided of the executor whose pod is made.
+/// Returns the per-executor settings that `controller` has chosen for a create action, or the
+/// defaults for other actions.
 pub(in crate::shell) fn extras_for(action: &Action, controller: &Controller) -> Extras {
     match action {
         Action::Create {
@@ -192,7 +198,8 @@ fn invalid(group: &Group, reason: &str) -> Refusal {
     Refusal::Invalid(format!("group {group}: {reason}").into())
 }
 
-/// A template may be a function of the user's: its panic is that executor's failure, and no more.
+/// Runs `make` and converts a panic into a refusal. A template can be a user-supplied function, and
+/// its panic must fail only this executor.
 fn catch_template_panic<T>(
     group: &Group,
     executor: ExecutorId,

@@ -1,5 +1,9 @@
-//! ROLL: what was rolled. Groups and their templates are kept as they are said, which is without that: so who says them again changes
-//! nothing. The next controller hears of it by the fleet's Lease: who was rolled is not outdated there, and the others follow.
+//! Tracks manually triggered rollouts (ROLL).
+//!
+//! A rollout adds a marker to a group's templates, which changes their hashes. The desired state
+//! stores the templates without the marker, so submitting the same template again changes nothing.
+//! Rollouts are saved in the fleet's Lease. The next controller therefore treats executors that
+//! were already replaced as up to date, and replaces the rest.
 
 use crate::{port::Lease, template::Template};
 use evenkeel_core::{
@@ -11,26 +15,28 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// The annotation that carries them.
+/// The Lease annotation that stores the rollouts.
 const ROLLS_ANNOTATION: &str = "evenkeel.dev/rolls";
 
-/// How long it may be, beside the Lease's memory. What was rolled first is left out.
+/// Maximum size of the annotation, which shares the Lease with the checkpoint. The oldest rollouts
+/// are dropped to fit.
 const MAX_ANNOTATION_BYTES: usize = 32 << 10;
 
-/// The last roll of each group that is wanted.
+/// The latest rollout of each group in the desired state.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(in crate::shell) struct Rolls(BTreeMap<Group, Roll>);
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Roll {
-    /// When it began, which is the mark of its pods.
+    /// When the rollout began. The timestamp is also the marker on its pods.
     at: Timestamp,
-    /// The hash of each template that was rolled, as it was said, and that of the same with the mark.
+    /// Maps the hash of each original template to the hash of that template with the marker added.
     templates: BTreeMap<u64, u64>,
 }
 
-/// The same pods as if nothing had been rolled (ROLL), for a reader who knows the groups' templates, but not that Lease: an executor
-/// that was rolled has its group's template, and one that is still to be rolled has another.
+/// Rewrites the template hashes in `listing` to hide the rollouts recorded in `lease` (ROLL), for
+/// callers that know only the groups' original templates. An executor that was already replaced
+/// gets its group's original hash, and one that still awaits replacement gets a different hash.
 #[must_use]
 pub fn as_said(lease: &Lease, mut listing: Listing) -> Listing {
     let rolls = Rolls::from_lease(lease);
@@ -46,7 +52,8 @@ pub fn as_said(lease: &Lease, mut listing: Listing) -> Listing {
 }
 
 impl Rolls {
-    /// What that Lease says; nothing where it says nothing.
+    /// Reads the rollouts from the Lease. Returns an empty set if the annotation is missing or
+    /// invalid.
     pub fn from_lease(lease: &Lease) -> Self {
         let text = lease.spec.annotations.get(ROLLS_ANNOTATION);
         let rolls = text.and_then(|text| serde_json::from_str(text).ok());
@@ -68,7 +75,8 @@ impl Rolls {
         }
     }
 
-    /// The group is rolled now, with all templates that it may be made from.
+    /// Starts a rollout of `group`. `templates` must include its primary template and all its
+    /// fallbacks.
     pub fn begin<'a>(&mut self, group: Group, templates: impl IntoIterator<Item = &'a Template>) {
         let at = Timestamp::now();
         let marker = at.to_string();
@@ -78,7 +86,8 @@ impl Rolls {
         self.0.insert(group, Roll { at, templates });
     }
 
-    /// Takes over what another controller has rolled since, of groups that are wanted; says which those are.
+    /// Merges newer rollouts started by another controller, ignoring groups that are not in
+    /// `groups`. Returns the updated groups.
     pub fn merge_newer(&mut self, others: Self, groups: &BTreeMap<Group, GroupWish>) -> Vec<Group> {
         let mut updated = Vec::new();
         for (group, roll) in others.0 {
@@ -91,12 +100,13 @@ impl Rolls {
         updated
     }
 
-    /// Only groups that are wanted have one.
+    /// Drops the rollouts of groups that are no longer in the desired state.
     pub fn retain_groups(&mut self, groups: &BTreeMap<Group, GroupWish>) {
         self.0.retain(|group, _| groups.contains_key(group));
     }
 
-    /// What the group's executors are made from where that template is said.
+    /// Returns `original` with the marker added if it is part of the group's rollout, otherwise
+    /// unchanged.
     pub fn rolled_template(&self, group: &Group, original: Template) -> Template {
         match self.0.get(group) {
             Some(roll) if roll.templates.contains_key(&original.hash()) => {
@@ -114,7 +124,7 @@ impl Rolls {
         rolled.copied().unwrap_or(original)
     }
 
-    /// The same of a change.
+    /// Replaces the original template hashes in `change` with their rolled hashes.
     pub fn apply_to_change(&self, mut change: DesiredChange) -> DesiredChange {
         let whole = change.whole.iter_mut().flatten();
         for (group, desired_group) in whole.chain(&mut change.groups) {
@@ -123,7 +133,7 @@ impl Rolls {
         change
     }
 
-    /// The same of a group's knobs, which name its fallbacks (NEXT).
+    /// Replaces the original hashes of the fallbacks in `config` with their rolled hashes (NEXT).
     pub fn apply_to_config(&self, group: &Group, mut config: GroupConfig) -> GroupConfig {
         for fallback in &mut config.fallbacks {
             fallback.template = self.rolled_hash(group, fallback.template);

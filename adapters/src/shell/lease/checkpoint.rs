@@ -1,4 +1,5 @@
-//! LIVE-2: what one controller leaves to the next, as it is written into the fleet's Lease.
+//! The checkpoint ([`Memory`]) that one controller passes to the next through an annotation on the
+//! fleet's Lease (LIVE-2).
 
 use crate::port::Lease;
 use evenkeel_core::input::Memory;
@@ -6,29 +7,32 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// The annotation that carries the [`Memory`].
+/// The Lease annotation that stores the checkpoint.
 const MEMORY_ANNOTATION: &str = "evenkeel.dev/memory";
 
-/// How long it may be. The API server takes 256 KiB of annotations on an object, and others may have some there.
+/// Maximum size of the annotation. The API server allows 256 KiB of annotations per object, and
+/// other clients may use some of that.
 const MAX_ANNOTATION_BYTES: usize = 64 << 10;
 
-/// What the fleet's last controller has left to the next one with that Lease (LIVE-2).
+/// Returns the checkpoint that the fleet's previous controller saved in `lease` (LIVE-2).
 #[must_use]
 pub fn memory_of(lease: &Lease) -> Memory {
     restore_checkpoint(&lease.spec.annotations, Timestamp::now())
 }
 
-/// The memory as it is written down: with the moment, since ages go on.
+/// The serialized checkpoint. It includes a timestamp so that the reader can advance the ages in
+/// it.
 #[derive(Serialize, Deserialize)]
 struct StoredCheckpoint {
     format: u32,
-    /// By the writer's wall clock.
+    /// When the checkpoint was written, by the writer's wall clock.
     at: Timestamp,
     #[serde(flatten)]
     memory: Memory,
 }
 
-/// Writes it down; nothing where there is nothing to remember.
+/// Writes the checkpoint to `annotations`, trimmed to fit. Removes the annotation if the checkpoint
+/// is empty.
 pub(in crate::shell) fn save_checkpoint(
     annotations: &mut BTreeMap<String, String>,
     memory: &Memory,
@@ -52,7 +56,8 @@ pub(in crate::shell) fn save_checkpoint(
     }
 }
 
-/// Forgets the older half of the failures; where there are none, half of the backoffs, and of what else groups have come to.
+/// Shrinks the checkpoint by dropping the older half of the failures. If there are no failures,
+/// drops half of the backoffs and half of the per-group state instead.
 fn halve(memory: &mut Memory) {
     let lists = [&mut memory.failures, &mut memory.startup_failures];
     if lists.iter().all(|list| list.is_empty()) {
@@ -63,7 +68,7 @@ fn halve(memory: &mut Memory) {
         let half = memory.groups.len() / 2;
         let mut all = std::mem::take(&mut memory.groups).into_iter();
         memory.groups = all.by_ref().take(half).collect();
-        // What they have used up stays in the sum.
+        // Keep the usage of the dropped groups in the total.
         all.for_each(|(_, group)| memory.past.add(group.usage));
     }
     for list in lists {
@@ -80,7 +85,7 @@ fn halve(memory: &mut Memory) {
     }
 }
 
-/// What was written down, as old as it is by now.
+/// Reads the checkpoint from `annotations`, with its ages advanced to `wall`.
 pub(in crate::shell) fn restore_checkpoint(
     annotations: &BTreeMap<String, String>,
     wall: Timestamp,
@@ -90,7 +95,8 @@ pub(in crate::shell) fn restore_checkpoint(
     memory.unwrap_or_default()
 }
 
-/// None where it can't be read: it is an aid, not a truth.
+/// Parses a checkpoint. Returns `None` if it is invalid, because a checkpoint is only a hint and
+/// the controller works without one.
 fn parse(text: &str, wall: Timestamp) -> Option<Memory> {
     let stored: StoredCheckpoint = serde_json::from_str(text).ok()?;
     if stored.format != 1 {
@@ -145,7 +151,8 @@ pub(in crate::shell) mod tests {
         }
     }
 
-    /// What an earlier version wrote is read whole, and one that is put back reads what this one writes.
+    /// The format is compatible in both directions: this version reads an earlier version's
+    /// checkpoint, and a downgrade can read this one's.
     #[test]
     fn checkpoint_without_groups_keeps_the_old_format() {
         let memory = Memory {

@@ -1,7 +1,9 @@
-//! LIVE-1: who holds a lease, `MACHINE/<pid>/<process start>`, and whether that one is dead.
+//! Lease holder identities, formatted as `MACHINE/<pid>/<process start>`, and the check for whether
+//! a holder is dead (LIVE-1).
 //!
-//! A machine is `<host>:<boot id>:<process namespace>`, and in a pod `pod=<its UID>:…`. Of a process in another namespace
-//! nothing can be known: containers of one host share its boot and may share its name, and each counts its processes anew.
+//! `MACHINE` is `<host>:<boot id>:<PID namespace>`, or `pod=<pod UID>:…` inside a pod. A process in
+//! another PID namespace cannot be checked: containers on one host share its boot id and may share
+//! its host name, but each has its own PIDs.
 
 use crate::stat::Stat;
 use std::{
@@ -9,21 +11,23 @@ use std::{
     sync::atomic::{AtomicU32, Ordering},
 };
 
-/// A holder of leases. Each is one of a kind, also within a process.
+/// The identity of a lease holder. Each identity is unique, even within one process.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Identity {
     machine: String,
-    /// Where the process ids are counted that ours is one of; None: it is of no process.
+    /// The scope in which `pid` is valid, as `<boot id>:<PID namespace>`. `None` for a simulated
+    /// identity.
     pid_scope: Option<String>,
     pid: u32,
     start: String,
 }
 
-/// Controllers of this process so far.
+/// Number of identities created in this process so far.
 static INSTANCES: AtomicU32 = AtomicU32::new(0);
 
 impl Identity {
-    /// A new identity of this process. `pod_uid`: of the pod that we run in, where there is one; it is told to people.
+    /// Creates a new identity for the current process. `pod_uid` is the UID of the pod that the
+    /// process runs in, if any, and appears in messages about the lease holder.
     #[must_use]
     pub fn of_this_process(pod_uid: Option<&str>) -> Self {
         let pid = std::process::id();
@@ -39,8 +43,8 @@ impl Identity {
         }
     }
 
-    /// An identity of no process: for simulations, where the same must come out each time. Its lives follow each other: one
-    /// knows that those before it are dead.
+    /// Creates a deterministic identity for simulations that is not tied to a process. Identities
+    /// with the same `name` represent successive incarnations, so each considers the others dead.
     #[must_use]
     pub fn made_up(name: &str, incarnation: u32) -> Self {
         Self {
@@ -51,7 +55,8 @@ impl Identity {
         }
     }
 
-    /// Whether the holder of that name is known to be dead: its process would be seen from here, and is gone.
+    /// Returns whether `holder` is known to be dead: its process would be visible from this one,
+    /// but no longer exists.
     #[must_use]
     pub fn knows_dead(&self, holder: &str) -> bool {
         let Some((machine, pid, start)) = split_holder(holder) else {
@@ -64,11 +69,11 @@ impl Identity {
             return machine == self.machine && pid != self.pid;
         };
         let start = start.split_once('.').map_or(start, |(start, _)| start);
-        // A machine may have got another name since.
+        // Ignore the host name, which may have changed since the holder wrote it.
         pid_scope_of(machine) == Some(pid_scope) && is_gone(pid, start)
     }
 
-    /// The holder of that name, in words for people.
+    /// Returns a human-readable description of `holder`.
     pub(in crate::shell) fn describe_holder(&self, holder: &str) -> String {
         let Some((machine, pid, _)) = split_holder(holder) else {
             return format!("the holder {holder}");
@@ -80,14 +85,14 @@ impl Identity {
         }
         match name.strip_prefix(POD_PREFIX) {
             Some(uid) => format!("the driver in the pod with UID {uid}"),
-            // Version 0.1 wrote a pod's UID and nothing else.
+            // Version 0.1 wrote only the pod's UID.
             None if name == machine => format!("the driver in the pod with UID {name}"),
             None => format!("process {pid} on {name}"),
         }
     }
 }
 
-/// What a machine that is a pod begins with.
+/// Prefix of the machine part when the holder runs in a pod.
 const POD_PREFIX: &str = "pod=";
 
 impl fmt::Display for Identity {
@@ -102,7 +107,8 @@ fn split_holder(holder: &str) -> Option<(&str, &str, &str)> {
     parts.next().is_none().then_some(all)
 }
 
-/// Boot and process namespace of a machine; None where it does not say both, as `<host>:<boot id>`.
+/// Returns the `<boot id>:<PID namespace>` suffix of `machine`, or `None` if it lacks one of them,
+/// as in `<host>:<boot id>`.
 fn pid_scope_of(machine: &str) -> Option<&str> {
     let mut colons = machine.rmatch_indices(':');
     let (_, (before_boot, _)) = (colons.next()?, colons.next()?);
@@ -114,7 +120,8 @@ fn read_trimmed(path: &str) -> Option<String> {
     Some(text.trim().to_owned())
 }
 
-/// Where something can't be told, nothing of another start of this program may match it.
+/// Returns a unique placeholder for an id that cannot be read, so that it never matches the id of
+/// another run of this program.
 fn unique_fallback_id() -> String {
     let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH);
     let now = now.map_or(0, |since| since.as_nanos());
@@ -125,13 +132,13 @@ fn hostname() -> String {
     read_trimmed("/proc/sys/kernel/hostname").unwrap_or_else(|| "localhost".to_owned())
 }
 
-/// This start of the machine's kernel, whatever the machine is called.
+/// Returns the kernel's boot id, which is independent of the host name.
 pub(crate) fn boot_id() -> String {
     read_trimmed("/proc/sys/kernel/random/boot_id").unwrap_or_else(unique_fallback_id)
 }
 
-/// In which namespace this process has its number. The kernel gives a namespace's own number to another one only when no process
-/// is left in it.
+/// Returns the id of this process's PID namespace. The kernel reuses the id only after all
+/// processes in the namespace have exited.
 pub(crate) fn pid_namespace() -> String {
     let link = fs::read_link("/proc/self/ns/pid").ok();
     let number = link.as_deref().and_then(|link| {
@@ -142,28 +149,29 @@ pub(crate) fn pid_namespace() -> String {
     number.unwrap_or_else(unique_fallback_id)
 }
 
-/// Whether `/proc` is of our own process namespace: in a new one it may still be that of the one before.
+/// Returns whether `/proc` belongs to this process's PID namespace. In a new namespace, it may
+/// still be the parent's mount.
 fn is_own_procfs() -> bool {
     let self_pid = fs::read_link("/proc/self").ok();
     self_pid.is_some_and(|identity| identity.as_os_str() == std::process::id().to_string().as_str())
 }
 
-/// This machine, until it is started anew.
+/// Returns an id for this machine that is valid until the next reboot.
 #[cfg(any(feature = "kube", feature = "process"))]
 pub(crate) fn host_and_boot() -> String {
     format!("{}:{}", hostname(), boot_id()).replace(['/', ' '], "_")
 }
 
-/// Whether the process that had that number, and was started then, is there no more.
+/// Returns whether the process with this PID and start time has exited.
 pub(crate) fn is_gone(pid: u32, start: &str) -> bool {
     match Stat::of(pid).ok() {
         Some(stat) => !stat.is_alive || stat.start != start,
-        // It may be there and hidden from us, as other users' processes are with `hidepid`.
+        // The process may exist but be hidden, as other users' processes are with `hidepid`.
         None => !pid_exists(pid),
     }
 }
 
-/// Whether some process has that number.
+/// Returns whether any process has this PID.
 #[cfg(unix)]
 fn pid_exists(pid: u32) -> bool {
     let pid = i32::try_from(pid).ok();
@@ -171,13 +179,13 @@ fn pid_exists(pid: u32) -> bool {
     pid.is_some_and(|pid| rustix::process::test_kill_process(pid) != Err(rustix::io::Errno::SRCH))
 }
 
-/// Not known here.
+/// Assumes that the process exists, because this platform cannot check.
 #[cfg(not(unix))]
 fn pid_exists(_: u32) -> bool {
     true
 }
 
-/// When a process started, in the kernel's ticks since boot; None where there is no such process.
+/// Returns a process's start time in clock ticks since boot, or `None` if it is not running.
 pub(crate) fn process_start(pid: u32) -> Option<String> {
     Stat::of(pid)
         .ok()
@@ -221,7 +229,8 @@ mod tests {
         );
     }
 
-    /// As `me` is called in another place.
+    /// Returns a holder with a nonexistent PID on the machine of `identity`, with `from` replaced
+    /// by `to` in the machine part.
     fn holder_with_replaced(identity: &Identity, from: &str, to: &str) -> String {
         let machine = identity.machine.replacen(from, to, 1);
         assert_ne!(machine, identity.machine);

@@ -1,4 +1,6 @@
-//! LIVE-1, LIVE-2: what a wish about the Lease takes, step by step, by compare and swap. No I/O: requests out, answers in.
+//! The state machine that acquires, renews and releases the fleet's Lease by compare-and-swap
+//! (LIVE-1, LIVE-2). It performs no I/O: it returns requests, and the caller passes in the
+//! responses.
 
 pub(in crate::shell) mod checkpoint;
 pub(in crate::shell) mod identity;
@@ -19,23 +21,24 @@ use evenkeel_core::{
 use jiff::Timestamp;
 use std::collections::BTreeMap;
 
-/// Keeps one fleet's Lease for one holder.
+/// Acquires, renews and releases one fleet's Lease on behalf of one holder.
 #[derive(Clone, Debug)]
 pub struct LeaseKeeper {
     identity: Identity,
     duration: Span,
     state: State,
-    /// As we last read or wrote it.
+    /// The Lease as this keeper last read or wrote it.
     last_known: Option<Lease>,
-    /// Since when, by our own clock, another's lease has not changed.
+    /// Another holder's Lease, and the local time since which it has been unchanged.
     unchanged_since: Option<(Lease, Time)>,
-    /// The executors' numbers, where the Lease is to have them.
+    /// The executor numbering, if it is stored in the Lease.
     numbers: Option<Numbers>,
-    /// What was rolled, where it is to have that.
+    /// The rollouts, if they are stored in the Lease.
     rolls: Option<Rolls>,
 }
 
-/// What becomes of a wish where no lease is taken: nobody else knows the cluster, it is ours.
+/// Returns the result of a lease operation when leasing is disabled. No other process uses the
+/// cluster, so every operation succeeds.
 #[must_use]
 pub fn always_ours(operation: &LeaseWish) -> LeaseNews {
     match operation {
@@ -49,7 +52,8 @@ pub fn always_ours(operation: &LeaseWish) -> LeaseNews {
     }
 }
 
-/// Who keeps the fleet with that Lease, in words for people; None: nobody, as far as that can be told from here.
+/// Returns a human-readable description of the Lease's holder, or `None` if it appears to have no
+/// live holder.
 #[must_use]
 pub fn keeper_of(lease: &Lease) -> Option<String> {
     let (spec, identity) = (&lease.spec, Identity::of_this_process(None));
@@ -57,32 +61,33 @@ pub fn keeper_of(lease: &Lease) -> Option<String> {
         .holder
         .as_deref()
         .filter(|holder| !identity.knows_dead(holder))?;
-    // Clocks differ: one that was renewed a little too long ago may still be held.
+    // Allow for clock skew: a lease that appears to have expired recently may still be held.
     let seconds_since_renewal = Timestamp::now().as_second() - spec.renewed?.as_second();
     (seconds_since_renewal < 4 * i64::from(spec.duration_s))
         .then(|| identity.describe_holder(holder))
 }
 
-/// What comes next.
+/// The next step of a lease operation.
 #[derive(Clone, Debug, PartialEq)]
 pub enum LeaseStep {
-    /// Send this, and pass the answer in.
+    /// Send this request and pass the response to [`LeaseKeeper::answered`].
     Ask(LeaseRequest),
-    /// That is what became of the wish.
+    /// The operation has finished with this result.
     Say(LeaseNews),
 }
 
 #[derive(Clone, Debug)]
 enum State {
     Idle,
-    /// The Lease is read for that wish.
+    /// A read of the Lease is in flight for this operation.
     Reading(LeaseWish),
-    /// It is written for that wish, since that moment.
+    /// A write is in flight for this operation. Includes when it was sent, by the local clock and
+    /// the wall clock.
     Writing(LeaseWish, Time, Timestamp),
 }
 
 impl LeaseKeeper {
-    /// A keeper that takes a lease for `duration`.
+    /// Creates a keeper whose leases are valid for `duration`.
     #[must_use]
     pub fn new(identity: Identity, duration: Span) -> Self {
         Self {
@@ -96,18 +101,18 @@ impl LeaseKeeper {
         }
     }
 
-    /// Keeps the executors' numbers in the Lease, too.
+    /// Also stores the executor numbering in the Lease.
     pub(super) fn with_numbers(mut self, numbers: Numbers) -> Self {
         self.numbers = Some(numbers);
         self
     }
 
-    /// What was rolled is written down from now on.
+    /// Sets the rollouts to store in subsequent writes.
     pub(super) fn set_rolls(&mut self, rolls: Rolls) {
         self.rolls = Some(rolls);
     }
 
-    /// What was rolled, as the Lease says it.
+    /// Returns the rollouts stored in the last known Lease.
     pub(super) fn rolls(&self) -> Rolls {
         self.last_known
             .as_ref()
@@ -115,14 +120,16 @@ impl LeaseKeeper {
             .unwrap_or_default()
     }
 
-    /// Whose lease we wait for, in words for people; None: that is not known, or there is none.
+    /// Returns a human-readable description of the holder that this keeper is waiting for, or
+    /// `None` if there is none or it is unknown.
     #[must_use]
     pub fn waits_for(&self) -> Option<String> {
         let (lease, _) = self.unchanged_since.as_ref()?;
         Some(self.identity.describe_holder(lease.spec.holder.as_deref()?))
     }
 
-    /// Begins with a wish. `now` is the shell's own clock, `wall` the wall clock, which only others read.
+    /// Starts a lease operation. `now` is the shell's monotonic time. `wall` is the wall-clock
+    /// time, which is written for other readers and never used for expiry.
     pub fn begin(&mut self, now: Time, wall: Timestamp, operation: LeaseWish) -> LeaseStep {
         let request = match (&operation, &self.last_known) {
             (LeaseWish::Take, _) => return self.start_read(operation),
@@ -141,7 +148,7 @@ impl LeaseKeeper {
         self.start_write(now, wall, operation, request)
     }
 
-    /// Goes on with the answer to what was asked.
+    /// Continues the operation with the response to the last request.
     pub fn answered(
         &mut self,
         now: Time,
@@ -161,12 +168,13 @@ impl LeaseKeeper {
                 let until = sent_at.after(self.duration);
                 self.finish(LeaseNews::Renewed { until })
             }
-            // Whoever removed it: nobody has it.
+            // The Lease was deleted or released, so it has no holder.
             (State::Writing(..), Err(LeaseError::Absent))
             | (State::Writing(LeaseWish::GiveUp | LeaseWish::Remove, ..), Ok(_)) => {
                 self.finish_without_lease(LeaseNews::Gone)
             }
-            // Too large, with what others have written there: the lease matters more than what it remembers.
+            // The Lease is too large, including other clients' annotations. Holding it matters more
+            // than the data in it, so retry without the checkpoint, and then without the rollouts.
             (
                 State::Writing(
                     LeaseWish::Renew {
@@ -191,7 +199,8 @@ impl LeaseKeeper {
                 State::Writing(LeaseWish::Take, ..) | State::Reading(_) | State::Idle,
                 Err(LeaseError::Conflict | LeaseError::Absent),
             ) => self.finish(LeaseNews::HeldByOther),
-            // Somebody wrote it since. It may have been a request of our own whose answer was lost.
+            // The Lease has changed since it was read, possibly by one of our own writes whose
+            // response was lost. Read it again.
             (State::Writing(operation, ..), Err(LeaseError::Conflict)) => {
                 self.start_read(operation)
             }
@@ -221,13 +230,14 @@ impl LeaseKeeper {
         LeaseStep::Say(result)
     }
 
-    /// There is no lease of ours any more.
+    /// Finishes the operation and records that this keeper no longer holds the Lease.
     fn finish_without_lease(&mut self, result: LeaseNews) -> LeaseStep {
         self.last_known = None;
         self.finish(result)
     }
 
-    /// Goes on from what was read. What was written meanwhile by ourselves was for an earlier wish.
+    /// Continues the operation after reading the Lease. Any write of ours that the read reveals
+    /// belongs to an earlier operation.
     fn on_read(
         &mut self,
         now: Time,
@@ -246,7 +256,8 @@ impl LeaseKeeper {
             }
             (LeaseWish::Take, Some(lease)) => {
                 let last = lease.spec.transitions;
-                // Where the answer to a try of ours was lost, nobody has led by its number.
+                // If an earlier acquisition succeeded but its response was lost, no controller has
+                // used that incarnation number, so reuse it.
                 let is_unused = lease.spec.holder == Some(self.identity.to_string())
                     && self
                         .last_known
@@ -265,7 +276,8 @@ impl LeaseKeeper {
         }
     }
 
-    /// Free, ours, a dead process's, or by our own clock not renewed for as long as its holder said that it would last.
+    /// Returns whether the Lease is free, ours, held by a dead process, or has been unchanged for
+    /// its full duration by the local clock.
     fn can_acquire(&mut self, now: Time, lease: &Lease) -> bool {
         let Some(holder) = &lease.spec.holder else {
             return true;
@@ -282,7 +294,8 @@ impl LeaseKeeper {
         }
     }
 
-    /// For how long a lease is its holder's after each renewal: as that one said, which may have other settings than we do.
+    /// Returns how long `lease` is valid after each renewal. Prefers the duration written by the
+    /// holder, whose config may differ from ours.
     fn duration_of(&self, lease: &Lease) -> Span {
         match lease.spec.duration_s {
             0 => self.duration,
@@ -322,14 +335,16 @@ impl LeaseKeeper {
         replace_request(last_known, spec)
     }
 
-    /// An orderly end: the next one starts with a clean slate, under the next number.
+    /// Builds the write that releases the Lease on a clean shutdown. The next controller gets the
+    /// next incarnation number and no failure history.
     fn release_request(&self, wall: Timestamp, last_known: &Lease) -> LeaseRequest {
         let mut spec = LeaseSpec {
             holder: None,
             renewed: Some(wall),
             ..last_known.spec.clone()
         };
-        // But for what groups have come to: their executors run on; and nobody is made for those who sleep.
+        // Keep the per-group state, because the executors keep running, and the idle suspension, so
+        // that no executors are created for a suspended fleet.
         let checkpoint = Memory {
             failures: Vec::new(),
             halted: false,
@@ -353,7 +368,9 @@ impl LeaseKeeper {
         }
     }
 
-    /// The fleet is over. Where numbers were given, the Lease stays for them: free, and as if no life had been.
+    /// Builds the request that deletes the Lease when the fleet ends. If executor numbers were
+    /// used, the Lease is kept to preserve the numbering, with no holder and the rest of its state
+    /// reset.
     fn remove_request(&self, wall: Timestamp, last_known: &Lease) -> LeaseRequest {
         let numbering = Counted::read(&last_known.spec.annotations);
         let numbers = self.numbers.as_ref();
@@ -376,7 +393,7 @@ impl LeaseKeeper {
         replace_request(last_known, spec)
     }
 
-    /// The annotations with what is to be said of numbers while that life goes on.
+    /// Returns `annotations` with the executor numbers reserved for `incarnation`.
     fn with_numbering(
         &self,
         incarnation: u32,
@@ -390,7 +407,8 @@ impl LeaseKeeper {
         annotations
     }
 
-    /// That is the lease by now, and what is written there may be given out.
+    /// Records a successfully written Lease. The executor numbers reserved in it can now be
+    /// assigned.
     fn record_written(&mut self, lease: Lease) {
         if let Some(numbers) = &self.numbers {
             numbers.set_persisted(Counted::read(&lease.spec.annotations));
@@ -415,7 +433,7 @@ impl LeaseKeeper {
     }
 }
 
-/// That lease is to say this from now on.
+/// Builds a conditional write that replaces the spec of `lease`.
 fn replace_request(lease: &Lease, spec: LeaseSpec) -> LeaseRequest {
     LeaseRequest::Replace {
         uid: lease.uid.clone(),
@@ -441,7 +459,7 @@ mod tests {
         Timestamp::from_second(1_900_000_000 + seconds).expect("a moment")
     }
 
-    /// A store with one lease in it.
+    /// An in-memory API server that stores one Lease.
     #[derive(Default)]
     struct Store {
         lease: Option<Lease>,
@@ -634,7 +652,8 @@ mod tests {
         );
     }
 
-    /// LIVE-2: another number would say that somebody else has led meanwhile.
+    /// LIVE-2: a new incarnation number would imply that another controller held the Lease in
+    /// between.
     #[test]
     fn retried_acquisition_keeps_the_incarnation() {
         let (mut store, mut keeper) = (Store::default(), keeper());

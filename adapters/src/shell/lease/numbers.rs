@@ -1,8 +1,10 @@
-//! A whole number for each executor, below 2^31, that its application never uses twice.
+//! Assigns each executor an integer below 2^31 that is never reused within its application.
 //!
-//! An executor's id is of a life of the controller and a place in it, and lives are counted anew after an orderly end. So the
-//! fleet's Lease says where the numbers of each life begin, and up to which one they may have been given; that is written down
-//! before they are. After the fleet's end the Lease stays for it, with nothing else in it, where anybody has asked for a number.
+//! An executor id consists of an incarnation and a sequence number, but incarnations restart at 1
+//! after the fleet's Lease is removed, so ids can repeat. The Lease therefore stores each
+//! incarnation's offset and an upper bound on the numbers assigned. Numbers are reserved in the
+//! Lease before they are assigned. If the engine has ever read a number, the Lease is kept after
+//! the fleet ends, containing only this data.
 
 use crate::lock::lock;
 use evenkeel_core::{ExecutorId, input::Refusal};
@@ -12,31 +14,35 @@ use std::{
     sync::{Arc, Mutex},
 };
 
-/// The annotation that carries them.
+/// The Lease annotation that stores the numbering.
 pub(crate) const NUMBERS_ANNOTATION: &str = "evenkeel.dev/numbers";
 
-/// So many are written down ahead: more than are given between two renewals. After a crash they are skipped.
+/// How many numbers are reserved in advance. This exceeds the number assigned between two renewals.
+/// After a crash, the unused ones are skipped.
 const RESERVE_SIZE: u32 = 1 << 15;
 
-/// So many lives are remembered. Whoever was made before them has a number, and it can't be told any more.
+/// Maximum number of incarnations whose offsets are stored. Executors of older incarnations keep
+/// their numbers, but these can no longer be looked up.
 const MAX_INCARNATIONS: usize = 1_000;
 
-/// Where the numbers of each life begin.
+/// The numbering as stored in the Lease: the range of numbers that belongs to each incarnation.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(in crate::shell) struct Numbering {
-    /// Each life (incarnation), and the number before that of its first executor.
+    /// The offset of each incarnation. An executor's number is this offset plus its sequence
+    /// number.
     #[serde(rename = "lives")]
     offsets: BTreeMap<u32, u32>,
-    /// No number above this one was given.
+    /// Upper bound on the numbers assigned so far.
     up_to: u32,
-    /// The engine has looked at them, in this life of the fleet or in an earlier one.
+    /// Whether the engine has read a number, in this or an earlier run of the fleet.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     #[serde(rename = "asked")]
     in_use: bool,
 }
 
 impl Numbering {
-    /// What that annotation says; nothing where it says nothing.
+    /// Reads the numbering from the annotations. Returns an empty numbering if it is missing or
+    /// invalid.
     pub fn read(annotations: &BTreeMap<String, String>) -> Self {
         let text = annotations.get(NUMBERS_ANNOTATION);
         let numbering = text.and_then(|text| serde_json::from_str(text).ok());
@@ -49,7 +55,7 @@ impl Numbering {
         }
     }
 
-    /// A life begins, where it has not.
+    /// Reserves the first range of numbers for `incarnation`, unless it already has one.
     pub fn begin(&mut self, incarnation: u32) {
         if !self.offsets.contains_key(&incarnation) {
             self.offsets.insert(incarnation, self.up_to);
@@ -60,7 +66,7 @@ impl Numbering {
         }
     }
 
-    /// Leaves room for more, where `given` is the highest that was.
+    /// Reserves more numbers if less than half of the reserve remains above `highest_assigned`.
     fn extend(&mut self, highest_assigned: u32) {
         if self.up_to.saturating_sub(highest_assigned) < RESERVE_SIZE / 2 {
             self.up_to = highest_assigned
@@ -69,9 +75,10 @@ impl Numbering {
         }
     }
 
-    /// No more are given by this life, and `given` is the highest that was.
+    /// Releases the unused part of the reserve. `highest_assigned` is the last number that
+    /// `incarnation` assigned.
     fn close(&mut self, incarnation: Option<u32>, highest_assigned: u32) {
-        // The newest life is the one that ends; it may have given none.
+        // The newest incarnation is the one that is ending. It may not have assigned any numbers.
         match self.offsets.last_key_value() {
             Some((newest, _)) if incarnation == Some(*newest) => self.up_to = highest_assigned,
             Some((_, offset)) => self.up_to = *offset,
@@ -94,23 +101,24 @@ impl Numbering {
     }
 }
 
-/// The highest number that there may be.
+/// The highest valid executor number.
 const MAX_NUMBER: u32 = i32::MAX.unsigned_abs();
 
-/// The numbers of a running fleet: clones are the same.
+/// The executor numbering of a running fleet. Clones share the same state.
 #[derive(Clone, Debug, Default)]
 pub(in crate::shell) struct Numbers(Arc<Mutex<State>>);
 
 #[derive(Debug, Default)]
 struct State {
-    /// As the Lease says it.
+    /// The numbering last persisted in the Lease.
     numbering: Numbering,
-    /// The highest that was given, and in which life.
+    /// The highest number assigned by this process. `incarnation` is the incarnation that assigned
+    /// it.
     highest_assigned: u32,
     incarnation: Option<u32>,
-    /// Somebody has asked for one.
+    /// Whether the engine has read a number in this process.
     in_use: bool,
-    /// No Lease is taken.
+    /// Whether the fleet runs without a Lease.
     without_lease: bool,
 }
 
@@ -118,22 +126,23 @@ const EXHAUSTED_MESSAGE: &str =
     "all executors' numbers below 2^31 are given; delete the fleet's Lease, and they begin anew";
 
 impl Numbers {
-    /// The Lease says this now.
+    /// Records the numbering that is now stored in the Lease.
     pub fn set_persisted(&self, numbering: Numbering) {
         lock(&self.0).numbering = numbering;
     }
 
-    /// For a fleet that takes no Lease: nobody else gives numbers.
+    /// Creates the numbering for a fleet without a Lease, where no other process assigns numbers.
     pub fn without_lease() -> Self {
         let numbers = Self::default();
         lock(&numbers.0).without_lease = true;
         numbers
     }
 
-    /// The number of an executor that is about to be made.
+    /// Assigns the number of an executor that is about to be created.
     ///
     /// # Errors
-    /// There is none yet, and it is to wait for the Lease's renewal; or there is none any more.
+    /// Returns `TooLate` if the number is not reserved yet and the create must wait for the next
+    /// Lease renewal, or `Invalid` if the numbers are exhausted.
     pub fn assign(&self, executor: ExecutorId) -> Result<u32, Refusal> {
         let mut state = lock(&self.0);
         if state.without_lease {
@@ -156,18 +165,19 @@ impl Numbers {
         lock(&self.0).numbering.number_of(executor)
     }
 
-    /// Whether anybody has ever looked at a number.
+    /// Returns whether the engine has ever read a number.
     pub fn is_in_use(&self) -> bool {
         let state = lock(&self.0);
         state.in_use || state.numbering.in_use
     }
 
-    /// The engine looks at numbers, so they go on after the fleet's end.
+    /// Records that the engine uses the numbers, so that the numbering is kept after the fleet
+    /// ends.
     pub fn mark_in_use(&self) {
         lock(&self.0).in_use = true;
     }
 
-    /// Who has that number; nobody where it was not given yet.
+    /// Returns the executor with this number, or `None` if the number has not been assigned.
     pub fn executor(&self, number: u32) -> Option<ExecutorId> {
         let state = lock(&self.0);
         let mut assigned = state.numbering.clone();
@@ -175,7 +185,8 @@ impl Numbers {
         assigned.executor(number)
     }
 
-    /// What the Lease is to say as long as this life goes on.
+    /// Updates `numbering` for a Lease write during `incarnation`, reserving more numbers if
+    /// needed.
     pub fn update_for_renewal(&self, incarnation: u32, numbering: &mut Numbering) {
         let state = lock(&self.0);
         numbering.in_use |= state.in_use;
@@ -185,13 +196,14 @@ impl Numbers {
         }
     }
 
-    /// What it is to say at an orderly end.
+    /// Updates `numbering` for a clean shutdown by releasing the unused reserve.
     pub fn update_for_release(&self, numbering: &mut Numbering) {
         let state = lock(&self.0);
         numbering.close(state.incarnation, state.highest_assigned);
     }
 
-    /// What it is to say when the fleet is over, and no executor is left; None: nobody has ever looked at a number.
+    /// Returns the numbering to keep after the fleet has ended and no executors remain, or `None`
+    /// if the numbers were never used.
     pub fn final_numbering(&self, mut numbering: Numbering) -> Option<Numbering> {
         self.update_for_release(&mut numbering);
         numbering.offsets.clear();
@@ -215,7 +227,8 @@ mod tests {
     fn numbers_are_never_reused_across_incarnations() {
         let mut numbering = Numbering::default();
         let mut assigned = Vec::new();
-        // A crash, an orderly end of the controller, and of the fleet: then lives are counted anew.
+        // Cover a crash, a clean controller shutdown, and the deletion of the fleet, after which
+        // incarnations restart at 1.
         for (incarnation, end) in [
             (1, "crash"),
             (2, "leave"),
@@ -261,7 +274,7 @@ mod tests {
         numbers.set_persisted(numbering.clone());
         assert_eq!(numbers.assign(id(1, 1)), Ok(1));
         assert_eq!(numbers.final_numbering(numbering.clone()), None);
-        // Another process goes on, and nobody asks there.
+        // The numbering is kept even if the next process never reads a number.
         numbers.mark_in_use();
         numbers.update_for_renewal(1, &mut numbering);
         let next = Numbers::default();

@@ -1,4 +1,4 @@
-//! The newest part of a flight record, kept in memory.
+//! An in-memory buffer for the most recent part of a flight record.
 
 use crate::shell::flight::write_json_line;
 use evenkeel_core::{Controller, flight::Head};
@@ -7,17 +7,18 @@ use std::{
     sync::Arc,
 };
 
-/// Keeps two legs. When the newer one is full the older one goes, and the next begins with all that is known at that moment.
+/// Holds up to two segments of a flight record. When the newer segment is full, the older one is
+/// dropped and a new one starts with a copy of the controller's current state.
 pub(in crate::shell) struct RecordBuffer {
-    /// How long a leg becomes, in bytes.
+    /// Size in bytes at which a segment is full.
     segment_bytes: usize,
     segments: Flight,
 }
 
-/// A flight record in memory: what the last part of it says, from a moment on.
+/// An in-memory copy of the most recent part of a flight record.
 #[derive(Clone)]
 pub struct Flight {
-    /// It changes no more, so those who have it share it.
+    /// The completed segment. It is immutable, so clones share it.
     older: Option<Arc<Segment>>,
     newer: Segment,
 }
@@ -25,7 +26,7 @@ pub struct Flight {
 #[derive(Clone)]
 struct Segment {
     head: Head,
-    /// Steps, as lines.
+    /// The steps, as JSON lines.
     steps: Vec<u8>,
 }
 
@@ -37,7 +38,7 @@ impl Segment {
 }
 
 impl RecordBuffer {
-    /// For so many bytes, beginning with the controller's start.
+    /// Creates a buffer of about `max_bytes` whose record begins at the controller's start.
     pub fn new(max_bytes: usize, head: Head) -> Self {
         Self {
             segment_bytes: max_bytes / 2,
@@ -48,7 +49,7 @@ impl RecordBuffer {
         }
     }
 
-    /// Keeps a step's line; the controller is as it was left by that step.
+    /// Appends a serialized step. `controller` must be in its state after that step.
     pub fn push(&mut self, step: &[u8], controller: &Controller) {
         let Flight { older, newer } = &mut self.segments;
         newer.steps.extend_from_slice(step);
@@ -68,10 +69,11 @@ impl RecordBuffer {
 }
 
 impl Flight {
-    /// Writes it as `evenkeel replay` and `evenkeel report` read it, and `page::of_flight`.
+    /// Writes the record in the format read by `evenkeel replay`, `evenkeel report` and
+    /// `page::of_flight`.
     ///
     /// # Errors
-    /// It can't be written there.
+    /// Returns any I/O error from `writer`.
     pub fn write_to(&self, mut writer: impl Write) -> io::Result<()> {
         let first = self.older.as_deref().unwrap_or(&self.newer);
         write_json_line(&mut writer, &first.head)?;

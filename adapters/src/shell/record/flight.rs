@@ -1,4 +1,4 @@
-//! Flight records as JSON lines: written while a fleet runs, and played again.
+//! Writes flight records as JSON lines while a fleet runs, and replays them.
 
 use crate::shell::buffer::RecordBuffer;
 use evenkeel_core::{
@@ -12,26 +12,28 @@ use std::{
     io::{self, BufRead, Read, Write},
 };
 
-/// Where a flight record goes.
+/// The destination of a flight record.
 pub type Sink = Box<dyn Write + Send>;
 
-/// The knobs that groups got while the fleet ran.
+/// Per-group config updates received while the fleet is running.
 type GroupConfigs = BTreeMap<Group, GroupConfig>;
 
-/// Writes a flight record: to a sink, into memory, to both, or not at all.
+/// Writes a flight record to a sink, an in-memory buffer, both, or neither.
 pub(in crate::shell) struct Recorder {
     pub sink: Option<Sink>,
     pub buffer: Option<RecordBuffer>,
-    /// What the fleet got since the last step, and what groups got after that.
+    /// The fleet config received since the last step. `group_configs` holds the updates received
+    /// after it.
     config: Option<Config>,
     group_configs: GroupConfigs,
-    /// The step that is written, as a line.
+    /// Reusable buffer for the serialized step.
     step: Vec<u8>,
 }
 
 #[derive(Serialize)]
 struct StepRef<'a> {
-    /// What the fleet and its groups got before it. These stand first, so that a line tells at once whether it has any.
+    /// Config updates received before this step. They are serialized first, so that a reader can
+    /// detect them from the line's prefix.
     #[serde(skip_serializing_if = "Option::is_none")]
     config: Option<&'a Config>,
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
@@ -43,7 +45,7 @@ struct StepRef<'a> {
 }
 
 impl Recorder {
-    /// In memory there are at most so many bytes.
+    /// Starts a record by writing `head`. Keeps up to `buffer_bytes` of it in memory.
     pub fn begin(mut sink: Option<Sink>, buffer_bytes: usize, head: Head) -> io::Result<Self> {
         if let Some(sink) = &mut sink {
             write_json_line(&mut *sink, &head)?;
@@ -62,14 +64,14 @@ impl Recorder {
         self.sink.is_some() || self.buffer.is_some()
     }
 
-    /// Groups got these knobs: written with the next step.
+    /// Queues per-group config updates to be written with the next step.
     pub fn record_group_configs(&mut self, group_configs: &GroupConfigs) {
         if self.is_enabled() {
             self.group_configs.extend(group_configs.clone());
         }
     }
 
-    /// The fleet got these knobs: written with the next step.
+    /// Queues a fleet config update to be written with the next step.
     pub fn record_config(&mut self, config: &Config) {
         if self.is_enabled() {
             self.config = Some(config.clone());
@@ -77,7 +79,8 @@ impl Recorder {
         }
     }
 
-    /// Writes a step; the controller is as it was left by that. A sink that fails gets no more.
+    /// Writes a step. `controller` must be in its state after that step. A sink that returns an
+    /// error is dropped.
     pub fn record_step(
         &mut self,
         at: Time,
@@ -123,65 +126,66 @@ pub(in crate::shell) fn write_json_line(
     writer.write_all(&line)
 }
 
-/// What a replay showed.
+/// The result of a successful replay.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Replayed {
-    /// The fleet.
+    /// The fleet's name.
     pub fleet: String,
-    /// How many inputs were played, with the same outputs each.
+    /// Number of inputs replayed. Each produced the recorded outputs.
     pub steps: u64,
-    /// The record breaks off in its last line, as after a SIGKILL.
+    /// Whether the record's last line is incomplete, for example after a SIGKILL.
     pub truncated: bool,
 }
 
-/// Why a flight record could not be played to its end.
+/// Why a flight record could not be replayed.
 #[derive(Debug, thiserror::Error)]
 pub enum ReplayError {
-    /// It can't be read.
+    /// The record cannot be read.
     #[error("it can't be read: {0}")]
     Unreadable(#[from] io::Error),
-    /// There is nothing in it.
+    /// The record is empty.
     #[error("it is empty; a flight record begins with a line that has the fleet's config")]
     Empty,
-    /// Its first line is no head of a record.
+    /// The first line is not a flight record header.
     #[error("line 1: this is no flight record: {0}")]
     NoRecord(serde_json::Error),
-    /// It was written by a version with another format.
+    /// The record was written by a version that uses a different format.
     #[error(
         "line 1: it has format {found}, and this version reads format {FORMAT}; replay it with evenkeel {version}"
     )]
     OtherFormat {
-        /// Its format.
+        /// The record's format number.
         found: u32,
-        /// The version that wrote it.
+        /// The Evenkeel version that wrote the record.
         version: String,
     },
-    /// One of its lines makes no sense.
+    /// A line cannot be parsed.
     #[error("line {line}: {error}")]
     BadLine {
-        /// Which, from 1.
+        /// The line number, starting at 1.
         line: u64,
-        /// What is wrong.
+        /// The parse error.
         error: serde_json::Error,
     },
-    /// Something else comes out now than was written down.
+    /// The controller's outputs differ from the recorded ones.
     #[error("line {line}: {difference}")]
     Differs {
-        /// Which line, from 1.
+        /// The line number, starting at 1.
         line: u64,
-        /// The difference.
+        /// The recorded and actual outputs.
         difference: Box<Difference>,
     },
 }
 
-/// What is read first: a head of another format may have other fields.
+/// The header's version fields. They are parsed first because the other fields may differ between
+/// formats.
 #[derive(Deserialize)]
 struct Format {
     format: u32,
     version: String,
 }
 
-/// Whether that file begins as a flight record does.
+/// Returns whether the file starts with a flight record header.
 #[must_use]
 pub fn is_record(path: &std::path::Path) -> bool {
     let mut first = String::new();
@@ -190,20 +194,20 @@ pub fn is_record(path: &std::path::Path) -> bool {
     read.is_ok() && serde_json::from_str::<Format>(&first).is_ok()
 }
 
-/// A head has the knobs of each group; more than this it never is.
+/// Upper bound on the size of a header, which includes the config of every group.
 const MAX_HEAD_BYTES: u64 = 64 << 20;
 
-/// The steps of a record, one after another.
+/// An iterator over the steps of a flight record.
 pub struct Steps<R: BufRead> {
     lines: std::iter::Peekable<std::iter::Zip<std::ops::RangeFrom<u64>, io::Lines<R>>>,
     truncated: bool,
     config_changes: ConfigChanges,
 }
 
-/// Reads the head of a record; its steps follow.
+/// Reads a record's header and returns it with an iterator over the steps.
 ///
 /// # Errors
-/// It can't be read, or is no record of a format that this version reads.
+/// Fails if the input cannot be read or is not a flight record in a supported format.
 pub fn open<R: BufRead>(record: R) -> Result<(Head, Steps<R>), ReplayError> {
     let mut lines = record.lines();
     let head = lines.next().ok_or(ReplayError::Empty)??;
@@ -224,25 +228,26 @@ pub fn open<R: BufRead>(record: R) -> Result<(Head, Steps<R>), ReplayError> {
 }
 
 impl<R: BufRead> Steps<R> {
-    /// The record breaks off in its last line, as after a SIGKILL; known once that line was asked for.
+    /// Returns whether the last line is incomplete, for example after a SIGKILL. This is known only
+    /// once iteration has reached that line.
     pub fn is_truncated(&self) -> bool {
         self.truncated
     }
 
-    /// The knobs that groups got just before the step that was given last: for
-    /// [`Replay::configure`](evenkeel_core::flight::Replay::configure), before it is played.
+    /// Returns the per-group config updates that precede the step last returned. Pass them to
+    /// [`Replay::configure`](evenkeel_core::flight::Replay::configure) before replaying that step.
     pub fn knobs(&self) -> &BTreeMap<Group, GroupConfig> {
         &self.config_changes.group_configs
     }
 
-    /// The knobs that the fleet got before those of [`knobs`](Self::knobs): for
-    /// [`Replay::reconfigure`](evenkeel_core::flight::Replay::reconfigure).
+    /// Returns the fleet config update that precedes the updates in [`knobs`](Self::knobs), if any.
+    /// Pass it to [`Replay::reconfigure`](evenkeel_core::flight::Replay::reconfigure).
     pub fn config(&self) -> Option<&Config> {
         self.config_changes.config.as_ref()
     }
 }
 
-/// What a step's line may have beside the step.
+/// The optional config updates on a step's line.
 #[derive(Default, Deserialize)]
 #[serde(default)]
 struct ConfigChanges {
@@ -252,7 +257,7 @@ struct ConfigChanges {
 }
 
 impl<R: BufRead> Iterator for Steps<R> {
-    /// A step, and which line it is.
+    /// The line number and the step.
     type Item = Result<(u64, Step), ReplayError>;
 
     fn next(&mut self) -> Option<Self::Item> {
@@ -284,10 +289,10 @@ impl<R: BufRead> Iterator for Steps<R> {
     }
 }
 
-/// Plays a record again, and compares every output.
+/// Replays a record and compares every output with the recorded one.
 ///
 /// # Errors
-/// It can't be read, or something else comes out: the first difference.
+/// Fails if the record cannot be read, or at the first output that differs.
 pub fn replay(record: impl BufRead) -> Result<Replayed, ReplayError> {
     let (head, mut steps) = open(record)?;
     let fleet = head.fleet.to_string();

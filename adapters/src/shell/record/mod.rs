@@ -1,4 +1,4 @@
-//! The flight record: what went into the controller and came out of it.
+//! The flight record: a log of the controller's inputs and outputs.
 
 pub(in crate::shell) mod buffer;
 pub(in crate::shell) mod flight;

@@ -1,14 +1,15 @@
-//! What a server says of a refusal is kept, told and recorded again and again: of very long words, the beginning.
+//! Truncates very long rejection messages from the API server, because they are stored, reported
+//! and recorded many times.
 
 use evenkeel_core::{
     Name,
     input::{Input, Outcome, Refusal},
 };
 
-/// Longer than what Kubernetes and policy engines write about a pod.
+/// Maximum message length. Normal messages from Kubernetes and policy engines are shorter.
 const MAX_MESSAGE_BYTES: usize = 16 << 10;
 
-/// Shortens a server's words, where that is what came in.
+/// Truncates the server's message if `input` is a rejected write.
 pub(in crate::shell) fn truncate_refusal(input: &mut Input) {
     if let Input::Answered {
         outcome:

@@ -1,4 +1,5 @@
-//! COST in words: that a fleet sleeps, and when it will have used up what it may.
+//! Messages about cost limits (COST): that the fleet is suspended for being idle, and when its
+//! budget will run out.
 
 use crate::shell::pending_reasons::{Reasons, Said};
 use evenkeel_core::{
@@ -7,10 +8,10 @@ use evenkeel_core::{
     plan::Unmet,
 };
 
-/// So long before that no more executors are made, that is told.
+/// How long before the budget runs out a warning is emitted.
 const WARNING_LEAD_TIME: Span = Span::seconds(3600);
 
-/// How near that is.
+/// How close the budget is to running out.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 enum BudgetState {
     #[default]
@@ -19,17 +20,17 @@ enum BudgetState {
     Exhausted,
 }
 
-/// What was told last.
+/// Tracks the last reported cost state, so that each message is emitted once.
 #[derive(Debug, Default)]
 pub(in crate::shell) struct CostReporter {
     asleep: bool,
     budget: BudgetState,
-    /// Of these limits.
+    /// The `max_time` and `max_cost` limits that `budget` refers to.
     limits: (Option<Span>, Option<u64>),
 }
 
 impl CostReporter {
-    /// What is news since it was last asked.
+    /// Returns messages for the changes since the last call.
     pub fn new_messages(&mut self, snapshot: &Snapshot, config: &Config) -> Vec<String> {
         let mut messages = Vec::new();
         let bounds = (config.costs.max_time, config.costs.max_cost);
@@ -67,7 +68,7 @@ impl CostReporter {
             }
             _ => {}
         }
-        // Where the pace goes up and down, that is no news each time.
+        // Apply hysteresis, so that a fluctuating rate does not repeat the warning.
         if budget > self.budget
             || remaining.is_none_or(|remaining| remaining.0 > 2 * WARNING_LEAD_TIME.0)
         {
@@ -77,7 +78,7 @@ impl CostReporter {
     }
 }
 
-/// The keys that say how much may be used up.
+/// Returns the fleet-file keys of the configured limits.
 fn limit_keys(costs: &Costs) -> &'static str {
     match (costs.max_time, costs.max_cost) {
         (Some(_), Some(_)) => "max_executor_hours or max_cost",
@@ -91,14 +92,16 @@ fn idle_message(costs: &Costs) -> String {
     format!("nobody had work for {seconds}s (max_idle); it goes on when a target changes")
 }
 
-/// That the fleet is to end, since nobody had work.
+/// Returns the message for a shutdown caused by `max_idle`, or `None` if the fleet is not
+/// configured to shut down when idle.
 pub(in crate::shell) fn idle_shutdown_message(costs: &Costs) -> Option<String> {
     let seconds = costs.max_idle?.0 / 1000;
     matches!(costs.on_max_idle, AtRest::End(_))
         .then(|| format!("the fleet ends: nobody had work for {seconds}s (max_idle)"))
 }
 
-/// Adds what is behind reasons that have others, too.
+/// Adds an explanation to `Suspended` and `MaxExecutors` when a cost limit is the cause. Both can
+/// have other causes too.
 pub(in crate::shell) fn explain(
     reasons: &mut Reasons,
     status: &Status,

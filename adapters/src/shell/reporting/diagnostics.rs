@@ -1,15 +1,18 @@
-//! What goes wrong between the shell and the cluster: told when it begins and when it is over, not at each try.
+//! Diagnostics for failing cluster operations. Each failure is reported when it starts and when it
+//! ends, not on every retry.
 
 use crate::shell::Event;
 use evenkeel_core::input::{Failure, Input, LeaseNews, Outcome, WatchEnd, WatchEvent};
 use std::{collections::BTreeMap, fmt};
 
-/// Something between us and the cluster that fails, or works again. In words, by `Display`; what follows is decided elsewhere.
+/// A diagnostic for the operator, such as a cluster operation that is failing or has recovered. Use
+/// `Display` to get the message. It is informational: the controller handles retries itself.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Trouble {
-    /// What is tried again until it works, as `listing the pods`; None: there is nothing to wait for.
+    /// The operation that is being retried, such as `listing the pods`, or `None` for a one-time
+    /// message.
     pub of: Option<&'static str>,
-    /// It works again.
+    /// Whether the operation has recovered.
     pub over: bool,
     message: String,
 }
@@ -21,7 +24,7 @@ impl fmt::Display for Trouble {
 }
 
 impl From<String> for Trouble {
-    /// One that is no more than told.
+    /// Creates a one-time diagnostic that is not tied to an operation.
     fn from(message: String) -> Self {
         Self {
             of: None,
@@ -31,14 +34,15 @@ impl From<String> for Trouble {
     }
 }
 
-/// Told once, when the first pod was refused for want of a security context.
+/// Emitted once, after the first pod is rejected for lacking a restricted security context.
 pub(in crate::shell) const RESTRICTED_PODS_MESSAGE: &str = "only restricted pods are taken here: groups without a security key have theirs made so from now on; \
     restricted: true says so from the start";
 
-/// Why there can be no lease where the server answers 404 to it.
+/// The reason reported when a Lease request returns 404.
 const NO_NAMESPACE: &str = "its namespace does not exist";
 
-/// What is tried again and again: the last of them looks at what is under a name that was taken (GROW-3).
+/// Names of the operations that are retried. The last one reads the existing object after a create
+/// hit a name conflict (GROW-3).
 const LISTING: &str = "listing the pods";
 const WATCHING: &str = "watching the pods";
 const LEASE: &str = "keeping the lease";
@@ -46,14 +50,15 @@ const READING_CONFLICT: &str = "looking at what has a name of ours";
 
 #[derive(Debug, Default)]
 pub(in crate::shell) struct Diagnostics {
-    /// What fails, and why.
+    /// The operations that are currently failing, with their last error.
     failing: BTreeMap<&'static str, Failure>,
-    /// Who keeps the fleet that we wait for, in words.
+    /// Description of the lease holder that this controller is waiting for.
     lease_holder: Option<String>,
 }
 
 impl Diagnostics {
-    /// What an input from the cluster says of that, if it is news.
+    /// Returns a diagnostic if `input` shows that an operation has started failing, fails
+    /// differently, or has recovered.
     pub fn on_input(&mut self, input: &Input) -> Option<Event> {
         match input {
             Input::Listed { outcome, .. } => self.update(LISTING, outcome.as_ref().err()),
@@ -71,7 +76,8 @@ impl Diagnostics {
                 }
                 self.update(LEASE, None)
             }
-            // Of all that an effect needs, only this is not told as a finding of its verb.
+            // Of the permissions that an action needs, only this read is not already reported as a
+            // finding for the action's verb.
             Input::Answered { outcome, .. } => match outcome {
                 Outcome::Unclear(Failure::Forbidden) => {
                     self.update(READING_CONFLICT, Some(&Failure::Forbidden))
@@ -83,12 +89,12 @@ impl Diagnostics {
         }
     }
 
-    /// A watch is open, if it is news.
+    /// Returns a recovery diagnostic if the watch was failing.
     pub fn on_watch_opened(&mut self) -> Option<Event> {
         self.update(WATCHING, None)
     }
 
-    /// Another one holds the lease, if it is news.
+    /// Returns a diagnostic naming the lease holder, unless that holder has already been reported.
     pub fn on_lease_held_by(&mut self, holder: String) -> Option<Event> {
         if self.lease_holder.as_ref() == Some(&holder) {
             return None;
@@ -125,7 +131,7 @@ impl Diagnostics {
     }
 }
 
-/// A failure in words.
+/// Returns a human-readable description of `failure`.
 pub(in crate::shell) fn describe_failure(failure: &Failure) -> String {
     match failure {
         Failure::Unreachable => "the cluster can't be reached".to_owned(),

@@ -1,15 +1,15 @@
-//! Tells which template a group's executors are made from, and why, where that is not its own (NEXT); and which groups have let
-//! all go, since they had too few to be of use (GANG).
+//! Reports when a group switches to or from a fallback template (NEXT), and when a group releases
+//! all its executors because too few became ready (GANG).
 
 use crate::meaning;
 use evenkeel_core::{Controller, Group, Time, plan::InUse};
 use std::collections::BTreeMap;
 
-/// Said of a group that waits to be tried again.
+/// The reason shown for a gang that was released and is waiting to retry.
 pub(in crate::shell) const GANG_RELEASED: &str =
     "too few executors were ready for minimum_timeout, and so all were released (minimum)";
 
-/// What was told last.
+/// Tracks the last reported fallbacks and gang releases, so that each change is reported once.
 #[derive(Debug, Default)]
 pub(in crate::shell) struct FallbackReporter {
     fallbacks: BTreeMap<Group, InUse>,
@@ -17,7 +17,7 @@ pub(in crate::shell) struct FallbackReporter {
 }
 
 impl FallbackReporter {
-    /// What is otherwise by now.
+    /// Returns messages for the changes since the last call.
     pub fn new_messages(&mut self, controller: &Controller) -> Vec<String> {
         let mut groups = controller.config().every_group();
         if groups.all(|group| group.fallbacks.is_empty() && group.minimum.is_none()) {

@@ -1,15 +1,18 @@
-//! MORE in words: what a group's new executors get beyond what their template says, where that is news.
+//! Reports changes in the extra memory and disk that a group's new executors get beyond their
+//! template (MORE).
 
 use crate::api::quantity::binary;
 use evenkeel_core::{ExecutorId, Group, input::Grant};
 use std::collections::BTreeMap;
 
-/// The newest executor of each group that was made, and what it was granted.
+/// The newest executor created in each group, with its resource grant.
 #[derive(Debug, Default)]
 pub(in crate::shell) struct GrantReporter(BTreeMap<Group, (ExecutorId, Grant)>);
 
 impl GrantReporter {
-    /// What is otherwise from this one on. Who is older may be made later, or again, and has what was granted then: no news.
+    /// Returns a message if this executor's grant differs from the previous one in its group. Older
+    /// executors are ignored, because a delayed or retried create still carries the grant from when
+    /// it was planned.
     pub fn message_if_changed(
         &mut self,
         group: &Group,

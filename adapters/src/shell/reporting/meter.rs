@@ -1,17 +1,18 @@
-//! What a fleet comes to in numbers, through the `metrics` facade: a program that installs a recorder gets them, and
-//! for others they cost next to nothing.
+//! Fleet metrics, published through the `metrics` facade. A program receives them by installing a
+//! recorder. Without one, they cost almost nothing.
 
 use crate::json::variant_name;
 use evenkeel_core::{Name, Status, output::Notice, plan::GroupStatus};
 use metrics::{counter, describe_counter, describe_gauge, gauge};
 use std::{collections::BTreeMap, sync::Arc};
 
-/// Counts for one fleet.
+/// Records the metrics of one fleet.
 pub(in crate::shell) struct Meter {
     fleet: String,
-    /// The status that was measured last: what is not in a newer one is 0 by then.
+    /// The last recorded status. Gauges for entries that are missing from a newer status are set to
+    /// 0.
     last: Arc<Status>,
-    /// The requests that were counted, by verb.
+    /// The last recorded request counts, by verb.
     sent: BTreeMap<&'static str, u64>,
 }
 
@@ -19,7 +20,7 @@ impl Meter {
     pub(in crate::shell) fn new(fleet: &Name) -> Self {
         describe();
         let fleet = fleet.to_string();
-        // So that the first of them shows as a change.
+        // Initialize the counters to 0, so that the first increment is visible as a change.
         for name in ["evenkeel_drains_total", "evenkeel_halts_total"] {
             counter!(name, "fleet" => fleet.clone()).absolute(0);
         }
@@ -49,7 +50,7 @@ impl Meter {
         }
     }
 
-    /// Measures the newest status, where it is another than the last one.
+    /// Updates the gauges from `status`, unless it has already been recorded.
     pub(in crate::shell) fn record_status(&mut self, status: &Arc<Status>) {
         if Arc::ptr_eq(status, &self.last) {
             return;
@@ -87,7 +88,7 @@ impl Meter {
                     .set(float(count));
             }
             for reason in previous.unmet.keys().chain(current.unmet.keys()) {
-                // One that is about the whole group counts as one.
+                // A reason that applies to the whole group is reported as 1.
                 let count = current
                     .unmet
                     .get(reason)
@@ -99,7 +100,7 @@ impl Meter {
         self.last = status.clone();
     }
 
-    /// Counts the requests that the cluster was sent so far.
+    /// Updates the counters from the total number of requests sent to the cluster.
     pub(in crate::shell) fn record_requests(&mut self, sent: BTreeMap<&'static str, u64>) {
         if sent == self.sent {
             return;
@@ -111,7 +112,8 @@ impl Meter {
         self.sent = sent;
     }
 
-    /// The fleet has ended: nobody would correct what was measured last, and alerts would go by it.
+    /// Resets the gauges when the fleet ends. Otherwise they would keep their last values and could
+    /// trigger alerts.
     pub(in crate::shell) fn reset_gauges(&mut self) {
         let empty = Status {
             at_target: true,
@@ -126,7 +128,7 @@ fn float(number: u64) -> f64 {
     number as f64
 }
 
-/// Each name, and what it means.
+/// One metric per line: its name, then its help text.
 const COUNTERS: &str = "
 evenkeel_executors_started_total Executors that were first seen running
 evenkeel_executors_lost_total Executors that ended, by cause
@@ -181,7 +183,7 @@ mod tests {
         time::Duration,
     };
 
-    /// What a program's own recorder has: gauges are the bits of a float.
+    /// A recorder that stores metric values in memory. Gauges are stored as the bits of an `f64`.
     #[derive(Default)]
     struct TestRecorder(Mutex<BTreeMap<String, Arc<AtomicU64>>>);
 
@@ -192,7 +194,7 @@ mod tests {
             lock(&self.0).entry(name).or_default().clone()
         }
 
-        /// All that begins so, and is not 0.
+        /// Returns the nonzero metrics whose key starts with `name`.
         fn nonzero_with_prefix(&self, name: &str) -> BTreeMap<String, u64> {
             let all = lock(&self.0);
             let matching = all.iter().filter(|(key, _)| key.starts_with(name));
@@ -219,7 +221,8 @@ mod tests {
         }
     }
 
-    /// Recorders for another version get nothing, and nobody would say so.
+    /// A recorder built against another version of `metrics` silently receives nothing, so the docs
+    /// must name the right one.
     #[test]
     fn docs_name_the_metrics_crate_version() {
         let manifest = include_str!("../../../Cargo.toml").lines();
@@ -239,7 +242,7 @@ mod tests {
         let cluster = FakeCluster::new(World::new(WorldConfig::default()), "demo");
         let builder = Fleet::builder("demo").group("a", 3, template);
         let mut fleet = builder.start(Arc::new(cluster)).expect("starts");
-        // Nobody registers.
+        // No executor registers, so the group stays below its target.
         tokio::time::sleep(Duration::from_secs(60)).await;
         let gauges = [
             "evenkeel_executors_desired",
@@ -252,7 +255,7 @@ mod tests {
         fleet.handle.shutdown(Shutdown::Leave).expect("it runs");
         fleet.finished().await.expect("an orderly end");
         let created = recorder.nonzero_with_prefix("evenkeel_api_requests_total demo create");
-        // One is the Lease.
+        // Three pods and the Lease.
         assert!(created.into_values().eq([4]));
         for gauge in gauges {
             assert_eq!(

@@ -1,4 +1,4 @@
-//! What a fleet tells beside its notices: in words, what is new, and in numbers.
+//! Diagnostics, pending reasons and metrics, which a fleet reports in addition to notices.
 
 pub(in crate::shell) mod costs;
 pub(in crate::shell) mod diagnostics;

@@ -1,7 +1,9 @@
-//! Why executors don't run, in the cluster's words: kept beside the core, which needs none of it.
+//! Tracks the cluster's explanations of why executors are not running. The core does not need them,
+//! so the shell keeps them.
 //!
-//! What a pod's status says the cluster has at hand. Here are what it said as it refused to make pods, what kept those from
-//! running that failed before they did, and what Events tell of pods that hang and whose status says nothing.
+//! The cluster adapter already caches the reasons in each pod's status. This module adds the
+//! messages of rejected creates, the reasons of executors that failed before starting, and reasons
+//! from the Events of stuck pods whose status explains nothing.
 
 use crate::shell::{
     Event,
@@ -31,36 +33,37 @@ use tokio::{
     time::{Instant, sleep, timeout},
 };
 
-/// While executors don't run, they are looked at this often, and of one of them the Events are read at most.
+/// Interval between checks while any group is off target. Each check reads the Events of at most
+/// one pod.
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
-/// What has kept executors from running for so long is told.
+/// A reason is reported once it has persisted for this long.
 const REPORT_DELAY: Duration = Duration::from_secs(10);
-/// The same of images that are on their way.
+/// Replaces `REPORT_DELAY` for image pulls in progress.
 const PULL_REPORT_DELAY: Duration = Duration::from_secs(120);
-/// So many reasons are known as told.
+/// Limit on the reasons remembered as already reported.
 const MAX_REPORTED_REASONS: usize = 1000;
-/// A pod whose status says nothing for so long hangs.
+/// A pending pod is considered stuck if its status gives no reason for this long.
 const STUCK_AFTER: Duration = Duration::from_secs(15);
-/// Its Events are read again after this.
+/// Interval between reads of a stuck pod's Events.
 const EVENTS_REREAD_INTERVAL: Duration = Duration::from_secs(60);
-/// Who may not read Events tries again after this.
+/// Delay before reading Events again after the request was forbidden.
 const FORBIDDEN_RETRY_INTERVAL: Duration = Duration::from_secs(300);
-/// How long an answer is waited for.
+/// Timeout for reading a pod's Events.
 const EVENTS_TIMEOUT: Duration = Duration::from_secs(10);
-/// So many different reasons of failures are kept for each group.
+/// Maximum number of distinct failure reasons stored per group.
 const MAX_FAILURE_REASONS: usize = 8;
 
-/// What several executors wait for, or failed by, once.
+/// A reason why executors are pending or failed to start, with the number of executors it affects.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = SaidView))]
 pub struct Said {
-    /// How many executors; 0: it is about the whole group.
+    /// Number of executors affected, or 0 if the reason applies to the whole group.
     pub executors: u64,
-    /// They did not get to run, and have ended.
+    /// Whether the executors failed before they started running.
     #[serde(default)]
     #[cfg_attr(feature = "openapi", schema(required))]
     pub failed: bool,
-    /// The reason in the cluster's words, of at most 240 characters.
+    /// The cluster's message, at most 240 characters long.
     pub says: String,
 }
 
@@ -74,28 +77,29 @@ impl fmt::Display for Said {
     }
 }
 
-/// Of each group, by what it is short for.
+/// Detailed reasons for each group, keyed by the [`Unmet`] category that they explain.
 pub type Reasons = BTreeMap<Group, BTreeMap<Unmet, Vec<Said>>>;
 
 #[derive(Default)]
 struct State {
-    /// FAIL-2.
+    /// An executor that exits successfully within this time counts as short-lived (FAIL-2).
     short_life: Option<Span>,
-    /// Creates under way.
+    /// The group of each create in flight.
     creates: BTreeMap<ActionId, Group>,
-    /// What the cluster said last as it refused to make more.
+    /// The cluster's latest message for creates rejected by quota or permissions.
     refused: BTreeMap<(Group, Unmet), String>,
-    /// What kept those from running that have failed, and how many.
+    /// Number of executors that failed to start, by group and reason.
     failed: BTreeMap<Group, BTreeMap<String, u64>>,
-    /// Those that have got to run, and when.
+    /// The start time of each running executor.
     started: BTreeMap<ExecutorId, Time>,
-    /// How many have ended well, and soon after that.
+    /// Number of executors in each group that exited successfully within `short_life`.
     short_lived: BTreeMap<Group, u64>,
-    /// Those that failed before, and nobody knows why: their Events may tell. And whether those could not be read once.
+    /// Executors that failed to start for an unknown reason, which their Events may explain. The
+    /// flag is set if reading the Events has already failed once.
     unexplained: VecDeque<(Group, ExecutorId, bool)>,
-    /// What Events said.
+    /// Reasons found in the executors' Events.
     from_events: BTreeMap<ExecutorId, Waits>,
-    /// How many wait for their turn.
+    /// Number of executors in each group that are waiting in an admission queue.
     queued: BTreeMap<Group, u64>,
 }
 
@@ -108,7 +112,7 @@ impl State {
     }
 }
 
-/// What is known of that; clones are the same.
+/// Stores the reasons why executors are not running. Clones share the same state.
 #[derive(Clone)]
 pub(in crate::shell) struct PendingReasons {
     fleet: Name,
@@ -129,19 +133,19 @@ impl PendingReasons {
         }
     }
 
-    /// FAIL-2: executors that end well, and sooner than this, have ended soon.
+    /// Sets the time within which a successful exit counts as short-lived (FAIL-2).
     pub fn set_short_life(&self, short_life: Option<Span>) {
         lock(&self.state).short_life = short_life;
     }
 
-    /// An effect is begun.
+    /// Records the group of a create, so that a rejection can be attributed to it.
     pub fn on_action_started(&self, id: ActionId, action: &Action) {
         if let Action::Create { group, .. } = action {
             lock(&self.state).creates.insert(id, group.clone());
         }
     }
 
-    /// An effect is answered.
+    /// Records the server's message if a create was rejected.
     pub fn on_action_completed(&self, id: ActionId, outcome: &Outcome) {
         let mut state = lock(&self.state);
         let Some(group) = state.creates.remove(&id) else {
@@ -158,7 +162,7 @@ impl PendingReasons {
         state.refused.insert((group, unmet), of_refusal(message));
     }
 
-    /// The engine is told of an executor.
+    /// Records executor starts, short-lived exits and failures to start.
     pub fn on_notice(&self, notice: &Notice, snapshot: &Snapshot) {
         match notice {
             Notice::Started { executor, .. } => {
@@ -182,9 +186,9 @@ impl PendingReasons {
                             *state.short_lived.entry(group.clone()).or_default() += 1;
                         }
                     }
-                    // What was refused has been said.
+                    // The rejection was already recorded by `on_action_completed`.
                     None if matches!(cause, Cause::CreateRejected { .. }) => {}
-                    // It ran, and ended before this controller could tell that.
+                    // The executor did run, but exited before this controller saw it running.
                     None if matches!(cause, Cause::AppFailed { .. } | Cause::OomKilled) => {}
                     None if cause.is_failure() => {
                         drop(state);
@@ -197,7 +201,8 @@ impl PendingReasons {
         }
     }
 
-    /// It did not get to run.
+    /// Records why an executor failed to start, or queues it for an Events lookup if the reason is
+    /// unknown.
     fn on_failed_to_start(&self, group: &Group, executor: ExecutorId) {
         let reason = self.reason_for(executor);
         let mut state = lock(&self.state);
@@ -212,7 +217,7 @@ impl PendingReasons {
         }
     }
 
-    /// Groups that are at rest have left their past behind.
+    /// Clears the recorded rejections and failures of groups that have reached their target.
     pub fn clear_converged_groups(&self, status: &Status) {
         let mut state = lock(&self.state);
         if state.refused.is_empty() && state.failed.is_empty() && state.short_lived.is_empty() {
@@ -227,24 +232,24 @@ impl PendingReasons {
         state.short_lived.retain(|group, _| is_off_target(group));
     }
 
-    /// So many wait for their turn by now.
+    /// Updates the number of executors waiting in an admission queue.
     pub fn update_queued(&self, snapshot: &Snapshot) {
         let queued = snapshot.queued();
         let queued = queued.map(|(group, count)| (group.clone(), count));
         lock(&self.state).queued = queued.collect();
     }
 
-    /// How many wait for their turn.
+    /// Returns the number of executors in each group that are waiting in an admission queue.
     pub fn queued(&self) -> BTreeMap<Group, u64> {
         lock(&self.state).queued.clone()
     }
 
-    /// What keeps that executor from running.
+    /// Returns why `executor` is not running, from its pod's status or else from its Events.
     pub fn reason_for(&self, executor: ExecutorId) -> Option<Waits> {
         let from_status = self.cluster.waits_for(&executor.pod_name(&self.fleet));
         from_status.or_else(|| {
             let state = lock(&self.state);
-            // Who runs was held up once, and is no longer.
+            // A reason from Events is stale once the executor has started.
             let reason = state.from_events.get(&executor);
             reason
                 .filter(|_| !state.started.contains_key(&executor))
@@ -252,7 +257,7 @@ impl PendingReasons {
         })
     }
 
-    /// Why groups are short, as far as the cluster says it.
+    /// Returns the known reasons why each group is below its target.
     pub fn reasons(&self, status: &Status, snapshot: &Snapshot) -> Reasons {
         let mut counted: BTreeMap<(Group, Unmet, String), u64> = BTreeMap::new();
         if status.groups.values().any(has_pending) {
@@ -318,7 +323,7 @@ fn has_pending(group: &GroupStatus) -> bool {
     unmet.iter().any(|reason| group.unmet.contains_key(reason))
 }
 
-/// What a group is short for since executors failed before they ran.
+/// Returns the `Unmet` category under which a group's failures to start are listed.
 fn unmet_for_failures(group: &GroupStatus) -> Option<Unmet> {
     let first = [Unmet::Halted, Unmet::BackingOff];
     let held = first
@@ -327,7 +332,7 @@ fn unmet_for_failures(group: &GroupStatus) -> Option<Unmet> {
     held.or_else(|| group.unmet.keys().next().copied())
 }
 
-/// The executors whose pods are there and don't run.
+/// Returns the executors whose pods exist but are not running yet.
 fn pending(snapshot: &Snapshot) -> impl Iterator<Item = (ExecutorId, Group)> {
     snapshot.executors().filter_map(|(id, executor)| {
         let class = executor.class()?;
@@ -336,7 +341,8 @@ fn pending(snapshot: &Snapshot) -> impl Iterator<Item = (ExecutorId, Group)> {
     })
 }
 
-/// Looks at what does not run, tells each reason when it is new, and reads the Events of what hangs. Ends with the fleet.
+/// Monitors pending executors until the fleet ends. Reports each persistent reason once, and reads
+/// the Events of stuck pods.
 pub(in crate::shell) async fn monitor_pending(
     pending_reasons: PendingReasons,
     mut status: watch::Receiver<Arc<Status>>,
@@ -358,7 +364,8 @@ pub(in crate::shell) async fn monitor_pending(
                 return;
             }
         }
-        // However large a fleet is, this is no part of what it costs.
+        // Sleep at least 50 times as long as the last check took, so that the overhead stays small
+        // for any fleet size.
         sleep(POLL_INTERVAL.max(elapsed * 50)).await;
         let Ok(snapshot) = query(&inputs, Message::Snapshot).await else {
             return;
@@ -383,16 +390,18 @@ const EVENTS_FORBIDDEN_MESSAGE: &str = "why executors hang can't be read from th
 
 #[derive(Default)]
 struct Monitor {
-    /// Since when each reason has been there; None: it was told.
+    /// When each reason first appeared, or `None` once it has been reported.
     known: BTreeMap<(Group, Unmet, bool, String), Option<Instant>>,
-    /// Since when which executor waits and says nothing, and when its Events were read.
+    /// For each pending executor whose status gives no reason: when it was first seen, and when its
+    /// Events were last read.
     silent: BTreeMap<ExecutorId, (Instant, Option<Instant>)>,
-    /// Events may not be read, as it was at that moment.
+    /// When a read of Events was last forbidden.
     forbidden_at: Option<Instant>,
 }
 
 impl Monitor {
-    /// What has been there for a while, and was not told since the fleet was at rest.
+    /// Returns messages for reasons that have persisted long enough and have not been reported
+    /// since the fleet last converged.
     fn new_messages(&mut self, reasons: Reasons) -> Vec<String> {
         let now = Instant::now();
         let (mut messages, mut present) = (Vec::new(), BTreeSet::new());
@@ -400,7 +409,8 @@ impl Monitor {
             for (unmet, entries) in group_reasons {
                 for reason in entries {
                     let mut message = reason.says.clone();
-                    // These count what there is, which changes all the time.
+                    // These messages contain counts that change constantly, so ignore digits when
+                    // comparing them.
                     if matches!(unmet, Unmet::WaitingForSchedule | Unmet::Quota) {
                         message.retain(|c| !c.is_ascii_digit());
                     }
@@ -424,7 +434,8 @@ impl Monitor {
         messages
     }
 
-    /// Reads the Events of the executor that waits for that the longest, if one is due. Gives what is to be told.
+    /// Reads the Events of one executor: an unexplained failure if there is one, otherwise the most
+    /// overdue stuck pod. Returns a warning the first time that reading is forbidden.
     async fn read_events(
         &mut self,
         pending_reasons: &PendingReasons,
@@ -475,7 +486,7 @@ impl Monitor {
             Ok(Ok(reason)) => reason,
             Ok(Err(Failure::Forbidden)) => return self.on_forbidden(now),
             Ok(Err(_)) | Err(_) => {
-                // It is asked again, after the others; one that has failed, once.
+                // A stuck pod is retried after the others. A failed executor is retried only once.
                 let failed = failed.filter(|(_, is_retry)| !is_retry);
                 let failed = failed.map(|(group, _)| (group, executor, true));
                 lock(&pending_reasons.state).unexplained.extend(failed);
@@ -489,10 +500,12 @@ impl Monitor {
             }
             return None;
         }
-        // GROW-6: kubelets before Kubernetes 1.36 say in an Event only that an image is pulled.
+        // GROW-6: before Kubernetes 1.36, the kubelet reports an image pull in progress only in an
+        // Event.
         let is_pulling = reason.as_ref().is_some_and(Waits::is_pull);
         let was_pulling = state.from_events.get(&executor).is_some_and(Waits::is_pull);
-        // The core heeds only what is new to it; a view of the pod may have made it forget.
+        // Resend the flag on every read, because a pod update may have cleared it in the core. The
+        // core ignores duplicates.
         if is_pulling || was_pulling {
             let report = EngineReport::Metric {
                 executor,
@@ -509,7 +522,7 @@ impl Monitor {
         None
     }
 
-    /// Events may not be read; gives what is to be told, once.
+    /// Records that reading Events is forbidden. Returns a warning the first time.
     fn on_forbidden(&mut self, now: Instant) -> Option<&'static str> {
         let is_first = self.forbidden_at.replace(now).is_none();
         is_first.then_some(EVENTS_FORBIDDEN_MESSAGE)

@@ -1,4 +1,5 @@
-//! What the fleet's task does with an action: the request that it takes, sent in time, and its one answer.
+//! Executes the controller's actions: builds each request, sends it before its deadline, and
+//! reports exactly one result.
 
 #[cfg(any(feature = "http", feature = "kube"))]
 use crate::shell::token::TOKEN_ENV_VAR;
@@ -26,20 +27,20 @@ use tokio::{
     time::{Instant, timeout_at},
 };
 
-/// Which try of an effect it is.
+/// Which attempt at an action a request represents.
 enum Attempt {
-    /// A refusal over its pod's security context is no answer yet.
+    /// The first attempt. If the pod is rejected for its security context, the action is retried.
     First(Action),
-    /// After that, with a restricted pod.
+    /// The retry with a restricted pod.
     Restricted,
-    /// Whatever comes of it is the answer.
+    /// An attempt that is never retried.
     Final,
 }
 
-/// An effect that is owed its one answer.
+/// An action whose result has not been reported to the controller yet.
 pub(in crate::shell) struct PendingAction {
     id: ActionId,
-    /// It may not begin later.
+    /// The request must not be sent after this time.
     not_after: Time,
     deadline: Instant,
 }
@@ -50,14 +51,14 @@ impl PendingAction {
             action: self.id,
             outcome,
         };
-        // Nobody waits for it after the end.
+        // Sending fails only after the fleet has ended, when the result is no longer needed.
         let _ = inputs.send(answered.into());
     }
 }
 
 impl Task {
     pub(in crate::shell) fn execute(&mut self, id: ActionId, not_after: Time, action: Action) {
-        // Its answer is logged there.
+        // Use the same log target as the action's result.
         tracing::debug!(target: "evenkeel::shell::task", id = id.0, ?action, "begun");
         self.pending_reasons.on_action_started(id, &action);
         let (extras, mut attempt) = (self.extras(&action), Attempt::Final);
@@ -93,7 +94,7 @@ impl Task {
         self.send(pending, request, attempt);
     }
 
-    /// Sends the request of an effect.
+    /// Sends an action's request in a background task.
     fn send(
         &mut self,
         pending: PendingAction,
@@ -129,8 +130,9 @@ impl Task {
         });
     }
 
-    /// A create was refused over its pod's security context. That has certainly made nothing: where the pod can be made as
-    /// the cluster asks, it is, within the same effect.
+    /// Retries a create that was rejected for its pod's security context. The rejection guarantees
+    /// that no pod was created, so the retry is part of the same action. If the pod cannot be
+    /// restricted, reports the rejection instead.
     pub(in crate::shell) fn retry_restricted(
         &mut self,
         pending: PendingAction,
@@ -146,7 +148,8 @@ impl Task {
         }
     }
 
-    /// What the pod that is made has beside its template, with its number and its token for the control API.
+    /// Returns the per-executor additions to a new pod's template, including its number and its
+    /// control API token.
     fn extras(&self, action: &Action) -> Result<Extras, Refusal> {
         let mut extras = extras_for(action, &self.controller);
         let Action::Create { executor, .. } = action else {
@@ -158,7 +161,7 @@ impl Task {
                 let number = ("EVENKEEL_EXECUTOR_NUMBER", number.to_string());
                 extras.variables.push(number);
             }
-            // All are spent, and nobody looks at them.
+            // The numbers are exhausted, but the engine does not use them.
             Err(Refusal::Invalid(_)) if !self.numbers.is_in_use() => {}
             Err(refusal) => return Err(refusal),
         }
@@ -171,7 +174,8 @@ impl Task {
         Ok(extras)
     }
 
-    /// That was what the cluster asks for: all pods that can be are made so from now on.
+    /// Restricts all future pods where possible. Called once the cluster has accepted a restricted
+    /// pod after rejecting the original.
     pub(in crate::shell) fn enable_restricted_pods(&mut self) {
         if !self.requests().templates.are_restricted() {
             lock(&self.handle.desired)
@@ -182,7 +186,8 @@ impl Task {
         }
     }
 
-    /// GROW-7: new executors go to none of these nodes. Tells of each that was not left out before.
+    /// Records the nodes that new executors avoid (GROW-7), and emits a diagnostic for each newly
+    /// excluded one.
     fn report_excluded_nodes(&mut self, nodes: &[Name]) {
         let before = std::mem::replace(&mut self.excluded_nodes, nodes.to_vec());
         let new = nodes.iter().filter(|node| !before.contains(node));
@@ -192,7 +197,7 @@ impl Task {
     }
 }
 
-/// Sends an effect, if it can be sent in time.
+/// Sends `request`, or returns `TooLate` if `not_after` passes before it can be sent.
 async fn send_before_deadline(
     clock: &Clock,
     cluster: &dyn Cluster,
@@ -209,7 +214,8 @@ async fn send_before_deadline(
     }
 }
 
-/// SIZE: a pod's own memory may be apart from that of its template, which may be another by now.
+/// Bases a resize on the pod's actual container and memory request (SIZE). These can differ from
+/// the group's template, which may have changed since the pod was created.
 async fn adjust_resize(cluster: &dyn Cluster, request: &mut Request) {
     if let Request::Resize {
         name,

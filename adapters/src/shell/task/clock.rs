@@ -1,5 +1,6 @@
-//! The shell's clock: from the controller's start, and it never stands still. Tokio's, so that a test may pause it, and beside
-//! that the time for which the machine was suspended, which tokio's leaves out.
+//! The shell's monotonic clock, measured from the controller's start. It uses tokio's clock, so
+//! that tests can pause it, and adds the time that the machine spent suspended, which tokio's clock
+//! omits.
 
 use evenkeel_core::Time;
 use std::{
@@ -12,15 +13,17 @@ use std::{
 };
 use tokio::time::Instant;
 
-/// Suspensions count from this length on: two clocks are never read in the very same moment. Half of the lease's margin.
+/// Shorter suspensions are ignored as measurement noise, because two clocks cannot be read at the
+/// same instant. This is half of the lease's safety margin.
 const MIN_SUSPENSION: Duration = Duration::from_secs(1);
 
 #[derive(Clone, Debug)]
 pub(in crate::shell) struct Clock {
     start: Instant,
-    /// For how long the machine had been suspended by then, since its boot.
+    /// Time that the machine spent suspended between boot and `start`.
     suspended_before: Duration,
-    /// For how long it was since then, in milliseconds: as far as that counts.
+    /// Time that the machine has spent suspended since `start`. Updated only in steps of at least
+    /// `MIN_SUSPENSION`.
     suspended_ms: Arc<AtomicU64>,
 }
 
@@ -38,13 +41,13 @@ impl Clock {
         Time(millis(self.start.elapsed()).saturating_add(millis(self.suspended())))
     }
 
-    /// When that moment is, if the machine stays awake; None where it is too far off to come.
+    /// Converts `time` to an `Instant`, assuming no further suspension. Returns `None` on overflow.
     pub fn instant_of(&self, time: Time) -> Option<Instant> {
         let awake = Duration::from_millis(time.0).saturating_sub(self.suspended());
         self.start.checked_add(awake)
     }
 
-    /// For how long the machine was suspended since the start. Never gets less.
+    /// Returns how long the machine has been suspended since the clock started. Never decreases.
     pub fn suspended(&self) -> Duration {
         let measured = suspended().saturating_sub(self.suspended_before);
         let counted = Duration::from_millis(self.suspended_ms.load(Ordering::Relaxed));
@@ -56,8 +59,9 @@ impl Clock {
         Duration::from_millis(before.max(millis))
     }
 
-    /// What comes of it; None where it is given up, because the machine was suspended meanwhile: what was about to be done is
-    /// not done so much later.
+    /// Runs `work` and returns its value, or `None` if it fails. Also cancels it and returns `None`
+    /// if the machine is suspended in the meantime, so that a stale request is not sent after
+    /// resuming.
     pub async fn run_unless_suspended<T, E>(
         &self,
         work: impl Future<Output = Result<T, E>>,
@@ -71,7 +75,7 @@ impl Clock {
         .await
     }
 
-    /// As if the machine had been suspended for so long just now.
+    /// Simulates a machine suspension of the given duration.
     #[cfg(test)]
     pub fn suspend(&self, duration: Duration) {
         let millis = u64::try_from(duration.as_millis()).expect("not that long");
@@ -79,8 +83,8 @@ impl Clock {
     }
 }
 
-/// For how long the machine was suspended since its boot. Read in this order it is never too much, however long this thread
-/// waits in between.
+/// Returns how long the machine has been suspended since boot. Reading the clocks in this order
+/// never overestimates, even if the thread is preempted between the reads.
 #[cfg(target_os = "linux")]
 fn suspended() -> Duration {
     use rustix::time::{ClockId, Timespec, clock_gettime};
@@ -89,7 +93,7 @@ fn suspended() -> Duration {
     including_suspend.saturating_sub(since_boot(clock_gettime(ClockId::Monotonic)))
 }
 
-/// Not known here.
+/// Returns zero, because this platform does not report suspended time.
 #[cfg(not(target_os = "linux"))]
 fn suspended() -> Duration {
     Duration::ZERO

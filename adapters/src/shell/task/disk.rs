@@ -1,4 +1,5 @@
-//! MORE: which disk limit of its own an executor has gone over. Its node says that in words, and the core is told a number.
+//! Finds the disk limit that an evicted executor exceeded (MORE). The kubelet gives it in the
+//! eviction message, and the core needs it as a number.
 
 use crate::api::quantity::Quantity;
 use evenkeel_core::{
@@ -6,7 +7,7 @@ use evenkeel_core::{
     input::{EngineReport, PodView, WatchEvent},
 };
 
-/// What the pods that are shown by `input` say of it.
+/// Returns a disk limit report for each pod in `input` that was evicted for exceeding one.
 pub(in crate::shell) fn exceeded_limits(input: &Input) -> Vec<EngineReport> {
     let pods = match input {
         Input::Listed {
@@ -22,7 +23,8 @@ pub(in crate::shell) fn exceeded_limits(input: &Input) -> Vec<EngineReport> {
     pods.iter().filter_map(exceeded_limit).collect()
 }
 
-/// As in `… exceeds the limit "6Gi". `. None: it is that of several together, or of its node.
+/// Parses an eviction message such as `… exceeds the limit "6Gi". `. Returns `None` if the message
+/// is about the total of several containers or about node disk pressure.
 fn exceeded_limit(pod: &PodView) -> Option<EngineReport> {
     let evicted = pod.reason.as_deref() == Some("Evicted");
     let (_, rest) = pod.message.as_deref()?.split_once("limit \"")?;

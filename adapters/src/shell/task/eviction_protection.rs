@@ -1,5 +1,6 @@
-//! The marks by which cluster autoscalers leave the nodes of busy executors alone (SPOT): on each pod from its beginning, taken off
-//! while it is idle. They hold up nobody, and the core decides nothing by them.
+//! Maintains the annotations that stop cluster autoscalers from removing the nodes of busy
+//! executors (SPOT). Each pod is created with them, and they are removed while it is idle. Updates
+//! run in the background and do not affect the core's decisions.
 
 use crate::shell::message::{Message, query};
 use crate::{port::Cluster, template::AUTOSCALER_ANNOTATIONS};
@@ -14,21 +15,24 @@ use tokio::{
     time::{sleep, timeout},
 };
 
-/// Who is idle and who is not is looked at this often: what changes in between costs nothing.
+/// Interval between syncs. An executor that changes state and changes back within one interval
+/// causes no request.
 const SYNC_INTERVAL: Duration = Duration::from_secs(10);
-/// So many pods are changed at a time…
+/// Maximum number of concurrent patch requests.
 const MAX_CONCURRENT_PATCHES: usize = 8;
-/// …and so many after each look: then it is asked again whether the fleet is ours.
+/// Maximum number of pods patched per sync. The next sync first checks that this controller still
+/// holds the lease.
 const MAX_PATCHES_PER_SYNC: usize = 400;
-/// How long an answer is waited for.
+/// Timeout for each patch request.
 const PATCH_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// Which executors carry the marks; None: that is not known.
+/// Whether each executor's pod has the annotations, or `None` if that is unknown.
 #[derive(Default)]
 struct ProtectionState(BTreeMap<ExecutorId, Option<bool>>);
 
 impl ProtectionState {
-    /// Those whose marks are to be another way, and which.
+    /// Returns the executors whose annotations need updating, each with whether it should be
+    /// protected.
     fn find_outdated(&mut self, snapshot: &Snapshot) -> Vec<(ExecutorId, Uid, bool)> {
         let mut outdated = Vec::new();
         let mut known = BTreeMap::new();
@@ -37,14 +41,16 @@ impl ProtectionState {
                 continue;
             };
             let busy = !executor.is_idle();
-            // Those of an earlier driver may carry them, or not.
+            // Pods of this incarnation start with the annotations. For adopted pods, the state is
+            // unknown.
             let initial = (id.incarnation == snapshot.incarnation()).then_some(true);
             let protected = self.0.get(&id).copied().unwrap_or(initial);
             let protected = protected.filter(|protected| *protected == busy);
             if protected.is_none() {
                 outdated.push((id, uid.clone(), busy));
             }
-            // A change whose answer is lost may have been made.
+            // An outdated entry stays unknown until a patch succeeds, because a patch can take
+            // effect even if its response is lost.
             known.insert(id, protected);
         }
         self.0 = known;
@@ -52,7 +58,7 @@ impl ProtectionState {
     }
 }
 
-/// Sets and takes off the marks. Ends with the fleet.
+/// Periodically adds and removes the annotations until the fleet ends.
 pub(in crate::shell) async fn sync_annotations(
     fleet: Name,
     cluster: Arc<dyn Cluster>,
@@ -87,9 +93,9 @@ pub(in crate::shell) async fn sync_annotations(
         while let Some((id, busy, outcome)) = patches.next().await {
             match outcome {
                 Outcome::Done { .. } => drop(state.0.insert(id, Some(busy))),
-                // GROW-4: the server has other things to do.
+                // GROW-4: the API server may be overloaded, so wait for the next sync.
                 Outcome::Refused(Refusal::Throttled { .. }) | Outcome::Unclear(_) => break,
-                // It is tried again, or gone.
+                // The next sync retries, unless the pod is gone.
                 other => tracing::debug!(%id, ?other, "its marks for autoscalers can't be changed"),
             }
         }

@@ -1,5 +1,6 @@
-//! Executors that the engine has lost. They have some time to end by themselves, so that their end tells how it came, or to call in
-//! again; then the engine gives them up (SHRINK-2).
+//! Grace timers for executors that the engine has reported as failed. Each executor gets time to
+//! reconnect, or to exit by itself so that its exit status gives the cause. After that, it is
+//! killed as unhealthy (SHRINK-2).
 
 use crate::shell::task::TaskResult;
 use evenkeel_core::{
@@ -15,12 +16,13 @@ use tokio::{
     time::{Instant, sleep_until},
 };
 
-/// Who is given up, when, and the task that waits for that.
+/// The deadline and timer task of each executor that the engine has reported as failed.
 #[derive(Default)]
 pub(in crate::shell) struct LostExecutors(BTreeMap<ExecutorId, (Instant, Option<AbortHandle>)>);
 
 impl LostExecutors {
-    /// That one is given up after that time, unless it is sooner already: who waits for that. None: there is nothing to wait for.
+    /// Sets the executor's deadline and returns a timer future for the caller to spawn. Returns
+    /// `None` if the executor already has an earlier deadline or the deadline overflows.
     pub fn add(
         &mut self,
         executor: ExecutorId,
@@ -30,7 +32,7 @@ impl LostExecutors {
         let deadline = Instant::now().checked_add(within)?;
         match self.0.entry(executor) {
             Entry::Occupied(entry) if entry.get().0 <= deadline => return None,
-            // However often that is said, one waits.
+            // Keep one timer per executor, however often it is reported.
             Entry::Occupied(mut entry) => abort_timer(entry.insert((deadline, None))),
             Entry::Vacant(new) => drop(new.insert((deadline, None))),
         }
@@ -40,21 +42,22 @@ impl LostExecutors {
         })
     }
 
-    /// This is who waits for that.
+    /// Stores the abort handle of the executor's timer task.
     pub fn set_timer(&mut self, executor: ExecutorId, task: AbortHandle) {
         if let Some((_, timer)) = self.0.get_mut(&executor) {
             *timer = Some(task);
         }
     }
 
-    /// It has called in again.
+    /// Cancels the timer because the executor has reconnected.
     pub fn cancel(&mut self, executor: ExecutorId) {
         if let Some(entry) = self.0.remove(&executor) {
             abort_timer(entry);
         }
     }
 
-    /// Its time is over: what that is for the controller, unless it has called in, or was given up sooner.
+    /// Handles an expired timer and returns the input that kills the executor. Returns `None` if
+    /// the executor has reconnected or the timer was superseded.
     pub fn expire(
         &mut self,
         executor: ExecutorId,
@@ -79,7 +82,7 @@ fn abort_timer((_, timer): (Instant, Option<AbortHandle>)) {
     }
 }
 
-/// It is killed now, and counts as a failure.
+/// Returns the input that kills the executor immediately and counts it as a failure.
 pub(in crate::shell) fn kill_as_unhealthy(executor: ExecutorId, reason: Name) -> Input {
     let kill = BTreeMap::from([(executor, KillReason::Unhealthy(reason))]);
     Input::Desired(DesiredChange {

@@ -1,4 +1,4 @@
-//! What a fleet's task is told and asked, in one order.
+//! Commands and queries for a fleet's task. They share one channel, so they are handled in order.
 
 use crate::shell::{Closed, Flight};
 use evenkeel_core::{
@@ -12,25 +12,25 @@ use tokio::sync::{mpsc, oneshot};
     reason = "nearly all are inputs, and none is kept for long"
 )]
 pub(in crate::shell) enum Message {
-    /// For the controller.
+    /// An input for the controller.
     Input(Input),
-    /// The engine has lost this one, and gives it up after that time.
+    /// The engine has lost this executor. Kill it after `within` unless it reconnects.
     Lost {
         executor: ExecutorId,
         reason: Name,
         within: Duration,
     },
-    /// A group has these knobs from now on; a wish follows.
+    /// Sets a group's config. A desired-state change follows.
     GroupConfig(Group, Box<GroupConfig>),
-    /// The fleet has these knobs from now on; an input follows.
+    /// Sets the fleet's config. An input follows.
     Config(Box<Config>),
-    /// A watch is open.
+    /// A watch was opened successfully.
     WatchOpened,
-    /// What does the controller know?
+    /// Requests the controller's snapshot.
     Snapshot(oneshot::Sender<Snapshot>),
-    /// The same, with the status that goes with it.
+    /// Requests the controller's snapshot together with the matching status.
     SnapshotAndStatus(oneshot::Sender<(Snapshot, Arc<Status>)>),
-    /// What was recorded?
+    /// Requests the in-memory flight record.
     Flight(oneshot::Sender<Option<Flight>>),
 }
 
@@ -40,7 +40,7 @@ impl From<Input> for Message {
     }
 }
 
-/// Asks the fleet's task for something.
+/// Sends a query to the fleet's task and waits for the reply.
 pub(in crate::shell) async fn query<T>(
     task: &mpsc::UnboundedSender<Message>,
     make_message: impl FnOnce(oneshot::Sender<T>) -> Message,

@@ -1,4 +1,5 @@
-//! The task that interprets a controller's outputs. It begins what it is told, tells what came of it, and decides nothing.
+//! The task that runs a fleet's controller. It executes the controller's outputs and feeds the
+//! results back, but makes no decisions itself.
 
 pub(in crate::shell) mod actions;
 pub(in crate::shell) mod clock;
@@ -52,13 +53,13 @@ use tokio::{
     time::{Instant, sleep_until, timeout},
 };
 
-/// More nodes than a cluster has.
+/// Maximum number of cached node zones. This exceeds the number of nodes in any cluster.
 const MAX_NODE_ZONES: usize = 20_000;
 
-/// How the lease is kept.
+/// Whether the fleet uses a Lease.
 pub(super) enum Lease {
     On(Box<LeaseKeeper>),
-    /// Nobody else knows the cluster: it is ours.
+    /// Leasing is disabled because no other process uses the cluster.
     Off,
 }
 
@@ -66,26 +67,26 @@ pub(super) struct Task {
     pub clock: Clock,
     pub controller: Controller,
     pub cluster: Arc<dyn Cluster>,
-    /// As an engine has it, but that it keeps no fleet alive.
+    /// A handle like the engine's, except that it does not keep the fleet alive.
     pub handle: Handle,
-    /// What executors show to the control API, where that has a token.
+    /// Derives the executors' control API tokens, if the API requires a token.
     #[cfg(any(feature = "http", feature = "kube"))]
     pub tokens: Option<super::token::ExecutorTokens>,
     pub numbers: Numbers,
     pub owner_state: OwnerState,
-    /// GROW-7: the nodes that the last executor was made not to go to.
+    /// The nodes that the most recently created executor had to avoid (GROW-7).
     pub excluded_nodes: Vec<Name>,
-    /// What was told of groups that are not made as their own template says, or not at all.
+    /// Tracks which fallback switches and gang releases have been reported.
     pub fallbacks: FallbackReporter,
-    /// MORE: what was told of that.
+    /// Tracks which memory and disk increases have been reported (MORE).
     pub grants: GrantReporter,
-    /// A group may be gone.
+    /// Set when a group may have been removed and its state should be dropped.
     pub needs_group_cleanup: bool,
-    /// COST: what was told of that.
+    /// Tracks which cost warnings have been reported (COST).
     pub costs: costs::CostReporter,
-    /// The zones of nodes that the core was told.
+    /// The zone last reported to the core for each node.
     pub zones: BTreeMap<Name, String>,
-    /// None while a wish is under way: it has it.
+    /// `None` while a lease operation is in flight, because its task owns the value.
     pub lease: Option<Lease>,
     pub recorder: Recorder,
     pub emit_actions: bool,
@@ -97,32 +98,34 @@ pub(super) struct Task {
     pub handles_dropped: oneshot::Receiver<()>,
     pub tasks: JoinSet<TaskResult>,
     pub lost: LostExecutors,
-    /// What [`Output::Close`] may end.
+    /// The lists and watches in flight, which [`Output::Close`] can abort.
     pub streams: BTreeMap<RequestId, AbortHandle>,
     pub diagnostics: Diagnostics,
     pub meter: Meter,
     pub pending_reasons: PendingReasons,
 }
 
-/// What a task of ours leaves when it is done.
+/// The result of a background task.
 pub(super) enum TaskResult {
     Nothing,
     Stream(RequestId),
     Lease(Lease, LeaseNews),
-    /// An executor that the engine has lost is given up now, unless it has called in since.
+    /// The grace period of an executor reported as failed has expired. It is killed unless it has
+    /// reconnected.
     GraceExpired(ExecutorId, Name, Instant),
-    /// Whether all have their owner.
+    /// Whether the owner reference was set on all executors.
     OwnerSet(bool),
-    /// The owner as it is now.
+    /// The result of re-reading the owner.
     OwnerFetched(Result<Option<OwnerReference>, Failure>),
-    /// A create that was refused over its pod's security context, and is not answered yet.
+    /// A create was rejected for its pod's security context. The controller has not received the
+    /// result yet.
     Denied(PendingAction, Action, Outcome),
-    /// A create that was refused so worked with a restricted pod, and is not answered yet.
+    /// The retry with a restricted pod succeeded. The controller has not received the result yet.
     Restricted(PendingAction, Outcome),
 }
 
 impl Task {
-    /// What executors are made with, as it is now.
+    /// Returns the current templates and config used to build requests.
     pub(super) fn requests(&self) -> Arc<RequestMaker> {
         lock(&self.handle.desired).requests.clone()
     }
@@ -148,7 +151,7 @@ impl Task {
                 Some(result) = self.tasks.join_next() => match result {
                     Ok(result) => self.on_task_finished(result),
                     Err(error) if error.is_panic() => std::panic::resume_unwind(error.into_panic()),
-                    // It was closed.
+                    // The task was aborted by `Output::Close`.
                     Err(_) => None,
                 },
                 _ = &mut self.handles_dropped, if has_handles => {
@@ -167,10 +170,12 @@ impl Task {
         }
     }
 
-    /// Engines may add a group for each of their jobs: nothing is kept of one that is neither wanted nor there any more.
+    /// Drops the state of groups that are neither desired nor present in the status. Engines may
+    /// add a group per job, so this state would otherwise grow without bound.
     fn clean_up_groups(&mut self) {
         let mut desired = lock(&self.handle.desired);
-        // What is said of a group is said with this locked, and is not to be forgotten half.
+        // A `Handle` holds this lock while it sends the messages for a group change. If a message
+        // is queued, a change may be only partly applied, so clean up later.
         if !self.inbox.is_empty() {
             self.needs_group_cleanup = true;
             return;
@@ -190,7 +195,7 @@ impl Task {
         self.grants.retain_groups(is_kept);
     }
 
-    /// What the end of a task of ours has for the controller.
+    /// Handles a finished background task and returns the resulting controller input, if any.
     fn on_task_finished(&mut self, result: TaskResult) -> Option<Input> {
         match result {
             TaskResult::Nothing => {}
@@ -202,7 +207,8 @@ impl Task {
                     self.emit(event);
                 }
                 if let (Lease::On(keeper), LeaseNews::Held { .. }) = (&lease, &lease_result) {
-                    // Before the pods are listed anew, and so before anything is done by it.
+                    // Resume rollouts before the pods are relisted, so that the controller never
+                    // acts on outdated template hashes.
                     let _ = self.handle.resume_rollouts(keeper.rolls());
                 }
                 self.lease = Some(lease);
@@ -216,7 +222,7 @@ impl Task {
                 self.retry_restricted(pending, &action, refused)
             }
             TaskResult::Restricted(pending, outcome) => {
-                // Before the answer: it may have more of them made.
+                // Do this before reporting the result, which may trigger more creates.
                 self.enable_restricted_pods();
                 pending.complete(outcome, &self.inputs);
             }
@@ -226,9 +232,9 @@ impl Task {
         None
     }
 
-    /// What a message has for the controller.
+    /// Handles a message and returns the resulting controller input, if any.
     fn on_message(&mut self, message: Message) -> Option<Input> {
-        // Who has asked may have gone.
+        // Failed replies are ignored, because the caller may have stopped waiting.
         match message {
             Message::Input(input) => {
                 if let Input::Engine(EngineReport::Registered(executor)) = &input {
@@ -244,7 +250,7 @@ impl Task {
                 if within.is_zero() {
                     return Some(kill_as_unhealthy(executor, reason));
                 }
-                // Of one that never was, there is nothing to wait for.
+                // Don't start a timer for an executor id that was never issued.
                 if !self.controller.snapshot().never_issued(executor)
                     && let Some(timer) = self.lost.add(executor, reason, within)
                 {
@@ -276,7 +282,7 @@ impl Task {
         None
     }
 
-    /// The fleet has these knobs from now on.
+    /// Applies a new fleet config.
     fn reconfigure(&mut self, config: Config) {
         self.pending_reasons
             .set_short_life(config.failing.short_life);
@@ -284,7 +290,8 @@ impl Task {
         self.controller.reconfigure(config);
     }
 
-    /// Passes an input in, and does what comes out. Says whether that was the end.
+    /// Passes an input to the controller and executes its outputs. Returns `true` if the controller
+    /// has finished.
     pub fn handle_input(&mut self, mut input: Input) -> bool {
         truncate_refusal(&mut input);
         for report in disk::exceeded_limits(&input) {
@@ -353,14 +360,14 @@ impl Task {
         self.emit_diagnostics(written.err().map(describe));
     }
 
-    /// Tells what is good to know.
+    /// Emits each message as a diagnostic event.
     pub(super) fn emit_diagnostics(&self, messages: impl IntoIterator<Item = String>) {
         for message in messages {
             self.emit(Event::Trouble(message.into()));
         }
     }
 
-    /// Tells the engine, if it still listens.
+    /// Logs an event and sends it to the engine, unless the engine has dropped its receiver.
     pub(super) fn emit(&self, event: Event) {
         match &event {
             Event::Notice(notice) => {
@@ -423,10 +430,11 @@ impl Task {
         false
     }
 
-    /// SHRINK-2: where a group's template spreads its pods over zones, the core is told which node is in which.
+    /// Reports a started executor's zone to the core if its group's template spreads pods across
+    /// zones (SHRINK-2).
     fn report_zone(&mut self, notice: &Notice) {
         if self.zones.len() >= MAX_NODE_ZONES {
-            // Nodes come and go: once there were many, each is told anew.
+            // Bound the cache in clusters with node churn. Each node's zone is then reported again.
             self.zones.clear();
         }
         if let Notice::Started {
@@ -487,7 +495,7 @@ impl Task {
     }
 
     fn start_lease_operation(&mut self, operation: LeaseWish) {
-        // The controller has one wish at a time.
+        // The controller issues only one lease operation at a time.
         let Some(mut lease) = self.lease.take() else {
             return;
         };
@@ -512,7 +520,7 @@ impl Task {
     }
 }
 
-/// Passes a watch's events on, until it ends.
+/// Opens a watch and forwards its events to the task until it ends.
 async fn forward_watch(
     cluster: Arc<dyn Cluster>,
     request: RequestId,
@@ -525,7 +533,7 @@ async fn forward_watch(
         Ok(events) => events,
         Err(end) => return end,
     };
-    // Until something changes it may say nothing for long.
+    // Report success now, because a healthy watch may deliver no events for a long time.
     let _ = inputs.send(Message::WatchOpened);
     while let Some(event) = events.next().await {
         match event {
@@ -579,7 +587,8 @@ mod tests {
     use serde_json::json;
     use std::{sync::Arc, time::Duration};
 
-    /// LIVE-1: another one has taken the lease meanwhile, and what this one knows is old.
+    /// LIVE-1: another controller took the lease while the machine was suspended, so this
+    /// controller's state is stale.
     #[tokio::test(start_paused = true)]
     async fn controller_does_not_act_after_suspend_until_it_holds_the_lease() {
         let cluster = FakeCluster::new(World::new(WorldConfig::default()), "demo");
@@ -653,7 +662,8 @@ mod tests {
             tokio::time::sleep(Duration::from_secs(120)).await;
         }
         assert_eq!(known(), ["first", "first"]);
-        // The controller still has its knobs: it is told others, or it would wait for a claim that nobody makes.
+        // The controller still has the removed group's config. Re-adding the group must overwrite
+        // it, or the controller would wait for a claim that is never created.
         let again = handle.add_group("job-1", 1, template);
         again.expect("runs");
         let reached = handle.wait_until_at_target();

@@ -1,5 +1,6 @@
-//! LIVE-3: the executors' owner. Somebody may make it anew under its name, as by deleting a Deployment and applying it again. Its UID
-//! is another one then, and the cluster deletes whatever names the one before.
+//! Tracks the executors' owner (LIVE-3). The owner can be recreated under the same name, for
+//! example by deleting a Deployment and applying it again. It then has a new UID, and the garbage
+//! collector deletes every object that references the old one.
 
 use crate::api::pod::OwnerReference;
 use crate::lock::lock;
@@ -12,24 +13,25 @@ use evenkeel_core::{
 use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout};
 
-/// It is read again at most this often.
+/// Minimum interval between reads of the owner.
 const RECHECK_INTERVAL: Duration = Duration::from_secs(10);
 
-/// What is known of the owner.
+/// The known state of the executors' owner.
 #[derive(Debug, Default)]
 pub(in crate::shell) struct OwnerState {
-    /// All executors name it, also those that an earlier version made.
+    /// Whether all executors reference the owner, including those created by an earlier version.
     pub all_owned: bool,
-    /// When it was last read again.
+    /// When the owner was last re-read.
     last_read: Option<Instant>,
-    /// It is being read, or will be soon.
+    /// Whether a read is in flight or scheduled.
     is_reading: bool,
-    /// There is none: why nothing is made.
+    /// Set while the owner does not exist. Holds the reason given for refusing creates.
     missing_reason: Option<Name>,
 }
 
 impl Task {
-    /// Once, where it succeeds; else again after the next listing.
+    /// Sets the owner reference on existing executors. Runs once if it succeeds; otherwise it is
+    /// retried after the next list.
     pub(in crate::shell) fn set_owner_references(&mut self) {
         let owner = self.requests().owner.clone();
         let is_non_controller = |owner: &OwnerReference| !owner.may_be_controller();
@@ -48,7 +50,8 @@ impl Task {
         }
     }
 
-    /// Somebody else has deleted an executor: the cluster itself, if the owner that it names is gone.
+    /// Re-reads the owner after another client deleted an executor. That client may be the garbage
+    /// collector, if the owner is gone.
     pub(in crate::shell) fn recheck_owner(&mut self) {
         let read_recently = self
             .owner_state
@@ -72,7 +75,7 @@ impl Task {
         });
     }
 
-    /// That is the owner by now.
+    /// Handles the result of re-reading the owner.
     pub(in crate::shell) fn on_owner_fetched(
         &mut self,
         found: Result<Option<OwnerReference>, Failure>,
@@ -106,7 +109,8 @@ impl Task {
         }
     }
 
-    /// What names an owner that is gone would be deleted as soon as it is made.
+    /// Refuses creates while the owner is missing, because the garbage collector would delete the
+    /// new objects immediately.
     pub(in crate::shell) fn check_owner_exists(&self, action: &Action) -> Result<(), Refusal> {
         match (&self.owner_state.missing_reason, action) {
             (Some(reason), Action::Create { .. } | Action::CreateClaim { .. }) => {

@@ -1,4 +1,4 @@
-//! What truly happened, and what a server that is behind answers.
+//! The ground-truth change history, and stale reads from a lagging API server.
 
 use super::super::kit::*;
 use evenkeel::{
@@ -7,7 +7,7 @@ use evenkeel::{
     port::ListWish,
 };
 
-/// The changes after that revision, as revision, name, and what was done.
+/// Returns the revision, pod name and kind of each change after revision `after`.
 fn changes(world: &World, after: u64) -> Vec<(u64, String, &'static str)> {
     let all = world.changes_after(after);
     all.map(|change| {

@@ -37,7 +37,7 @@ fn failed_image_pull_is_retried_with_backoff() {
 #[test]
 fn image_pull_can_succeed_after_retries() {
     let mut world = world_with_start_fault(StartTrouble::ImagePull { tries: Some(2) });
-    // Tried at once, after 10 s, and after 20 s more.
+    // Pulls are attempted immediately, after 10 s, and after another 20 s.
     advance_ms(&mut world, 25_000);
     assert_eq!(phase(&world, "a"), "Pending");
     advance_ms(&mut world, 15_000);

@@ -1,4 +1,4 @@
-//! Kubelets that reject, are slow to start and to stop, and probes that fail.
+//! Kubelet faults: admission rejections, slow starts and stops, and failing readiness probes.
 
 use super::super::kit::*;
 use super::{condition, state};
@@ -66,12 +66,12 @@ fn pods_may_take_many_times_as_long_to_start() {
         let mut world = world();
         world.set_slowness(times);
         create(&mut world, "a");
-        // What comes later is no matter to those that have begun.
+        // A later change does not affect pods that are already starting.
         advance_ms(&mut world, 100);
         world.set_slowness(1);
         started(&mut world, "a").0
     };
-    // The scheduler takes no longer than before.
+    // Scheduling time is not slowed down, so subtract it.
     let (normal, slow) = (start_time(1) - 16, start_time(30) - 16);
     assert_eq!(slow, normal * 30);
 }
@@ -104,7 +104,7 @@ fn never_ready_pod_still_runs() {
     assert_eq!(condition(healed, "Ready"), Some(("True", None)));
 }
 
-/// When a pod that is deleted goes, and with which code its container ended.
+/// Deletes pod `a`. Returns the milliseconds until it is gone, and its container's exit code.
 fn delete_and_wait(world: &mut World) -> (u64, Option<i32>) {
     let from = world.revision();
     let id = watch(world, "", from);

@@ -1,4 +1,4 @@
-//! What goes wrong on demand: what a real cluster does then, and how it is put right.
+//! Injected faults: each must behave as on a real cluster, and must be reversible.
 
 mod history;
 mod images;
@@ -24,14 +24,14 @@ fn state(world: &World, pod: &str, container: usize) -> ContainerState {
     pod.status.container_statuses[container].state.clone()
 }
 
-/// Why a pod's first container waits.
+/// Returns the waiting reason of a pod's first container.
 fn waiting_reason(world: &World, pod: &str) -> Option<String> {
     let pod = world.pod(pod).expect(pod);
     let first = pod.status.container_statuses.first()?;
     Some(first.state.waiting.as_ref()?.reason.clone())
 }
 
-/// A condition of a pod: its status and its reason.
+/// Returns the status and reason of a pod condition.
 fn condition<'a>(pod: &'a Pod, kind: &str) -> Option<(&'a str, Option<&'a str>)> {
     let mut all = pod.status.conditions.iter();
     let found = all.find(|condition| condition.kind == kind)?;

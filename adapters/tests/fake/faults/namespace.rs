@@ -1,4 +1,4 @@
-//! Namespaces that take nothing more.
+//! Namespaces in which pods cannot be created.
 
 use super::super::kit::*;
 use evenkeel::{

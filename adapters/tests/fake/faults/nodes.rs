@@ -1,4 +1,4 @@
-//! Nodes that say nothing, and return.
+//! Nodes that become unreachable and recover.
 
 use super::super::kit::*;
 use super::{condition, node, state};
@@ -9,7 +9,7 @@ use evenkeel::{
 };
 use std::sync::Arc;
 
-/// A world whose only running pod is on a node that says nothing.
+/// Returns a world whose only running pod is on an unreachable node, and the name of that node.
 fn pod_on_silent_node(name: &str) -> (World, String) {
     let mut world = running(name);
     let node = node(&world, name);

@@ -1,4 +1,4 @@
-//! What strangers do to pods that are not theirs.
+//! Other clients that create, relabel or delete a fleet's pods.
 
 use super::super::kit::*;
 use evenkeel::{

@@ -1,4 +1,4 @@
-//! Owners that go one by one.
+//! Garbage collection of pods with several owners.
 
 use super::super::kit::*;
 use evenkeel::fake::World;
@@ -30,7 +30,8 @@ fn pod_is_collected_with_its_last_owner() {
     );
     assert_eq!(world.revision(), n + 1);
     assert_eq!(phase(&world, "a"), "Running");
-    // An owner that comes again by the same name is another; here even by the same UID it owns nothing.
+    // A recreated owner does not own the pod: the reference is gone, even though the UID is the
+    // same here.
     world.add_owner("one");
     world.delete_owner("two");
     advance_ms(&mut world, 10_000);

@@ -1,4 +1,4 @@
-//! Answers on demand.
+//! Injected API responses.
 
 use super::super::kit::*;
 use evenkeel::{

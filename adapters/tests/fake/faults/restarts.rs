@@ -1,4 +1,4 @@
-//! Containers that are started again in the same pod; pods of which only a sidecar lives.
+//! In-place container restarts, and pods in which only a sidecar is still running.
 
 use super::super::kit::*;
 use super::{condition, state};

@@ -1,4 +1,4 @@
-//! Pods that find no place.
+//! Pods that cannot be scheduled.
 
 use super::super::kit::*;
 use super::condition;

@@ -64,7 +64,7 @@ fn webhook_additions_are_validated() {
     world.set_webhook(Some(Webhook::with_sidecar("main")));
     let pod = create(&mut world, "a");
     assert_eq!(containers(&pod), ["main"], "there is one already");
-    // A quota of memory wants every container to say what it needs.
+    // A memory quota requires every container to have a memory request.
     world.set_webhook(Some(Webhook::with_sidecar("istio-proxy")));
     world.set_quota(Some(Quota {
         name: "mem".into(),
