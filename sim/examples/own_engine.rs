@@ -1,6 +1,6 @@
-//! An engine of your own in the simulator: a thousand lives in virtual time, in which pods crash, nodes go, requests
-//! get lost and the driver dies. The fleet has to keep every promise of Evenkeel's, and the engine its own: no job is
-//! lost.
+//! Tests a custom engine in the simulator. It runs up to a thousand generated test cases in virtual
+//! time, in which pods crash, nodes fail, requests are lost and the driver dies. The simulator
+//! checks Evenkeel's invariants, and this example checks the engine's own: no job is lost.
 //!
 //! ```sh
 //! cargo run --release -p evenkeel-sim --example own_engine
@@ -28,7 +28,7 @@ use std::{
 
 const JOBS: usize = 1000;
 
-/// What you ship, and want to try: who does which job.
+/// The production logic under test, which tracks the assignment of jobs to executors.
 struct Jobs {
     todo: Vec<usize>,
     in_progress: BTreeMap<ExecutorId, usize>,
@@ -51,19 +51,20 @@ impl Jobs {
     }
 }
 
-/// What joins it to the simulator: the same that joins it to a fleet's `Handle` and events in production.
+/// Connects [`Jobs`] to the simulator. In production, similar code connects it to a fleet's
+/// `Handle` and events.
 struct SimAdapter {
     jobs: Rc<RefCell<Jobs>>,
-    /// Who is connected, and of which group.
+    /// The connected executors and their groups.
     executors: BTreeMap<ExecutorId, Group>,
-    /// Who is to go when its job is done.
+    /// Executors that get no new job after their current one.
     draining: BTreeSet<ExecutorId>,
     status: Arc<Status>,
-    /// Whose job ends when that timer runs out.
+    /// Indexed by timer token: the executor that finishes its job when that timer fires.
     timers: Vec<ExecutorId>,
 }
 
-/// The timer that looks for an excess.
+/// Timer token of the periodic check for excess executors.
 const EXCESS_CHECK_TOKEN: u64 = u64::MAX;
 
 impl SimAdapter {
@@ -74,7 +75,8 @@ impl SimAdapter {
         self.timers.push(executor);
     }
 
-    /// Lets go those who are more than wanted, the newest first: nobody else may take them (SHRINK-2).
+    /// Releases excess executors, newest first. The controller does not remove running executors on
+    /// its own (SHRINK-2).
     fn release_excess(&self, ctx: &mut EngineContext<'_>) {
         for (name, group) in &self.status.groups {
             let excess = group.counting.saturating_sub(group.target + group.rolling);
@@ -133,7 +135,8 @@ impl Engine for SimAdapter {
         self.release_excess(ctx);
     }
 
-    /// A new controller knows only what the cluster shows: registrations are the engine's to repeat.
+    /// A new controller only knows the cluster's state, so the engine must report its registrations
+    /// again.
     fn restarted(&mut self, ctx: &mut EngineContext<'_>) {
         self.draining.clear();
         for executor in self.executors.keys() {
@@ -146,7 +149,7 @@ impl Engine for SimAdapter {
     }
 }
 
-/// Lives that story through, and says what went wrong.
+/// Runs the test case, and returns a description of the failure if there is one.
 fn find_failure(case: &TestCase) -> Option<String> {
     let jobs = Rc::new(RefCell::new(Jobs {
         todo: (0..JOBS).collect(),
@@ -172,7 +175,7 @@ fn main() -> ExitCode {
     let mut runs = 0;
     for seed in 0..1000 {
         let mut case = generate::test_case(seed, None, &Mix::Swarm);
-        // Such a fleet has no engine.
+        // Skip fleets that are configured to run without an engine.
         if case.config.engine == EngineMode::None {
             continue;
         }
@@ -180,7 +183,8 @@ fn main() -> ExitCode {
         let Some(mut failure) = find_failure(&case) else {
             continue;
         };
-        // What happened is left out, one thing after another, as long as something still goes wrong.
+        // Shrink the test case: remove events one at a time, and keep each removal if the case
+        // still fails.
         for index in (0..case.happenings.len()).rev() {
             let mut shorter = case.clone();
             shorter.happenings.remove(index);

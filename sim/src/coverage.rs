@@ -1,4 +1,5 @@
-//! The table of pairs met: which rules decided something within a minute of which faults.
+//! The coverage table, which counts how often each rule fired during or within a minute after each
+//! kind of fault.
 
 use crate::test_case::Kind;
 use evenkeel::core::{
@@ -10,7 +11,7 @@ use evenkeel::core::{
 
 macro_rules! rules {
     ($($rule:ident = $name:literal,)*) => {
-        /// The rules that can be seen to decide, from outside, by their names in the design.
+        /// The rules whose decisions are visible in a controller's inputs and outputs.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
         #[allow(missing_docs, reason = "the rules are described in docs/rules.md")]
         pub enum Rule {
@@ -18,10 +19,10 @@ macro_rules! rules {
         }
 
         impl Rule {
-            /// All of them.
+            /// All rules.
             pub const ALL: &[Rule] = &[$(Rule::$rule),*];
 
-            /// Its name.
+            /// Returns the rule's name in `docs/rules.md`.
             #[must_use]
             pub const fn name(self) -> &'static str {
                 match self { $(Self::$rule => $name),* }
@@ -63,24 +64,24 @@ rules! {
     Spot = "SPOT",
 }
 
-/// How many rules there are.
+/// Number of rules.
 const COUNT: usize = Rule::ALL.len();
 
-/// How long after a fault a decision counts as having met it.
+/// How long after the end of a fault a rule's decision is still attributed to that fault.
 const WINDOW: Span = Span::seconds(60);
 
-/// How often each rule decided something within a minute of each kind of fault.
+/// Counts how often each rule fired during or within a minute after each kind of fault.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Coverage {
-    /// By kind, then rule.
+    /// Decision counts, indexed by fault kind and then by rule.
     counts: Vec<[u64; COUNT]>,
-    /// How often each kind struck.
+    /// Number of injections of each fault kind.
     injections: Vec<u64>,
-    /// Until when each kind is met.
+    /// For each fault kind, the time until which decisions are attributed to it.
     active_until: Vec<Time>,
-    /// What is met at all times.
+    /// For each fault kind, whether it is active for the whole run.
     permanent: Vec<bool>,
-    /// The kinds that are met now, and some that were.
+    /// Indexes of the active fault kinds. Expired ones are removed lazily.
     active: Vec<usize>,
 }
 
@@ -98,7 +99,7 @@ impl Default for Coverage {
 }
 
 impl Coverage {
-    /// A fault strikes, and goes on for that long.
+    /// Records the injection of a fault that lasts for `duration`.
     pub(crate) fn record_fault(&mut self, now: Time, kind: Kind, duration: Span) {
         let kind = kind as usize;
         self.injections[kind] += 1;
@@ -107,7 +108,7 @@ impl Coverage {
         self.activate(kind);
     }
 
-    /// That fault is met by everything in this life.
+    /// Records a fault that is active for the whole run.
     pub fn record_permanent_fault(&mut self, kind: Kind) {
         self.injections[kind as usize] += 1;
         self.permanent[kind as usize] = true;
@@ -120,7 +121,8 @@ impl Coverage {
         }
     }
 
-    /// A controller is given something; `old`: it shows what is over.
+    /// Records the rules that an input exercises. `is_stale` means that the input is older than the
+    /// controller's view.
     pub(crate) fn on_input(&mut self, now: Time, input: &Input, is_stale: bool) {
         if is_stale {
             self.record_rule(now, Rule::See2);
@@ -161,14 +163,14 @@ impl Coverage {
         }
     }
 
-    /// Another life begins: what struck in the one before is not met in it.
+    /// Starts a new run, in which the faults of the previous run are no longer active.
     pub fn start_run(&mut self) {
         self.active.clear();
         self.active_until.fill(Time(0));
         self.permanent.fill(false);
     }
 
-    /// Adds what another life met.
+    /// Adds the counts of `other` to this table.
     pub fn add(&mut self, other: &Self) {
         for (row, other_row) in self.counts.iter_mut().zip(&other.counts) {
             for (total, count) in row.iter_mut().zip(other_row) {
@@ -180,13 +182,13 @@ impl Coverage {
         }
     }
 
-    /// How often that rule decided within a minute of that fault.
+    /// Returns how often `rule` fired during or within a minute after a fault of this kind.
     #[must_use]
     pub fn count(&self, kind: Kind, rule: Rule) -> u64 {
         self.counts[kind as usize][rule as usize]
     }
 
-    /// How often that kind struck.
+    /// Returns how often a fault of this kind was injected.
     #[must_use]
     pub fn injection_count(&self, kind: Kind) -> u64 {
         self.injections[kind as usize]

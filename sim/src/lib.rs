@@ -1,13 +1,17 @@
-//! The deterministic simulator: the very [`Controller`](evenkeel::core::Controller) that production runs, on the
-//! fake's [`World`](evenkeel::fake::World), in virtual time, from a seed.
+//! The deterministic simulator. It runs the production [`Controller`](evenkeel::core::Controller)
+//! against the fake cluster ([`World`](evenkeel::fake::World)) in virtual time, with all randomness
+//! derived from a seed.
 //!
-//! The same setup gives the same life, to the byte: [`Report::digest`] is over every input and output.
+//! A given setup always produces the same run, byte for byte. [`Report::digest`] is a hash of every
+//! input and output.
 //!
-//! - [`Life`] is one life: a [`Setup`] and an [`Engine`](engine::Engine) are driven through time.
-//! - A [`Story`](story::Story) is a life written down, with all that happens in it; [`search`] draws stories from seeds,
-//!   plays them with a [`Checker`](judge::Checker) looking on, and makes small what breaks an invariant.
-//! - [`pages`] makes pages of stories, to look at in a browser.
-//! - [`check`] plays scenario files: one story each, action by action.
+//! - [`Simulation`] is one run: it drives a [`Setup`] and an [`Engine`](engine::Engine) through
+//!   virtual time.
+//! - A [`TestCase`](test_case::TestCase) describes a run as data, including all injected faults.
+//!   [`search`] generates test cases from seeds, checks the [`invariants`] in each run, and shrinks
+//!   the test cases that violate one.
+//! - [`pages`] renders test case runs as HTML reports.
+//! - [`check`] runs hand-written scenario files, which assert each action of the controller.
 
 pub mod check;
 pub mod coverage;

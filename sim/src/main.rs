@@ -1,4 +1,4 @@
-//! `evenkeel-sim`: plays fleets and scenarios in virtual time.
+//! The `evenkeel-sim` command, which runs fleets and scenarios in virtual time.
 
 mod commands;
 
@@ -6,11 +6,12 @@ use clap::Parser;
 use commands::Command;
 use std::process::ExitCode;
 
-/// Lives are made of small allocations by the million.
+/// A faster allocator, because simulations make millions of small allocations.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-/// Plays fleets in virtual time, deterministically: the same seed gives the same life, to the byte.
+/// Simulates fleets deterministically in virtual time: the same seed produces the same run, byte
+/// for byte.
 #[derive(Parser)]
 #[command(
     version,

@@ -1,4 +1,4 @@
-//! Pages of stories: what a recorder kept, put before people's eyes.
+//! Builds HTML reports from recorded test case runs.
 
 use crate::{
     recorder::Recorder,
@@ -10,7 +10,8 @@ use evenkeel::{
     page::{self, Builder, Page, Source, Standing},
 };
 
-/// The page of a story that was played; `said` is what the story says that it comes to.
+/// Builds the report for a completed run. `expected` is the violation that the test case file
+/// records, if any.
 #[must_use]
 pub fn page(
     name: &str,
@@ -24,7 +25,7 @@ pub fn page(
     builder.finish()
 }
 
-/// The page as far as a recorder knows it: without the verdict.
+/// Returns a page builder with the recorded steps and faults, but without the verdict.
 #[must_use]
 pub fn builder(name: &str, case: &TestCase, recorder: &Recorder) -> Builder {
     let mut builder = Builder::new(name, Source::Story, FLEET.into());
@@ -68,7 +69,7 @@ pub fn builder(name: &str, case: &TestCase, recorder: &Recorder) -> Builder {
     builder
 }
 
-/// The kind of fault, and what that is.
+/// Returns the name and description of the event's fault kind.
 fn describe_event(event: &Event) -> String {
     match event.kind() {
         Some(kind) => format!("{}: {}", kind.name(), kind.says()),

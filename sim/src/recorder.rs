@@ -1,29 +1,30 @@
-//! Keeps what went in and came out of each controller, and what struck: for reports and timelines.
+//! Records each controller's inputs and outputs and the injected faults, for HTML reports and
+//! timelines.
 
 use crate::test_case::Event;
 use evenkeel::core::{Time, flight};
 
-/// What a life was, step by step.
+/// Step-by-step recording of a simulation run.
 #[derive(Clone, Debug, Default)]
 pub struct Recorder {
-    /// Each process: its number, when it began and when it died, by the world's clock.
+    /// The number, start time and (if it died) time of death of each process, in simulation time.
     pub processes: Vec<(u32, Time, Option<Time>)>,
-    /// Each step, in order.
+    /// All controller steps, in order.
     pub steps: Vec<Step>,
-    /// What struck, in order.
+    /// The injected events and their times, in order.
     pub struck: Vec<(Time, Event)>,
-    /// When faults were over.
+    /// Time at which fault injection ended and the cluster was healed.
     pub calm: Option<Time>,
 }
 
-/// One input of one controller, and what came of it.
+/// One input to a controller, and the outputs that it produced.
 #[derive(Clone, Debug)]
 pub struct Step {
-    /// Which process.
+    /// Number of the process that handled the input.
     pub process: u32,
-    /// When, by the world's clock.
+    /// Simulation time of the step.
     pub world: Time,
-    /// The step, by the process's own clock.
+    /// The input and outputs, timed by the process's local clock.
     pub step: flight::Step,
 }
 

@@ -1,31 +1,32 @@
-//! What a simulated life came to.
+//! The summary of a simulation run.
 
 use evenkeel::core::Status;
 use serde::Serialize;
 use std::collections::BTreeMap;
 
-/// What a simulated life came to.
+/// Summary of a simulation run.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct Report {
-    /// Over every input and output of every controller, and the state of the world at the end, in hexadecimal: the same
-    /// for the same setup.
+    /// Hexadecimal hash of every input and output of every controller and of the final cluster
+    /// state. Runs with the same setup have the same digest.
     pub digest: String,
-    /// How long it lasted, in virtual milliseconds.
+    /// Duration of the run, in virtual milliseconds.
     pub virtual_ms: u64,
-    /// Inputs that the controllers were given.
+    /// Number of inputs that the controllers handled.
     pub inputs: u64,
-    /// How many controllers there were, one after another or at a time.
+    /// Number of controller processes that were started, whether in sequence or concurrently.
     pub controllers: u64,
-    /// Effects that took place, by what was asked: `create`, `delete`, `mark`, `resize`, `create claim`, `delete claim`.
+    /// Number of writes that the API server applied, by verb: `create`, `delete`, `mark`, `resize`,
+    /// `create claim`, `delete claim`.
     pub effects: BTreeMap<&'static str, u64>,
-    /// Ends that the engine was told, by cause.
+    /// Number of executors that were reported as lost, by cause.
     pub lost: BTreeMap<&'static str, u64>,
-    /// Pods of the fleet that are in the world at the end.
+    /// Number of the fleet's pods that exist at the end of the run.
     pub pods: u64,
-    /// Claims of the fleet that are in the world at the end.
+    /// Number of the fleet's claims that exist at the end of the run.
     pub claims: u64,
-    /// How the fleet stood at the end.
+    /// Status of the fleet at the end of the run.
     pub status: Status,
-    /// The controller had finished, after a shutdown.
+    /// Whether the controller completed a shutdown.
     pub finished: bool,
 }

@@ -1,4 +1,4 @@
-//! What happened in a life, a line each: for people.
+//! Formats a recorded run as a human-readable timeline, with one line per event.
 
 use crate::recorder::Recorder;
 use evenkeel::core::{
@@ -7,7 +7,7 @@ use evenkeel::core::{
     output::Action,
 };
 
-/// The last `most` lines of what happened.
+/// Returns the last `max_lines` lines of the timeline.
 #[must_use]
 pub fn lines(recorder: &Recorder, max_lines: usize) -> Vec<String> {
     let mut entries: Vec<(Time, String)> = Vec::new();
@@ -59,7 +59,8 @@ fn is_notable(output: &Output) -> bool {
     )
 }
 
-/// What is worth a line even where it leads to nothing.
+/// Describes an input that always gets a line. Returns `None` for inputs that only get one if they
+/// cause a notable output.
 fn input(input: &Input) -> Option<String> {
     Some(match input {
         Input::Wake | Input::Lease(_) | Input::Relist => return None,

@@ -1,11 +1,11 @@
-//! Which values have the same fingerprint, and so count as one state of a small world.
+//! Tests which values have the same fingerprint, and so are treated as one state by the explorer.
 
 use evenkeel::core::{ActionId, Revision, Time};
 use evenkeel_sim::explore::canon::fingerprint;
 use serde::Serialize;
 
 fn hash(value: &impl Serialize, now: u64) -> u128 {
-    // Pods take turns.
+    // Revisions alternate between two pods.
     fingerprint(value, Time(now), 1000, &|revision| revision % 2)
 }
 
@@ -40,11 +40,11 @@ fn revisions_are_ranked_per_pod_and_relative_to_lists() {
         let listed = Revision::new(listed);
         hash(&Known { listed, seen }, 0)
     };
-    // Of two pods, the order says nothing.
+    // The relative order of revisions of different pods does not matter.
     assert_eq!(hash_of(10, [3, 6]), hash_of(10, [7, 6]));
-    // Of one pod, it does.
+    // The order of revisions of the same pod matters.
     assert_ne!(hash_of(10, [3, 5]), hash_of(10, [5, 3]));
-    // Nor are those the same on two sides of what was listed.
+    // A revision before the list's revision differs from one after it.
     assert_ne!(hash_of(10, [3, 6]), hash_of(4, [3, 6]));
     assert_eq!(hash_of(6, [3, 6]), hash_of(7, [3, 6]));
 }

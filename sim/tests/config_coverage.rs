@@ -1,13 +1,14 @@
-//! The search tries each knob of the core: what no story sets breaks nothing.
+//! Checks that generated test cases vary every config option of the core. The search cannot find
+//! bugs in an option that is never set.
 
 use evenkeel_sim::generate::{self, Mix, Size};
 use serde_json::{Map, Value};
 use std::collections::{BTreeMap, HashSet};
 
-/// Those that the core does not decide by.
+/// Options that only the shell uses, so they do not affect the core's decisions.
 const SHELL_ONLY_OPTIONS: [&str; 1] = ["shrinking.protect_busy"];
 
-/// What stories set each knob to, by family.
+/// The values that test cases assign to each option of one config section.
 #[derive(Default)]
 struct Section {
     count: usize,
@@ -24,7 +25,8 @@ impl Section {
         }
     }
 
-    /// Those that have one value in all stories. Some are written down only where they are set.
+    /// Returns the options that have the same value in all test cases. An option that is sometimes
+    /// absent does vary, because some are serialized only when set.
     fn never_varied(&self) -> impl Iterator<Item = &str> {
         let is_constant =
             |(count, values): &(usize, HashSet<String>)| *count == self.count && values.len() < 2;

@@ -1,4 +1,5 @@
-//! The regression corpus: each story once broke an invariant, and does no more. And a story is read as it is written.
+//! Replays the regression corpus, in which each test case once violated an invariant. Also tests
+//! the serialization of test cases.
 
 use evenkeel_sim::{
     generate::{self, Mix, Size},

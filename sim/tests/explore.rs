@@ -1,4 +1,4 @@
-//! Small worlds gone through as a whole: nothing that can happen there breaks an invariant.
+//! Explores small models exhaustively and checks that no reachable state violates an invariant.
 
 use evenkeel::core::config::EngineMode;
 use evenkeel_sim::explore::{
@@ -19,7 +19,7 @@ fn scope(targets: &[u64], faults: u32, crashes: u32) -> Scope {
     }
 }
 
-/// What was broken, and how many states there are.
+/// Returns the counterexample, if any, and the number of states visited.
 fn run_explorer(scope: &Scope, jobs: usize) -> (Option<Counterexample>, u64) {
     let progress = Progress::default();
     let found = explore(scope, jobs, &progress);
@@ -74,7 +74,8 @@ fn state_count_is_independent_of_thread_count() {
     assert_eq!(run_explorer(&scope, 1).1, run_explorer(&scope, 2).1);
 }
 
-/// How a state goes on: the fingerprints that come after it. That is looked at for one state in `of`, each time it is met.
+/// Returns the sorted fingerprints of a state's successors. Only one state in `sample_every` is
+/// sampled, chosen by fingerprint; the result is empty for the others.
 fn successors(state: &State, sample_every: u128) -> Vec<u128> {
     if !state.fingerprint().is_multiple_of(sample_every) {
         return Vec::new();
@@ -91,7 +92,8 @@ fn successors(state: &State, sample_every: u128) -> Vec<u128> {
     successors
 }
 
-/// What makes it right to follow only one of those that count as the same.
+/// Checks that states with equal fingerprints have equal successors, which is what makes
+/// deduplication sound.
 fn assert_equivalent_states_have_same_successors(scope: Scope, sample_every: u128) {
     let scope = Arc::new(scope);
     let first = State::initial(Arc::clone(&scope), None);
@@ -129,7 +131,7 @@ fn equivalent_states_have_same_successors() {
         order: Order::Free,
         ..scope(&[2], 0, 0)
     };
-    // The second has so few states that a sample could miss nearly all that are met again.
+    // The second scope has so few states that sampling could miss nearly all revisited ones.
     for (scope, sample_every) in [(registering, 4), (free, 1), (scope(&[1, 0], 0, 1), 4)] {
         assert_equivalent_states_have_same_successors(scope, sample_every);
     }

@@ -1,4 +1,5 @@
-//! A fleet that runs on spot nodes, and on others while those are short (NEXT).
+//! Tests a fleet that runs on spot nodes and falls back to on-demand nodes while spot capacity is
+//! unavailable (NEXT).
 
 use evenkeel::{
     PodTemplate,
@@ -84,7 +85,7 @@ fn setup() -> Setup {
     }
 }
 
-/// How many pods are on nodes that are no spot nodes.
+/// Returns the number of pods on on-demand nodes.
 fn count_on_demand_pods(sim: &mut Simulation) -> usize {
     let spot = spot();
     let pods = sim.world().pods();
@@ -94,7 +95,7 @@ fn count_on_demand_pods(sim: &mut Simulation) -> usize {
         .count()
 }
 
-/// Lives on for so long, with at least 95% of the target at all times.
+/// Runs for `minutes` and asserts that at least 95% of the target is serving throughout.
 fn run_and_assert_serving(sim: &mut Simulation, minutes: u64) {
     for _ in 0..minutes * 12 {
         sim.run(Span::seconds(5));
@@ -116,7 +117,7 @@ fn fleet_uses_on_demand_nodes_only_during_spot_outages() {
     let engine = engine::default_engine(EngineBehavior::PROMPT, &setup.config);
     let mut sim = Simulation::watched(setup, engine, Some(checker), None, None);
     sim.run(Span::seconds(60));
-    // How long spot nodes are there, and then how long they are not.
+    // Minutes for which spot nodes are available, then minutes for which they are unavailable.
     for (available, unavailable) in [(30, 10), (10, 20), (15, 5)] {
         run_and_assert_serving(&mut sim, available / 2);
         assert_eq!(count_on_demand_pods(&mut sim), 0);

@@ -1,4 +1,5 @@
-//! tests/faults.md is whole: a hundred faults by number, kinds of faults that exist, and for each a scenario or a reason.
+//! Checks that tests/faults.md lists 100 numbered faults, names only existing fault kinds, and has
+//! a scenario or an explanation for each fault.
 
 use evenkeel_sim::{check, test_case::Kind};
 use std::{
@@ -11,7 +12,7 @@ fn root() -> &'static Path {
     Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/.."))
 }
 
-/// The faults that a scenario's `about` names, as in `faults 11, 45 and 67`.
+/// Returns the fault numbers in a scenario's `about` line, as in `faults 11, 45 and 67`.
 fn referenced_faults(text: &str) -> Vec<usize> {
     let about = text.lines().find_map(|line| line.strip_prefix("about:"));
     let about = about.unwrap_or_default().to_lowercase();

@@ -1,4 +1,4 @@
-//! Nothing that comes in, however odd, breaks a law of the core, or makes it panic.
+//! Checks that no input, however malformed, makes the core violate an invariant or panic.
 
 use evenkeel::core::{Controller, Input, Span, Time};
 use evenkeel_sim::{
@@ -9,7 +9,7 @@ use evenkeel_sim::{
 use serde_json::Value;
 use std::ops::Range;
 
-/// One value in fifty becomes one that is at the end of what can be said, or beyond it.
+/// Replaces about one value in fifty with a boundary or invalid value.
 fn distort(value: &mut Value, rng: &mut fastrand::Rng) {
     match value {
         Value::Array(items) => items.iter_mut().for_each(|item| distort(item, rng)),

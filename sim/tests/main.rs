@@ -1,4 +1,4 @@
-//! All that is tried from outside this crate, in one program: each further one would be linked anew.
+//! The crate's integration tests, combined into one binary to avoid linking each separately.
 
 mod canon;
 mod config_coverage;

@@ -1,4 +1,4 @@
-//! Pages of stories: what they show is what was recorded.
+//! Checks that the HTML report of a test case matches what was recorded.
 
 use evenkeel::page::{Kind, Page, Standing, State};
 use evenkeel_sim::{

@@ -1,4 +1,4 @@
-//! All scenarios of the project hold.
+//! Runs all of the project's scenario files.
 
 use evenkeel_sim::check;
 use std::{
@@ -10,10 +10,10 @@ use std::{
     thread,
 };
 
-/// More than so many need not be told: what breaks them all is one thing.
+/// Maximum number of failures to report. More than this usually have a single cause.
 const MAX_REPORTED_FAILURES: usize = 20;
 
-/// The project's scenarios.
+/// Returns the directory of the project's scenarios.
 fn scenarios_dir() -> PathBuf {
     PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/scenarios"))
 }

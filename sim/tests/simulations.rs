@@ -1,4 +1,4 @@
-//! Lives in virtual time: the same seed, the same life; and each ends where it should.
+//! Checks that simulation runs are deterministic for a seed and end in the desired state.
 
 use evenkeel::{
     PodTemplate,
@@ -82,7 +82,8 @@ fn same_seed_gives_same_run() {
     assert_ne!(digests(3).digest, digests(4).digest);
 }
 
-/// Lives through bad weather and crashes of the controller, then waits for calm; shut down, nothing is left.
+/// Runs with random faults and controller crashes, stops the faults, and checks that the fleet
+/// converges. Then checks that a shutdown leaves no pods.
 fn run_with_faults(seed: u64, engine: EngineMode) {
     let mut sim = start_simulation(setup(seed, engine, &[("a", 15), ("b", 5)]));
     for _ in 0..4 {
@@ -107,8 +108,8 @@ fn run_with_faults(seed: u64, engine: EngineMode) {
     );
 }
 
-/// The same, where each executor has a claim of its own: at rest there are no more of them than executors, each in use
-/// by one; and none is left at the end.
+/// Like `run_with_faults`, but with one claim per executor. After convergence each executor must
+/// have its own claim, with no spare claims if `wait` is set. A shutdown must leave no claims.
 fn run_with_faults_and_claims(seed: u64, wait: bool) {
     let mut setup = setup(seed, REGISTERING, &[("a", 12), ("b", 4)]);
     setup.config.other_groups.claims = Some(Claims {
@@ -141,7 +142,7 @@ fn run_with_faults_and_claims(seed: u64, wait: bool) {
         ..DesiredChange::default()
     });
     sim.run(Span::seconds(1800));
-    // The last claims are on their way out.
+    // Let the last claim deletions complete.
     let soon = sim.world().now().after(Span::seconds(1));
     sim.world().advance(soon);
     let report = sim.report();

@@ -1,4 +1,5 @@
-//! Each row of the table of ends comes about in stories, and is told as the table says.
+//! Checks that test cases can produce each row of the termination table, and that the controller
+//! reports it as the table specifies.
 
 use evenkeel::core::{
     Output, Span, Time,
@@ -16,13 +17,14 @@ use evenkeel_sim::{
 };
 use std::{collections::BTreeMap, sync::Arc};
 
-/// It runs soon.
+/// A startup time short enough that the pod is running when the fault is injected.
 const FAST_START: Span = Span(100);
-/// It still starts when that strikes it.
+/// A startup time long enough that the pod is still starting when the fault is injected.
 const SLOW_START: Span = Span::seconds(120);
 const FAULT_TIME: Time = Time(60_000);
 
-/// What is told first of an only executor to which that happens, one thing a second.
+/// Injects the events, one per second, into a fleet with one executor. Returns the cause and
+/// evidence of the first `Lost` notice.
 fn first_loss(
     startup_time: Span,
     with_sidecar: bool,

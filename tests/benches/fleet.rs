@@ -1,4 +1,4 @@
-//! Fleets in a given state for benches, made through the public API only.
+//! Builds fleets in a given state for benchmarks, using only the public API.
 
 use evenkeel::core::{
     ActionId, Config, Controller, ExecutorId, Group, Input, Output, RequestId, Revision, Time, Uid,
@@ -14,13 +14,13 @@ const FLEET: &str = "bench";
 const GROUP: &str = "workers";
 const TEMPLATE: u64 = 7;
 
-/// How many changes the cluster shows in a millisecond: more than any API server does.
+/// Simulated cluster changes per millisecond, which is more than any API server delivers.
 const CHANGES_PER_MS: u64 = 20;
 
-/// How far a pod has come.
+/// The stage of a pod's lifecycle.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stage {
-    /// On a node, its image being pulled.
+    /// Scheduled, and pulling its image.
     Pending,
     /// Running and ready.
     Running,
@@ -28,7 +28,7 @@ pub enum Stage {
     Failed,
 }
 
-/// What the cluster shows, and when.
+/// A simulated cluster that produces watch events and keeps the clock.
 #[derive(Clone)]
 pub struct Cluster {
     revision: u64,
@@ -37,23 +37,23 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    /// The moment of what is told next.
+    /// Returns the time of the next input.
     pub fn now(&self) -> Time {
         Time(self.waited + self.revision / CHANGES_PER_MS)
     }
 
-    /// Lets time pass until what is told next.
+    /// Advances the clock by `ms` milliseconds.
     pub fn wait(&mut self, ms: u64) {
         self.waited += ms;
     }
 
-    /// That the executor's pod is at that stage.
+    /// Returns a watch event that shows the executor's pod at `stage`.
     pub fn seen_event(&mut self, executor: ExecutorId, stage: Stage) -> Input {
         let event = WatchEvent::Seen(self.pod(executor, stage));
         self.event(event)
     }
 
-    /// That the executor's pod, last at that stage, is gone.
+    /// Returns a watch event for the deletion of the executor's pod, last seen at `stage`.
     pub fn deleted_event(&mut self, executor: ExecutorId, stage: Stage) -> Input {
         let event = WatchEvent::Left(PodView {
             deleting: Some(30),
@@ -62,7 +62,7 @@ impl Cluster {
         self.event(event)
     }
 
-    /// The executor's pod at that stage.
+    /// Returns the executor's pod at `stage`, with a new revision.
     pub fn pod(&mut self, executor: ExecutorId, stage: Stage) -> PodView {
         pod(executor, self.next_revision(), stage)
     }
@@ -78,18 +78,18 @@ impl Cluster {
     }
 }
 
-/// A controller that holds the lease, and the cluster and engine that answer it.
+/// A controller that holds the lease, with a simulated cluster and engine that respond to it.
 #[derive(Clone)]
 pub struct Fleet {
     pub controller: Controller,
     pub cluster: Cluster,
-    /// Effects under way.
+    /// Actions that have no response yet.
     open_actions: Vec<(ActionId, Action)>,
     list_request: RequestId,
 }
 
 impl Fleet {
-    /// One that wants so many executors, and waits for its first listing.
+    /// Returns a fleet with the given target that is waiting for its first list.
     pub fn leading(config: Config, incarnation: u32, target: u32) -> Self {
         let mut fleet = Self {
             controller: Controller::new(config, FLEET.into()),
@@ -113,7 +113,7 @@ impl Fleet {
         fleet
     }
 
-    /// One that has found no pods, and begins to make its own.
+    /// Returns a fleet that has listed no pods and has started to create them.
     pub fn new(config: Config, target: u32) -> Self {
         let mut fleet = Self::leading(config, 1, target);
         let nothing = fleet.listed(Vec::new(), Vec::new());
@@ -121,21 +121,21 @@ impl Fleet {
         fleet
     }
 
-    /// One whose executors are all made, and none of them seen yet.
+    /// Returns a fleet whose pods have all been created but not yet observed.
     pub fn created(config: Config, target: u32) -> Self {
         let mut fleet = Self::new(config, target);
         fleet.complete_actions();
         fleet
     }
 
-    /// One whose executors all run and are registered.
+    /// Returns a fleet whose executors are all running and registered.
     pub fn running(config: Config, target: u32) -> Self {
         let mut fleet = Self::new(config, target);
         fleet.settle();
         fleet
     }
 
-    /// The answer to the listing that was asked for last.
+    /// Returns the response to the most recent list request.
     pub fn listed(&mut self, pods: Vec<PodView>, claims: Vec<ClaimView>) -> Input {
         Input::Listed {
             request: self.list_request,
@@ -149,13 +149,13 @@ impl Fleet {
         }
     }
 
-    /// Whether as many count as are wanted.
+    /// Returns whether the current number of executors equals the target.
     pub fn is_full(&self) -> bool {
         let group = &self.controller.status().groups[GROUP];
         group.counting == group.target
     }
 
-    /// Tells the controller, and takes all that comes of it: how many outputs.
+    /// Feeds `input` to the controller, drains its outputs, and returns their number.
     pub fn handle(&mut self, input: Input) -> usize {
         self.controller.handle(self.cluster.now(), input);
         let mut outputs = 0;
@@ -171,7 +171,8 @@ impl Fleet {
         outputs
     }
 
-    /// Answers every effect, those too that come of the answers. The executors whose pods were made.
+    /// Completes all open actions, including those that the responses trigger, and returns the
+    /// executors whose pods were created.
     pub fn complete_actions(&mut self) -> Vec<ExecutorId> {
         let mut created = Vec::new();
         while let Some((id, action)) = self.open_actions.pop() {
@@ -191,7 +192,8 @@ impl Fleet {
         created
     }
 
-    /// Answers every effect, and lets new pods come up and register. The new executors.
+    /// Completes all open actions, lets the new pods start and register, and returns the new
+    /// executors.
     pub fn settle(&mut self) -> Vec<ExecutorId> {
         let created = self.complete_actions();
         for executor in &created {
@@ -204,12 +206,13 @@ impl Fleet {
         created
     }
 
-    /// The executor registers with the engine.
+    /// Registers the executor with the engine.
     pub fn register(&mut self, executor: ExecutorId) {
         self.handle(Input::Engine(EngineReport::Registered(executor)));
     }
 
-    /// The executor has just been seen to fail: another comes up, and its pod goes. The new one.
+    /// Completes the replacement of an executor whose failure was just observed, and returns the
+    /// replacement.
     pub fn recover(&mut self, failed: ExecutorId) -> ExecutorId {
         let created = self.settle();
         let gone = self.cluster.deleted_event(failed, Stage::Failed);
@@ -218,14 +221,14 @@ impl Fleet {
     }
 }
 
-/// The defaults, but for listings now and then: what is measured is told by watches.
+/// Returns the default config without periodic relists, so that only watch events are measured.
 pub fn config() -> Config {
     let mut config = evenkeel::defaults::config();
     config.seeing.relist_every = None;
     config
 }
 
-/// That the engine wants so many executors by now.
+/// Returns the input that sets the target.
 pub fn set_target(target: u32) -> Input {
     Input::Desired(DesiredChange {
         groups: group_specs(target),
@@ -242,7 +245,7 @@ fn group_specs(target: u32) -> BTreeMap<Group, GroupWish> {
     BTreeMap::from([(GROUP.into(), spec)])
 }
 
-/// A claim that no executor uses.
+/// Returns a claim that no executor uses.
 pub fn claim(nth: u32, bytes: u64) -> ClaimView {
     ClaimView {
         name: format!("{FLEET}-claim-1-{nth}").into(),
@@ -255,7 +258,7 @@ pub fn claim(nth: u32, bytes: u64) -> ClaimView {
     }
 }
 
-/// The view of an executor's pod, with everything that those of real pods hold.
+/// Returns the view of an executor's pod, with all the fields that a real pod has.
 fn pod(executor: ExecutorId, revision: Revision, stage: Stage) -> PodView {
     let n = executor.sequence;
     let labels = Labels {
@@ -299,7 +302,7 @@ fn pod(executor: ExecutorId, revision: Revision, stage: Stage) -> PodView {
     }
 }
 
-/// What is kept of a UID of 36 characters.
+/// Returns a UID in the compact form of a 36-character UUID.
 fn uid(executor: ExecutorId) -> Uid {
     Uid::Uuid(0x6f2c_1b0a_0000_4fff_8123 << 48 | u128::from(u64::from(executor)))
 }

@@ -1,17 +1,18 @@
-//! What the machine allows: the same updates on a map of std with counters per class, in place.
+//! A lower bound for the benchmarks: the same updates applied in place to a std map with per-class
+//! counters.
 
 use super::fleet::Stage;
 use evenkeel::core::ExecutorId;
 use std::collections::BTreeMap;
 
-/// The least that a fleet's keeper must do.
+/// The minimal bookkeeping that any fleet manager must do.
 #[derive(Default)]
 pub struct Floor {
     executors: BTreeMap<ExecutorId, Record>,
     by_class: [u64; 3],
 }
 
-/// 32 bytes: a stage, and room for a revision and a UID.
+/// A 32-byte record: a stage, plus space for a revision and a UID.
 pub struct Record {
     stage: Stage,
     _rest: [u64; 3],

@@ -1,5 +1,6 @@
-//! How soon many executors of a pool are hired, and have called their program: pods on a real control plane, with a task of this program
-//! standing in for each. `cargo bench -p evenkeel-tests --bench hire -- 1000`
+//! Measures how quickly many executors of a pool are hired and connect to the client program. The
+//! pods are on a real control plane, and a task in this process stands in for each. Run with `cargo
+//! bench -p evenkeel-tests --bench hire -- 1000`.
 
 use evenkeel_tests::{
     control_plane::{ControlPlane, assets, missing_message},
@@ -26,7 +27,7 @@ const TOKEN: &str = "bench";
 #[tokio::main]
 async fn main() -> io::Result<ExitCode> {
     if !std::env::args().any(|arg| arg == "--bench") {
-        // `cargo test --benches` only looks whether it starts.
+        // `cargo test --benches` only checks that the benchmark starts.
         println!("measures only where cargo bench starts it");
         return Ok(ExitCode::SUCCESS);
     }
@@ -98,7 +99,7 @@ async fn measure(size: usize) -> io::Result<()> {
     Ok(())
 }
 
-/// Waits to be hired, and calls the program whose address it is given.
+/// Acts as an executor: waits to be hired, then connects to the address that it receives.
 async fn stand_in(pool: String, id: String) -> io::Result<()> {
     let standby = async || {
         next(&mut post(&pool, &format!("executors/{id}/standby"), &Value::Null).await?).await
@@ -121,7 +122,7 @@ async fn post(address: &str, path: &str, body: &Value) -> io::Result<Lines<BufRe
     Ok(BufReader::new(stream).lines())
 }
 
-/// The next object of an answer.
+/// Returns the next JSON object of a streaming response.
 async fn next(lines: &mut Lines<BufReader<TcpStream>>) -> io::Result<Value> {
     loop {
         let line = lines.next_line().await?;

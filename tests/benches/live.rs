@@ -1,4 +1,4 @@
-//! How many bytes a value keeps allocated, counted by the allocator.
+//! Measures how many bytes a value keeps allocated, using a counting allocator.
 #![allow(
     unsafe_code,
     reason = "an allocator is wrapped, the one that the simulator has; crates that do so cost what is measured beside more"
@@ -12,7 +12,7 @@ use std::{
 };
 
 thread_local! {
-    /// Bytes that this thread has asked for, less those that it gave back.
+    /// Bytes that this thread has allocated, minus those that it has freed.
     static LIVE: Cell<isize> = const { Cell::new(0) };
 }
 
@@ -25,7 +25,7 @@ fn count(allocated: usize, freed: usize) {
     LIVE.set(LIVE.get() + allocated.cast_signed() - freed.cast_signed());
 }
 
-// SAFETY: every call is passed on as it came.
+// SAFETY: every call is forwarded unchanged.
 unsafe impl GlobalAlloc for Counting {
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         count(layout.size(), 0);
@@ -43,7 +43,7 @@ unsafe impl GlobalAlloc for Counting {
     }
 }
 
-/// What is left allocated of all that `make` allocates, while its value lives.
+/// Returns the number of bytes allocated by `make` that remain allocated while its result is alive.
 pub fn bytes<T>(make: impl FnOnce() -> T) -> f64 {
     let before = LIVE.get();
     let value = black_box(make());

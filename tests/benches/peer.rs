@@ -1,6 +1,8 @@
-//! Plays the traces that docs/performance.md compares with other programs, and prints a figure a line.
+//! Runs the workloads that docs/performance.md compares with other programs, and prints one figure
+//! per line.
 //!
-//! A line is `who<TAB>figure<TAB>N<TAB>value<TAB>unit`; who is `evenkeel`, or `floor` for what the machine allows.
+//! Each line is `subject<TAB>figure<TAB>N<TAB>value<TAB>unit`, where the subject is `evenkeel`, or
+//! `floor` for the lower bound.
 
 #[allow(dead_code, reason = "each bench uses its part")]
 mod fleet;
@@ -18,19 +20,21 @@ use std::{
 };
 
 const ROUNDS: usize = 5;
-/// How many executors fail one after another in a round of `steady`.
+/// Number of executors that fail, one after another, in a round of `steady`.
 const FAILURES: usize = 200;
-/// So far apart that no more than those of a round are in the window of failures (FAIL-1).
+/// Time between failures, chosen so that the failure window never holds more than one round's
+/// failures (FAIL-1).
 const BETWEEN_FAILURES_MS: u64 = 18_000;
 
-/// Measures fold, storm, steady and memory for fleets of N executors; each figure is the median of five rounds.
+/// Measures the figures `fold`, `storm`, `steady` and `memory` for fleets of N executors. Each is
+/// the median of five rounds.
 #[derive(Parser)]
 #[command(bin_name = "cargo bench -p evenkeel-tests --bench peer --")]
 struct Args {
-    /// How many executors, from 100 to 1000000; 1000, 10000 and 100000 where none is given
+    /// Number of executors, from 100 to 1000000 (default: 1000, 10000 and 100000)
     #[arg(value_name = "N", value_parser = clap::value_parser!(u32).range(100..=1_000_000))]
     sizes: Vec<u32>,
-    /// What cargo says when it measures, and does not only test
+    /// Passed by cargo bench, but not by cargo test
     #[arg(long, hide = true)]
     bench: bool,
 }
@@ -57,7 +61,7 @@ fn main() {
     figures.print();
 }
 
-/// What was measured, by N, figure and who; with its unit.
+/// The measured values and their unit, keyed by N, figure and subject.
 #[derive(Default)]
 struct Figures(BTreeMap<(u32, &'static str, &'static str), (Vec<f64>, &'static str)>);
 
@@ -80,7 +84,7 @@ impl Figures {
     fn print(self) {
         for ((n, figure, subject), (values, unit)) in self.0 {
             let value = median(values);
-            // Four digits that count.
+            // Print four significant digits.
             let decimals = (3.0 - value.log10().floor()).clamp(0.0, 9.0) as usize;
             println!("{subject}\t{figure}\t{n}\t{value:.decimals$}\t{unit}");
         }
@@ -96,21 +100,21 @@ fn nanos(time: Duration) -> f64 {
     time.as_secs_f64() * 1e9
 }
 
-/// Each executor's pod is seen pending, then each running.
+/// Returns updates that show every pod as pending, and then every pod as running.
 fn startup_updates(n: u32) -> impl Iterator<Item = (ExecutorId, Stage)> {
     let all = move |stage| (1..=n).map(move |nth| (ExecutorId::new(1, nth), stage));
     all(Stage::Pending).chain(all(Stage::Running))
 }
 
-/// Every tenth fails.
+/// Returns updates in which every tenth executor fails.
 fn failure_updates(n: u32) -> impl Iterator<Item = (ExecutorId, Stage)> {
     (10..=n)
         .step_by(10)
         .map(|nth| (ExecutorId::new(1, nth), Stage::Failed))
 }
 
-/// Makes a thousand updates at a time, as if they had just been decoded, and measures only what is done with them: the
-/// processor's time, so that other work on the machine counts less.
+/// Builds updates in batches of 1,000, as if they had just been decoded, and measures only their
+/// processing. Uses CPU time, so that other load on the machine matters less.
 fn measure<S, T>(
     state: &mut S,
     updates: impl Iterator<Item = (ExecutorId, Stage)>,
@@ -128,7 +132,7 @@ fn measure<S, T>(
     spent
 }
 
-/// What one update costs, with the snapshot before it kept alive, and without.
+/// Measures the cost of one update, with and without keeping the previous snapshot alive.
 fn measure_apply(n: u32, figures: &mut Figures) {
     for (figure, keeps) in [("fold_kept", true), ("fold", false)] {
         let Fleet {
@@ -138,7 +142,7 @@ fn measure_apply(n: u32, figures: &mut Figures) {
         } = Fleet::created(fleet::config(), n);
         let config = controller.config().clone();
         let mut state = (cluster, controller.snapshot().clone(), None);
-        // Nobody else holds on to what the snapshot shares.
+        // Drop the controller, so that nothing else shares the snapshot's data.
         drop(controller);
         let spent = measure(
             &mut state,
@@ -160,11 +164,13 @@ fn measure_apply(n: u32, figures: &mut Figures) {
     figures.add(n, "floor", "fold", nanos(spent) / f64::from(2 * n), "ns");
 }
 
-/// All pods come up and every tenth fails, with all decisions taken and answered after every single update.
+/// Measures all pods starting and every tenth failing, with a full reconcile and all responses
+/// after each update.
 fn storm(n: u32, figures: &mut Figures) {
     let mut fleet = Fleet::created(fleet::config(), n);
     let mut spent = time_controller(&mut fleet, startup_updates(n));
-    // What the engine says is no part of the trace; without it, these would be failures to start.
+    // Registrations are not part of the measured workload, but without them the failures would
+    // count as start failures.
     for nth in 1..=n {
         fleet.register(ExecutorId::new(1, nth));
     }
@@ -179,7 +185,8 @@ fn storm(n: u32, figures: &mut Figures) {
     figures.add(n, "floor", "storm", spent.as_secs_f64(), "s");
 }
 
-/// What the fleet's controller takes for these updates, from each to the end of all decisions on it.
+/// Returns the time that the controller needs to process the updates, including all resulting
+/// decisions.
 fn time_controller(
     fleet: &mut Fleet,
     updates: impl Iterator<Item = (ExecutorId, Stage)>,
@@ -197,7 +204,7 @@ fn time_controller(
     )
 }
 
-/// What the floor takes for them.
+/// Returns the time that the lower bound needs to process the updates.
 fn time_floor(floor: &mut Floor, updates: impl Iterator<Item = (ExecutorId, Stage)>) -> Duration {
     measure(
         floor,
@@ -211,7 +218,7 @@ fn time_floor(floor: &mut Floor, updates: impl Iterator<Item = (ExecutorId, Stag
     )
 }
 
-/// A fleet that runs, and loses one executor now and then.
+/// A running fleet that loses an executor from time to time.
 struct Steady {
     n: u32,
     fleet: Fleet,
@@ -250,7 +257,8 @@ impl Steady {
         }
     }
 
-    /// Executors fail here and there; from the update to the end of all decisions on it.
+    /// Fails scattered executors, and measures the time from each update to the end of the
+    /// resulting decisions.
     fn fail(&mut self, figures: &mut Figures) {
         let (mut controller_times, mut floor_times) = (Vec::new(), Vec::new());
         for _ in 0..FAILURES {

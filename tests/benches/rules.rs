@@ -1,4 +1,5 @@
-//! What one input costs, from telling it to the end of all decisions on it: one or two for each family of rules.
+//! Measures the cost of one input, including all resulting decisions, with one or two cases for
+//! each family of rules.
 
 #[allow(dead_code, reason = "each bench uses its part")]
 mod fleet;
@@ -14,7 +15,7 @@ use std::time::Duration;
 
 const SIZES: [u32; 2] = [1_000, 10_000];
 
-/// The most creates under way at once, by the defaults (GROW-4).
+/// The default maximum number of creates in flight (GROW-4).
 const WINDOW: usize = 128;
 
 fn main() {
@@ -35,7 +36,8 @@ fn main() {
     criterion.final_summary();
 }
 
-/// Tells copies of the fleet that input. So many outputs must come of it: else it is not what it is called.
+/// Benchmarks `input` on copies of the fleet. It must produce exactly `outputs` outputs, which
+/// confirms that the benchmark measures what its name says.
 fn bench(
     criterion: &mut Criterion,
     name: &str,
@@ -57,7 +59,7 @@ fn bench(
     });
 }
 
-/// One in the middle.
+/// Returns an executor in the middle of the fleet.
 fn middle_executor(n: u32) -> ExecutorId {
     ExecutorId::new(1, n / 2)
 }

@@ -1,5 +1,5 @@
-//! The async shell at scale: fleets like that of examples/churn.yaml on one fake cluster, in virtual time. Prints what that
-//! asked of the API server, and what it took of this machine.
+//! Benchmarks the async shell at scale: fleets like examples/churn.yaml on one fake cluster, in
+//! virtual time. Prints the API requests and this machine's resource usage.
 
 use clap::Parser;
 use evenkeel::{
@@ -14,25 +14,25 @@ use futures::future::join_all;
 use std::{collections::BTreeMap, error::Error, path::Path, sync::Arc, time::Duration};
 use tokio::time::{Instant, timeout_at};
 
-/// Runs fleets of N executors in all, of which one in a hundred crashes each minute.
+/// Runs fleets with a total of N executors, of which 1% crash each minute.
 #[derive(Parser)]
 #[command(bin_name = "cargo bench -p evenkeel-tests --bench shell --")]
 struct Args {
-    /// How many executors
+    /// Total number of executors
     #[arg(value_name = "N", default_value_t = 100_000, value_parser = clap::value_parser!(u32).range(100..=200_000))]
     executors: u32,
-    /// Among how many fleets they are divided
+    /// Number of fleets to divide the executors among
     #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..=100))]
     fleets: u32,
-    /// For how many minutes of virtual time, once all run
+    /// Minutes of virtual time to run after all executors have started
     #[arg(long, default_value_t = 60, value_parser = clap::value_parser!(u32).range(1..))]
     minutes: u32,
-    /// What cargo says when it measures, and does not only test
+    /// Passed by cargo bench, but not by cargo test
     #[arg(long, hide = true)]
     bench: bool,
 }
 
-/// A fleet that runs, and what became of its executors.
+/// A running fleet, with counts of its started and lost executors.
 struct BenchFleet {
     running: Running,
     cluster: FakeCluster,
@@ -61,7 +61,7 @@ impl BenchFleet {
         })
     }
 
-    /// Until as many have started as are wanted.
+    /// Waits until the target number of executors has started.
     async fn grow(&mut self) {
         while self.started < self.target {
             let event = self.running.events.recv().await;
@@ -89,7 +89,7 @@ impl BenchFleet {
     }
 }
 
-/// How many requests all fleets have sent, by verb.
+/// Returns the total number of requests sent by all fleets, by verb.
 fn calls(fleets: &[BenchFleet]) -> BTreeMap<&'static str, u64> {
     let mut sum = BTreeMap::new();
     for (verb, count) in fleets.iter().flat_map(|fleet| fleet.cluster.calls()) {

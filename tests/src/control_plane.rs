@@ -1,7 +1,7 @@
-//! A real Kubernetes control plane on loopback, for the length of a test.
+//! A real Kubernetes control plane that runs on loopback for the duration of a test.
 //!
-//! Its programs come from the folder that `KUBEBUILDER_ASSETS` names, else from `target/control-plane/` of the workspace,
-//! where `tests/control-plane/build.sh target/control-plane` builds them.
+//! The binaries are taken from the directory in `KUBEBUILDER_ASSETS`, or else from the workspace's
+//! `target/control-plane/`, where `tests/control-plane/build.sh target/control-plane` builds them.
 
 mod admin;
 mod assets;
@@ -28,10 +28,10 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// How long a program may take to start.
+/// Startup timeout for each component.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// What the control plane is to have, besides etcd and the API server.
+/// Selects the components to run in addition to etcd and the API server.
 #[derive(Clone, Debug, Default)]
 pub struct Builder {
     scheduler: bool,
@@ -42,42 +42,44 @@ pub struct Builder {
 }
 
 impl Builder {
-    /// With kube-scheduler, at 1,000 requests a second.
+    /// Enables kube-scheduler, with a limit of 1,000 requests per second.
     #[must_use]
     pub fn scheduler(mut self, on: bool) -> Self {
         self.scheduler = on;
         self
     }
 
-    /// With kube-controller-manager: garbage collection by owner, PodGC, quotas' own counts, service accounts.
+    /// Enables kube-controller-manager, which provides owner-based garbage collection, PodGC, quota
+    /// accounting and service accounts.
     #[must_use]
     pub fn controller_manager(mut self, on: bool) -> Self {
         self.controller_manager = on;
         self
     }
 
-    /// With KWOK, the fake kubelet, and so many nodes for it to keep. 0: without.
+    /// Enables KWOK, the fake kubelet, with the given number of nodes. 0 disables it.
     #[must_use]
     pub fn kwok_nodes(mut self, nodes: usize) -> Self {
         self.kwok_nodes = nodes;
         self
     }
 
-    /// Pods need a service account, as on most clusters; else the plugin that asks for one is off.
+    /// Requires pods to have a service account, as most clusters do. Otherwise the ServiceAccount
+    /// admission plugin is disabled.
     #[must_use]
     pub fn service_accounts(mut self, on: bool) -> Self {
         self.service_accounts = on;
         self
     }
 
-    /// One more flag for the API server.
+    /// Adds a flag to the API server's command line.
     #[must_use]
     pub fn api_server_flag(mut self, flag: &str) -> Self {
         self.flags.push(flag.to_owned());
         self
     }
 
-    /// Starts it, and waits until it serves.
+    /// Starts the control plane and waits until it is ready.
     pub async fn start(mut self) -> ControlPlane {
         if !self.service_accounts {
             let flag = "--disable-admission-plugins=ServiceAccount";
@@ -122,27 +124,29 @@ impl Builder {
     }
 }
 
-/// A program that needs the API server.
+/// A component that is a client of the API server, such as the scheduler.
 struct Client {
     program: String,
     flags: Vec<String>,
     running: Guarded,
 }
 
-/// One more API server on the same store; it ends when it is dropped.
+/// An additional API server on the same etcd. It is killed on drop.
 pub struct Replica {
-    /// Where it serves, on this machine.
+    /// The local port that the replica listens on.
     pub port: u16,
     _running: Guarded,
 }
 
-/// A running control plane. Everything of it ends when this is dropped, and also when this process dies in any way.
+/// A running control plane. All of its processes are killed on drop, or when this process dies for
+/// any reason.
 pub struct ControlPlane {
     assets: PathBuf,
     flags: Vec<String>,
     etcd_port: u16,
     port: u16,
-    /// In the order in which they end: those that need the API server before it, etcd last.
+    /// Fields are in shutdown order: clients of the API server first, then the API server, then
+    /// etcd.
     clients: Vec<Client>,
     api_server: Option<Guarded>,
     etcd: Option<Guarded>,
@@ -151,7 +155,7 @@ pub struct ControlPlane {
 }
 
 impl ControlPlane {
-    /// etcd and an API server, and what is added.
+    /// Returns a builder for a control plane with etcd, an API server and optional components.
     #[must_use]
     pub fn builder() -> Builder {
         Builder::default()
@@ -183,10 +187,10 @@ impl ControlPlane {
         self.path("kubeconfig")
     }
 
-    /// The second number of its Kubernetes' version.
+    /// Returns the Kubernetes minor version.
     ///
     /// # Panics
-    /// The API server does not say it.
+    /// Panics if the API server does not report a version.
     pub async fn minor_version(&self) -> u32 {
         let version = self.admin().get("/version").await.expect("it answers");
         let minor = version["minor"]
@@ -195,37 +199,37 @@ impl ControlPlane {
         minor.unwrap_or_else(|| panic!("no version: {version}"))
     }
 
-    /// Where the API server serves, on this machine.
+    /// Returns the API server's local port.
     #[must_use]
     pub fn port(&self) -> u16 {
         self.port
     }
 
-    /// Where etcd serves, on this machine.
+    /// Returns etcd's local port.
     #[must_use]
     pub fn etcd_port(&self) -> u16 {
         self.etcd_port
     }
 
-    /// A kubeconfig for a user of that name, who has only the rights that are granted to it.
+    /// Returns a kubeconfig for `user`, which has only the permissions explicitly granted to it.
     #[must_use]
     pub fn kubeconfig_for(&self, user: &str) -> PathBuf {
         self.kubeconfig_via(user, self.port)
     }
 
-    /// The same, by another port that leads to an API server.
+    /// Like `kubeconfig_for`, but connects through another local port that leads to an API server.
     #[must_use]
     pub fn kubeconfig_via(&self, user: &str, port: u16) -> PathBuf {
         files::kubeconfig_for(self.dir.path(), port, user)
     }
 
-    /// An administrator.
+    /// Returns an API client with administrator permissions.
     #[must_use]
     pub fn admin(&self) -> Admin {
         Admin::new(self.client())
     }
 
-    /// The administrator's client, which repeats nothing.
+    /// Returns the administrator's kube client, which never retries.
     #[must_use]
     pub fn client(&self) -> kube::Client {
         self.client_via(self.port)
@@ -237,13 +241,15 @@ impl ControlPlane {
         kube::Client::try_from(config).expect("a client of the control plane")
     }
 
-    /// What the API server was asked for pods and leases so far, in order of its answers.
+    /// Returns the requests for pods and leases that the API server has handled so far, ordered by
+    /// response time.
     #[must_use]
     pub fn audit(&self) -> Vec<AuditEvent> {
         audit::read(self.dir.path())
     }
 
-    /// What kube-scheduler, kube-controller-manager or KWOK has used so far; None where it is not there.
+    /// Returns the resource usage so far of kube-scheduler, kube-controller-manager or KWOK, or
+    /// `None` if it is not running.
     #[must_use]
     pub fn usage(&self, program: &str) -> Option<Usage> {
         let client = self
@@ -253,12 +259,12 @@ impl ControlPlane {
         Usage::of(client.running.pid()?)
     }
 
-    /// Ends the API server, as a crash would.
+    /// Kills the API server, simulating a crash.
     pub fn stop_api_server(&mut self) {
         self.api_server = None;
     }
 
-    /// Starts the API server, where it does not run, and waits until it serves.
+    /// Starts the API server if it is not running, and waits until it is ready.
     pub async fn start_api_server(&mut self) {
         if self.api_server.is_some() {
             return;
@@ -267,7 +273,8 @@ impl ControlPlane {
         self.wait_until_ready().await;
     }
 
-    /// Starts one more API server, which reaches the store by that port, and waits until it serves.
+    /// Starts an additional API server that reaches etcd through `etcd_port`, and waits until it is
+    /// ready.
     pub async fn replica(&self, etcd_port: u16) -> Replica {
         let port = free_port();
         let audit = format!("audit-{port}.log");
@@ -286,7 +293,8 @@ impl ControlPlane {
             format!("--secure-port={port}"),
             "--bind-address=127.0.0.1".to_owned(),
             "--advertise-address=127.0.0.1".to_owned(),
-            // Kubernetes 1.37 lets no Service lead to loopback, as `kubernetes` would.
+            // Kubernetes 1.37 rejects loopback endpoints, which the `kubernetes` Service would
+            // have.
             "--endpoint-reconciler-type=none".to_owned(),
             file("cert-dir", "certs"),
             file("tls-cert-file", "server.crt"),
@@ -304,7 +312,7 @@ impl ControlPlane {
         self.spawn("kube-apiserver", &flags)
     }
 
-    /// Waits until the API server serves.
+    /// Waits until the API server is ready.
     pub async fn wait_until_ready(&self) {
         self.poll_readiness(&self.client()).await;
     }
@@ -319,27 +327,29 @@ impl ControlPlane {
         }
     }
 
-    /// Ends the API server and starts it again: watches from before it are forgotten.
+    /// Restarts the API server, which drops all open watches.
     pub async fn restart_api_server(&mut self) {
         self.stop_api_server();
         self.start_api_server().await;
     }
 
-    /// Starts what of it was stopped, and waits until it serves.
+    /// Restarts etcd and the API server if they were stopped, and waits until they are ready.
     pub async fn restart_stopped(&mut self) {
         self.start_etcd();
         self.start_api_server().await;
         self.wait_until_ready().await;
     }
 
-    /// After an outage: starts the scheduler, the controller manager and KWOK anew, and waits until a new pod runs. Left
-    /// alone, they may wait for a minute before they try the API server again, and KWOK may have lost a pod.
+    /// Restarts the scheduler, the controller manager and KWOK after an outage, and waits until a
+    /// new pod runs. Without a restart, they may back off for a minute before they reconnect, and
+    /// KWOK may have missed a pod.
     pub async fn recover_from_outage(&mut self) {
         let clients: Vec<_> = std::mem::take(&mut self.clients)
             .into_iter()
             .map(|client| (client.program, client.flags))
             .collect();
-        // KWOK holds its nodes by leases, and takes nobody else's before they run out.
+        // KWOK holds a lease on each node, and the new instance would wait for the old leases to
+        // expire.
         let leases = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases";
         let leases_deleted = self.admin().delete(leases, &json!({})).await;
         leases_deleted.expect("deleted");
@@ -357,7 +367,7 @@ impl ControlPlane {
             if pod.is_ok_and(|pod| pod["status"]["phase"] == "Running") {
                 break;
             }
-            // It is there from the second time on.
+            // After the first iteration this fails because the pod already exists.
             let _ = admin.post("/api/v1/namespaces/default/pods", &probe).await;
             if touched.elapsed() > Duration::from_secs(1) {
                 self.touch_pending().await;
@@ -370,8 +380,9 @@ impl ControlPlane {
         deleted.expect("deleted");
     }
 
-    /// Changes an annotation of each pod that has a node and does not run yet: KWOK misses those that come while it takes their
-    /// node over, and looks again when they change. A kubelet misses none.
+    /// Updates an annotation on every pod that is scheduled but still pending. Unlike a kubelet,
+    /// KWOK misses pods that arrive while it takes over their node, and only notices them when they
+    /// change.
     async fn touch_pending(&self) {
         let admin = self.admin();
         let pending = "/api/v1/pods?fieldSelector=status.phase=Pending,spec.nodeName!=";
@@ -385,23 +396,24 @@ impl ControlPlane {
             );
             let revision = text("resourceVersion");
             let touch = json!({"metadata": {"annotations": {"touched-at": revision}}});
-            // It may be gone by now.
+            // The pod may have been deleted in the meantime.
             let _ = admin.merge(&path, &touch).await;
         }
     }
 
-    /// Changes the API server's certificate and that user's token, and starts the server anew: it reads them only then.
+    /// Rotates the API server's certificate and `user`'s token, then restarts the server, which
+    /// reads them only at startup.
     pub async fn rotate_credentials(&mut self, user: &str) {
         files::rotate(self.dir.path(), user);
         self.restart_api_server().await;
     }
 
-    /// Ends etcd, as a crash would.
+    /// Kills etcd, simulating a crash.
     pub fn stop_etcd(&mut self) {
         self.etcd = None;
     }
 
-    /// Keeps a copy of the store as it is now. Needs a moment without etcd.
+    /// Backs up etcd's data directory. This briefly stops etcd.
     pub async fn save_store(&mut self) {
         self.stop_etcd();
         copy_dir(&self.path("etcd"), &self.path("etcd-saved"));
@@ -409,10 +421,10 @@ impl ControlPlane {
         self.wait_until_ready().await;
     }
 
-    /// Puts the store back to how it was when it was saved, as from a backup.
+    /// Restores etcd from the backup made by `save_store`.
     ///
     /// # Panics
-    /// It was not saved.
+    /// Panics if there is no backup.
     pub async fn restore_store(&mut self) {
         self.stop_api_server();
         self.stop_etcd();
@@ -421,13 +433,14 @@ impl ControlPlane {
         self.start_api_server().await;
     }
 
-    /// The store behind the API server.
+    /// Returns a client for the API server's etcd.
     #[must_use]
     pub fn etcd(&self) -> Etcd {
         Etcd::new(self.etcd_port)
     }
 
-    /// Adds nodes of 64 CPUs, 256 GiB and 1,000 pods that KWOK keeps, and waits until they are ready.
+    /// Adds KWOK nodes with 64 CPUs, 256 GiB and capacity for 1,000 pods each, and waits until they
+    /// are ready.
     pub async fn add_nodes(&mut self, nodes: usize) {
         let admin = self.admin();
         let names: Vec<_> = (self.nodes..self.nodes + nodes)
@@ -447,7 +460,7 @@ impl ControlPlane {
         }
     }
 
-    /// Starts etcd, where it does not run.
+    /// Starts etcd if it is not running.
     pub fn start_etcd(&mut self) {
         if self.etcd.is_some() {
             return;
@@ -485,10 +498,11 @@ impl ControlPlane {
         Guarded::spawn(&self.assets.join(program), flags, self.dir.path(), &log)
     }
 
-    /// A command line as a user types it in the workspace's folder, where `kubectl` is the administrator's; what it says.
+    /// Runs a shell command line in the workspace directory, with `kubectl` configured as the
+    /// administrator, and returns its stdout.
     ///
     /// # Panics
-    /// It fails, or the API server warns.
+    /// Panics if the command fails or the API server returns a warning.
     #[must_use]
     pub fn shell(&self, line: &str) -> String {
         let path = std::env::var_os("PATH").unwrap_or_default();
@@ -498,7 +512,7 @@ impl ControlPlane {
             .current_dir(workspace())
             .env("PATH", std::env::join_paths(path).expect("plain paths"))
             .env("KUBECONFIG", self.kubeconfig())
-            // kubectl keeps what it learns of a server.
+            // kubectl writes its discovery cache under HOME.
             .env("HOME", self.dir.path())
             .env("NO_PROXY", "127.0.0.1")
             .output()
@@ -514,7 +528,7 @@ impl ControlPlane {
         self.dir.path().join(name)
     }
 
-    /// Waits a little; panics with the ends of the logs where it has been too long.
+    /// Sleeps briefly between polls. Panics with the tail of each log if `deadline` has passed.
     async fn pause(&self, deadline: Instant, condition: &str) {
         assert!(
             Instant::now() < deadline,
@@ -553,7 +567,7 @@ impl Drop for ControlPlane {
     }
 }
 
-/// In the place of what is there.
+/// Copies a directory, replacing the destination if it exists.
 fn copy_dir(from: &Path, to: &Path) {
     if to.exists() {
         std::fs::remove_dir_all(to).expect("our own folder");
@@ -568,7 +582,7 @@ fn copy_dir(from: &Path, to: &Path) {
     );
 }
 
-/// A port that nobody listens on now.
+/// Returns a port that is currently unused.
 fn free_port() -> u16 {
     let listener = std::net::TcpListener::bind(("127.0.0.1", 0)).expect("a free port");
     listener.local_addr().expect("its address").port()

@@ -1,5 +1,6 @@
-//! The built `evenkeel` command as a child process, and what is seen of it from outside: by its exit status and its
-//! lines, by a watch of ours, and by the API server's audit log; never by its own counts alone.
+//! Runs the built `evenkeel` binary as a child process and observes it from outside: through its
+//! exit status and output, an independent pod watch, and the API server's audit log. Tests never
+//! rely on the binary's own counters alone.
 
 mod cases;
 mod command;
@@ -24,10 +25,10 @@ pub use proxy::{Moment, Proxy, Trap, Write};
 
 use std::time::{Duration, Instant};
 
-/// Waits until it is so.
+/// Polls until `check` returns true.
 ///
 /// # Panics
-/// It is not so in time.
+/// Panics on timeout.
 pub async fn wait_until(what: &str, timeout: Duration, mut check: impl AsyncFnMut() -> bool) {
     let deadline = Instant::now() + timeout;
     while !check().await {

@@ -1,5 +1,5 @@
-//! An engine in this process: it registers each executor that starts, drains each that it is asked to, and keeps all
-//! that it is told.
+//! An in-process test engine. It registers every executor that starts, completes every drain
+//! request, and records all notices and warnings.
 
 use evenkeel::{
     Event, FleetBuilder, Handle, Running,
@@ -26,7 +26,7 @@ struct Received {
 
 /// A fleet and its engine.
 pub struct Engine {
-    /// Says and asks.
+    /// The handle for controlling and querying the fleet.
     pub handle: Handle,
     received: Arc<Mutex<Received>>,
     task: JoinHandle<()>,
@@ -36,17 +36,17 @@ impl Engine {
     /// Starts the fleet.
     ///
     /// # Panics
-    /// It does not start.
+    /// Panics if the fleet cannot be started.
     #[must_use]
     pub fn start(builder: FleetBuilder, cluster: impl Cluster) -> Self {
         let running = builder.start(Arc::new(cluster)).expect("it starts");
         Self::spawn(running, None)
     }
 
-    /// Starts the fleet, and Events about its Lease at that pace.
+    /// Starts the fleet, and publishes Kubernetes Events on its Lease with the given rate limit.
     ///
     /// # Panics
-    /// It does not start.
+    /// Panics if the fleet cannot be started.
     #[must_use]
     pub fn start_with_events(builder: FleetBuilder, cluster: KubeCluster, pace: Pace) -> Self {
         let cluster = Arc::new(cluster);
@@ -72,13 +72,13 @@ impl Engine {
         lock(&self.received).notices.clone()
     }
 
-    /// What was said of troubles with the cluster so far.
+    /// Returns the warnings about the cluster received so far.
     #[must_use]
     pub fn warnings(&self) -> Vec<String> {
         lock(&self.received).warnings.clone()
     }
 
-    /// Who was lost so far, by what, in that order.
+    /// Returns the executors lost so far with their causes, in order.
     #[must_use]
     pub fn lost(&self) -> Vec<(ExecutorId, Cause)> {
         let as_loss = |notice: Notice| match notice {
@@ -90,13 +90,13 @@ impl Engine {
         self.notices().into_iter().filter_map(as_loss).collect()
     }
 
-    /// How the fleet stands.
+    /// Returns the fleet's current status.
     #[must_use]
     pub fn status(&self) -> Arc<Status> {
         self.handle.status().borrow().clone()
     }
 
-    /// How many executors of that group are short for that reason.
+    /// Returns the number of executors that `group` is missing for `reason`.
     #[must_use]
     pub fn unmet(&self, group: &str, reason: Unmet) -> u64 {
         let status = self.status();
@@ -104,10 +104,10 @@ impl Engine {
         group.map_or(0, |group| group.short_for(reason))
     }
 
-    /// Waits until it is so.
+    /// Polls until `check` returns true.
     ///
     /// # Panics
-    /// It is not so in time.
+    /// Panics on timeout.
     pub async fn wait_until(&self, what: &str, timeout: Duration, check: impl Fn(&Self) -> bool) {
         let deadline = Instant::now() + timeout;
         while !check(self) {
@@ -124,17 +124,17 @@ impl Engine {
     /// Waits until the fleet is at its target.
     ///
     /// # Panics
-    /// It does not get there in time.
+    /// Panics on timeout.
     pub async fn wait_for_target(&self, timeout: Duration) {
         let at_target = |engine: &Self| engine.status().at_target;
         self.wait_until("it is at its target", timeout, at_target)
             .await;
     }
 
-    /// Ends the fleet.
+    /// Shuts the fleet down.
     ///
     /// # Panics
-    /// It does not end in time.
+    /// Panics on timeout.
     pub async fn shutdown(self, mode: Shutdown, timeout: Duration) {
         self.handle.shutdown(mode).expect("it runs");
         let ended = tokio::time::timeout(timeout, self.task).await;
@@ -164,7 +164,7 @@ async fn run(mut running: Running, mut reporter: Option<Reporter>, received: Arc
             }
             _ => continue,
         };
-        // What can't be said any more is of no use to a fleet that has ended.
+        // Sending only fails once the fleet has stopped, when the message no longer matters.
         let _ = match &notice {
             Notice::Started { executor, .. } => running.handle.registered(*executor),
             Notice::Drain { executor, .. } => running.handle.drained(*executor),

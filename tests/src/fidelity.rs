@@ -1,23 +1,26 @@
-//! The fake held against a real API server: both are asked the same, and must answer the same.
+//! Differential tests of the fake cluster against a real API server: both get the same requests and
+//! must return the same responses.
 //!
-//! [`Op`]s are what a client may ask, with objects by number; [`run`] plays them on a [`Server`] and gives what it said in a
-//! form that two servers can be compared by: UIDs and revisions by the order in which they came, no clocks.
+//! An [`Op`] is a client request that refers to objects by number. [`run`] executes a sequence of
+//! them on a [`Server`] and normalizes the responses for comparison: UIDs and revisions are
+//! numbered in order of appearance, and timestamps are removed.
 //!
-//! [`Step`]s are what somebody does at a [`Site`], where scheduler, kubelets and controllers act as well: there is compared how
-//! things stand once they have settled.
+//! A [`Step`] is a change made in a [`Site`], a namespace in which the scheduler, kubelets and
+//! controllers also act. Sites are compared by their state once it has settled.
 //!
-//! [`history`] has written cases of a server that forgets.
+//! [`history`] contains fixed cases in which the server loses its history.
 //!
-//! What is not compared:
-//! - Races: deeds that come out differently are done once more, and count where they do so again. On a busy machine a pod
-//!   whose owner never was may be collected before it is scheduled.
-//! - Moments: whether a timestamp is there counts, not what it is.
-//! - Fields that no fleet looks at, such as `managedFields` or `qosClass`.
-//! - How often a cause stands in a refusal: the server checks a patch several times, and says each time what is wrong.
-//! - Watches from revision 0, and lists in a watch: Evenkeel asks for neither.
-//! - What a quota is charged for creates that meet an existing pod: a real one counts them until it counts anew, in up to
-//!   5 minutes.
-//! - Nodes that go: the conformance suite has them.
+//! The following are not compared:
+//! - Races. Steps with differing results are run again, and only count if they differ again. On a
+//!   busy machine, a pod whose owner never existed may be garbage collected before it is scheduled.
+//! - Timestamp values. Only the presence of a timestamp is compared.
+//! - Fields that no fleet reads, such as `managedFields` or `qosClass`.
+//! - Duplicate causes in an error. The server validates a patch several times and reports the
+//!   problem each time.
+//! - Watches from revision 0, and streaming lists. Evenkeel uses neither.
+//! - Quota usage of creates that conflict with an existing pod. A real quota counts them until its
+//!   next resync, up to 5 minutes later.
+//! - Node removal, which the conformance suite covers.
 
 mod fake;
 mod fake_site;
@@ -51,7 +54,7 @@ use evenkeel::{
 };
 use serde_json::Value;
 
-/// A request, as it is sent.
+/// A concrete API request.
 #[derive(Clone, Debug)]
 #[allow(missing_docs, reason = "the requests are Kubernetes' own")]
 pub enum Call {
@@ -64,7 +67,7 @@ pub enum Call {
     Evict(String),
     Resize(String, Resize),
     List(ListOptions),
-    /// All events after that revision, up to the one that shows the pod of that name.
+    /// Watches from revision `from` until the first event for the pod named `until`.
     Watch {
         selector: String,
         from: u64,
@@ -89,12 +92,12 @@ pub struct Version {
     pub revision: u64,
 }
 
-/// What a request was answered with.
+/// A successful response.
 #[derive(Clone, Debug)]
 pub enum Reply {
-    /// That it was done.
+    /// Success without a body.
     Empty,
-    /// The object; only the fields that a fleet looks at.
+    /// An object, reduced to the fields that a fleet reads.
     Object(Value),
     /// A page of a list.
     List {
@@ -105,13 +108,13 @@ pub enum Reply {
         /// The token for the next page.
         next: Option<String>,
     },
-    /// The events of a watch: their type, and their object.
+    /// The events of a watch, each with its type and object.
     Events(Vec<(String, Value)>),
 }
 
-/// An API server that has a namespace for us alone, and no controllers.
+/// An API server with a dedicated namespace and no controllers.
 #[async_trait]
 pub trait Server: Send {
-    /// Asks it.
+    /// Sends a request and returns the response.
     async fn send(&mut self, call: Call) -> Result<Reply, Refused>;
 }

@@ -1,6 +1,7 @@
-//! What crosses Evenkeel's crates: a real control plane to run against, and the suite that every cluster adapter passes.
+//! Support for tests that span Evenkeel's crates: a real control plane to run against, and the
+//! suite that every cluster adapter must pass.
 //!
-//! These are tests' tools: what goes wrong in them panics, with what is needed to see why.
+//! These are test utilities, so they panic on failure, with enough context to diagnose it.
 
 pub mod control_plane;
 pub mod end_to_end;

@@ -1,12 +1,12 @@
-//! The manifests that users are given, in examples/kubernetes.
+//! Loads the manifests that ship in examples/kubernetes.
 
 use serde_json::Value;
 use std::path::Path;
 
-/// The text of one.
+/// Returns the text of the manifest `name`.
 ///
 /// # Panics
-/// There is none of that name.
+/// Panics if the manifest does not exist.
 #[must_use]
 pub fn text(name: &str) -> String {
     let dir = Path::new(concat!(
@@ -16,10 +16,10 @@ pub fn text(name: &str) -> String {
     std::fs::read_to_string(dir.join(name)).unwrap_or_else(|error| panic!("{name}: {error}"))
 }
 
-/// The objects in one.
+/// Returns the objects in the manifest `name`.
 ///
 /// # Panics
-/// There is none of that name, or it is no YAML.
+/// Panics if the manifest does not exist or is not valid YAML.
 #[must_use]
 pub fn objects(name: &str) -> Vec<Value> {
     serde_saphyr::from_multiple(&text(name)).unwrap_or_else(|error| panic!("{name}: {error}"))

@@ -1,6 +1,7 @@
-//! A cluster with real nodes: kubelets and containerd, as `tests/node` starts them.
+//! A cluster with real nodes (kubelets and containerd), as started by `tests/node`.
 //!
-//! Nothing of it can be reached from outside, so a test binary goes inside as a whole: see [`run`].
+//! The cluster is not reachable from outside, so the whole test binary re-executes itself inside
+//! it: see [`run`].
 
 mod cases;
 mod recorder;
@@ -16,9 +17,9 @@ use kube::{
 use serde_json::Value;
 use std::{path::PathBuf, process::Stdio};
 
-/// The cluster that this process is in.
+/// The cluster that this process runs in.
 pub struct Cluster {
-    /// An administrator.
+    /// An administrator client.
     pub admin: Admin,
     client: Client,
 }
@@ -39,19 +40,20 @@ impl Cluster {
         }
     }
 
-    /// The administrator's kubeconfig.
+    /// Returns the administrator's kubeconfig.
     ///
     /// # Panics
-    /// There is no cluster.
+    /// Panics if this process is not running inside the cluster.
     #[must_use]
     pub fn kubeconfig() -> PathBuf {
         std::env::var_os("KUBECONFIG").expect("in a cluster").into()
     }
 
-    /// What a command line says, as `tests/node/up.sh` would run it. `kubectl` is for that namespace.
+    /// Runs a shell command line in the environment of `tests/node/up.sh`, and returns its stdout.
+    /// `kubectl` targets `namespace`.
     ///
     /// # Panics
-    /// It fails.
+    /// Panics if the command fails.
     pub async fn shell(&self, namespace: &str, line: &str) -> String {
         let kubectl = "kubectl() { command kubectl -n \"$NAMESPACE\" \"$@\"; }";
         let output = tokio::process::Command::new("bash")
@@ -68,10 +70,10 @@ impl Cluster {
         stdout
     }
 
-    /// Makes a namespace, and waits until pods can be made there.
+    /// Creates a namespace and waits until pods can be created in it.
     ///
     /// # Panics
-    /// It is there already.
+    /// Panics if the namespace already exists.
     pub async fn create_namespace(&self, name: &str) {
         self.admin.create_namespace(name).await;
         let account = format!("/api/v1/namespaces/{name}/serviceaccounts/default");
@@ -81,10 +83,10 @@ impl Cluster {
         .await;
     }
 
-    /// The pods of a namespace.
+    /// Lists the pods of a namespace.
     ///
     /// # Panics
-    /// There is no answer.
+    /// Panics if the request fails.
     pub async fn pods(&self, namespace: &str) -> Vec<Value> {
         let path = format!("/api/v1/namespaces/{namespace}/pods");
         let mut pods = self.admin.get(&path).await.expect("a list");
@@ -92,5 +94,5 @@ impl Cluster {
     }
 }
 
-/// Whatever takes longer than this on a machine of two busy cores hangs.
+/// Anything that takes longer than this is hanging, even on a busy two-core machine.
 pub const TIMEOUT: std::time::Duration = std::time::Duration::from_secs(150);

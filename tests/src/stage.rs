@@ -1,4 +1,4 @@
-//! The stage on a real control plane: a namespace of its own for each case.
+//! The conformance `Stage` for a real control plane, with a separate namespace for each case.
 
 use crate::control_plane::{Admin, ControlPlane};
 use async_trait::async_trait;
@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use std::{sync::Arc, time::Duration};
 use tokio::sync::Mutex;
 
-/// A namespace of a control plane that other cases may use at the same time.
+/// A namespace on a control plane that other cases may use concurrently.
 pub struct KubeStage {
     plane: Arc<Mutex<ControlPlane>>,
     admin: Admin,
@@ -17,7 +17,7 @@ pub struct KubeStage {
 }
 
 impl KubeStage {
-    /// Makes the namespace.
+    /// Creates the namespace.
     pub async fn new(plane: Arc<Mutex<ControlPlane>>, namespace: &str) -> Self {
         let (client, admin) = {
             let plane = plane.lock().await;
@@ -90,7 +90,8 @@ impl Stage for KubeStage {
     async fn bind(&self, pod: &str, node: &str) {
         let bound = self.admin.bind(&self.namespace, pod, node).await;
         bound.expect("bound");
-        // A busy server decides a DELETE's grace on what its cache shows, where the binding may still be missing.
+        // A busy server picks a DELETE's grace period from its cache, which may not have the
+        // binding yet.
         let cached = format!("{}?resourceVersion=0", self.pod(pod));
         while self.admin.get(&cached).await.unwrap_or_default()["spec"]["nodeName"] != node {
             tokio::time::sleep(Duration::from_millis(10)).await;

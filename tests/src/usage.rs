@@ -1,28 +1,29 @@
-//! What a process has used so far, as Linux tells it.
+//! Reads a process's resource usage from Linux's /proc.
 
 use std::fs::{read_dir, read_to_string};
 
 /// CPU time and memory of a process.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Usage {
-    /// Seconds of CPU, of all its threads, in the kernel too.
+    /// CPU seconds of all threads, including system time.
     pub cpu: f64,
-    /// The most memory that it ever had resident, in bytes. Linux counts on each CPU and sums up now and then, so that it may
-    /// lack some MiB where there are many CPUs.
+    /// Peak resident memory in bytes. Linux keeps per-CPU counters and sums them periodically, so
+    /// the value may be a few MiB too low on machines with many CPUs.
     pub peak: u64,
-    /// What it has resident now, in bytes, as far as Linux has summed it up.
+    /// Current resident memory in bytes, with the same imprecision as `peak`.
     pub resident: u64,
-    /// How many files and connections it has open.
+    /// Number of open file descriptors, including sockets.
     pub files: usize,
 }
 
 impl Usage {
-    /// That of the process with this id; None where it is gone, or this is no Linux.
+    /// Returns the usage of process `pid`, or `None` if it has exited or this is not Linux.
     #[must_use]
     #[allow(clippy::cast_precision_loss, reason = "hours in hundredths of seconds")]
     pub fn of(pid: u32) -> Option<Self> {
         let stat = read_to_string(format!("/proc/{pid}/stat")).ok()?;
-        // The program's name stands in brackets, and may hold anything; after it come the fields from the third on.
+        // The command name is in parentheses and may contain any character. The fields from the
+        // third onward follow it.
         let (_, fields) = stat.rsplit_once(')')?;
         let mut times = fields.split_whitespace().skip(11);
         let mut ticks = || times.next()?.parse::<u64>().ok();
@@ -42,7 +43,7 @@ impl Usage {
     }
 }
 
-/// The process that was started first of those that this one started and that still run.
+/// Returns the oldest child of process `pid` that is still running.
 pub(crate) fn first_child(pid: u32) -> Option<u32> {
     let children = read_to_string(format!("/proc/{pid}/task/{pid}/children")).ok()?;
     children.split_whitespace().next()?.parse().ok()

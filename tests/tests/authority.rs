@@ -1,4 +1,5 @@
-//! The cluster's certificate authority is changed, and its file with it: the driver reads that again, as kubectl does.
+//! Checks that the driver reloads the CA file when the cluster's certificate authority changes, as
+//! kubectl does.
 
 use evenkeel::{
     core::input::Failure,
@@ -20,7 +21,7 @@ use tokio::{
 };
 use tokio_rustls::TlsAcceptor;
 
-/// A server's certificate that is its own authority, which is written to the file.
+/// Generates a self-signed server certificate and writes it to the CA file `authority`.
 fn new_tls_acceptor(authority: &Path) -> TlsAcceptor {
     let generated = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]);
     let generated = generated.expect("a certificate");
@@ -32,7 +33,7 @@ fn new_tls_acceptor(authority: &Path) -> TlsAcceptor {
     TlsAcceptor::from(Arc::new(tls.expect("a certificate and its key")))
 }
 
-/// Answers each connection's one request: there is no such thing.
+/// Responds with 404 to one request per connection.
 async fn serve(listener: TcpListener, tls: Arc<Mutex<TlsAcceptor>>) {
     while let Ok((stream, _)) = listener.accept().await {
         let acceptor = tls.lock().expect("no panic").clone();
@@ -61,7 +62,7 @@ async fn ca_file_is_reloaded_after_a_connection_failure() {
     let port = listener.local_addr().expect("its address").port();
     let server = tokio::spawn(serve(listener, tls.clone()));
     let kubeconfig = dir.path().join("kubeconfig");
-    // Beside it, as kubectl takes a path that is not absolute.
+    // A relative path is resolved against the kubeconfig's directory, as in kubectl.
     let text = json!({
         "apiVersion": "v1", "kind": "Config", "current-context": "c",
         "clusters": [{"name": "c", "cluster": {

@@ -1,4 +1,5 @@
-//! The Kubernetes adapter on a real control plane, case by case. `cargo test -p evenkeel-tests --test conformance_kube`.
+//! Runs the conformance cases on the Kubernetes adapter with a real control plane: `cargo test -p
+//! evenkeel-tests --test conformance_kube`.
 
 use evenkeel_conformance::conformance::CASES;
 use evenkeel_tests::{
@@ -14,7 +15,7 @@ use tokio::{runtime::Runtime, sync::Mutex};
 
 fn main() {
     let mut arguments = Arguments::from_args();
-    // One case waits for a minute, others for seconds: they need not wait for each other.
+    // Run many cases in parallel, because they mostly wait: one for a minute, others for seconds.
     arguments.test_threads.get_or_insert(12);
     let missing = !arguments.list && should_skip("conformance_kube");
     let runtime = Arc::new(Runtime::new().expect("a runtime"));
@@ -25,7 +26,7 @@ fn main() {
     let minor = running
         .as_ref()
         .map(|plane| runtime.block_on(async { plane.lock().await.minor_version().await }));
-    // Those that stop the server hold it for writing.
+    // Cases that stop the server take this lock for writing.
     let server = Arc::new(RwLock::new(()));
     let trials = CASES.iter().enumerate().map(|(number, case)| {
         let (runtime, running, server) = (runtime.clone(), running.clone(), server.clone());
@@ -60,7 +61,7 @@ fn main() {
         trial.with_ignored_flag(missing || too_old)
     });
     let conclusion = libtest_mimic::run(&arguments, trials.collect());
-    // Before the process ends: exit runs no destructors.
+    // Drop explicitly, because `exit` runs no destructors.
     drop(running);
     conclusion.exit();
 }

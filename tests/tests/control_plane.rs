@@ -1,4 +1,5 @@
-//! The control plane itself: with all its parts a pod is scheduled, run, and collected; and it ends with its test.
+//! Tests the test control plane itself: with all components, pods are scheduled, run and garbage
+//! collected, and everything stops when the test ends.
 
 use evenkeel_tests::{control_plane::ControlPlane, needs_control_plane};
 use serde_json::{Value, json};

@@ -1,11 +1,12 @@
-//! What we depend on: licences that go with Apache-2.0, the registry as the only source, no newer Rust than ours, and
-//! arrows that point inwards.
+//! Checks the dependency policy: licenses are compatible with Apache-2.0, the registry is the only
+//! source, no dependency needs a newer Rust version, and workspace crates depend only on inner
+//! layers.
 
 use cargo_metadata::{Metadata, MetadataCommand, Package};
 use spdx::{Expression, ParseMode};
 use std::{collections::BTreeMap, process::Command};
 
-/// Licences that users may link without a second thought.
+/// Licenses that place no burden on users who link the code.
 const ALLOWED: [&str; 14] = [
     "0BSD",
     "Apache-2.0",
@@ -17,7 +18,7 @@ const ALLOWED: [&str; 14] = [
     "ISC",
     "MIT",
     "MPL-2.0",
-    // Only of what who fuzzes builds.
+    // Only used by fuzzing builds.
     "NCSA",
     "Unicode-3.0",
     "Unlicense",
@@ -34,7 +35,7 @@ fn metadata() -> Metadata {
         .expect("cargo knows its packages")
 }
 
-/// Why a licence expression does not do.
+/// Returns why a license expression is not acceptable, or `None` if it is.
 fn license_error(license: Option<&str>) -> Option<String> {
     let text = license.unwrap_or_default();
     let Ok(expression) = Expression::parse_mode(text, ParseMode::LAX) else {
@@ -118,7 +119,7 @@ fn no_dependency_exceeds_the_minimum_rust_version() {
         })
         .collect();
     assert!(newer.is_empty(), "{newer:#?}");
-    // What users read is the same number.
+    // The documentation must state the same version.
     let expected = format!("Rust {}.{}", msrv.major, msrv.minor);
     for page in ["README.md", "docs/quick-start.md", "docs/compatibility.md"] {
         let path = format!("{}/../{page}", env!("CARGO_MANIFEST_DIR"));
@@ -127,7 +128,7 @@ fn no_dependency_exceeds_the_minimum_rust_version() {
     }
 }
 
-/// Our packages that `package` depends on, but for its tests.
+/// Returns the workspace packages that `package` depends on, excluding dev-dependencies.
 fn workspace_dependencies(package: &Package) -> Vec<&str> {
     let linked = package
         .dependencies
@@ -159,7 +160,7 @@ fn dependencies_point_inwards() {
     assert_eq!(dependencies_of("evenkeel-sim"), ["evenkeel"]);
 }
 
-/// Each crate that those packages are built from, with the features that it gets.
+/// Returns every crate in the build of `packages`, with its enabled features.
 fn resolved_features(packages: &[&str]) -> BTreeMap<String, String> {
     let mut tree = Command::new(env!("CARGO"));
     tree.args([

@@ -1,5 +1,6 @@
-//! examples/kubernetes as a user applies it. Nothing runs in the pods of a control plane without kubelets, so the test is
-//! the kubelet of the driver's: it runs the built command by the arguments, files and account that the Deployment names.
+//! Applies examples/kubernetes as a user would. Pods don't really run on a control plane without
+//! kubelets, so the test acts as the driver's kubelet: it runs the built binary with the arguments,
+//! files and service account from the Deployment.
 
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use evenkeel_tests::{
@@ -21,7 +22,7 @@ const CORE: &str = "/api/v1/namespaces/engines";
 /// The driver's pod, as the Deployment describes it.
 struct Pod {
     spec: Value,
-    /// Its files.
+    /// The root of the pod's file system.
     root: TempDir,
     port: u16,
 }
@@ -66,7 +67,8 @@ impl Pod {
         format!("{}{path}", self.root.path().display())
     }
 
-    /// The container's own arguments; only its files and its address are elsewhere.
+    /// Starts the driver with the container's arguments, rewriting only its file paths and listen
+    /// address.
     fn start(&self) -> Child {
         let container = &self.spec["containers"][0];
         let localize = |argument: &Value| {
@@ -85,7 +87,7 @@ impl Pod {
             .start()
     }
 
-    /// Whether that probe finds it well.
+    /// Returns whether the given HTTP probe succeeds.
     async fn probe_succeeds(&self, probe: &str) -> bool {
         let get = &self.spec["containers"][0][probe]["httpGet"];
         let Ok(mut stream) = TcpStream::connect(("127.0.0.1", self.port)).await else {
@@ -99,7 +101,7 @@ impl Pod {
     }
 }
 
-/// The files in a ConfigMap or a Secret.
+/// Returns the files of a ConfigMap or Secret volume.
 async fn content(admin: &Admin, volume: &Value) -> BTreeMap<String, Vec<u8>> {
     if !volume["emptyDir"].is_null() {
         return BTreeMap::new();
@@ -143,7 +145,7 @@ async fn names(admin: &Admin, path: &str) -> Vec<String> {
     list(&all["items"]).iter().map(name).collect()
 }
 
-/// The executors that run, by name.
+/// Returns the running executor pods by name.
 async fn executors(admin: &Admin) -> BTreeMap<String, Value> {
     let path = format!("{CORE}/pods?labelSelector=evenkeel.dev%2Ffleet%3Dworkers");
     let pods = admin.get(&path).await.expect("a list");
@@ -244,7 +246,8 @@ async fn driver_deployment_from_install_to_deletion() {
     assert_eq!(fleet_events.count(), 0, "nothing was wrong");
 
     eprint!("{}", plane.shell("kubectl delete -k examples/kubernetes"));
-    // As the kubelet does, for the pod is deleted with its Deployment. What it still makes is collected, too.
+    // Stop the driver as the kubelet would, since its pod is deleted with the Deployment. Any pods
+    // that it still creates are garbage collected too.
     driver.signal(Signal::TERM);
     driver.wait_with_output(TIMEOUT).await;
     wait_until("nothing runs any more", TIMEOUT, async || {

@@ -1,6 +1,8 @@
-//! The fake answers as a real API server does: to random requests, and to those whose answers were kept.
+//! Checks that the fake responds like a real API server, both to random requests and to requests
+//! with recorded responses.
 //!
-//! `FIDELITY_SEQUENCES=10000 FIDELITY_SEED=1 cargo test --release -p evenkeel-tests --test fidelity`.
+//! `FIDELITY_SEQUENCES=10000 FIDELITY_SEED=1 cargo test --release -p evenkeel-tests --test
+//! fidelity`.
 
 use evenkeel_tests::{
     control_plane::ControlPlane,
@@ -29,17 +31,17 @@ use std::{
 };
 use tokio::runtime::Handle;
 
-/// How many namespaces are tried at a time.
+/// Number of namespaces that are tested in parallel.
 const THREADS: u32 = 8;
-/// What a real API server answered, a line for each sequence of requests.
+/// Recorded responses of a real API server, one line per request sequence.
 const REQUESTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/fidelity/requests.jsonl");
-/// What a real control plane came to, a line for each sequence of deeds.
+/// Recorded states of a real control plane, one line per step sequence.
 const STEPS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/fidelity/deeds.jsonl");
 
-/// What a real API server told of its past, a line for each written case.
+/// Recorded responses of a real API server after losing history, one line per case.
 const HISTORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/fidelity/history.jsonl");
 
-/// The number in that environment variable.
+/// Returns the number in the environment variable `name`, or `default` if it is unset.
 fn env_number(name: &str, default: u32) -> u32 {
     let value = std::env::var(name);
     let parse = |text: String| {
@@ -49,7 +51,7 @@ fn env_number(name: &str, default: u32) -> u32 {
     value.map_or(default, parse)
 }
 
-/// Says where two servers first differ.
+/// Describes the first response in which the two servers differ.
 fn difference(ops: &[Op], real: &[Value], fake: &[Value]) -> Option<String> {
     let nth = (0..ops.len()).find(|nth| real[*nth] != fake[*nth])?;
     Some(format!(
@@ -58,7 +60,8 @@ fn difference(ops: &[Op], real: &[Value], fake: &[Value]) -> Option<String> {
     ))
 }
 
-/// What was asked or done, and what came of each: so a machine without a control plane still checks the fake.
+/// A recorded sequence of inputs and their results, so that the fake can be checked on a machine
+/// without a control plane.
 #[derive(Serialize, Deserialize)]
 struct Recording<T> {
     #[serde(rename = "did")]
@@ -73,7 +76,7 @@ fn load_recordings<T: DeserializeOwned>(path: &str) -> Vec<Recording<T>> {
     lines.collect::<Result<_, _>>().expect("JSON lines")
 }
 
-/// Does all of it at a site, and gives the answer and the state after each.
+/// Applies `steps` to `site`, and returns the response and the state after each.
 async fn apply_steps(steps: &[Step], site: &mut dyn Site) -> Vec<Value> {
     let mut results = Vec::new();
     for step in steps {
@@ -111,7 +114,7 @@ async fn fake_matches_recorded_history() {
     }
 }
 
-/// Whether something that was kept comes out otherwise.
+/// Returns whether any recording replays with a different result.
 async fn differs<T>(recordings: &[Recording<T>], replay: impl AsyncFn(&[T]) -> Vec<Value>) -> bool {
     for Recording { inputs, results } in recordings {
         if replay(inputs).await != *results {
@@ -159,7 +162,8 @@ async fn planted_bugs_are_detected() {
     }
 }
 
-/// All written cases on a real API server: those with one past share what befalls it.
+/// Runs all history cases on a real API server. Cases with the same disruptions share a single
+/// round of them.
 async fn record_history() -> Vec<Recording<HistoryCase>> {
     let mut plane = ControlPlane::builder().start().await;
     let mut all = Vec::new();
@@ -203,7 +207,8 @@ async fn history_matches_a_real_server() {
     assert!(different.is_empty(), "{}", different.join("\n\n"));
 }
 
-/// Writes what the others go by: of random requests and deeds, those that a real control plane answers in a new way.
+/// Regenerates the recordings, keeping only the random sequences for which a real control plane
+/// shows a new kind of result.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "writes the files in tests/fidelity anew"]
 async fn keep() {
@@ -249,7 +254,8 @@ async fn keep_history() {
     std::fs::write(HISTORY, lines.collect::<String>()).expect("written");
 }
 
-/// What sort of a change it is: by which deed, with which words, and in which states pods and claims are before and after.
+/// Classifies a change by its step, its response code, and the states of pods and claims before and
+/// after.
 fn classify_step(step: &Step, before: &Value, results: &Value) -> String {
     let step = format!("{step:?}");
     let verb = step.split([' ', '(', '{']).next().unwrap_or_default();
@@ -268,7 +274,7 @@ fn classify_step(step: &Step, before: &Value, results: &Value) -> String {
     format!("{verb} {} {gone:?} {new:?} {fewer}", results[0]["code"])
 }
 
-/// What is kept for being new.
+/// Collects the sequences that show a kind of result not seen before.
 #[derive(Default)]
 struct NovelRecordings {
     seen: BTreeSet<String>,
@@ -285,7 +291,7 @@ impl NovelRecordings {
     }
 }
 
-/// What sort of an answer it is: to which request, with which words, or how the object stands.
+/// Classifies a response by its request, its error message and the state of the object.
 fn classify_response(op: &Op, results: &Value) -> String {
     let op = format!("{op:?}");
     let verb = op.split([' ', '(', '{']).next().unwrap_or_default();
@@ -303,7 +309,8 @@ fn classify_response(op: &Op, results: &Value) -> String {
     format!("{verb} {message} {grace} {more} {events:?}")
 }
 
-/// Tries so many cases, some at a time, each in a namespace of that name; panics with all differences, made short.
+/// Runs `cases` generated cases in parallel, each in its own namespace, and panics with all
+/// differences after shrinking them.
 async fn assert_no_differences<S: Strategy + 'static>(
     cases: u32,
     strategy: fn() -> S,
@@ -362,7 +369,7 @@ async fn random_requests_match_a_real_server() {
     assert_no_differences(env_number("FIDELITY_SEQUENCES", 200), ops, 200, differ).await;
 }
 
-/// How long the real controllers may take to come to what the fake's have come to.
+/// Maximum time for the real controllers to reach the state that the fake reached.
 const TIMEOUT: Duration = Duration::from_secs(30);
 
 async fn full_control_plane() -> ControlPlane {
@@ -372,8 +379,8 @@ async fn full_control_plane() -> ControlPlane {
     parts.kwok_nodes(10).start().await
 }
 
-/// Does all of it on the fake too, and waits after each until both have come to the same: the answers and states. Or says
-/// where they have not.
+/// Applies `steps` to both the real site and the fake, and waits after each until their states
+/// match. Returns the responses and states, or a description of the first mismatch.
 async fn compare_steps(steps: &[Step], real: &mut KubeSite) -> Result<Vec<Value>, String> {
     let (mut fake, mut all) = (FakeSite::default(), Vec::new());
     for (nth, step) in steps.iter().enumerate() {
@@ -404,7 +411,8 @@ async fn random_steps_match_real_controllers() {
     let differ = async move |name: &str, steps: &Vec<Step>| {
         let mut real = KubeSite::new(&plane, name).await;
         compare_steps(steps, &mut real).await.err()?;
-        // Which of the controllers is first may be a matter of the machine's load; an error of the fake shows again.
+        // The order in which controllers act can depend on load, so retry once. A bug in the fake
+        // shows up again.
         let mut real = KubeSite::new(&plane, &format!("{name}-again")).await;
         compare_steps(steps, &mut real).await.err()
     };

@@ -1,4 +1,5 @@
-//! What only a real server says: each refusal's wording (FAIL-3), credentials, owners, what is counted.
+//! Behavior that only a real API server shows: the wording of each rejection (FAIL-3), credentials,
+//! owners and request counts.
 
 use evenkeel::{
     api::{answer::asks_for_restricted, owner::Owner},
@@ -47,7 +48,7 @@ const CHECKS: &[(&str, Check)] = &[
 
 fn main() {
     let mut arguments = Arguments::from_args();
-    // They share one server; what some change, others would see.
+    // The checks share one server and would see each other's changes.
     arguments.test_threads = Some(1);
     let missing = !arguments.list && should_skip("kube_server");
     let runtime = Arc::new(Runtime::new().expect("a runtime"));
@@ -130,7 +131,7 @@ async fn quota(plane: &ControlPlane) {
     let status = format!("{path}/few/status");
     let known = json!({"status": {"hard": hard}});
     admin.merge(&status, &known).await.expect("known");
-    // The server's own view of the quota lags a little; then nobody has counted yet.
+    // The server's quota cache lags slightly. Once it has the quota, its usage is still unknown.
     let refused = loop {
         match create(&cluster, &pod("early")).await {
             Outcome::Done { .. } | Outcome::Exists(_) => {
@@ -202,9 +203,7 @@ async fn admission(plane: &ControlPlane) {
     assert_refused(&refused, Refusal::Forbidden, "no PriorityClass with name");
 }
 
-/// What is said of pods that are not made: of the three forms of the short keys, where `restricted` is enforced, warned of, and
-/// neither.
-/// One that is not there has nothing to say of the server, nor of the pod.
+/// An unreachable webhook is not treated as a failure of the server or of the pod.
 async fn webhooks(plane: &ControlPlane) {
     let admin = plane.admin();
     admin.create_namespace("webhooks").await;
@@ -225,7 +224,7 @@ async fn webhooks(plane: &ControlPlane) {
         }],
     });
     create_object(&admin, path, webhook).await;
-    // The server's own view of its webhooks lags a little.
+    // The server's webhook cache lags slightly.
     let mut number = 0;
     let refused = loop {
         number += 1;
@@ -247,6 +246,8 @@ async fn webhooks(plane: &ControlPlane) {
     deleted.expect("deleted");
 }
 
+/// Dry-runs the three forms of the short template in namespaces where `restricted` is enforced,
+/// warned about, or neither.
 async fn dry_run(plane: &ControlPlane) {
     let admin = plane.admin();
     let short = ShortTemplate {
@@ -315,7 +316,7 @@ async fn namespaces(plane: &ControlPlane) {
     assert_eq!(create(&cluster(plane, "no-such"), &pod("a")).await, gone);
     let admin = plane.admin();
     admin.create_namespace("ending").await;
-    // With no controller to finish it, it stays so.
+    // Without a controller to finalize it, the namespace stays terminating.
     let deleted = admin.delete("/api/v1/namespaces/ending", &json!({})).await;
     deleted.expect("deleted");
     assert_eq!(create(&cluster(plane, "ending"), &pod("a")).await, gone);
@@ -376,7 +377,7 @@ async fn permissions(plane: &ControlPlane) {
         Refusal::Forbidden,
         r#"cannot patch resource "pods/resize""#,
     );
-    // What an older server says of a subresource that it does not have.
+    // This is how an older server responds to a subresource that it does not have.
     let path = "/api/v1/namespaces/default/pods/a/no-such";
     let unknown = plane.admin().merge(path, &json!({})).await;
     let unknown = unknown.expect_err("there is none");
@@ -397,7 +398,8 @@ async fn permissions(plane: &ControlPlane) {
     );
 }
 
-/// What is said of a server by its version is so: which fields it refuses, and whether its pods say their zone.
+/// Checks that the version-based warnings match the server: which fields it rejects, and whether
+/// its pods are labeled with their zone.
 async fn version(plane: &ControlPlane) {
     let admin = plane.admin();
     admin.create_namespace("version").await;
@@ -443,7 +445,7 @@ async fn version(plane: &ControlPlane) {
     let zone = json!({"metadata": {"labels": {"topology.kubernetes.io/zone": "west"}}});
     let labelled = admin.merge("/api/v1/nodes/of-a-zone", &zone).await;
     labelled.expect("labelled");
-    // The server's own view of its nodes lags a little.
+    // The server's node cache lags slightly.
     for number in 0..20 {
         let (mut pod, name) = (pod("a"), format!("a{number}"));
         pod["metadata"] = json!({"name": name, "labels": {"evenkeel.dev/fleet": "demo"}});
@@ -487,7 +489,7 @@ async fn credential_reload(plane: &ControlPlane) {
         cluster.list(ListWish::default()).await,
         Err(Failure::Unauthorized)
     );
-    // Somebody logs in; nobody restarts us.
+    // The user logs in again, and the driver is not restarted.
     std::fs::write(&path, good).expect("written");
     let done = create(&cluster, &pod("anew")).await;
     assert!(matches!(done, Outcome::Done { .. }), "{done:?}");
@@ -504,7 +506,7 @@ async fn probe(plane: &ControlPlane) {
         std::fs::write(&path, config.to_string()).expect("written");
         connect(path.clone()).await.probe().await.expect_err("no")
     };
-    // Another authority than the server's.
+    // A CA that did not sign the server's certificate.
     let cluster = &mut config["clusters"][0]["cluster"];
     let own = cluster["certificate-authority"].take();
     let other = rcgen::generate_simple_self_signed(["other".to_owned()]).expect("a certificate");
@@ -513,7 +515,7 @@ async fn probe(plane: &ControlPlane) {
     cluster["certificate-authority"] = json!(pem);
     let error = probe_error(&config).await.to_string();
     assert!(error.contains("certificate"), "{error}");
-    // Nobody listens.
+    // Nothing listens on this port.
     let cluster = &mut config["clusters"][0]["cluster"];
     cluster["certificate-authority"] = own;
     cluster["server"] = json!("https://127.0.0.1:1");
@@ -522,7 +524,8 @@ async fn probe(plane: &ControlPlane) {
     assert!(error.to_string().contains("https://127.0.0.1:1"), "{error}");
 }
 
-/// The table of kubeconfigs, by the real kubectl and by us: what the server was asked for, and by whom, is what counts.
+/// Runs the table of kubeconfigs through both the real kubectl and the adapter, and compares the
+/// namespace and user that the server sees.
 async fn kubeconfigs(plane: &ControlPlane) {
     if should_skip_without_kubectl("kubeconfigs") {
         return;
@@ -546,7 +549,8 @@ async fn kubeconfigs(plane: &ControlPlane) {
             .args(["get", "pods", "--request-timeout=20s", "-l"])
             .arg(format!("case=n{number}n"))
             .env("KUBECONFIG", &list)
-            // kubectl keeps what it learns of a server; and where a file names none, it asks this one, where nobody listens.
+            // kubectl writes its discovery cache under HOME. If a file names no server, kubectl
+            // uses KUBERNETES_MASTER, where nothing listens.
             .env("HOME", home.path())
             .env("KUBERNETES_MASTER", "http://127.0.0.1:1")
             .stdin(Stdio::null())
@@ -554,7 +558,7 @@ async fn kubeconfigs(plane: &ControlPlane) {
             .output();
         let ended = tokio::time::timeout(Duration::from_secs(60), kubectl_run).await;
         ended.expect("in time").expect("it runs");
-        // Several files are named by the environment alone.
+        // A list of files can only be given through the environment.
         if case.list.is_none() {
             let options = KubeOptions {
                 kubeconfig: Some(list.into()),
@@ -566,7 +570,7 @@ async fn kubeconfigs(plane: &ControlPlane) {
         }
         dirs.push(dir);
     }
-    // The log is written after the answer: all are in it when a later request is.
+    // Requests are logged after their response, so all earlier ones are logged once this one is.
     let last = plane.admin().get("/api/v1/namespaces/last/pods").await;
     last.expect("a list");
     wait_until("the log has all", Duration::from_secs(60), async || {
@@ -587,7 +591,7 @@ async fn kubeconfigs(plane: &ControlPlane) {
             }
         };
         let mut compare = |client: &str, actual: String, expected: &str| {
-            // The server takes no plain text.
+            // The server does not accept plain HTTP.
             if actual != expected.replace("http", "no") {
                 mismatches.push(format!("{}: {client}: {actual}, not {expected}", case.case));
             }
@@ -600,7 +604,7 @@ async fn kubeconfigs(plane: &ControlPlane) {
     assert!(mismatches.is_empty(), "{}", mismatches.join("\n"));
 }
 
-/// The table of proxies, by what kubectl itself asks. Nothing is sent.
+/// Checks the table of proxy settings against kubectl's own proxy selection. No request is sent.
 async fn proxies() {
     let program = assets().expect("it is there").join("control-plane");
     if !program.exists() {
@@ -659,13 +663,13 @@ async fn owners(plane: &ControlPlane) {
             "{none:?}"
         );
     }
-    // Nodes live in no namespace.
+    // Nodes are not namespaced.
     let outside = resolve(owner(Some("v1"), "Node", "n")).await;
     assert!(
         matches!(outside, Err(OwnerError::NoSuchKind { .. })),
         "{outside:?}"
     );
-    // A kind that only the server knows.
+    // A kind that must be resolved through API discovery.
     let set = json!({
         "apiVersion": "apps/v1", "kind": "DaemonSet", "metadata": {"name": "each"},
         "spec": {"selector": {"matchLabels": {"a": "b"}}, "template": {

@@ -1,4 +1,5 @@
-//! A fleet whose pods go through a queue of a real Kueue. Its build is asked for: `tests/control-plane/build.sh FOLDER kueue`.
+//! Runs a fleet through a queue of a real Kueue, which must be built explicitly:
+//! `tests/control-plane/build.sh DIR kueue`.
 
 use evenkeel::{
     Fleet, PodTemplate,
@@ -19,7 +20,7 @@ fn worker() -> Value {
     }]}})
 }
 
-/// So many are ready, and so many queued.
+/// Waits until exactly `ready` executors are ready and `queued` are queued.
 async fn wait_for_counts(engine: &Engine, ready: u64, queued: u64) {
     let what = format!("{ready} are ready and {queued} queued");
     let check = |engine: &Engine| {
@@ -32,7 +33,7 @@ async fn wait_for_counts(engine: &Engine, ready: u64, queued: u64) {
     assert_eq!(engine.status().groups["a"].failures, 0);
 }
 
-/// What was told of all who were lost: causes, each with its finer meaning.
+/// Returns the cause and the termination kind of every lost executor.
 fn losses(engine: &Engine) -> Vec<(Cause, Option<&'static str>)> {
     let lost = engine
         .notices()
@@ -49,7 +50,7 @@ fn losses(engine: &Engine) -> Vec<(Cause, Option<&'static str>)> {
     lost.collect()
 }
 
-/// So many more are lost, by that.
+/// Waits until `more` further executors are lost, and asserts their cause and termination kind.
 async fn assert_lost(
     engine: &Engine,
     known: &mut usize,
@@ -66,7 +67,7 @@ async fn assert_lost(
     assert!(newest.all(|item| *item == (cause.clone(), end)), "{all:?}");
 }
 
-/// A cluster with Kueue, where that is built.
+/// Starts a cluster with Kueue, or returns `None` if Kueue has not been built.
 async fn with_kueue() -> Option<ControlPlane> {
     if !ControlPlane::has_kueue() {
         eprintln!("SKIPPED kueue: it is not built");
@@ -107,14 +108,14 @@ async fn a_fleet_larger_than_its_quota() {
         "{reasons_text}"
     );
 
-    // Who is queued goes first, and at once.
+    // Queued executors are removed first, and immediately.
     engine.handle.scale("a", 3).expect("it runs");
     let start = Instant::now();
     engine.wait_for_target(TIMEOUT).await;
     assert!(start.elapsed() < Duration::from_secs(10));
     assert_lost(&engine, &mut lost, 2, Cause::Shrunk, None).await;
 
-    // With less quota, nobody more is let in.
+    // With a lower quota, no further pod is admitted.
     let path = "/spec/resourceGroups/0/flavors/0/resources/0/nominalQuota";
     let patch =
         |changes: &str| format!("kubectl patch clusterqueue team --type json -p '{changes}'");
@@ -124,7 +125,7 @@ async fn a_fleet_larger_than_its_quota() {
     engine.handle.scale("a", 4).expect("it runs");
     wait_for_counts(&engine, 3, 1).await;
 
-    // A stopped queue takes all back.
+    // A stopped queue evicts all admitted pods.
     let stop = |policy: &str| json!({"spec": {"stopPolicy": policy}});
     admin
         .merge(&queue, &stop("HoldAndDrain"))
@@ -139,7 +140,7 @@ async fn a_fleet_larger_than_its_quota() {
         .expect("it goes on");
     wait_for_counts(&engine, 2, 2).await;
 
-    // So does who is of more worth.
+    // A pod with a higher priority preempts an executor.
     let class = json!({"apiVersion": "kueue.x-k8s.io/v1beta2", "kind": "WorkloadPriorityClass",
         "metadata": {"name": "high"}, "value": 1000, "description": ""});
     let classes = "/apis/kueue.x-k8s.io/v1beta2/workloadpriorityclasses";
@@ -164,8 +165,8 @@ async fn a_fleet_larger_than_its_quota() {
     .await;
 }
 
-/// The driver's pod waits in the queue, too; once it is let in, its executors wait there for what it has left of the quota, though they
-/// are collected with it (LIVE-3).
+/// The driver's pod is queued too. Once it is admitted, its executors queue for the remaining
+/// quota, even though the driver's pod owns them and they are garbage collected with it (LIVE-3).
 #[tokio::test(flavor = "multi_thread")]
 async fn executors_of_a_queued_driver() {
     needs_control_plane!("executors_of_a_queued_driver");
@@ -191,7 +192,7 @@ async fn executors_of_a_queued_driver() {
     resumed.expect("it goes on");
     wait_until("the driver runs", async || phase().await == "Running").await;
 
-    // From here on the test is what runs in that pod.
+    // From here on, the test acts as the driver in that pod.
     let cluster = KubeCluster::from_client(plane.client(), "default", "demo");
     let owner = Owner::Object {
         api_version: None,
@@ -207,7 +208,7 @@ async fn executors_of_a_queued_driver() {
     wait_for_counts(&engine, 2, 2).await;
     assert_eq!(losses(&engine), []);
 
-    // More quota lets in those that wait.
+    // A higher quota admits the waiting pods.
     let more = r#"[{"op": "replace", "path": "/spec/resourceGroups/0/flavors/0/resources/0/nominalQuota", "value": 5}]"#;
     let _ = plane.shell(&format!(
         "kubectl patch clusterqueue team --type json -p '{more}'"

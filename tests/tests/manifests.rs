@@ -1,4 +1,4 @@
-//! The manifests in examples/kubernetes do on a real API server what they say.
+//! Checks on a real API server that the manifests in examples/kubernetes work as documented.
 
 use evenkeel_tests::{control_plane::ControlPlane, manifests, needs_control_plane};
 use http::Request;
@@ -7,7 +7,7 @@ use kube::client::Body;
 use serde_json::Value;
 use std::time::{Duration, Instant};
 
-/// What a driver is answered.
+/// Sends a GET request as the driver's service account.
 async fn get_as_driver(client: &kube::Client, path: &str) -> http::Response<Body> {
     let request = Request::get(path)
         .header("Impersonate-User", "system:serviceaccount:engines:driver")
@@ -17,7 +17,7 @@ async fn get_as_driver(client: &kube::Client, path: &str) -> http::Response<Body
     response.expect("an answer, if only that it may not")
 }
 
-/// By which flow schema the API server judges a driver's request.
+/// Returns the UID of the FlowSchema that the API server applies to a driver's request.
 async fn schema_of(client: &kube::Client, path: &str) -> String {
     let response = get_as_driver(client, path).await;
     let schema = response.headers()["x-kubernetes-pf-flowschema-uid"].to_str();
@@ -58,7 +58,7 @@ async fn lease_requests_use_their_own_flow_schema() {
     );
 }
 
-/// The rights themselves are tried by `rules_on_kube`.
+/// The individual permissions are tested by `rules_on_kube`.
 #[tokio::test(flavor = "multi_thread")]
 async fn driver_has_the_permissions_of_its_role() {
     needs_control_plane!("driver_has_the_permissions_of_its_role");

@@ -1,8 +1,12 @@
-//! Mixed faults on a real control plane, for as long as is wanted, on a fleet of up to 300 executors whose target changes:
-//! `SOAK_MINUTES=60 cargo test --release -p evenkeel-tests --test soak` (1 minute). `SOAK_SEED` draws other faults, and
-//! `SOAK_FLIGHT=FILE` keeps the engine's flight record: `evenkeel report FILE` shows what it did.
+//! Soak test: injects mixed faults on a real control plane into a fleet of up to 300 executors with
+//! a changing target.
 //!
-//! Between the faults comes a calm, and then all has to be well, by the API server's own word.
+//! Run with `SOAK_MINUTES=60 cargo test --release -p evenkeel-tests --test soak` (default 1
+//! minute). `SOAK_SEED` selects other faults, and `SOAK_FLIGHT=FILE` saves the engine's flight
+//! record for `evenkeel report FILE`.
+//!
+//! Each burst of faults is followed by a recovery period, after which the API server must show a
+//! healthy fleet.
 
 use evenkeel_tests::{
     control_plane::AuditEvent,
@@ -23,10 +27,10 @@ use std::{
 use tokio::time::sleep;
 
 const EXECUTORS: u64 = 300;
-/// How soon after the last fault all is to be well.
+/// Maximum time for the fleet to become healthy after the last fault.
 const RECOVERY_TIMEOUT: Duration = Duration::from_secs(45);
 const TIMEOUT: Duration = Duration::from_secs(120);
-/// Faults between two calms.
+/// Number of faults between two recovery periods.
 const FAULTS_PER_BURST: usize = 4;
 
 fn main() {
@@ -37,7 +41,7 @@ fn env_number(name: &str, default: u64) -> u64 {
     std::env::var(name).map_or(default, |text| text.parse().expect("a number"))
 }
 
-/// What can befall the fleet.
+/// The faults that can be injected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum SoakFault {
     Cut,
@@ -75,9 +79,9 @@ struct Soak<'a> {
     random: Rng,
     target: u64,
     faults: BTreeMap<SoakFault, u32>,
-    /// Whose pods were deleted by a fault.
+    /// The executors whose pods were deleted by a fault.
     killed: BTreeSet<String>,
-    /// At each calm.
+    /// The engine's resource usage after each recovery.
     usage: Vec<Usage>,
 }
 
@@ -163,7 +167,8 @@ impl Soak<'_> {
         self.link.set_fault(Fault::None);
     }
 
-    /// Deletes pods behind the engine's back, while others come and go.
+    /// Deletes up to `max` pods without the engine's knowledge, while other pods are being created
+    /// and deleted.
     async fn delete(&mut self, max: usize) {
         for pod in self.fleet.pods().await.iter().take(max) {
             let path = format!("{}/{pod}", self.fleet.pods_path());
@@ -173,7 +178,8 @@ impl Soak<'_> {
         }
     }
 
-    /// No fault is there: soon the cluster has what is wanted, and the engine knows it.
+    /// Waits without faults until the cluster has the target number of pods and the engine knows
+    /// it.
     async fn wait_for_recovery(&mut self) {
         self.env.plane.recover_from_outage().await;
         let start = Instant::now();
@@ -212,7 +218,8 @@ impl Soak<'_> {
             && last.is_some_and(|line| line.at_target() && line.json["target"] == self.target)
     }
 
-    /// Someone who was lost, and neither let go nor killed by a fault.
+    /// Returns the notice for an executor that was lost although the fleet did not remove it and no
+    /// fault killed it.
     fn unexplained_loss(&self, out: &[Line]) -> Option<String> {
         let decided = ["shrunk", "released", "killed"];
         let lost = out.iter().filter(|line| line.notice("lost"));
@@ -227,13 +234,14 @@ impl Soak<'_> {
         self.engine.close_stdin();
         let output = self.engine.wait_with_output(TIMEOUT).await;
         assert_eq!(output.code(), Some(0), "{}", output.errors());
-        // Each was told lost once, those that the end killed too.
+        // Each executor must be reported as lost once, including those killed by the shutdown.
         let lost = lost(&output.out).len();
         let started = output.out.iter().filter(|line| line.notice("started"));
         let leftovers = self.fleet.leftovers().await;
         let audit = self.env.plane.audit();
         let creates = created(&audit, &self.fleet.name);
-        // One that a fault deletes before it is known of may be made again: nobody ever had it twice.
+        // A pod that a fault deletes before the fleet has seen it may be created again. The engine
+        // never sees it twice.
         let mut duplicated = duplicates(&creates);
         duplicated.retain(|pod| !self.killed.contains(&self.fleet.executor(pod)));
         let faults: u32 = self.faults.values().sum();
@@ -253,7 +261,7 @@ impl Soak<'_> {
     }
 }
 
-/// What a fault costs in requests is bounded, and so is what a pod costs.
+/// Asserts that the number of requests per fault and per pod is bounded.
 fn assert_requests_bounded(
     requests: &BTreeMap<(&str, &str), usize>,
     creates: usize,
@@ -263,7 +271,7 @@ fn assert_requests_bounded(
     for ((verb, kind), times) in requests {
         let max = match (*verb, *kind) {
             ("create" | "delete", "pods") => creates * 3 / 2,
-            // A create that was repeated looks at what is there.
+            // A retried create reads the existing pod.
             ("get", "pods") => creates / 2,
             _ => 10 * faults + 20 * (minutes + 1),
         };
@@ -271,8 +279,9 @@ fn assert_requests_bounded(
     }
 }
 
-/// What the process has does not grow from the first third of the calms to the last; in a short run, by half at most: then the
-/// first third is that of a process that has just begun.
+/// Asserts that resource usage grows by at most a quarter from the first third of the samples to
+/// the last. A short run may grow by half, because its first third comes from a process that has
+/// just started.
 fn assert_usage_flat(usage: &[Usage]) {
     let third = usage.len() / 3;
     if third == 0 {
@@ -298,7 +307,7 @@ fn assert_usage_flat(usage: &[Usage]) {
     }
 }
 
-/// What the engine's process asked for, by verb and kind.
+/// Counts the engine's requests by verb and resource.
 fn requests<'a>(
     audit: &'a [AuditEvent],
     namespace: &str,

@@ -7,7 +7,8 @@ use ballista_scheduler::{config::TaskDistributionPolicy, state::task_manager::Jo
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
-/// Ballista's own state. Evenkeel hears who registers and who is lost, and who is leaving gets no new tasks.
+/// Ballista's own state. Evenkeel hears who registers and who is lost, and who is leaving gets no
+/// new tasks.
 pub(crate) struct Executors {
     pub known: InMemoryClusterState,
     pub fleet: evenkeel::Handle,

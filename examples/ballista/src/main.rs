@@ -1,7 +1,9 @@
-//! A Ballista scheduler that has its executors kept by Evenkeel: they come with the tasks, and go after them.
+//! A Ballista scheduler that has its executors kept by Evenkeel: they come with the tasks, and go
+//! after them.
 //!
-//! `scheduler` serves any Ballista client. `query` is one, for TPC-H's tables, which it makes. Executors are processes of this
-//! machine, or with `--image IMAGE` pods; they run this same program.
+//! `scheduler` serves any Ballista client. `query` is one, for TPC-H's tables, which it makes.
+//! Executors are processes of this machine, or with `--image IMAGE` pods; they run this same
+//! program.
 
 mod executor;
 mod executors;

@@ -12,7 +12,8 @@ pub(crate) async fn run(sql: &str, scheduler: Option<SocketAddr>, folder: &Path)
     let context = state.map_or_else(SessionContext::new, SessionContext::new_with_state);
     tables::add_to(&context, &folder.join("tables")).await?;
     let query = context.sql(sql).await?;
-    // Rows are on executors until they are fetched. Where one is lost just then, they are made again.
+    // Rows are on executors until they are fetched. Where one is lost just then, they are made
+    // again.
     for _ in 0..3 {
         if query.clone().show().await.is_ok() {
             return Ok(());

@@ -1,4 +1,5 @@
-//! Ballista 55 begins a stage anew whose input is lost. But the next stage keeps what the first attempt delivered, and would read it twice.
+//! Ballista 55 begins a stage anew whose input is lost. But the next stage keeps what the first
+//! attempt delivered, and would read it twice.
 
 use ballista_core::error::Result;
 use ballista_scheduler::state::{execution_graph::*, execution_stage::ExecutionStage};

@@ -1,4 +1,5 @@
-//! The driver: it has a fleet of workers kept, hands out the work, and hands out again what a worker has taken with it.
+//! The driver: it runs a fleet of workers, assigns work to them, and reassigns the work of any
+//! worker that dies.
 
 use crate::{
     Cli, ClusterKind,
@@ -28,18 +29,18 @@ use tokio::{
 
 const FLEET: &str = "wordcount";
 const WORKERS: &str = "workers";
-/// A worker that has not counted a part by then never will.
+/// Maximum time for a worker to count one part before it is considered hung.
 const PART_TIMEOUT: Duration = Duration::from_secs(60);
 
 struct Driver {
     work: Mutex<Work>,
-    /// Who is to go when it has finished what it does.
+    /// Workers that must exit after their current part.
     draining: Mutex<BTreeSet<ExecutorId>>,
-    /// There is work again, or none any more, or somebody is to go.
+    /// Signaled when work becomes available, all work is done, or a worker must exit.
     changed: Notify,
     handle: Handle,
     autoscaler: Mutex<Autoscaler>,
-    /// Why it can't go on.
+    /// The fatal error that stops the driver, if any.
     fatal_error: Mutex<Option<String>>,
 }
 
@@ -52,23 +53,24 @@ pub(crate) async fn run(cli: &Cli) -> Result<(), Box<dyn Error>> {
     let in_cluster = std::env::var("POD_IP").ok();
     let listen_ip = in_cluster.as_deref().unwrap_or("127.0.0.1");
     let listener = TcpListener::bind((listen_ip, 0)).await?;
-    // What the next driver needs to adopt the workers; this one ends them, and removes it.
+    // The process adapter's state, which a later driver would need to adopt the workers. This
+    // driver deletes its workers and then removes the directory.
     let state = std::env::temp_dir().join(format!("{FLEET}-{}", std::process::id()));
     let mut owner = None;
     let cluster: Arc<dyn Cluster> = match cli.cluster {
         ClusterKind::Process => Arc::new(ProcessCluster::open(&state, FLEET)?),
         ClusterKind::Kube => {
             let cluster = KubeCluster::connect(&KubeOptions::default(), FLEET).await?;
-            // The cluster deletes the workers with the driver's pod (LIVE-3).
+            // Kubernetes deletes the workers along with the driver's pod (LIVE-3).
             owner = cluster.own_pod().await?;
             Arc::new(cluster)
         }
     };
     let mut config = evenkeel::defaults::config();
-    // Workers may be killed as often as anybody likes: that is no reason to give up (FAIL-1).
+    // Tolerate any number of killed workers instead of halting the fleet (FAIL-1).
     config.failing.max_failures = Some(1_000_000);
     let mut group = evenkeel::defaults::group();
-    // Who has had nothing to do for a while goes, when fewer are wanted.
+    // When scaling down, remove workers that have been idle for a while.
     group.shrink = Shrink::Idle {
         timeout: Span::seconds(1),
     };
@@ -125,7 +127,7 @@ fn template(cli: &Cli) -> Result<PodTemplate, Box<dyn Error>> {
 }
 
 impl Driver {
-    /// As many workers as there are parts to count, up to the most.
+    /// Scales the fleet to one worker per remaining part, up to the maximum.
     fn scale(&self) -> Result<(), Box<dyn Error>> {
         let load = lock(&self.work).load();
         let target = lock(&self.autoscaler).target(self.handle.now(), load);
@@ -145,7 +147,8 @@ impl Driver {
         }
     }
 
-    /// Gives a worker one part after the other. What it did not finish is to be done again.
+    /// Sends parts to a worker one at a time. A part that the worker does not finish is queued
+    /// again.
     async fn serve(self: Arc<Self>, mut worker: TcpStream) {
         let Ok(name) = receive_async(&mut worker).await else {
             return;
@@ -153,7 +156,7 @@ impl Driver {
         let Ok(id) = String::from_utf8_lossy(&name).parse::<ExecutorId>() else {
             return;
         };
-        // A fleet that has ended has no use for either word.
+        // Reports only fail once the fleet has stopped, so their errors can be ignored.
         let _ = self.handle.registered(id);
         while let Some(part) = self.next_part(id).await {
             let text = match part.read() {
@@ -178,7 +181,8 @@ impl Driver {
         let _ = self.handle.drained(id);
     }
 
-    /// The next part for that worker; None when there is none, or it is to go.
+    /// Waits for the worker's next part. Returns `None` if all work is done or the worker must
+    /// exit.
     async fn next_part(&self, id: ExecutorId) -> Option<Part> {
         loop {
             let changed = self.changed.notified();

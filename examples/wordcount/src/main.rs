@@ -1,7 +1,9 @@
-//! Counts the words of files by a fleet of workers, as `tr -s '[:space:]' '\n' | sort | uniq -c` does.
+//! Counts the words in files with a fleet of workers, like
+//! `tr -s '[:space:]' '\n' | sort | uniq -c`.
 //!
-//! `wordcount FILE…` is the driver. Its workers are processes of this machine, or with `--cluster kube --image IMAGE` pods; they
-//! run this same program. Kill any of them, as often as you like: the counts come out right.
+//! `wordcount FILE…` is the driver. Its workers run this same program, as local processes or, with
+//! `--cluster kube --image IMAGE`, as pods. The counts stay correct no matter how often workers are
+//! killed.
 
 mod driver;
 mod wire;
@@ -11,20 +13,20 @@ mod worker;
 use clap::{Parser, ValueEnum};
 use std::{error::Error, path::PathBuf, process::ExitCode};
 
-/// Counts the words of files by a fleet of workers
+/// Counts the words in files with a fleet of workers
 #[derive(Debug, Parser)]
 #[command(args_conflicts_with_subcommands = true, subcommand_negates_reqs = true)]
 struct Cli {
-    /// What to count
+    /// Files to count
     #[arg(required = true)]
     files: Vec<PathBuf>,
-    /// The most workers at a time
+    /// Maximum number of workers
     #[arg(long, default_value_t = 4, value_parser = clap::value_parser!(u64).range(1..))]
     workers: u64,
-    /// Where they run
+    /// Where the workers run
     #[arg(long, value_enum, default_value_t = ClusterKind::Process)]
     cluster: ClusterKind,
-    /// With --cluster kube: an image that has this program as /wordcount
+    /// Image that contains this program as /wordcount (required with --cluster kube)
     #[arg(long, required_if_eq("cluster", "kube"))]
     image: Option<String>,
     #[command(subcommand)]
@@ -41,7 +43,7 @@ enum ClusterKind {
 
 #[derive(Debug, clap::Subcommand)]
 enum Role {
-    /// Count for the driver that EVENKEEL_URL names
+    /// Run as a worker for the driver at EVENKEEL_URL
     #[command(hide = true)]
     Worker,
 }

@@ -1,4 +1,4 @@
-//! What driver and workers send: a length, and so many bytes.
+//! The wire format between the driver and its workers: length-prefixed byte strings.
 
 use std::io::{self, Read, Write};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};

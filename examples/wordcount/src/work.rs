@@ -1,4 +1,4 @@
-//! The work: which parts of which files are still to be counted, and what was counted.
+//! Tracks the work: the file parts that remain to be counted, and the counts so far.
 
 use evenkeel::autoscale::Load;
 use std::{
@@ -9,15 +9,15 @@ use std::{
     sync::Arc,
 };
 
-/// How much a worker gets at a time.
+/// Size in bytes of the part that a worker gets at a time.
 const PART_SIZE: u64 = 1 << 20;
 
-/// What `tr` takes for `[:space:]`.
+/// Returns whether `byte` is in `tr`'s `[:space:]` class.
 pub(crate) fn is_space(byte: &u8) -> bool {
     byte.is_ascii_whitespace() || *byte == b'\x0b'
 }
 
-/// A part of a file: the words that begin in it.
+/// A part of a file. It covers the words that begin within its byte range.
 #[derive(Clone, Debug)]
 pub(crate) struct Part {
     file: Arc<PathBuf>,
@@ -26,9 +26,9 @@ pub(crate) struct Part {
 
 #[derive(Debug, Default)]
 pub(crate) struct Work {
-    /// Not given to anybody.
+    /// Parts that are not assigned to a worker.
     pub todo: VecDeque<Part>,
-    /// Not counted yet.
+    /// Number of parts not yet counted, including assigned ones.
     pub remaining: usize,
     counts: BTreeMap<Vec<u8>, u64>,
 }
@@ -56,7 +56,7 @@ impl Work {
         Ok(work)
     }
 
-    /// What there is to do now.
+    /// Returns the current load for the autoscaler.
     pub fn load(&self) -> Load {
         Load {
             running: (self.remaining - self.todo.len()) as u64,
@@ -65,7 +65,7 @@ impl Work {
         }
     }
 
-    /// Takes in what a worker has counted.
+    /// Merges a worker's counts for one finished part.
     pub fn complete_part(&mut self, counts: &[u8]) {
         self.remaining -= 1;
         for line in counts.split(|byte| *byte == b'\n') {
@@ -91,7 +91,8 @@ impl Work {
 }
 
 impl Part {
-    /// Its text. A word that begins before it is its neighbour's; one that begins in it is whole.
+    /// Reads the part's text. A word that begins before the part belongs to the previous one, and a
+    /// word that begins within it is read to its end.
     pub fn read(&self) -> io::Result<Vec<u8>> {
         let mut file = File::open(&*self.file)?;
         let mut text = Vec::new();

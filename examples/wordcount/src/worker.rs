@@ -1,4 +1,5 @@
-//! A worker: it says which executor it is, and counts what it is sent, until the driver hangs up.
+//! A worker: it sends its executor ID to the driver, then counts the text it receives until the
+//! driver disconnects.
 
 use crate::{
     wire::{receive, send},

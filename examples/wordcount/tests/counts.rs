@@ -1,4 +1,4 @@
-//! The counts are right, whoever is killed on the way.
+//! Checks that the counts are correct even if workers are killed.
 
 use std::{
     collections::BTreeMap,
@@ -9,7 +9,7 @@ use std::{
     time::Duration,
 };
 
-/// Four parts, with words of all lengths, some over the border of two parts.
+/// Returns a text of four parts, with words of varying length, some of which span two parts.
 fn text() -> Vec<u8> {
     let mut text = Vec::new();
     let mut seed = 7u64;
@@ -29,7 +29,8 @@ fn text() -> Vec<u8> {
     text
 }
 
-/// Kills a worker of that driver, and whether there was one; none is found by its name where others count, too.
+/// Kills one worker of the given driver, and returns whether there was one. Workers are not looked
+/// up by name, because other drivers may be running.
 fn kill_one(driver: u32) -> bool {
     let state = std::env::temp_dir().join(format!("wordcount-{driver}/pods"));
     let pods = fs::read_dir(state).into_iter().flatten().flatten();
@@ -86,7 +87,7 @@ fn counts_are_correct_when_workers_are_killed() {
         errors.contains("lost"),
         "nobody was killed in time: {errors}"
     );
-    // They were killed, and did not hang.
+    // The workers must have been lost because they were killed, not because they hung.
     assert!(!errors.contains("unhealthy"), "{errors}");
     let lines = output.stdout.split(|byte| *byte == b'\n');
     let counted = lines.filter(|line| !line.is_empty()).map(|line| {

@@ -1,4 +1,4 @@
-//! The scenario file: one story, as a user writes it. Strict: what is not known here is an error.
+//! The format of a scenario file. Parsing is strict: unknown keys are errors.
 
 use super::values::{CausePattern, GroupedIds, Ids, MetricValues, Observations, Ordered};
 use evenkeel::{
@@ -17,119 +17,120 @@ pub use super::values::{Ago, Id, Pod, PodKeys, Reply, ReplyKeys};
     expecting = "a scenario: a map with the keys scenario, groups and steps"
 )]
 pub struct ScenarioFile {
-    /// What it shows, in a sentence.
+    /// One sentence that describes the behavior under test.
     pub scenario: String,
-    /// The rules that it is about, and where it comes from.
+    /// The rules that the scenario tests, and its origin.
     #[serde(default, rename = "about")]
     pub _about: Option<String>,
-    /// The fleet's keys.
+    /// The fleet's configuration.
     #[serde(default)]
     pub config: ConfigKeys,
-    /// The groups' keys.
+    /// The configuration of each group.
     pub groups: BTreeMap<Group, GroupKeys>,
-    /// The first listing shows these pods of incarnation 1; the story runs in incarnation 2.
+    /// Pods of incarnation 1 that appear in the first list. If set, the scenario runs as
+    /// incarnation 2.
     #[serde(default)]
     pub adopt: Option<Observations>,
-    /// What happens, in order.
+    /// The steps, in order.
     pub steps: Vec<Step>,
 }
 
-/// What of the keys of `config` is written down, whatever it says.
+/// A second parse of the file that records which `config` keys are set explicitly.
 #[derive(Debug, Deserialize)]
 pub struct ExplicitKeys {
-    /// The keys.
+    /// The keys under `config`. Their values are ignored.
     #[serde(default)]
     pub config: BTreeMap<String, serde::de::IgnoredAny>,
 }
 
-/// One step.
+/// One step of a scenario.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Step {
     /// The engine sets targets.
     Target(BTreeMap<Group, u64>),
-    /// The fleet's keys are these from now on.
+    /// Replaces the fleet's configuration.
     Config(Box<ConfigKeys>),
-    /// The groups' keys are these from now on; their targets and templates stay.
+    /// Replaces the configuration of the groups. Their targets and templates are kept.
     Groups(BTreeMap<Group, GroupKeys>),
-    /// Watch events, one each, in the order written.
+    /// Delivers one watch event per pod, in file order.
     Pods(Observations),
-    /// A whole listing.
+    /// Delivers a complete list of pods.
     List(Observations),
-    /// What becomes of the watch.
+    /// Ends or silences the watch.
     Watch(WatchStep),
-    /// What the engine reports and asks.
+    /// Delivers reports and requests from the engine.
     Engine(EngineKeys),
     /// Disruption notices (SPOT).
     Disrupt(ById<DisruptReason>),
     /// Virtual time passes.
     Advance(Duration),
-    /// How effects and listings are answered from now on.
+    /// Sets how the API server responds to subsequent write and list requests.
     Replies(ReplyKeys),
-    /// Answers what `silence` held back.
+    /// Responds to requests that a `silence` reply left pending.
     Answer(AnswerKeys),
-    /// Claims as a listing shows them.
+    /// Sets all of the fleet's claims and delivers them in a list.
     Claims(BTreeMap<String, ClaimStep>),
-    /// The fleet is suspended, or that is undone.
+    /// Suspends or resumes the fleet.
     Suspend(bool),
-    /// A group is wanted no more.
+    /// Removes a group from the desired state.
     RemoveGroup(Group),
-    /// The fleet ends.
+    /// Shuts the fleet down.
     Shutdown(Shutdown),
-    /// The controller dies with all it knew.
+    /// Crashes the controller, which loses its in-memory state, and starts a new one.
     Crash(CrashKeys),
-    /// What becomes of the lease.
+    /// Makes the controller lose or reacquire the lease.
     Lease(LeaseStep),
-    /// All that was done since the last expectation.
+    /// Asserts everything that the controller did since the previous expectation.
     Expect(Expect),
-    /// Some of what was done since the last expectation.
+    /// Like `Expect`, but ignores the kinds of output that are not listed.
     ExpectWithin(Expect),
-    /// What the status shows now.
+    /// Asserts the current status of groups.
     State(BTreeMap<Group, StateKeys>),
-    /// Whether the shutdown is over.
+    /// Asserts whether the shutdown has completed.
     Finished(bool),
-    /// How long until a plan could change by time alone.
+    /// Asserts how long it is until the passage of time alone could change the plan.
     Wake(OrNever),
 }
 
-/// Entries in the order written.
+/// A map keyed by executor that preserves file order.
 pub type ById<T> = Ordered<Id, T>;
 
-/// What becomes of the watch.
+/// The argument of a `watch` step.
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum WatchStep {
-    /// It ends.
+    /// The server closes the watch.
     Closed,
-    /// It ends with 410.
+    /// The watch expires with 410 Gone.
     Expired,
-    /// It says nothing more.
+    /// The watch stays open but delivers no more events.
     Silent,
 }
 
-/// What becomes of the lease.
+/// The argument of a `lease` step.
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum LeaseStep {
-    /// Another one takes it.
+    /// Another controller takes over the lease.
     Lost,
-    /// It is ours again, as a new incarnation.
+    /// The controller reacquires the lease as a new incarnation.
     Won,
 }
 
-/// Why an executor will soon be lost.
+/// The reason given in a disruption notice.
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum DisruptReason {
-    /// For another pod.
+    /// The pod is preempted in favor of another pod.
     Preempted,
-    /// By the node or the eviction API.
+    /// The pod is evicted by the kubelet or through the eviction API.
     Evicted,
-    /// With its node.
+    /// The pod's node is going away.
     NodeLost,
 }
 
-/// What the engine reports and asks, in this order.
+/// Reports and requests from the engine, applied in field order.
 #[derive(Debug, Default, Deserialize)]
 #[serde(
     default,
@@ -148,7 +149,7 @@ pub struct EngineKeys {
     pub metrics: ById<MetricValues>,
 }
 
-/// Answers to what was held back.
+/// Responses to requests that a `silence` reply left pending.
 #[derive(Debug, Default, Deserialize)]
 #[serde(
     default,
@@ -162,11 +163,11 @@ pub struct AnswerKeys {
     pub resize: ById<Reply>,
 }
 
-/// A claim as a listing shows it.
+/// A claim in a `claims` step.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, expecting = "a map, as {group: g, size: 10Gi}")]
 pub struct ClaimStep {
-    /// The file's only group where it is not given.
+    /// Defaults to the file's only group.
     #[serde(default)]
     pub group: Option<Group>,
     pub size: Bytes,
@@ -175,23 +176,23 @@ pub struct ClaimStep {
     /// The executor whose pod uses it.
     #[serde(default)]
     pub held_by: Option<Id>,
-    /// When it was made; at this step where it is not given.
+    /// Creation time. Defaults to the time of the step that introduces the claim.
     #[serde(default)]
     pub created: Option<Ago>,
 }
 
-/// The controller dies with all it knew.
+/// The argument of a `crash` step.
 #[derive(Debug, Deserialize)]
 #[serde(
     deny_unknown_fields,
     expecting = "a map, as {list: {\"1-1\": running}}"
 )]
 pub struct CrashKeys {
-    /// What the next incarnation's first listing shows.
+    /// The pods in the first list that the next incarnation receives.
     pub list: Observations,
 }
 
-/// What was done.
+/// The expected controller output, by kind.
 #[derive(Debug, Default, Deserialize)]
 #[serde(
     default,
@@ -206,15 +207,17 @@ pub struct Expect {
     pub refuse: Option<Ids>,
     pub label: Option<Ids>,
     pub resize: Option<ById<Bytes>>,
-    /// Who was made with more than its template says: with how much memory, and so many percent of its disk limits.
+    /// Executors created with more memory than their template specifies, with the amount.
+    /// `more_disk` is the same for disk, as a percentage of the template's limits.
     pub more_memory: Option<ById<Bytes>>,
     pub more_disk: Option<ById<u32>>,
     pub create_claim: Option<u64>,
     pub reuse_claim: Option<ById<String>>,
     pub delete_claim: Option<u64>,
-    /// Which nodes the new executors were made not to go to; compared only where it is named.
+    /// Nodes that the new executors must avoid. Compared only if the key is present.
     pub avoid: Option<BTreeSet<String>>,
-    /// Which of the new executors are made from a fallback, and from which, counted from 1; compared only where it is named.
+    /// New executors created from a fallback template, with its 1-based index. Compared only if the
+    /// key is present.
     pub fallback: Option<ById<u64>>,
     pub halt: Option<String>,
     pub list: Option<u64>,
@@ -222,7 +225,7 @@ pub struct Expect {
     pub finding: Option<BTreeSet<String>>,
 }
 
-/// How a group stands: the keys that are given.
+/// The expected status of a group. Only the keys that are present are compared.
 #[derive(Debug, Default, Deserialize)]
 #[serde(
     default,
@@ -236,12 +239,12 @@ pub struct StateKeys {
     pub pending: Option<u64>,
     pub in_flight: Option<u64>,
     pub unmet: Option<BTreeSet<String>>,
-    /// For how long its executors have held a place on a node, all together (COST).
+    /// Total time that the group's executors have been scheduled on nodes (COST).
     pub executor_seconds: Option<u64>,
 }
 
 impl Step {
-    /// Its key in the file.
+    /// Returns the YAML key of this step.
     pub fn key(&self) -> &'static str {
         match self {
             Self::Target(_) => "target",

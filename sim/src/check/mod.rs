@@ -1,7 +1,8 @@
-//! Scenario files: one story each, played against the real controller in virtual time, checked action by action.
+//! Runs scenario files against the real controller in virtual time and checks every action.
 //!
-//! The rooms: `file` and `words` are what a file says, `settings` what its keys come to, `play` goes through its steps,
-//! `stage` is what stands in for shell and cluster, `pods` what that cluster has shown, `done` what was done and how that compares.
+//! `file` and `values` define the file format, `settings` builds the controller's config, and
+//! `runner` executes the steps. `harness` stands in for the shell and the API server, `pods` holds
+//! the cluster state, and `observed` compares the controller's output with the expectations.
 
 mod file;
 mod harness;
@@ -20,27 +21,28 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// Plays the scenario in the file at `path`.
+/// Runs the scenario in the file at `path`.
 ///
 /// # Errors
-/// It can't be read, or is no scenario: the error names file, line, column and field.
+/// Fails if the file cannot be read or is not a valid scenario. The error gives the file, line,
+/// column and field.
 pub fn run_file(path: &Path) -> Result<ScenarioResult, FileError> {
     runner::run_scenario(&Document::read(path)?)
 }
 
-/// Plays the scenario in `text`, the file of that name.
+/// Runs the scenario in `text`, using `name` as the file name in errors.
 ///
 /// # Errors
-/// As [`play`].
+/// See [`run_file`].
 pub fn run_text(text: &str, name: &str) -> Result<ScenarioResult, FileError> {
     runner::run_scenario(&Document::parse(text, name)?)
 }
 
-/// The scenario files that are meant: files as they are, and of folders all `.yaml` and `.yml` in and below them, in
-/// order of their names.
+/// Expands `paths` to a list of scenario files. A file is used as given. A directory is searched
+/// recursively for `.yaml` and `.yml` files, in name order.
 ///
 /// # Errors
-/// A path that is not there, or can't be read, or a folder without scenarios.
+/// Fails if a path does not exist or cannot be read, or if a directory contains no scenarios.
 pub fn find_files(paths: &[PathBuf]) -> Result<Vec<PathBuf>, String> {
     let mut files = Vec::new();
     for path in paths {
@@ -74,7 +76,8 @@ pub fn find_files(paths: &[PathBuf]) -> Result<Vec<PathBuf>, String> {
     Ok(files)
 }
 
-/// `within`: the folders that lead here, so that a link to one of them is not followed for ever.
+/// Appends the YAML files under `dir` to `files`. `ancestors` holds the directories being visited,
+/// to detect symbolic link cycles.
 fn collect(dir: &Path, files: &mut Vec<PathBuf>, ancestors: &mut Vec<PathBuf>) -> io::Result<()> {
     let canonical = dir.canonicalize()?;
     if ancestors.contains(&canonical) {

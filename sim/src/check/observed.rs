@@ -1,11 +1,12 @@
-//! What a controller has done since the last expectation, and how that compares with what was expected.
+//! Records the controller's output since the previous expectation and compares it with an `expect`
+//! step.
 
 use super::file::Expect;
 use super::values::{CausePattern, GroupedIds, Id};
 use evenkeel::core::{ExecutorId, Group, Name, output::Cause};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// What was done.
+/// The controller's output since the previous expectation, by kind.
 #[derive(Clone, Debug, Default)]
 pub struct Observed {
     pub create: BTreeMap<ExecutorId, Group>,
@@ -28,19 +29,19 @@ pub struct Observed {
     pub finding: BTreeSet<String>,
 }
 
-/// How to look at what was done.
+/// Options for comparing the observed output with an expectation.
 #[derive(Clone, Copy, Debug)]
 pub struct CompareOptions {
-    /// Which incarnation plain numbers mean.
+    /// The incarnation that bare executor numbers refer to.
     pub incarnation: u32,
-    /// Kinds that are not named are let be.
+    /// Whether to ignore kinds that the expectation does not list (`expect_within`).
     pub ignore_unlisted: bool,
-    /// Relists and watches count.
+    /// Whether to compare the number of list and watch requests even if the expectation omits them.
     pub counts_lists_and_watches: bool,
 }
 
 impl Observed {
-    /// What is not as expected, kind by kind: none where all is.
+    /// Returns one message for each kind of output that differs from `expected`.
     pub fn mismatches(&self, expected: &Expect, options: CompareOptions) -> Vec<String> {
         let mut mismatches = Vec::new();
         let name = |id: &ExecutorId| format_id(*id, options.incarnation);
@@ -144,7 +145,7 @@ impl Observed {
             &(self.create_claim.len() as u64),
             options,
         );
-        // What becomes of claims that nobody will use is compared only where a file speaks of it.
+        // Deletions of unused claims are compared only if the expectation lists them.
         if expected.delete_claim.is_some() {
             let deleted = self.delete_claim.len() as u64;
             compare(
@@ -265,7 +266,7 @@ fn compare<T: Default + PartialEq + std::fmt::Debug>(
     }
 }
 
-/// How scenario files write that executor where `incarnation` runs.
+/// Formats an executor ID as a scenario file would write it while `incarnation` is running.
 pub fn format_id(id: ExecutorId, incarnation: u32) -> String {
     if id.incarnation == incarnation {
         id.sequence.to_string()
@@ -304,7 +305,7 @@ fn format_cause_pattern(cause: &CausePattern) -> String {
     }
 }
 
-/// A cause as scenario files write it, with its detail.
+/// Formats a cause and its details in scenario file syntax.
 pub fn format_cause(cause: &Cause) -> String {
     format_cause_pattern(&match cause {
         Cause::AppFailed { exit_code } => CausePattern {

@@ -1,4 +1,5 @@
-//! The cluster as a story has shown it: pods, what their views look like, and the fleet's claims.
+//! The cluster state of a scenario: its pods, the views of them that the controller receives, and
+//! the fleet's claims.
 
 use super::file::{Pod, PodKeys};
 use super::values::PodPhase;
@@ -8,37 +9,38 @@ use evenkeel::core::{
 };
 use std::collections::BTreeMap;
 
-/// How far apart two revisions of the story are: some may be between them.
+/// Gap between consecutive revisions, so that a scenario can refer to a revision between two
+/// others.
 const REVISION_GAP: u64 = 10;
 
-/// What a story's cluster has.
+/// The pods and claims in a scenario's cluster.
 pub struct Cluster {
     pub fleet: Name,
     revision: u64,
     pub pods: BTreeMap<ExecutorId, PodRecord>,
     pub claims: BTreeMap<Name, ClaimView>,
-    /// When each claim was made.
+    /// Creation time of each claim.
     pub claim_creation_times: BTreeMap<Name, Time>,
 }
 
-/// A pod that was made, or shown.
+/// A pod that the controller created or that a scenario step introduced.
 #[derive(Clone, Debug)]
 pub struct PodRecord {
     pub group: Group,
-    /// The hash of the template that it is made from.
+    /// Hash of the template that the pod was created from.
     pub template: u64,
     pub created_at: Time,
-    /// What was last shown of it; None: nothing yet.
+    /// The latest view of the pod in a watch event or list, or `None` if there was none yet.
     pub last_view: Option<PodView>,
-    /// The revision that its making was answered with.
+    /// Revision and controller time of the response to the create request.
     pub create_response: Option<(Revision, Time)>,
-    /// It is there.
+    /// Whether the pod currently exists.
     pub exists: bool,
     pub memory: Option<MemoryView>,
     pub claims: Vec<Name>,
 }
 
-/// Reasons that say something of the container, not of its pod.
+/// Reasons that belong to a container's status rather than the pod's.
 const CONTAINER_REASONS: [&str; 8] = [
     "OOMKilled",
     "Error",
@@ -61,18 +63,18 @@ impl Cluster {
         }
     }
 
-    /// The newest revision.
+    /// Returns the latest revision.
     pub fn revision(&self) -> Revision {
         to_revision(self.revision)
     }
 
-    /// The next revision.
+    /// Advances to the next revision and returns it.
     pub fn next_revision(&mut self) -> Revision {
         self.revision += REVISION_GAP;
         to_revision(self.revision)
     }
 
-    /// A pod of ours as it is observed at `now`, with that revision.
+    /// Builds the view of an executor's pod as observed at `now` with the given revision.
     pub fn view(
         &self,
         id: ExecutorId,
@@ -153,7 +155,7 @@ impl Cluster {
         }
     }
 
-    /// A pod that has just been made.
+    /// Builds the view of a newly created pod.
     pub fn new_pod_view(&self, id: ExecutorId, record: &PodRecord) -> PodView {
         let labels = Labels {
             executor: Some(id.to_string().into()),
@@ -173,7 +175,7 @@ impl Cluster {
         }
     }
 
-    /// The claims as a listing shows them.
+    /// Returns the claims as they appear in a list response at `now`.
     pub fn claim_views(&self, now: Time) -> Vec<ClaimView> {
         let view = |(name, claim): (&Name, &ClaimView)| ClaimView {
             age_ms: self
@@ -186,7 +188,8 @@ impl Cluster {
     }
 }
 
-/// The hash that a template label says. A story can't know the group's own: any other text is another template.
+/// Parses a template label as a hexadecimal hash. Any other text is hashed, so it stands for a
+/// template that differs from the group's.
 fn parse_template_hash(label: &str) -> u64 {
     u64::from_str_radix(label, 16).unwrap_or_else(|_| {
         use std::hash::Hasher;
@@ -196,7 +199,8 @@ fn parse_template_hash(label: &str) -> u64 {
     })
 }
 
-/// Whether its labels take a pod out of the fleet's view.
+/// Returns whether the scenario overrides the fleet label, which removes the pod from the fleet's
+/// watch.
 pub fn leaves_fleet(keys: &PodKeys) -> bool {
     keys.labels.contains_key("evenkeel.dev/fleet")
 }
@@ -227,7 +231,7 @@ fn main(
     match pod.phase {
         PodPhase::Gone => base.main.clone(),
         PodPhase::Succeeded => Some(terminated(keys.exit_code.unwrap_or(0), "Completed")),
-        // A reason of the pod's own, and no exit code: no container ever started.
+        // A pod-level reason without an exit code means that no container ever started.
         PodPhase::Failed if has_pod_reason && keys.exit_code.is_none() => {
             waiting_container_view(keys)
         }
@@ -254,7 +258,8 @@ fn waiting_container_view(keys: &PodKeys) -> Option<ContainerView> {
     Some(ContainerView::Waiting(reason.into()))
 }
 
-/// The UID of an executor's pod, or of another one under its name.
+/// Returns the UID of an executor's pod or, if `other` is set, of a different pod with the same
+/// name.
 pub fn uid(id: ExecutorId, other: Option<&str>) -> Uid {
     Uid::from(
         format!(
@@ -265,7 +270,7 @@ pub fn uid(id: ExecutorId, other: Option<&str>) -> Uid {
     )
 }
 
-/// That revision; none is below 1.
+/// Converts a number to a revision, clamped to a minimum of 1.
 pub fn to_revision(revision: u64) -> Revision {
     Revision::new(revision.max(1)).unwrap_or(Revision(std::num::NonZeroU64::MIN))
 }

@@ -1,4 +1,4 @@
-//! Plays a scenario step by step.
+//! Runs a scenario step by step.
 
 use super::{
     file::{
@@ -26,27 +26,27 @@ use evenkeel::{
 };
 use std::collections::{BTreeMap, BTreeSet};
 
-/// How a scenario went.
+/// The result of running a scenario.
 pub struct ScenarioResult {
-    /// Its sentence.
+    /// The scenario's one-sentence description.
     pub name: String,
-    /// Where it went otherwise than expected; None: nowhere.
+    /// The first step that failed, or `None` if the scenario passed.
     pub failed: Option<StepFailure>,
-    /// The story as it went.
+    /// The controller's inputs and outputs, in order.
     pub trace: Vec<TraceEntry>,
 }
 
-/// A step that did not hold.
+/// A scenario step that failed.
 pub struct StepFailure {
-    /// Which, counted from 1.
+    /// The 1-based step number, or 0 for a failure during startup.
     pub step: usize,
-    /// Its key.
+    /// The step's YAML key.
     pub key: &'static str,
-    /// What is otherwise than expected.
+    /// One message for each difference from the expectation.
     pub mismatches: Vec<String>,
 }
 
-/// Plays the scenario in that document.
+/// Runs the scenario in `document`.
 pub fn run_scenario(document: &Document) -> Result<ScenarioResult, FileError> {
     let file: ScenarioFile = document.decode()?;
     let explicit_keys: ExplicitKeys = document.decode()?;
@@ -98,11 +98,11 @@ struct Runner<'a> {
     suspended: bool,
     groups: Vec<Group>,
     counts_lists_and_watches: bool,
-    /// The newest revision at the beginning of each step.
+    /// The latest revision at the start of each step.
     revisions: Vec<evenkeel::core::Revision>,
 }
 
-/// Why a step can't be played.
+/// The reason why a step cannot be run.
 enum StepError {
     Livelock,
     File(Box<FileError>),
@@ -343,7 +343,8 @@ impl<'a> Runner<'a> {
         Ok(None)
     }
 
-    /// The group that a pod belongs to where it does not say.
+    /// Returns a pod's group: the one given in the step, the one it was created in, or the file's
+    /// only group.
     fn resolve_group(
         &self,
         id: ExecutorId,
@@ -356,7 +357,7 @@ impl<'a> Runner<'a> {
         if let Some(known) = self.harness.cluster.pods.get(&id) {
             return Ok(known.group.clone());
         }
-        // Its create may have no answer yet.
+        // The create request may still be in flight.
         let mut requested = self.harness.controller.snapshot().executors();
         if let Some((_, executor)) = requested.find(|(other, _)| *other == id) {
             return Ok(executor.group().clone());
@@ -409,7 +410,8 @@ impl<'a> Runner<'a> {
         Ok(())
     }
 
-    /// One observation of a pod, as a watch shows it.
+    /// Builds the watch event for a pod. Also updates the cluster state, unless the step specifies
+    /// an old revision.
     fn observe(
         &mut self,
         id: ExecutorId,
@@ -443,7 +445,7 @@ impl<'a> Runner<'a> {
         view: &PodView,
         exists: bool,
     ) {
-        // Another pod under the name says nothing of ours.
+        // A different pod with the same name does not affect the record of the executor's own pod.
         if pod.keys.uid.is_some() {
             return;
         }
@@ -456,7 +458,8 @@ impl<'a> Runner<'a> {
         self.harness.cluster.pods.insert(id, known);
     }
 
-    /// The pods of a whole listing; what is absent is gone.
+    /// Builds the pod views for a complete list. If the list is current, pods missing from it are
+    /// marked as gone.
     fn build_list(
         &mut self,
         observations: &Observations,
@@ -582,7 +585,8 @@ impl<'a> Runner<'a> {
         Ok(())
     }
 
-    /// The claims, as a listing shows them that changes nothing about pods: it is older than any that nobody has seen.
+    /// Sets the claims and delivers them in a list that leaves the controller's view of pods
+    /// unchanged: the list predates every pod that has not been observed yet.
     fn run_claims_step(
         &mut self,
         index: usize,

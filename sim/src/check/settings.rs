@@ -1,4 +1,4 @@
-//! The controller's settings, from the keys of a scenario.
+//! Builds the controller's config from the keys of a scenario.
 
 use super::file::{ExplicitKeys, ScenarioFile};
 use evenkeel::{
@@ -7,10 +7,11 @@ use evenkeel::{
 };
 use std::collections::BTreeMap;
 
-/// The hash that stands for the template of a group whose story gives none.
+/// Placeholder template hash for groups, since scenarios do not define pod templates.
 pub const TEMPLATE: u64 = 0x5ca1_ab1e_0ddb_a115;
 
-/// The keys that hold now: those at the top of the file, or of the last step that gave others.
+/// The current configuration keys: those at the top of the file, or those of the latest `config` or
+/// `groups` step.
 pub struct Settings<'a> {
     pub config: &'a ConfigKeys,
     pub groups: &'a BTreeMap<Group, GroupKeys>,
@@ -29,12 +30,13 @@ impl<'a> Settings<'a> {
         }
     }
 
-    /// Whether time alone leads to listings or watches.
+    /// Returns whether a timer can trigger list or watch requests.
     pub fn has_timers(&self) -> bool {
         self.has_relist_timer || self.has_watch_timer
     }
 
-    /// Without jitter, and without the timers that the top of the file does not name.
+    /// Builds the config. Jitter is disabled, as are the relist and watch timers unless the
+    /// top-level `config` sets them.
     pub fn resolve(&self) -> Config {
         let mut config = self.config.config(self.groups, 0);
         config.jitter = false;

@@ -1,4 +1,4 @@
-//! How scenario files write ids, pods, replies and causes.
+//! Parsers for the values in scenario files: executor IDs, pods, replies and causes.
 
 use evenkeel::{
     core::{ExecutorId, Group},
@@ -10,17 +10,18 @@ use serde::{
 };
 use std::{collections::BTreeMap, fmt, marker::PhantomData};
 
-/// An executor: `3` of the incarnation that runs at that step, or `"1-3"`.
+/// An executor ID in a scenario: `3` for the current incarnation, or `"1-3"` with an explicit
+/// incarnation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Id {
-    /// Of the incarnation that runs.
+    /// A sequence number in the incarnation that is running at that step.
     Sequence(u32),
-    /// Of any.
+    /// A complete ID that includes the incarnation.
     Full(ExecutorId),
 }
 
 impl Id {
-    /// The executor, where that incarnation runs.
+    /// Returns the complete ID, given the current incarnation.
     pub fn resolve(self, incarnation: u32) -> ExecutorId {
         match self {
             Self::Sequence(sequence) => ExecutorId::new(incarnation, sequence),
@@ -57,10 +58,10 @@ impl<'de> Deserialize<'de> for Id {
     }
 }
 
-/// Several executors.
+/// A list of executor IDs.
 pub type Ids = Vec<Id>;
 
-/// A map in the order written.
+/// A map that preserves the order of its entries in the file.
 #[derive(Clone, Debug)]
 pub struct Ordered<K, V>(pub Vec<(K, V)>);
 
@@ -94,12 +95,12 @@ impl<'de, K: Deserialize<'de>, V: Deserialize<'de>> Deserialize<'de> for Ordered
     }
 }
 
-/// Executors, of all groups or by group.
+/// Executor IDs, either as one list or by group.
 #[derive(Clone, Debug)]
 pub enum GroupedIds {
-    /// Whatever their groups.
+    /// IDs from any group.
     All(Ids),
-    /// By group.
+    /// IDs keyed by group.
     ByGroup(BTreeMap<Group, Ids>),
 }
 
@@ -129,7 +130,7 @@ impl<'de> Deserialize<'de> for GroupedIds {
     }
 }
 
-/// `10s ago`.
+/// A time in the past, written as `10s ago`.
 #[derive(Clone, Copy, Debug)]
 pub struct Ago(pub Duration);
 
@@ -143,7 +144,7 @@ impl<'de> Deserialize<'de> for Ago {
     }
 }
 
-/// `before 3`: as old as just before the observation of step 3.
+/// An old revision, written as `before 3`: the cluster's revision just before step 3.
 #[derive(Clone, Copy, Debug)]
 pub struct BeforeStep(pub usize);
 
@@ -162,7 +163,8 @@ impl<'de> Deserialize<'de> for BeforeStep {
     }
 }
 
-/// Pods as they are observed, and how old that is.
+/// The pods of a `pods` or `list` step, with an optional start time and revision to make the
+/// observation stale.
 #[derive(Clone, Debug, Default)]
 pub struct Observations {
     pub started: Option<Ago>,
@@ -204,14 +206,14 @@ impl<'de> Visitor<'de> for ObservationsVisitor {
     }
 }
 
-/// A pod: its phase as it is written here, and what else is said of it.
+/// A pod in a scenario: its phase and optional details.
 #[derive(Clone, Debug)]
 pub struct Pod {
     pub phase: PodPhase,
     pub keys: PodKeys,
 }
 
-/// A pod's phase, or what becomes of it.
+/// A pod's phase, extended with the deletion states `Terminating` and `Gone`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum PodPhase {
@@ -224,7 +226,7 @@ pub enum PodPhase {
     Unknown,
 }
 
-/// What is said of a pod beside its phase.
+/// The optional details of a pod, in addition to its phase.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(
     default,
@@ -250,10 +252,10 @@ pub struct PodKeys {
     pub message: Option<String>,
 }
 
-/// Labels that a pod has instead of its own; None: that one is missing.
+/// Overrides for a pod's labels. `None` removes the label.
 pub type Labels = BTreeMap<String, Option<String>>;
 
-/// How a container ended.
+/// A container's termination status.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields, expecting = "a map, as {exit_code: 1}")]
 pub struct ExitKeys {
@@ -297,7 +299,7 @@ impl<'de> Deserialize<'de> for Pod {
     }
 }
 
-/// How an effect is answered.
+/// The kind of response that the API server gives to a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Answer {
@@ -319,13 +321,13 @@ pub enum Answer {
     Timeout,
 }
 
-/// How an effect is answered, and how often.
+/// A configured response, and the number of requests that it applies to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Reply {
     pub answer: Answer,
-    /// The `Retry-After` of a throttled one.
+    /// The `Retry-After` value of a throttled response.
     pub retry_after: Option<Duration>,
-    /// So many times only; then `ok` again.
+    /// Number of requests that get this response before it reverts to `ok`. `None` means unlimited.
     pub times: Option<u32>,
 }
 
@@ -395,7 +397,7 @@ impl<'de> Deserialize<'de> for Reply {
     }
 }
 
-/// How each sort of request is answered from now on.
+/// The responses to subsequent requests, by request type.
 #[derive(Clone, Copy, Debug, Default, Deserialize)]
 #[serde(
     default,
@@ -411,7 +413,7 @@ pub struct ReplyKeys {
     pub list: Option<Reply>,
 }
 
-/// A cause: its name alone matches any detail.
+/// An expected termination cause. Details that are omitted match any value.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CausePattern {
     pub name: String,
@@ -465,7 +467,7 @@ impl<'de> Deserialize<'de> for CausePattern {
     }
 }
 
-/// All causes, by their names.
+/// The names of all termination causes.
 const CAUSES: [&str; 17] = [
     "completed",
     "app_failed",
@@ -500,7 +502,7 @@ fn parse_cause_name<E: Error>(name: &str) -> Result<CausePattern, E> {
     })
 }
 
-/// Numbers by name: whole ones, or amounts as 900Mi.
+/// Metric values by name. Each is an integer or a quantity such as 900Mi.
 #[derive(Clone, Debug)]
 pub struct MetricValues(pub Vec<(String, i64)>);
 

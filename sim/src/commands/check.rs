@@ -1,4 +1,4 @@
-//! `evenkeel-sim check`: results as text, or as JSON lines.
+//! `evenkeel-sim check`: runs scenario files, and prints the results as text or JSON lines.
 
 use super::Format;
 use evenkeel_sim::check::{self, ScenarioResult};
@@ -9,29 +9,30 @@ use std::{
     process::ExitCode,
 };
 
-/// What `check` is told.
+/// Arguments of `check`.
 #[derive(clap::Args)]
 #[command(
     after_help = "EXAMPLES\n  evenkeel-sim check tests/scenarios\n  evenkeel-sim check --explain tests/scenarios/failing/halts-once.yaml\n\nEXIT CODES\n  0  all passed\n  1  one failed\n  2  usage, or a file that can't be read"
 )]
 pub struct Args {
-    /// Scenario files, and folders of them.
+    /// Scenario files, or directories that contain them.
     #[arg(required = true)]
     paths: Vec<PathBuf>,
-    /// Print each story as it went: time, step, what came in, what was done, and the rule behind it.
+    /// Print a trace of each scenario: time, step, inputs, outputs, and the rule that caused each
+    /// output.
     #[arg(long)]
     explain: bool,
-    /// `text`, or one JSON object a line: each file, then the sum.
+    /// Output format. `json` prints one object per file and then a summary, each on its own line.
     #[arg(long, value_enum, default_value = "text")]
     format: Format,
 }
 
 impl Args {
-    /// Plays them.
+    /// Runs the scenarios and returns the exit code.
     pub fn run(self) -> ExitCode {
         match run(&self.paths, self.explain, self.format) {
             Ok(code) => code,
-            // Whoever read it has gone.
+            // The reader closed the pipe, which is not an error.
             Err(error) if error.kind() == io::ErrorKind::BrokenPipe => ExitCode::SUCCESS,
             Err(error) => {
                 eprintln!("evenkeel-sim: the results can't be written: {error}");
@@ -41,7 +42,7 @@ impl Args {
     }
 }
 
-/// Plays all files, and prints how they went.
+/// Runs all scenario files and prints their results.
 fn run(paths: &[PathBuf], explain: bool, format: Format) -> io::Result<ExitCode> {
     let files = match check::find_files(paths) {
         Ok(files) => files,

@@ -1,4 +1,4 @@
-//! `evenkeel-sim explore`: goes through all that can happen in a small world.
+//! `evenkeel-sim explore`: exhaustively explores the state space of a small fleet.
 
 use super::progress;
 use evenkeel::core::config::EngineMode;
@@ -18,59 +18,60 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// What `explore` is told.
+/// Arguments of `explore`.
 #[derive(clap::Args)]
 #[command(
     after_help = "EXAMPLES\n  evenkeel-sim explore\n  evenkeel-sim explore --targets 3 --faults 1 --crashes 1\n  evenkeel-sim explore --replay path.yaml\n\nEXIT CODES\n  0  no invariant was broken: nothing that can happen there breaks one\n  1  one was: the path that breaks it is written down\n  2  usage, or a file that is no path"
 )]
 pub struct Args {
-    /// How many executors are wanted: at first, and then, at any time, each of the others in turn.
+    /// Sequence of targets. The fleet starts with the first, and may switch to the next at any
+    /// time.
     #[arg(long, value_name = "N,…", value_delimiter = ',', default_value = "2")]
     targets: Vec<u64>,
-    /// When answers, listings and events arrive.
+    /// Delivery order of responses, lists and watch events.
     #[arg(long, value_enum, default_value = "prompt")]
     order: Order,
-    /// How many faults there may be on a path.
+    /// Maximum number of faults on a path.
     #[arg(long, default_value = "2")]
     faults: u32,
-    /// How many times the controller may die on a path.
+    /// Maximum number of controller crashes on a path.
     #[arg(long, default_value = "0")]
     crashes: u32,
-    /// What is known of executors beyond their pods.
+    /// Whether an engine reports on executors, in addition to their pod status.
     #[arg(long, value_enum, default_value = "none")]
     engine: Engine,
-    /// How many threads; as many as there are processors where it is not given.
+    /// Number of threads. Defaults to the number of CPUs.
     #[arg(long)]
     jobs: Option<usize>,
-    /// Where the path to a broken invariant is written.
+    /// File to write the failing path to if an invariant is violated.
     #[arg(long, value_name = "FILE", default_value = "path.yaml")]
     path: PathBuf,
-    /// Walk the path of this file, and explore nothing.
+    /// Replay the path in this file instead of exploring.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["targets", "order", "faults", "crashes", "engine"])]
     replay: Option<PathBuf>,
-    /// `text`, or one JSON object at the end.
+    /// Output format. `json` prints one object at the end.
     #[arg(long, value_enum, default_value = "text")]
     format: super::Format,
 }
 
 #[derive(Clone, Copy, clap::ValueEnum)]
 enum Order {
-    /// In every order.
+    /// Try every possible order.
     Free,
-    /// At once; each that is late is a fault.
+    /// Deliver immediately; each delay counts as a fault.
     Prompt,
 }
 
 #[derive(Clone, Copy, clap::ValueEnum)]
 enum Engine {
-    /// There is none: a running executor counts as registered.
+    /// No engine: a running executor counts as registered.
     None,
-    /// Executors register, and drain.
+    /// Executors register with an engine, which also drains them.
     Registering,
 }
 
 impl Args {
-    /// Explores, or walks a path again.
+    /// Explores the state space or replays a path, and returns the exit code.
     pub fn run(self) -> ExitCode {
         let result = match &self.replay {
             Some(file) => replay_path_file(file),
@@ -183,7 +184,7 @@ impl Args {
     }
 }
 
-/// Walks a path again, and prints all that happens.
+/// Replays a path file and prints its full timeline.
 fn replay_path_file(file: &std::path::Path) -> io::Result<ExitCode> {
     let path = Path::read(file)
         .map_err(|error| io::Error::new(io::ErrorKind::InvalidInput, error.to_string()))?;
@@ -200,7 +201,7 @@ fn replay_path_file(file: &std::path::Path) -> io::Result<ExitCode> {
     Ok(ExitCode::from(u8::from(violation.is_some())))
 }
 
-/// How far it came.
+/// A snapshot of the exploration's progress counters.
 struct Counts {
     states: u64,
     steps: u64,

@@ -1,4 +1,4 @@
-//! The subcommands, a room each.
+//! The subcommands, one per module.
 
 mod check;
 mod explore;
@@ -12,34 +12,36 @@ use evenkeel::{core::Span, file};
 use signal_hook::{consts::SIGINT, iterator::Signals};
 use std::{io, path::Path, process::ExitCode};
 
-/// What `evenkeel-sim` can be asked for.
+/// The subcommands of `evenkeel-sim`.
 #[derive(clap::Subcommand)]
 pub enum Command {
-    /// Plays one life of a fleet file, and prints what it came to as one line of JSON.
+    /// Simulates a fleet file once, and prints a report as one line of JSON.
     Run(run::Args),
-    /// Plays scenario files against the real controller, and compares what it does with what each expects.
+    /// Runs scenario files against the real controller, and checks that it behaves as each file
+    /// expects.
     Check(check::Args),
-    /// Plays stories drawn from seeds, with every fault there is, until one breaks an invariant.
+    /// Runs randomly generated test cases with injected faults, until one violates an invariant.
     Search(search::Args),
-    /// Goes through all that can happen in a small world: every order, every crash, every way to spend a budget of faults.
+    /// Exhaustively explores a small fleet: every event order, crash point and combination of
+    /// faults within a budget.
     Explore(explore::Args),
-    /// Plays a story again that a search wrote down.
+    /// Replays a test case file that `search` wrote.
     Replay(replay::Args),
-    /// Makes a page of a story or a flight record, to look at in a browser.
+    /// Renders a test case or a flight record as an HTML report.
     Report(report::Args),
 }
 
-/// How results are printed.
+/// Output format of the results.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub enum Format {
-    /// For people.
+    /// Human-readable text.
     Text,
-    /// One JSON object a line.
+    /// One JSON object per line.
     Json,
 }
 
 impl Command {
-    /// Does it.
+    /// Runs the subcommand and returns its exit code.
     pub fn run(self) -> ExitCode {
         match self {
             Self::Run(args) => args.run(),
@@ -52,14 +54,15 @@ impl Command {
     }
 }
 
-/// How many threads: as many as there are processors where it is not said.
+/// Returns the number of threads to use, which defaults to the number of CPUs.
 fn threads(jobs: Option<usize>) -> usize {
     jobs.unwrap_or_else(|| std::thread::available_parallelism().map_or(1, usize::from))
 }
 
-/// The first Ctrl-C asks for an end by `stop`, which says whether one was asked for before; the second is one.
+/// Installs a Ctrl-C handler. `stop` requests a graceful stop and returns whether one was already
+/// requested; if so, the process exits immediately.
 fn on_ctrl_c(stop: impl Fn() -> bool + Send + 'static) {
-    // Without a handler Ctrl-C just ends it.
+    // If the handler cannot be installed, Ctrl-C terminates the process as usual.
     let Ok(mut signals) = Signals::new([SIGINT]) else {
         return;
     };
@@ -72,7 +75,7 @@ fn on_ctrl_c(stop: impl Fn() -> bool + Send + 'static) {
     });
 }
 
-/// Writes that file; `what` it is, for the error.
+/// Writes `text` to `path`. `description` names the content in the error message.
 fn write_file(path: &Path, description: &str, text: String) -> io::Result<()> {
     std::fs::write(path, text).map_err(|error| {
         let path = path.display();
@@ -83,7 +86,7 @@ fn write_file(path: &Path, description: &str, text: String) -> io::Result<()> {
     })
 }
 
-/// A span as fleet files write it.
+/// Parses a duration in the syntax of fleet files.
 fn parse_duration(text: &str) -> Result<Span, String> {
     file::Duration::parse(text).map(|duration| duration.0)
 }

@@ -1,4 +1,4 @@
-//! Shows how far a long command is, where somebody looks.
+//! Displays the progress of a long-running command if stderr is a terminal.
 
 use std::{
     io::{self, IsTerminal},
@@ -7,7 +7,7 @@ use std::{
     time::Duration,
 };
 
-/// A line on the terminal that is kept up to date; gone when dropped.
+/// A terminal line that is updated periodically, and cleared when this value is dropped.
 pub struct ProgressLine {
     stop: Option<Sender<()>>,
     thread: Option<JoinHandle<()>>,
@@ -22,7 +22,8 @@ impl Drop for ProgressLine {
     }
 }
 
-/// Shows what `line` says, a few times a second; None where nobody looks.
+/// Displays the result of `line` on stderr a few times per second. Returns `None` if stderr is not
+/// a terminal.
 pub fn show(line: impl Fn() -> String + Send + 'static) -> Option<ProgressLine> {
     if !io::stderr().is_terminal() {
         return None;
@@ -31,7 +32,7 @@ pub fn show(line: impl Fn() -> String + Send + 'static) -> Option<ProgressLine> 
     let thread = thread::spawn(move || {
         let interval = Duration::from_millis(200);
         while stopped.recv_timeout(interval) == Err(RecvTimeoutError::Timeout) {
-            // What is longer than the terminal is wide is cut, not wrapped.
+            // Disable line wrapping, so that text wider than the terminal is truncated.
             eprint!("\r\x1b[?7l{}\x1b[K\x1b[?7h", line());
         }
         eprint!("\r\x1b[K");

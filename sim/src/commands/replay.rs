@@ -1,4 +1,5 @@
-//! `evenkeel-sim replay`: plays a story again, and says whether it comes to what it says.
+//! `evenkeel-sim replay`: runs a test case file, and checks that it reproduces the violation that
+//! the file records.
 
 use evenkeel_sim::{search::play_recorded, test_case::TestCase, timeline};
 use std::{
@@ -7,21 +8,21 @@ use std::{
     process::ExitCode,
 };
 
-/// What `replay` is told.
+/// Arguments of `replay`.
 #[derive(clap::Args)]
 #[command(
     after_help = "evenkeel-sim report makes a page of it, to look at in a browser.\n\nEXIT CODES\n  0  no invariant is broken\n  1  one is\n  2  usage, or a file that is no story, or one that comes to something else than it says"
 )]
 pub struct Args {
-    /// The story file.
+    /// The test case file.
     file: PathBuf,
-    /// Print all that happened, not only what came last.
+    /// Print the full timeline instead of only its last lines.
     #[arg(long)]
     whole: bool,
 }
 
 impl Args {
-    /// Plays it.
+    /// Replays the test case and returns the exit code.
     pub fn run(self) -> ExitCode {
         let (case, expected) = match TestCase::read(&self.file) {
             Ok(read) => read,

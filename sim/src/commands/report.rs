@@ -1,4 +1,4 @@
-//! `evenkeel-sim report`: makes a page of a story or a flight record, to look at in a browser.
+//! `evenkeel-sim report`: renders a test case or a flight record as an HTML report.
 
 use evenkeel::{page, shell};
 use evenkeel_sim::{pages, search::play_recorded, test_case::TestCase};
@@ -9,27 +9,28 @@ use std::{
     process::ExitCode,
 };
 
-/// What `report` is told.
+/// Arguments of `report`.
 #[derive(clap::Args)]
 #[command(
     after_help = "EXAMPLES\n  evenkeel-sim report story.yaml\n  evenkeel-sim report flight.jsonl -o page.html\n\nThe page is one file that needs no network: open it in a browser.\n\nEXIT CODES\n  0  the page is written; no invariant is broken\n  1  the page is written; an invariant is broken\n  2  usage, or a file that is neither a story nor a flight record; or one that comes to something else than it says: then\n     the page is written, and says so"
 )]
 pub struct Args {
-    /// The story, as `search` writes it, or the flight record, as `evenkeel run --record` writes it.
+    /// A test case written by `search`, or a flight record written by `evenkeel run --record`.
     file: PathBuf,
-    /// Where the page is written, over what is there; beside the file with the ending `.html` where it is not given.
+    /// File to write the report to, overwriting any existing file. Defaults to the input path with
+    /// the extension `.html`.
     #[arg(short, long, value_name = "FILE")]
     output: Option<PathBuf>,
 }
 
-/// A page, and how the command ends.
+/// A rendered report, and the exit code that the command returns for it.
 struct Rendered {
     page: page::Page,
     code: ExitCode,
 }
 
 impl Args {
-    /// Makes it.
+    /// Writes the report and returns the exit code.
     pub fn run(self) -> ExitCode {
         let output = self
             .output

@@ -1,4 +1,4 @@
-//! `evenkeel-sim run`: one life of a fleet file, as one line of JSON.
+//! `evenkeel-sim run`: simulates a fleet file once, and prints a report as one line of JSON.
 
 use evenkeel::{
     core::{Span, input::DesiredChange},
@@ -16,25 +16,25 @@ use std::{
     process::ExitCode,
 };
 
-/// What `run` is told.
+/// Arguments of `run`.
 #[derive(clap::Args)]
 #[command(after_help = "EXAMPLE\n  evenkeel-sim run examples/demo.yaml --seed 7 --for 1h")]
 pub struct Args {
     /// The fleet file.
     file: PathBuf,
-    /// What all chance comes from; the file's where it is not given.
+    /// Random seed. Defaults to the seed in the fleet file.
     #[arg(long)]
     seed: Option<u64>,
-    /// How long it lives, in virtual time.
+    /// Duration of the run, in virtual time.
     #[arg(long = "for", default_value = "10m", value_parser = super::parse_duration)]
     live_for: Span,
-    /// Shut it down at the end by the file's policy, and wait until that is done.
+    /// At the end, shut the fleet down with the file's shutdown policy and wait for it to finish.
     #[arg(long)]
     shutdown: bool,
 }
 
 impl Args {
-    /// Plays it.
+    /// Runs the simulation and returns the exit code.
     pub fn run(self) -> ExitCode {
         run(&self.file, self.seed, self.live_for, self.shutdown)
     }
@@ -52,7 +52,7 @@ fn run(file: &Path, seed: Option<u64>, duration: Span, shutdown: bool) -> ExitCo
     match serde_json::to_string(&report) {
         Ok(line) => {
             let written = writeln!(std::io::stdout(), "{line}");
-            // Whoever read it may have gone.
+            // The reader may have closed the pipe, which is not an error.
             let failed = written
                 .err()
                 .filter(|e| e.kind() != std::io::ErrorKind::BrokenPipe);
@@ -73,7 +73,7 @@ fn run(file: &Path, seed: Option<u64>, duration: Span, shutdown: bool) -> ExitCo
     }
 }
 
-/// How long a shutdown may take, in virtual time.
+/// Maximum time that a shutdown may take, in virtual time.
 const SHUTDOWN_TIMEOUT: Span = Span::seconds(3600);
 
 fn simulate(fleet: &FleetFile, seed: Option<u64>, duration: Span, shutdown: bool) -> Report {

@@ -1,4 +1,4 @@
-//! `evenkeel-sim search`: plays stories drawn from seeds, until one breaks an invariant.
+//! `evenkeel-sim search`: runs test cases generated from seeds, until one violates an invariant.
 
 use super::progress::{self, ProgressLine};
 use evenkeel_sim::{
@@ -18,43 +18,45 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// What `search` is told.
+/// Arguments of `search`.
 #[derive(clap::Args)]
 #[command(
     after_help = "EXAMPLES\n  evenkeel-sim search --seeds 0..10000\n  evenkeel-sim search --seeds 0..1000 --size middle --faults crash,reply-lost\n  evenkeel-sim search --faults list\n\nEXIT CODES\n  0  no invariant was broken\n  1  one was: the story that breaks it is written down\n  2  usage"
 )]
 pub struct Args {
-    /// The seeds, from the first up to but without the last: `A..B`, or `N` for `0..N`.
+    /// Range of seeds, excluding the end: `A..B`, or `N` for `0..N`.
     #[arg(long, default_value = "0..1000", value_parser = parse_seeds)]
     seeds: Range<u64>,
-    /// How many threads; as many as there are processors where it is not given.
+    /// Number of threads. Defaults to the number of CPUs.
     #[arg(long)]
     jobs: Option<usize>,
-    /// `swarm`: each seed has some kinds of its own; `pool`: stories of a pool and its users; or the kinds that each has, with commas between; `list` shows all.
+    /// Faults to inject: a comma-separated list of kinds, `swarm` for a random subset per seed, or
+    /// `pool` for test cases with a pool and its clients. `list` prints all kinds.
     #[arg(long, default_value = "swarm")]
     faults: String,
-    /// `small` (to 8 executors, 10 minutes), `middle` (to 50, 2 hours) or `large` (to 200, 3 days); mixed where it is not
-    /// given: nine in ten small, one in a hundred large.
+    /// Size of the test cases: `small` (up to 8 executors, 10 minutes), `middle` (up to 50, 2
+    /// hours) or `large` (up to 200, 3 days). Defaults to a mix of 90% small, 9% middle and 1%
+    /// large.
     #[arg(long)]
     size: Option<Size>,
-    /// Where the story of a broken invariant is written.
+    /// File to write the failing test case to if an invariant is violated.
     #[arg(long, value_name = "FILE", default_value = "story.yaml")]
     story: PathBuf,
-    /// The most stories that are played to make that one small; 0: it is left as it is.
+    /// Maximum number of runs to spend on shrinking the failing test case; 0 disables shrinking.
     #[arg(long, default_value = "2000")]
     shrink: u32,
-    /// Do not compare each story with itself without faults.
+    /// Do not compare each test case with a fault-free run.
     #[arg(long)]
     no_oracle: bool,
-    /// Print the table of pairs met: which rule decided something within a minute of which fault.
+    /// Print the coverage table: how often each rule fired within a minute of each kind of fault.
     #[arg(long)]
     table: bool,
-    /// `text`, or one JSON object at the end.
+    /// Output format. `json` prints one object at the end.
     #[arg(long, value_enum, default_value = "text")]
     format: super::Format,
 }
 
-/// The seeds that `A..B` says.
+/// Parses a seed range of the form `A..B` or `N`.
 pub(super) fn parse_seeds(text: &str) -> Result<Range<u64>, String> {
     let number = |text: &str| {
         text.parse::<u64>()
@@ -73,7 +75,7 @@ pub(super) fn parse_seeds(text: &str) -> Result<Range<u64>, String> {
 }
 
 impl Args {
-    /// Searches.
+    /// Runs the search and returns the exit code.
     pub fn run(self) -> ExitCode {
         if self.faults == "list" {
             for kind in Kind::ALL {
@@ -228,7 +230,7 @@ impl Args {
     }
 }
 
-/// The pairs that were not met.
+/// Returns the pairs of fault kind and rule that never occurred together.
 fn uncovered_pairs(coverage: &Coverage) -> Vec<(Kind, Rule)> {
     let kinds = Kind::ALL.iter().copied();
     kinds

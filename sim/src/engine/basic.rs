@@ -1,4 +1,5 @@
-//! An engine like most: executors register a while after they run, and drain a while after they are asked to.
+//! A typical engine: executors register shortly after they start, and finish draining shortly after
+//! a drain request.
 
 use super::{Engine, EngineContext};
 use crate::test_case::EngineFault;
@@ -14,22 +15,23 @@ use std::{
     sync::Arc,
 };
 
-/// How long a plain engine takes. What is drawn around a span is between half and one and a half of it.
+/// Behavior of [`BasicEngine`]. Each actual delay is random, between 0.5 and 1.5 times the
+/// configured duration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub struct EngineBehavior {
-    /// From an executor's start to its registration.
+    /// Average time from an executor's start to its registration.
     pub registers_after: Span,
-    /// From the request to drain to its end.
+    /// Average time from a drain request to the end of the drain.
     pub drains_after: Span,
     /// Whether executors are reported as idle once they have registered.
     pub idle: bool,
-    /// Whether it lets go what is more than it wants, as soon as it hears of it.
+    /// Whether the engine releases excess executors as soon as a status shows them.
     pub releases_excess: bool,
 }
 
 impl EngineBehavior {
-    /// Quick and obliging.
+    /// An engine that responds quickly and releases excess executors.
     pub const PROMPT: Self = Self {
         registers_after: Span(1000),
         drains_after: Span(2000),
@@ -38,15 +40,15 @@ impl EngineBehavior {
     };
 }
 
-/// A plain engine.
+/// The default simulated engine, which registers, drains and releases executors.
 #[derive(Clone, Debug)]
 pub struct BasicEngine {
     behavior: EngineBehavior,
     config: Config,
     executors: BTreeMap<ExecutorId, ExecutorState>,
-    /// Which group an executor is of, as it says itself.
+    /// The group that each executor reported when it connected.
     groups: BTreeMap<ExecutorId, Group>,
-    /// The newest status.
+    /// The most recent status from the controller.
     last_status: Option<Arc<Status>>,
     registration_delay: Option<(Span, Time)>,
     duplicate_until: Time,
@@ -57,25 +59,25 @@ pub struct BasicEngine {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum ExecutorState {
-    /// It runs, and is about to register.
+    /// The executor is running and about to register.
     Starting,
     Registered,
-    /// It runs, and does not register.
+    /// The executor is running but does not register, because of an injected fault.
     Unresponsive,
-    /// It was refused, and is not spoken to any more.
+    /// The controller refused the executor's registration, so the engine ignores the executor.
     Refused,
 }
 
-/// How often it looks in calm whether there is more than it wants.
+/// Interval between checks for excess executors after the faults are healed.
 const EXCESS_CHECK_INTERVAL: Span = Span::seconds(30);
-/// The timer for that.
+/// Timer token of the periodic check for excess executors.
 const EXCESS_CHECK_TOKEN: u64 = u64::MAX;
 
 const REGISTER: u64 = 0;
 const DRAINED: u64 = 1;
 
 impl BasicEngine {
-    /// An engine with these habits, of a fleet with that config.
+    /// Creates an engine with the given behavior for a fleet with the given config.
     #[must_use]
     pub fn new(behavior: EngineBehavior, config: Config) -> Self {
         Self {
@@ -110,7 +112,7 @@ impl BasicEngine {
         }
     }
 
-    /// It has registered, and has no work yet.
+    /// Reports the executor as registered and, if idle reporting is enabled, as idle.
     fn report_registered(&self, executor: ExecutorId, after: Span, ctx: &mut EngineContext<'_>) {
         ctx.report(after, EngineReport::Registered(executor));
         if self.behavior.idle {
@@ -120,7 +122,8 @@ impl BasicEngine {
 }
 
 impl BasicEngine {
-    /// What it knows of executors is its own to repeat.
+    /// Reports every registered executor again, since a new controller does not know about earlier
+    /// registrations.
     fn repeat_registrations(&self, ctx: &mut EngineContext<'_>) {
         let registered = self.executors.iter();
         let registered: Vec<ExecutorId> = registered
@@ -133,12 +136,13 @@ impl BasicEngine {
         }
     }
 
-    /// The controller lets go those of a group that are more than wanted, since it hears who is idle (SHRINK-2).
+    /// Returns whether the controller removes this group's excess executors itself, based on idle
+    /// reports (SHRINK-2).
     fn controller_scales_down(&self, group: &Group) -> bool {
         self.behavior.idle && matches!(self.config.group(group).shrink, Shrink::Idle { .. })
     }
 
-    /// Lets go what is more than it wants, as far as it knows.
+    /// Releases the executors that exceed the target according to the last status.
     fn release_excess(&mut self, ctx: &mut EngineContext<'_>) {
         let should_release = self.healed || self.behavior.releases_excess;
         let Some(status) = self.last_status.as_ref().filter(|_| should_release) else {
@@ -151,7 +155,7 @@ impl BasicEngine {
         for (group, status) in &status.groups {
             let desired = status.target + status.rolling;
             let excess = status.counting.saturating_sub(desired) as usize;
-            // That those of a group that is not wanted go is the controller's business (SHRINK-4).
+            // The controller itself releases the executors of a removed group (SHRINK-4).
             if excess == 0 || !ctx.wanted.contains_key(group) || self.controller_scales_down(group)
             {
                 continue;
@@ -195,7 +199,8 @@ impl Engine for BasicEngine {
             Notice::Refuse { executor } => {
                 self.executors.insert(*executor, ExecutorState::Refused);
             }
-            // A later controller has it after all: so does the engine.
+            // A later controller accepted the executor that was refused before, so register it
+            // again.
             Notice::Started { executor, .. }
                 if self.executors.get(executor) == Some(&ExecutorState::Refused) =>
             {
@@ -273,7 +278,8 @@ fn jittered(mean: Span, ctx: &mut EngineContext<'_>) -> Span {
     )
 }
 
-/// What a timer is for: the kind in the lowest bit, the executor above.
+/// Builds a timer token, with the timer's kind in the lowest bit and the executor id in the
+/// remaining bits.
 fn encode_token(kind: u64, executor: ExecutorId) -> u64 {
     u64::from(executor) << 1 | kind
 }

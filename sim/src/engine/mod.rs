@@ -1,5 +1,5 @@
-//! The engine's side of a life: who registers, reports and releases executors. Plug in your own to have it driven through
-//! every fault that the simulator knows.
+//! The simulated engine, which registers, reports on and releases executors. Implement [`Engine`]
+//! to test your own engine against every fault that the simulator can inject.
 
 mod basic;
 mod pool;
@@ -18,47 +18,54 @@ use std::{
     sync::Arc,
 };
 
-/// What an engine does about what it hears. Times are the world's; everything is to follow from what it was told and
-/// from [`Say::chance`], so that a life can be repeated.
+/// Callbacks through which the simulator drives an engine. All times are simulation times. To keep
+/// runs reproducible, an implementation must depend only on these calls and on
+/// [`EngineContext::chance`].
 ///
-/// An engine lives as long as the fleet: where its controller's process dies, the next controller is told everything
-/// anew ([`restarted`](Engine::restarted)). What it says meanwhile reaches nobody.
+/// An engine outlives controller processes. When one dies, the engine must resend its state to the
+/// next one ([`restarted`](Engine::restarted)). Anything that it sends while no controller is
+/// running is dropped.
 pub trait Engine {
-    /// An executor's process runs, and can reach the engine: it says who it is and of which group.
+    /// Called when an executor's process has started and connected to the engine.
     fn connected(&mut self, executor: ExecutorId, group: &Group, ctx: &mut EngineContext<'_>);
 
-    /// An executor's process is gone.
+    /// Called when an executor's process has exited.
     fn disconnected(&mut self, executor: ExecutorId, ctx: &mut EngineContext<'_>);
 
-    /// The controller tells it something.
+    /// Called when the current controller emits a notice.
     fn told(&mut self, notice: &Notice, ctx: &mut EngineContext<'_>);
 
-    /// An older process, which lives on beside the one that it talks to, tells something.
+    /// Called when an older controller process, which still runs beside the current one, emits a
+    /// notice.
     fn overheard(&mut self, _driver: u32, _notice: &Notice, _ctx: &mut EngineContext<'_>) {}
 
-    /// The controller's status has changed.
+    /// Called when the controller's status changes.
     fn status(&mut self, status: &Arc<Status>, ctx: &mut EngineContext<'_>);
 
-    /// A timer that it set has run out.
+    /// Called when a timer that was set with [`EngineContext::wake`] fires.
     fn timer(&mut self, token: u64, ctx: &mut EngineContext<'_>);
 
-    /// It talks to a controller that has just been started, and that has been told what is wanted: what it knows of
-    /// executors is its own to repeat.
+    /// Called after the engine has switched to another controller, which has already received the
+    /// desired state. The engine must resend what it knows about executors, such as their
+    /// registrations.
     fn restarted(&mut self, ctx: &mut EngineContext<'_>);
 
-    /// It is to misbehave so. An engine that can't does nothing.
+    /// Injects a fault into the engine. The default implementation ignores it.
     fn misbehave(&mut self, _fault: EngineFault, _ctx: &mut EngineContext<'_>) {}
 
-    /// Faults are over: from now on it does as it should, and lets go what is more than it wants.
+    /// Called when fault injection ends. From then on, the engine must behave correctly and release
+    /// excess executors.
     fn calm(&mut self, ctx: &mut EngineContext<'_>);
 
-    /// What it still waits for, and the law that is broken if that never comes. The fleet is not at rest before.
+    /// Returns the id of an invariant and a description of what the engine is still waiting for, if
+    /// anything. The fleet has not converged until this returns `None`; if that never happens, the
+    /// invariant is reported as violated.
     fn waits_for(&self) -> Option<(&'static str, String)> {
         None
     }
 }
 
-/// The engine that a fleet of that config has where nobody plugs in another: a plain one, a pool, or none.
+/// Returns the built-in engine that matches `config`: [`BasicEngine`], a pool, or [`NoEngine`].
 #[must_use]
 pub fn default_engine(behavior: EngineBehavior, config: &Config) -> Box<dyn Engine> {
     match config.engine {
@@ -68,17 +75,19 @@ pub fn default_engine(behavior: EngineBehavior, config: &Config) -> Box<dyn Engi
     }
 }
 
-/// How an engine speaks, and what it may draw from.
+/// Passed to each [`Engine`] callback, to read the simulation's state, send inputs to the
+/// controller and set timers.
 pub struct EngineContext<'a> {
-    /// The world's clock.
+    /// Current simulation time.
     pub now: Time,
-    /// All its chance.
+    /// Seeded random number generator. The engine must not use any other source of randomness.
     pub chance: &'a mut fastrand::Rng,
-    /// What is wanted of each group; a group that is not there is not wanted at all.
+    /// Desired state of each group. Removed groups are absent.
     pub wanted: &'a BTreeMap<Group, GroupWish>,
-    /// The number of the process whose controller it talks to; None: there is none just now.
+    /// Number of the controller process that the engine is connected to, or `None` if no controller
+    /// is running.
     pub driver: Option<u32>,
-    /// Whether that controller holds the lease, and acts.
+    /// Whether the current controller holds the lease and is active.
     pub leads: bool,
     pub(crate) violation: &'a mut Option<(&'static str, String)>,
     pub(crate) inputs: &'a mut Vec<(Span, Input)>,
@@ -86,17 +95,18 @@ pub struct EngineContext<'a> {
 }
 
 impl EngineContext<'_> {
-    /// Reports something of an executor, so long from now.
+    /// Sends a report about an executor to the controller after the delay `after`.
     pub fn report(&mut self, after: Span, report: EngineReport) {
         self.inputs.push((after, Input::Engine(report)));
     }
 
-    /// Changes what it wants, so long from now. Targets are the simulator's own business.
+    /// Sends a change of the desired state after the delay `after`. Leave targets to the simulator,
+    /// which sets them itself.
     pub fn want(&mut self, after: Span, change: DesiredChange) {
         self.inputs.push((after, Input::Desired(change)));
     }
 
-    /// Lets executors go (SHRINK-2).
+    /// Releases `executors` after the delay `after` (SHRINK-2).
     pub fn release(&mut self, after: Span, executors: BTreeSet<ExecutorId>) {
         self.want(
             after,
@@ -107,18 +117,18 @@ impl EngineContext<'_> {
         );
     }
 
-    /// A law of the engine's own is broken: the life ends with that.
+    /// Reports a violation of one of the engine's own invariants, which ends the run.
     pub fn breaks(&mut self, invariant: &'static str, message: String) {
         self.violation.get_or_insert((invariant, message));
     }
 
-    /// Sets a timer; the token says which.
+    /// Sets a timer that calls [`Engine::timer`] with `token` after the delay `after`.
     pub fn wake(&mut self, after: Span, token: u64) {
         self.timers.push((after, token));
     }
 }
 
-/// There is no engine (`engine: none`): nobody registers.
+/// The engine for `engine: none`. It does nothing, so no executor registers.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct NoEngine;
 

@@ -1,8 +1,12 @@
-//! POOL: the real [`Pool`] as a fleet's engine, with the programs of two users, and connections that break.
+//! POOL: an engine that runs the production [`Pool`] with the clients of two users and unreliable
+//! connections. It checks two invariants:
 //!
-//! - **P1**: no executor is hired twice, whatever it says of itself. No request gets more than it asked for, or before an earlier one;
-//!   no user more than the limit; and no program loses an executor that it holds, or has just lost its connection to.
-//! - **P2**: nobody is lost. In the end each program was served and told of each end, no hired executor runs on, and all others wait.
+//! - **P1**: no executor is hired twice, even if it reconnects as if it were free. No request gets
+//!   more executors than it asked for, or is served before an earlier request. No user exceeds
+//!   their limit. No client loses an executor that it holds, or that it held when it recently
+//!   disconnected.
+//! - **P2**: nothing is leaked. Eventually, every client has been served and notified of each
+//!   executor's exit, no hired executor is still running, and all other executors are available.
 
 use super::{Engine, EngineContext};
 use evenkeel::{
@@ -18,18 +22,18 @@ use std::{
     sync::Arc,
 };
 
-/// The users, and how many executors each may hold.
+/// The users, and the maximum number of executors that each may hold.
 const USERS: [(&str, Option<u64>); 2] = [("ada", Some(2)), ("bob", None)];
 
 #[derive(Clone, Copy, Debug)]
 enum Timer {
-    /// An executor calls in.
+    /// An executor connects to the pool.
     ExecutorConnects(ExecutorId),
-    /// The user's program asks; a new one, if there is none.
+    /// This user's client sends a request. A new client is started if the user has none.
     ClientRequests(usize),
-    /// A program has no more work for that executor.
+    /// A client has finished its work on this executor.
     ClientReleases(ExecutorId),
-    /// The pool finds out that the connection of a request is closed.
+    /// The pool detects that the connection of a request is closed.
     ClientDisconnects(Option<u32>, HireId),
     InjectFault,
     Tick,
@@ -37,15 +41,15 @@ enum Timer {
 
 #[derive(Debug, Default)]
 struct Client {
-    /// How many more executors it wants.
+    /// Number of additional executors that the client needs.
     needed: u64,
-    /// Those that it was told of, until it is told of their end.
+    /// Executors that were assigned to the client and not yet reported to it as lost.
     held: BTreeSet<ExecutorId>,
-    /// None: it has no connection, and hears nothing.
+    /// The client's current request, or `None` while it is disconnected and receives no messages.
     hire: Option<HireId>,
 }
 
-/// A request as the pool has answered it so far.
+/// The state of a request, according to the pool's responses so far.
 #[derive(Debug)]
 struct Request {
     user: usize,
@@ -53,21 +57,22 @@ struct Request {
     holds: BTreeSet<ExecutorId>,
 }
 
-/// A pool, its executors' side of it, and its users.
+/// Simulates a pool together with its executors and clients.
 #[derive(Debug, Default)]
 pub struct PoolEngine {
-    /// The driver whose pool this is: it dies with it.
+    /// The driver process that `pool` belongs to. The pool's state is lost when that process dies.
     driver: Option<u32>,
     pool: Pool,
-    /// Those of the drivers before. One may live on, unasked, and be talked to again when the newer one dies.
+    /// Pools of earlier drivers. Such a driver may still be running, and becomes current again if
+    /// the newer one dies.
     older_pools: BTreeMap<u32, Pool>,
     requests: BTreeMap<HireId, Request>,
-    /// When each executor's request was hung up.
+    /// For each hired executor, the time at which its client disconnected.
     disconnected_at: BTreeMap<ExecutorId, Time>,
     running: BTreeSet<ExecutorId>,
-    /// Those that wait on a connection that works.
+    /// Executors that are waiting to be hired on a working connection.
     listening: BTreeSet<ExecutorId>,
-    /// All that were ever sent arguments, by any driver.
+    /// Every executor that any driver has ever hired out and sent arguments to.
     hired: BTreeSet<ExecutorId>,
     clients: [Option<Client>; 2],
     timers: Vec<Timer>,
@@ -82,7 +87,8 @@ impl PoolEngine {
         self.timers.push(timer);
     }
 
-    /// Does something with the pool of the driver that is there now, and carries out what comes of it.
+    /// Runs a closure against the current driver's pool, then applies the steps that the pool
+    /// produces.
     fn with_pool(
         &mut self,
         ctx: &mut EngineContext<'_>,
@@ -105,7 +111,8 @@ impl PoolEngine {
         }
     }
 
-    /// All connections break. Some executors that were hired call in as if they were not.
+    /// Switches to the current driver, which breaks all connections. Some hired executors reconnect
+    /// as if they were free.
     fn change_driver(&mut self, ctx: &mut EngineContext<'_>) {
         let next = ctx
             .driver
@@ -130,7 +137,7 @@ impl PoolEngine {
         (0..USERS.len()).for_each(|user| self.disconnect_client(user, ctx));
     }
 
-    /// The connection of that user's program breaks, and it tries again.
+    /// Breaks the connection of this user's client and schedules its retry.
     fn disconnect_client(&mut self, user: usize, ctx: &mut EngineContext<'_>) {
         let client = self.clients[user].as_mut();
         if client.and_then(|client| client.hire.take()).is_some() {
@@ -144,11 +151,12 @@ impl PoolEngine {
         let waiting = ctx.chance.choice(&self.listening).copied();
         match (ctx.chance.u8(0..3), hire, waiting) {
             (kind @ (0 | 1), Some(hire), _) => {
-                // The pool may find out late: what it says until then is lost.
+                // The pool may detect the disconnect late. Messages that it sends until then are
+                // lost.
                 self.schedule(4000, Timer::ClientDisconnects(self.driver, hire), ctx);
                 self.disconnect_client(user, ctx);
                 if kind == 0 {
-                    // It was killed.
+                    // The client was killed, so it does not resume its request.
                     self.clients[user] = None;
                 }
             }
@@ -212,7 +220,7 @@ impl PoolEngine {
                 let mut clients = self.clients.iter().flatten();
                 if clients.any(|client| client.held.contains(&executor)) {
                     kill(executor, KillReason::Asked, ctx);
-                    // The driver may have died with it.
+                    // Retry later, in case the driver dies before it handles the kill.
                     self.schedule(30_000, timer, ctx);
                 }
             }
@@ -232,7 +240,7 @@ impl PoolEngine {
         }
     }
 
-    /// The program that listens to that request.
+    /// Returns the client that is connected through the request `hire`.
     fn client_for(&mut self, hire: HireId) -> Option<&mut Client> {
         let mut clients = self.clients.iter_mut().flatten();
         clients.find(|client| client.hire == Some(hire))
@@ -286,7 +294,7 @@ impl PoolEngine {
         }
     }
 
-    /// P1: what is wrong with that step.
+    /// Checks `step` against P1, and returns a description of the violation if there is one.
     fn check_step(&self, step: &Step, now: Time) -> Option<String> {
         let requests = || self.requests.iter();
         match step {

@@ -1,9 +1,10 @@
-//! What a state is, but for when it was reached: a fingerprint that is the same where nothing that follows can differ.
+//! Canonical fingerprints of states. Two states get the same fingerprint if their futures cannot
+//! differ, regardless of when they were reached.
 //!
-//! Moments count as distances to now, and beyond the longest deadline all distances are the same. The numbers of actions
-//! and requests count by their rank: each is only ever compared with others of its kind. A revision is of the pod that
-//! changed then, and is only ever compared with others of that pod, and with those of listings: it counts by its rank
-//! among the former, and between the latter. How far watches have come is only ever compared with what comes later.
+//! Times are hashed as offsets from now, clamped to the longest timeout. Action and request IDs are
+//! hashed by rank, because each is only compared with others of its kind. A pod's revision is only
+//! compared with other revisions of that pod and with revisions of lists, so it is hashed by its
+//! rank in each of those two sets. The position of a watch is only compared with later revisions.
 
 use evenkeel::core::Time;
 use serde::{
@@ -19,8 +20,8 @@ use std::{
 };
 use xxhash_rust::xxh3::xxh3_128;
 
-/// The fingerprint of that value at `now`; distances of more than `cap` milliseconds are all the same. `owner` says which
-/// pod changed at a revision.
+/// Returns the fingerprint of `value` at `now`. Time offsets are clamped to `cap` milliseconds.
+/// `owner` maps a revision to the pod that changed at it.
 pub fn fingerprint(
     value: &impl Serialize,
     now: Time,
@@ -28,7 +29,8 @@ pub fn fingerprint(
     owner: &dyn Fn(u64) -> u64,
 ) -> u128 {
     thread_local! {
-        // Millions are taken in a row, of about the same length.
+        // Reuse the buffer, because millions of fingerprints of similar length are computed in a
+        // row.
         static BUFFER: RefCell<Buffer> = RefCell::default();
     }
     BUFFER.with_borrow_mut(|buffer| {
@@ -49,7 +51,8 @@ pub fn fingerprint(
     })
 }
 
-/// A value, written down: first with gaps for the numbers of which only their order matters, which is known at its end.
+/// The serialized form of a value. Numbers that are hashed by rank get placeholders, which are
+/// filled in once all of them are known.
 #[derive(Default)]
 struct Buffer {
     bytes: Vec<u8>,
@@ -57,13 +60,13 @@ struct Buffer {
     numbers: Numbers,
 }
 
-/// Eight bytes that are still to be written.
+/// An eight-byte placeholder for the rank of a number.
 struct Placeholder {
     at: usize,
     number: Number,
 }
 
-/// A number that counts by its rank.
+/// A number that is hashed by its rank.
 #[derive(Clone, Copy)]
 enum Number {
     Action(u64),
@@ -73,7 +76,7 @@ enum Number {
         owner: u64,
         number: u64,
     },
-    /// A revision of none.
+    /// A revision that does not belong to a pod.
     Bound(u64),
 }
 
@@ -85,7 +88,8 @@ impl Buffer {
     }
 
     fn write_u64(&mut self, number: u64) {
-        // Most are small, and a number's length tells it from others.
+        // Most numbers are small, so write only the significant bytes. The length prefix keeps the
+        // encoding unambiguous.
         let bytes = number.to_le_bytes();
         let length = bytes.len() - (number.leading_zeros() / 8) as usize;
         self.bytes.push(length as u8);
@@ -98,7 +102,7 @@ impl Buffer {
         self.bytes.extend_from_slice(&[0; 8]);
     }
 
-    /// Fills the gaps.
+    /// Replaces each placeholder with the rank of its number.
     fn fill_placeholders(&mut self) {
         self.numbers.sort();
         for Placeholder { at, number } in &self.placeholders {
@@ -113,18 +117,18 @@ impl Buffer {
     }
 }
 
-/// The numbers of a state that only their order matters of.
+/// The numbers in a state for which only the relative order matters.
 #[derive(Default)]
 struct Numbers {
     actions: Vec<u64>,
     requests: Vec<u64>,
-    /// Revisions of listings.
+    /// Revisions of lists.
     listed: Vec<u64>,
-    /// Of those, the ones to come.
+    /// The subset of `listed` whose lists have not been applied yet.
     pending: Vec<u64>,
-    /// Those, and others that are of no pod: up to where things were shown.
+    /// All revisions that do not belong to a pod: those of lists, and watch positions.
     bounds: Vec<u64>,
-    /// Other revisions: each with the pod that changed.
+    /// Pod revisions, as pairs of pod and revision.
     revisions: Vec<(u64, u64)>,
 }
 
@@ -155,13 +159,14 @@ impl Numbers {
         self.revisions.dedup();
     }
 
-    /// What counts of a revision of that pod's.
+    /// Returns the canonical value of a revision of the pod `owner`.
     fn revision(&self, owner: u64, number: u64) -> u64 {
         let first = self.revisions.partition_point(|(pod, _)| *pod < owner);
         let own = self
             .revisions
             .partition_point(|other| *other < (owner, number));
-        // A listing shows all up to its revision. That it is that very one counts only until it is applied.
+        // A list includes all changes up to its revision. Exact equality with that revision matters
+        // only until the list is applied.
         let is_pending = self.pending.binary_search(&number).is_ok();
         (own - first) as u64 | rank(&self.listed, number) << 24 | u64::from(is_pending) << 48
     }
@@ -171,7 +176,7 @@ fn rank(numbers: &[u64], number: u64) -> u64 {
     numbers.partition_point(|other| *other < number) as u64
 }
 
-/// What a number is.
+/// The meaning of the number being serialized.
 #[derive(Clone, Copy)]
 enum Kind {
     Plain,
@@ -181,18 +186,18 @@ enum Kind {
     Request,
 }
 
-/// Goes through a value and writes it down.
+/// A serializer that writes the canonical form of a value.
 struct Canonicalizer<'a> {
     now: Time,
     cap: u64,
     kind: Kind,
-    /// What revisions are here.
+    /// The role of revisions in the field being serialized.
     role: RevisionRole,
     owner: &'a dyn Fn(u64) -> u64,
     buffer: &'a mut Buffer,
 }
 
-/// Kinds by the names of the core's types.
+/// Maps the name of a core newtype to the kind of number that it wraps.
 fn kind(name: &str) -> Kind {
     match name {
         "Time" | "Moment" => Kind::Time,
@@ -203,20 +208,20 @@ fn kind(name: &str) -> Kind {
     }
 }
 
-/// What a revision is of.
+/// The role of a revision.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum RevisionRole {
-    /// Of a pod, as it was then.
+    /// The version of a pod.
     Pod,
-    /// Of a listing that was applied.
+    /// The revision of a list that has been applied.
     Listing,
-    /// Of a listing on its way, or the next.
+    /// The revision of a list that is in flight, or of the next list.
     PendingList,
-    /// Of neither: how far something has come.
+    /// A progress marker, such as the position of a watch.
     Progress,
 }
 
-/// Structs with fields that [`place`] knows.
+/// Names of the structs that have fields known to [`revision_role`].
 const STRUCTS_WITH_REVISIONS: [&str; 8] = [
     "View",
     "Rollback",
@@ -228,7 +233,8 @@ const STRUCTS_WITH_REVISIONS: [&str; 8] = [
     "Cluster",
 ];
 
-/// What revisions in that field are of, where they are not of a pod.
+/// Returns the role of revisions in the given struct field, or `None` to inherit the enclosing
+/// role.
 fn revision_role(struct_name: &str, field: &str) -> Option<RevisionRole> {
     match (struct_name, field) {
         ("View", "complete_to") | ("Rollback", "revision") | ("ControllerModel", "listed") => {
@@ -311,7 +317,7 @@ fn distance(number: i128, now: Time, cap: u64) -> i64 {
     i64::try_from(distance).unwrap_or(i64::MAX)
 }
 
-/// What is written goes there as it is.
+/// Adapter that appends formatted text to a byte buffer.
 struct ByteWriter<'a>(&'a mut Vec<u8>);
 
 impl Write for ByteWriter<'_> {
@@ -321,7 +327,7 @@ impl Write for ByteWriter<'_> {
     }
 }
 
-/// No value fails.
+/// The serializer's error type. It is not expected to occur.
 #[derive(Debug)]
 struct SerializeError(String);
 
@@ -411,7 +417,8 @@ impl<'a, 'b> Serializer for &'a mut Canonicalizer<'b> {
     }
 
     fn collect_str<T: fmt::Display + ?Sized>(self, value: &T) -> SerializeResult {
-        // Its length comes after it: what it is of tells it from others.
+        // The length is known only afterwards, so it follows the text. The value's type keeps the
+        // encoding unambiguous.
         let before = self.buffer.bytes.len();
         write!(ByteWriter(&mut self.buffer.bytes), "{value}").map_err(ser::Error::custom)?;
         let length = self.buffer.bytes.len() - before;
@@ -533,7 +540,7 @@ impl<'a, 'b> Serializer for &'a mut Canonicalizer<'b> {
     }
 }
 
-/// All that is made of several values is written value by value.
+/// Implements the compound serializer traits by writing each element in turn.
 macro_rules! parts {
     ($($of:ident $add:ident),*) => {$(
         impl $of for &mut Canonicalizer<'_> {
@@ -575,7 +582,8 @@ impl SerializeMap for &mut Canonicalizer<'_> {
     }
 }
 
-/// The fields of a struct; of which, where it has revisions that are not of a pod.
+/// Serializes the fields of a struct. `struct_name` is set if the struct has revisions that do not
+/// belong to a pod.
 struct Fields<'a, 'b> {
     struct_name: Option<&'static str>,
     serializer: &'a mut Canonicalizer<'b>,
@@ -590,7 +598,7 @@ impl SerializeStruct for Fields<'_, '_> {
         key: &'static str,
         value: &T,
     ) -> SerializeResult {
-        // The knobs are the same in all states.
+        // The config is the same in all states.
         if key == "config" {
             return Ok(());
         }

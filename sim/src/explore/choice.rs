@@ -1,77 +1,79 @@
-//! What may happen next.
+//! The transitions of the model.
 
 use evenkeel::core::ExecutorId;
 use serde::{Deserialize, Serialize};
 
-/// One thing that may happen next; those that are faults cost one of the budget.
+/// A transition of the model. Each fault uses one unit of the fault budget.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Choice {
-    /// An effect, by its process and number, reaches the API server.
+    /// A write request, identified by process and action ID, reaches the API server.
     #[serde(rename = "land")]
     ApplyRequest(u32, u64),
-    /// The answer to an effect reaches the controller.
+    /// The response to a write request reaches the controller.
     #[serde(rename = "answer")]
     DeliverResponse(u64),
-    /// The listing under way is read.
+    /// The server reads the pods for the pending list request.
     Read,
-    /// The listing that was read reaches the controller.
+    /// The list response reaches the controller.
     List,
-    /// The next event of the watch reaches the controller.
+    /// The next watch event reaches the controller.
     Event,
-    /// An event that is late reaches the controller.
+    /// A delayed watch event reaches the controller.
     LateEvent,
     /// A pod starts.
     Start(ExecutorId),
-    /// A pod that is deleted ends, and is gone.
+    /// A terminating pod exits and is removed.
     #[serde(rename = "end")]
     FinishDeletion(ExecutorId),
-    /// An executor registers with the engine, which says so.
+    /// An executor registers with the engine, which reports this to the controller.
     Register(ExecutorId),
-    /// An executor has drained, and the engine says so.
+    /// An executor finishes draining, and the engine reports this to the controller.
     Drain(ExecutorId),
-    /// The engine wants what it wants next.
+    /// The engine sets its next target.
     #[serde(rename = "wish")]
     NextTarget,
-    /// Nothing is under way: time passes to when the controller wants to be woken.
+    /// With nothing in flight, time advances to the controller's next wake-up.
     Wait,
-    /// The process dies, and another one starts in its place.
+    /// The controller process crashes and a new one starts.
     Crash,
-    /// Fault: time passes to when the controller wants to be woken, though something is under way.
+    /// Fault: time advances to the controller's next wake-up although messages are in flight.
     Delay,
-    /// Fault: an effect lands, and its answer is late.
+    /// Fault: a write request is applied, but its response is delayed.
     #[serde(rename = "land-slowly")]
     ApplyRequestSlowly(u32, u64),
-    /// Fault: the listing under way is read, and is late.
+    /// Fault: the server reads the pods for the pending list, but the response is delayed.
     ReadSlowly,
-    /// Fault: an effect's answer is lost before it lands: it may still, whenever it likes.
+    /// Fault: a write request times out before it is applied. It may still be applied at any later
+    /// time.
     Unclear(u32, u64),
-    /// Fault: an effect is refused for the moment (429).
+    /// Fault: a write request is throttled (429).
     Refuse(u32, u64),
-    /// Fault: the listing fails.
+    /// Fault: the list request fails.
     FailListing,
     /// Fault: the server closes the watch.
     Close,
-    /// Fault: the watch ends, since its history is forgotten (410).
+    /// Fault: the watch expires because its history was compacted (410).
     Expire,
-    /// Fault: the next event of the watch is lost for good; where events are shown at once, the one that comes next is.
+    /// Fault: the first queued watch event is dropped. If events are delivered immediately, the
+    /// next one that occurs is dropped.
     #[serde(rename = "lose")]
     DropEvent,
-    /// Fault: that event is late: those of other pods overtake it.
+    /// Fault: the next watch event is delayed, so events of other pods overtake it.
     #[serde(rename = "hold")]
     DelayEvent,
     /// Fault: a pod's main container fails.
     Fail(ExecutorId),
-    /// Fault: somebody else deletes a pod.
+    /// Fault: another client deletes a pod.
     #[serde(rename = "stranger")]
     ExternalDelete(ExecutorId),
-    /// Fault: a pod has its node, and will never start there.
+    /// Fault: a pod is scheduled on a node but never starts.
     #[serde(rename = "stick")]
     StuckPending(ExecutorId),
 }
 
 impl Choice {
-    /// Whether it costs one of the budget of faults.
+    /// Returns whether the transition counts against the fault budget.
     #[must_use]
     pub fn is_fault(self) -> bool {
         matches!(
@@ -92,7 +94,7 @@ impl Choice {
         )
     }
 
-    /// Whether it may change a pod, and so lead to an event.
+    /// Returns whether the transition may change a pod and so cause a watch event.
     pub(super) fn may_cause_event(self) -> bool {
         matches!(
             self,
@@ -100,7 +102,8 @@ impl Choice {
         )
     }
 
-    /// Whether it is on its way by itself, within moments: time does not pass before it, but for a fault.
+    /// Returns whether the transition happens promptly by itself. Time cannot advance before it,
+    /// except as a fault.
     pub(super) fn is_immediate(self) -> bool {
         matches!(
             self,

@@ -1,18 +1,19 @@
-//! What may happen next in a state, and in which order it does where all goes well.
+//! Computes the transitions that are enabled in a state, and their default order when no fault
+//! occurs.
 
 use super::{Choice, Order, state::State};
 use evenkeel::core::{ExecutorId, Time, config::EngineMode, input::Phase, plan::WakeReason};
 
 impl State {
-    /// All that may happen next.
+    /// Returns all transitions that are enabled in this state.
     pub fn choices(&self) -> Vec<Choice> {
         let mut all = self.fault_free_choices();
         let has_immediate = all.iter().any(|choice| choice.is_immediate());
         if has_immediate {
-            // Time passes only where nothing else is about to happen, or as a fault.
+            // While an immediate transition is enabled, time can advance only as a fault (`Delay`).
             all.retain(|choice| *choice != Choice::Wait);
         }
-        // What nobody waits for may land at any time, or never.
+        // A request that is no longer awaited may reach the server at any time, or never.
         let requests = self.network.requests.iter();
         let abandoned = requests.filter(|request| {
             let pod = request.action.executor();
@@ -24,7 +25,8 @@ impl State {
         }
         let watch = self.network.watch.as_ref();
         if watch.is_some_and(|watch| watch.next_fault.is_some()) {
-            // That it is the next event which is lost or late is only said right before that comes.
+            // A fault that drops or delays the next event is armed, so allow only transitions that
+            // may produce that event.
             all.retain(|choice| choice.may_cause_event());
             return all;
         }
@@ -34,13 +36,14 @@ impl State {
         all
     }
 
-    /// What happens next where all goes well.
+    /// Returns the next transition in the default, fault-free order.
     pub fn default_choice(&self) -> Option<Choice> {
         self.fault_free_choices().into_iter().next()
     }
 
-    /// What becomes of that pod now can as well become of it once the controller has seen what is on its way to it: nothing
-    /// under way could tell the difference. Of two orders that come to the same, only one is gone through.
+    /// Returns whether changes to `pod` can be deferred until the controller has received the
+    /// queued watch events, because no in-flight request could observe the difference. This is a
+    /// partial-order reduction: only one of two equivalent orders is explored.
     fn can_defer(&self, pod: ExecutorId) -> bool {
         if self.is_unobserved(pod) {
             return true;
@@ -54,9 +57,9 @@ impl State {
             && !requests.any(|request| request.action.executor() == Some(pod))
     }
 
-    /// A watch that was closed is about to be opened again, and nothing that somebody waits for is on its way to that pod:
-    /// what happens to it now can as well happen once it would be seen, one after the other, by a pod that is a second
-    /// older.
+    /// Returns whether a closed watch is about to be reopened and no awaited request targets `pod`.
+    /// In that case a change to the pod now is equivalent to the same change after the watch
+    /// resumes, when the pod is one second older.
     fn is_unobserved(&self, pod: ExecutorId) -> bool {
         let network = &self.network;
         let has_no_watch_or_list = network.watch.is_none() && network.listing.is_none();
@@ -70,7 +73,7 @@ impl State {
             && !awaited.any(|request| request.action.executor() == Some(pod))
     }
 
-    /// What may happen without a fault, in the order in which it does where all goes well.
+    /// Returns the enabled transitions that are not faults, in their default order.
     fn fault_free_choices(&self) -> Vec<Choice> {
         let mut all = Vec::new();
         let network = &self.network;
@@ -126,19 +129,20 @@ impl State {
         all
     }
 
-    /// The controller wants to be woken some time.
+    /// Returns whether the controller has a wake-up scheduled in the future.
     fn has_future_wake(&self) -> bool {
         let wake = self.controller.wake_at();
         wake.is_some_and(|(at, _)| at > self.now && at < Time::NEVER)
     }
 
-    /// What may go wrong.
+    /// Appends the faults that can occur in this state to `all`.
     fn add_faults(&self, has_immediate: bool, all: &mut Vec<Choice>) {
         let network = &self.network;
-        // The shell owes each effect an answer within moments.
+        // The shell responds to every action promptly, so time cannot advance while a response is
+        // outstanding.
         let response_outstanding =
             !network.responses.is_empty() || network.awaited().next().is_some();
-        // That a pod takes its time is a fault of its own.
+        // A pod that is slow to start is modeled by a separate fault.
         let pod_can_start = all.iter().any(|choice| matches!(choice, Choice::Start(_)));
         if has_immediate && !response_outstanding && !pod_can_start && self.has_future_wake() {
             all.push(Choice::Delay);

@@ -1,4 +1,4 @@
-//! A cluster as small as can be: pods, each change of them, and what becomes of requests.
+//! A minimal cluster model: pods, a log of their changes, and the handling of requests.
 
 use evenkeel::core::{
     ExecutorId, Group, Revision, Span, Time, Uid,
@@ -10,41 +10,42 @@ use std::collections::BTreeMap;
 
 /// The fleet's name.
 pub(super) const FLEET: &str = "sim";
-/// The grace of all pods, in seconds.
+/// Termination grace period of all pods, in seconds.
 pub(super) const GRACE: u32 = 1;
 
-/// The longest deadline of this world: what is further away, or longer ago, is all the same.
+/// The longest timeout in the model. Times that are further than this in the past or future are
+/// treated as equal.
 pub(super) const MAX_TIMEOUT: Span = Span::seconds(10);
 
-/// What is in the cluster.
+/// The state of the cluster.
 #[derive(Clone, Debug, Default, Serialize)]
 pub(super) struct Cluster {
     pub pods: BTreeMap<ExecutorId, Pod>,
-    /// How many pods there were of each id: what tells their UIDs apart.
+    /// Number of pods created so far for each executor ID, used to make UIDs unique.
     #[serde(rename = "made")]
     creation_counts: BTreeMap<ExecutorId, u32>,
-    /// The newest revision; None: there was no change yet.
+    /// The latest revision, or `None` if nothing has changed yet.
     newest: Option<Revision>,
-    /// Which pod changed at each revision, from the second on.
+    /// The pod that changed at each revision, starting with revision 2.
     #[serde(skip)]
     changed_pods: Vec<ExecutorId>,
-    /// What changed since it was taken last.
+    /// Changes since the last call to `take_changes`.
     #[serde(skip)]
     changes: Vec<PodChange>,
 }
 
-/// A pod.
+/// A pod in the cluster model.
 #[derive(Clone, Debug, Serialize)]
 pub(super) struct Pod {
-    /// As its newest revision shows it, but for its age.
+    /// The pod at its latest revision. The age is not kept up to date.
     view: PodView,
     #[serde(rename = "made")]
     created_at: Time,
-    /// It never starts.
+    /// Whether the pod will never start.
     pub stuck: bool,
 }
 
-/// A change of a pod.
+/// A change to a pod.
 #[derive(Clone, Debug)]
 pub(super) struct PodChange {
     pub executor: ExecutorId,
@@ -61,12 +62,12 @@ impl Pod {
         self.view.deleting.is_some()
     }
 
-    /// Its main container runs.
+    /// Returns whether the main container is running.
     pub fn is_running(&self) -> bool {
         matches!(self.view.main, Some(ContainerView::Running))
     }
 
-    /// As who looks now sees it. Ages beyond the longest deadline are all the same.
+    /// Returns the view of the pod at `now`, with its age capped at the longest timeout.
     fn view_at(&self, now: Time) -> PodView {
         PodView {
             age_ms: now.since(self.created_at).min(MAX_TIMEOUT).0,
@@ -75,29 +76,29 @@ impl Pod {
     }
 }
 
-/// A cluster at a moment.
+/// A mutable handle to the cluster at a given time.
 pub(super) struct ClusterAt<'a> {
     cluster: &'a mut Cluster,
     now: Time,
 }
 
 impl Cluster {
-    /// The cluster at that moment.
+    /// Returns a handle for changing the cluster at time `now`.
     pub fn at(&mut self, now: Time) -> ClusterAt<'_> {
         ClusterAt { cluster: self, now }
     }
 
-    /// What changed since this was asked last.
+    /// Returns and clears the changes since the previous call.
     pub fn take_changes(&mut self) -> Vec<PodChange> {
         std::mem::take(&mut self.changes)
     }
 
-    /// The newest revision: what a listing is at.
+    /// Returns the latest revision, which is also the revision of a list.
     pub fn revision(&self) -> Revision {
         self.newest.unwrap_or(FIRST_REVISION)
     }
 
-    /// Which pod changed at that revision.
+    /// Returns the ID of the pod that changed at `revision`, as a number, or 0 if there is none.
     pub fn pod_changed_at(&self, revision: u64) -> u64 {
         let index = revision
             .checked_sub(2)
@@ -106,7 +107,7 @@ impl Cluster {
         owner.map_or(0, |executor| (*executor).into())
     }
 
-    /// What a listing shows; `all`: with those that ended and were kept.
+    /// Lists the pods. With `all`, includes retained pods that are labeled as finished.
     pub fn list(&self, now: Time, all: bool) -> Vec<PodView> {
         let pods = self.pods.values();
         let pods = pods.filter(|pod| all || !pod.view.labels.finished);
@@ -121,7 +122,7 @@ const FIRST_REVISION: Revision = match std::num::NonZeroU64::new(1) {
 };
 
 impl ClusterAt<'_> {
-    /// A request lands: what truly becomes of it.
+    /// Applies a request that has reached the server and returns its actual outcome.
     pub fn apply(&mut self, action: &Action) -> Outcome {
         match action {
             Action::Create {
@@ -136,7 +137,7 @@ impl ClusterAt<'_> {
                 revision,
             } => self.delete(*executor, uid.as_ref(), *revision),
             Action::MarkFinished { executor, uid } => self.mark_finished(*executor, uid),
-            // No group here has claims or is resized.
+            // The model has no claims or resizes.
             Action::Resize { .. } | Action::CreateClaim { .. } | Action::DeleteClaim { .. } => {
                 Outcome::Refused(Refusal::Invalid("there is no such thing here".into()))
             }
@@ -191,7 +192,7 @@ impl ClusterAt<'_> {
         } else if pod.view.deleting.is_none() {
             self.change(executor, |view| view.deleting = Some(GRACE));
         }
-        // Of one that was being deleted already, that is its own as it was.
+        // Deleting a pod that is already terminating returns its unchanged revision.
         let remaining = self.cluster.pods.get(&executor);
         let revision = remaining.map_or(self.cluster.revision(), |pod| pod.view.revision);
         Outcome::Done {
@@ -214,12 +215,12 @@ impl ClusterAt<'_> {
         }
     }
 
-    /// A pod has its node, and does not start there.
+    /// Schedules a pod on a node without starting it.
     pub fn schedule_only(&mut self, executor: ExecutorId) {
         self.change(executor, |view| view.node = Some("node".into()));
     }
 
-    /// A pod starts.
+    /// Starts a pod.
     pub fn start(&mut self, executor: ExecutorId) {
         self.change(executor, |view| {
             view.phase = Phase::Running;
@@ -230,7 +231,7 @@ impl ClusterAt<'_> {
         });
     }
 
-    /// A pod's main container ends with that exit code.
+    /// Terminates a pod's main container with `exit_code`.
     pub fn fail(&mut self, executor: ExecutorId, exit_code: i32) {
         self.change(executor, |view| {
             view.phase = Phase::Failed;
@@ -242,7 +243,7 @@ impl ClusterAt<'_> {
         });
     }
 
-    /// A pod that was deleted is gone, at last.
+    /// Removes a pod from the cluster, completing its deletion.
     pub fn remove(&mut self, executor: ExecutorId) {
         self.change(executor, |view| view.deleting = Some(0));
         self.cluster.pods.remove(&executor);
@@ -251,7 +252,7 @@ impl ClusterAt<'_> {
         }
     }
 
-    /// Somebody else deletes a pod.
+    /// Deletes a pod on behalf of another client.
     pub fn delete_externally(&mut self, executor: ExecutorId) {
         self.delete(executor, None, None);
     }

@@ -1,4 +1,4 @@
-//! The controller is driven: it is given inputs, and what it says is done.
+//! Drives the controller: sends it inputs and handles its outputs.
 
 use super::{
     network::{PendingList, Request, Watch},
@@ -15,7 +15,8 @@ use evenkeel::core::{
 use std::collections::VecDeque;
 
 impl State {
-    /// Gives the controller an input, and does what it says; it is woken too, where it is time.
+    /// Sends an input to the controller and handles its outputs. Also delivers any wake-up that is
+    /// due.
     pub(super) fn handle(&mut self, input: Input) {
         let mut inputs = VecDeque::from([input]);
         let due = |state: &Self| {
@@ -70,7 +71,8 @@ impl State {
         }
     }
 
-    /// Does what the controller says; the lease answers at once.
+    /// Handles one controller output. Returns the response if it is immediate, as for lease
+    /// requests.
     fn handle_output(&mut self, output: Output) -> Option<Input> {
         let process = self.process;
         match output {
@@ -105,7 +107,7 @@ impl State {
                     let event = WatchEvent::Ended(WatchEnd::Expired);
                     return Some(Input::Watched { request, event });
                 }
-                // Whenever it is opened, it shows the same: what came after `from`.
+                // A watch delivers all events after `from`, regardless of when it is opened.
                 let events = self.network.history.iter();
                 let queue = events.filter(|event| event.revision() > Some(from));
                 self.network.watch = Some(Watch {
@@ -136,7 +138,8 @@ impl State {
         None
     }
 
-    /// Up to here, the server has forgotten what changed: it is what no watch should ask for.
+    /// Returns the revision up to which the server's history is compacted. A watch from an earlier
+    /// revision expires.
     fn compacted_revision(&self) -> Revision {
         let retained = self.network.history.len() as u64;
         let newest = self.cluster.revision();
@@ -147,7 +150,8 @@ impl State {
             .unwrap_or(newest)
     }
 
-    /// Nobody else wants the lease, and its requests do not fail.
+    /// Responds to a lease request. In this model the lease is uncontended and its requests never
+    /// fail.
     fn handle_lease_request(&mut self, request: LeaseWish) -> LeaseNews {
         let until = Time::NEVER;
         match request {
@@ -166,7 +170,8 @@ impl State {
         }
     }
 
-    /// What is written down has ages, which go on.
+    /// Returns the state stored in the lease, with its ages increased by the time since it was
+    /// written.
     fn aged_memory(&self) -> Memory {
         let (at, mut memory) = self.memory.clone();
         let elapsed = self.now.since(at).0;

@@ -1,30 +1,31 @@
-//! Liveness: where nothing can go wrong any more, all comes to rest as it is wanted, and stays so.
+//! The liveness check: once the fault budget is used up, the fleet must converge to the desired
+//! state and stay there.
 
 use super::{FingerprintSet, state::State};
 use crate::invariants::Violation;
 use std::collections::HashMap;
 
-/// A way to rest is not longer than so many steps.
+/// Maximum number of steps allowed for convergence.
 const MAX_STEPS: usize = 5_000;
 
-/// The states of which it is known that they come to rest.
+/// The set of states that are known to converge.
 #[derive(Default)]
 pub(super) struct ConvergingStates {
     fingerprints: FingerprintSet,
 }
 
 impl ConvergingStates {
-    /// Whether the state of that fingerprint is known to come to rest.
+    /// Returns whether the state with this fingerprint is known to converge.
     pub fn contains(&self, fingerprint: u128) -> bool {
         self.fingerprints.contains(fingerprint)
     }
 
-    /// Lets everything happen in order, from a state of that fingerprint on, until it is known to come to rest; through
-    /// how many states that nobody had followed. It does once states repeat: a circle in which all is as wanted
-    /// whenever nothing is under way.
+    /// Runs the default transitions from `state`, whose fingerprint is given, until it is known to
+    /// converge. Returns the number of new states visited. A run converges when it enters a cycle
+    /// in which every idle state matches the desired state.
     ///
     /// # Errors
-    /// It does not; or an invariant is broken on the way.
+    /// Returns the violation if the run does not converge or breaks an invariant.
     pub fn check_convergence(
         &self,
         state: &mut State,
@@ -35,7 +36,8 @@ impl ConvergingStates {
         while !self.contains(fingerprint) {
             let step = visited.len();
             if let Some(cycle_start) = visited.get(&fingerprint) {
-                // The last time round: what is not as wanted in the circle never will be.
+                // The run has entered a cycle. Any idle state in it that differs from the desired
+                // state will recur forever.
                 let mut cycle = idle.iter().filter(|(at, _)| at >= cycle_start);
                 let mismatch = cycle.find_map(|(_, difference)| difference.clone());
                 if let Some(difference) = mismatch {
@@ -55,7 +57,7 @@ impl ConvergingStates {
                 idle.push((step, state.difference_from_desired()));
             }
             let Some(next) = next else {
-                // It waits for nothing, not even for time.
+                // No transition is enabled, not even a timer.
                 if let Some(difference) = state.difference_from_desired() {
                     state.report_no_convergence(difference);
                 } else {
@@ -77,14 +79,14 @@ impl ConvergingStates {
         Ok(visited_count)
     }
 
-    /// The states of those fingerprints come to rest.
+    /// Marks the states with these fingerprints as converging.
     pub fn extend(&self, all: impl IntoIterator<Item = u128>) {
         for fingerprint in all {
             self.fingerprints.insert(fingerprint);
         }
     }
 
-    /// Goes on to where nothing is under way, for the judge to look.
+    /// Runs until nothing is in flight, then checks the invariants of a converged fleet.
     fn settle_and_check(state: &mut State) {
         for _ in 0..MAX_STEPS {
             match state.default_choice() {

@@ -1,16 +1,18 @@
-//! All that can happen in a small world: every order in which what is under way arrives, every place at which a process
-//! may die, and every way to spend a budget of faults, by depth-first search over cloned states.
+//! An exhaustive model checker for a tiny fleet. A depth-first search over cloned states explores
+//! every delivery order of in-flight messages, every crash point, and every way to use a budget of
+//! faults.
 //!
-//! Safety: every step is looked at by the judges that need nothing but the ledger. Liveness: from every state in which
-//! nothing can go wrong any more, all that is under way is delivered and answered in order, until states repeat; in that
-//! circle all has to be as it is wanted.
+//! Safety: every step is checked against the invariants that need only the ground truth ledger.
+//! Liveness: from every state whose fault and crash budgets are used up, messages are delivered in
+//! the default order until a state repeats. In that cycle, the fleet must match the desired state.
 //!
-//! The rooms: `state` is one state, `choices` what may happen next in it, `steps` how that happens, and `drive` what the
-//! controller makes of it; `cluster` and `wire` are what a state is made of; `canon` tells which states are the same;
-//! `rest` is liveness; `path` writes down how it comes to a broken invariant.
+//! `state` defines a state, which consists of a `cluster` and a `network`. `choices` lists the
+//! enabled transitions, `steps` applies them, and `drive` runs the controller. `canon` detects
+//! equivalent states, `liveness` checks convergence, and `path` handles counterexamples.
 //!
-//! The world is smaller than the one of stories: one group, no claims, no templates that change, a lease that never
-//! fails, and steps that take no time. Time passes when nothing else is about to happen, or as a fault.
+//! The model is simpler than that of generated test cases: it has one group, no claims, no template
+//! changes, a lease that never fails, and instantaneous steps. Time advances only when nothing else
+//! is about to happen, or as a fault.
 
 pub mod canon;
 mod choice;
@@ -47,40 +49,41 @@ use std::{
     thread,
 };
 
-/// Which world is explored.
+/// The parameters of the model to explore.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub struct Scope {
-    /// What is known of executors beyond their pods.
+    /// Whether executors register with an engine.
     pub engine: EngineMode,
-    /// How many executors are wanted: at first, and then, at any time, each of the others in turn.
+    /// The successive targets. The first applies from the start, and the engine may move on to the
+    /// next at any time.
     pub targets: Vec<u64>,
-    /// Whether what is under way arrives whenever it likes.
+    /// The delivery order of in-flight messages.
     pub order: Order,
-    /// How many faults there may be on a path.
+    /// Maximum number of faults on a path.
     pub faults: u32,
-    /// How many times the process may die on a path.
+    /// Maximum number of controller crashes on a path.
     pub crashes: u32,
 }
 
-/// When answers, listings and events arrive.
+/// The delivery order of responses, lists and watch events.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Order {
-    /// In every order.
+    /// Every order is explored.
     Free,
-    /// At once, and each that is late is a fault.
+    /// Messages arrive immediately, and each delay counts as a fault.
     Prompt,
 }
 
 impl Scope {
-    /// The most executors that a small world may have: states are fewer than there is memory for.
+    /// Maximum target, chosen to limit the memory needed for the state space.
     pub const MAX_TARGET: u64 = 8;
 
-    /// Whether such a world can be explored; else why not, in words.
+    /// Checks that the scope can be explored.
     ///
     /// # Errors
-    /// It has no executors, or too many.
+    /// Returns a message if there are no targets or a target is too large.
     pub fn validate(&self) -> Result<(), String> {
         if self.targets.is_empty() {
             return Err("targets: at least one is needed, as in 2,1".to_owned());
@@ -98,19 +101,21 @@ impl Scope {
         Ok(())
     }
 
-    /// The most pods that are asked for on a path: a path that asks for more is not followed.
+    /// Returns the maximum number of pod creations on a path. Paths that exceed it are pruned.
     fn max_creates(&self) -> u32 {
         let max_target = self.targets.iter().max().copied().unwrap_or(0);
         u32::try_from(2 * max_target).unwrap_or(u32::MAX)
     }
 
-    /// The knobs: short deadlines, so that all of them can pass, and no jitter.
+    /// Returns the controller's config: no jitter, and timeouts short enough that all of them can
+    /// expire.
     fn config(&self) -> Config {
         let mut config = defaults::config();
         config.engine = self.engine;
         config.jitter = false;
         config.seeing.relist_every = Some(MAX_TIMEOUT);
-        // What a silent watch leads to, a lost event leads to as well: the listing that is due.
+        // A silent watch has the same effect as a lost event: the periodic relist recovers from
+        // both.
         config.seeing.watch_silence = Span(u64::MAX);
         config.growing.start_timeout = Some(MAX_TIMEOUT);
         config.growing.register_timeout = Some(MAX_TIMEOUT);
@@ -133,35 +138,35 @@ impl Scope {
     }
 }
 
-/// What was seen so far, while it goes on and at its end.
+/// Search statistics, which can be read during and after the search.
 #[derive(Debug, Default)]
 pub struct Progress {
-    /// States.
+    /// Number of distinct states visited.
     pub states: AtomicU64,
-    /// Steps from one state to another, or to the same.
+    /// Number of transitions taken, including self-loops.
     pub steps: AtomicU64,
-    /// Steps that were not followed, since they ask for too many pods.
+    /// Number of transitions pruned for creating too many pods.
     pub pruned: AtomicU64,
-    /// States from which nothing can go wrong any more, and that were followed to their rest.
+    /// Number of states with exhausted budgets that were checked for convergence.
     pub exhausted: AtomicU64,
-    /// States that were passed beyond those on the way to rest.
+    /// Number of additional states visited during convergence checks.
     pub convergence_states: AtomicU64,
-    /// The longest path.
+    /// Length of the longest path.
     pub max_depth: AtomicU64,
-    /// Set to stop it.
+    /// Set this flag to stop the search.
     pub stop: AtomicBool,
 }
 
-/// A broken invariant, and how it comes to that.
+/// A counterexample: an invariant violation and a path that leads to it.
 #[derive(Clone, Debug)]
 pub struct Counterexample {
-    /// Which, and how.
+    /// The violated invariant and its details.
     pub violation: Violation,
-    /// A way there, as short as it could be made.
+    /// The path to the violation, after shrinking.
     pub path: Path,
 }
 
-/// Explores a world, on that many threads; the first broken invariant.
+/// Explores `scope` on `jobs` threads and returns the first invariant violation found.
 #[must_use]
 pub fn explore(scope: &Scope, jobs: usize, progress: &Progress) -> Option<Counterexample> {
     let scope = Arc::new(scope.clone());
@@ -189,8 +194,8 @@ pub fn explore(scope: &Scope, jobs: usize, progress: &Progress) -> Option<Counte
     })
 }
 
-/// Walks a path, and from where it ends on to rest, where nothing can go wrong there any more. What comes of it, and all
-/// that went in and came out on the way.
+/// Replays a path and, if it uses up the fault and crash budgets, checks convergence. Returns the
+/// violation, if any, and the recorded inputs and outputs.
 #[must_use]
 pub fn replay(path: &Path) -> (Option<Violation>, Recorder) {
     let scope = Arc::new(path.scope.clone());
@@ -208,15 +213,15 @@ struct Explorer<'a> {
     changed: Condvar,
 }
 
-/// What is left to do.
+/// The work queue shared by the search threads.
 #[derive(Default)]
 struct WorkQueue {
     tasks: Vec<(State, Arc<PathNode>)>,
-    /// Those who may bring more.
+    /// Number of threads that are running a task and so may add more.
     active_workers: usize,
 }
 
-/// Is at work until it is dropped, by a panic too.
+/// Counts a thread as active until the guard is dropped, even by a panic.
 struct ActiveGuard<'a>(&'a Explorer<'a>);
 
 impl Drop for ActiveGuard<'_> {
@@ -228,7 +233,7 @@ impl Drop for ActiveGuard<'_> {
     }
 }
 
-/// How it comes to a state: the last choice, and those before.
+/// The path to a state, as a linked list from the last choice back to the first.
 struct PathNode {
     choice: Choice,
     parent: Option<Arc<PathNode>>,
@@ -257,14 +262,14 @@ impl PathNode {
 }
 
 impl Explorer<'_> {
-    /// Does what is left, until nobody brings more.
+    /// Runs tasks until the queue is empty and no thread is active.
     fn work(&self) {
         while let Some(((state, node), _guard)) = self.next_task() {
             self.run_task(state, node);
         }
     }
 
-    /// The newest that is left to do, so depth first.
+    /// Waits for a task and takes the newest, which makes the search depth-first.
     fn next_task(&self) -> Option<((State, Arc<PathNode>), ActiveGuard<'_>)> {
         let should_wait =
             |queue: &mut WorkQueue| queue.tasks.is_empty() && queue.active_workers > 0;
@@ -275,7 +280,7 @@ impl Explorer<'_> {
         Some((task, ActiveGuard(self)))
     }
 
-    /// Leaves it to be done to go on from a state with each of these choices.
+    /// Queues one task for each of `choices` from `state`.
     fn enqueue_choices(&self, state: &State, node: Option<&Arc<PathNode>>, choices: Vec<Choice>) {
         let choices = choices.into_iter().rev();
         let tasks: Vec<_> = choices
@@ -287,7 +292,8 @@ impl Explorer<'_> {
         self.changed.notify_all();
     }
 
-    /// Goes one step, and then on in order to rest, where nothing can go wrong any more: until a state that is known.
+    /// Takes one transition and queues its successors. If the budgets are used up, continues in the
+    /// default order until it reaches a known state, then checks convergence.
     fn run_task(&self, mut state: State, mut node: Arc<PathNode>) {
         let progress = self.progress;
         let mut exhausted = Vec::new();
@@ -346,7 +352,7 @@ impl Explorer<'_> {
     }
 }
 
-/// Fingerprints that several threads add to.
+/// A set of fingerprints, sharded for concurrent access.
 struct FingerprintSet {
     shards: Vec<Mutex<HashSet<u128, fnv::FnvBuildHasher>>>,
 }
@@ -363,7 +369,7 @@ impl FingerprintSet {
         &self.shards[(fingerprint >> 120) as usize % self.shards.len()]
     }
 
-    /// Whether it is new.
+    /// Inserts a fingerprint and returns whether it was new.
     fn insert(&self, fingerprint: u128) -> bool {
         let shard = self.shard(fingerprint).lock();
         shard.is_ok_and(|mut shard| shard.insert(fingerprint))

@@ -1,4 +1,4 @@
-//! What is under way between the controller and the cluster.
+//! The messages in flight between the controller and the cluster.
 
 use crate::invariants::executor::verb;
 use evenkeel::core::{
@@ -9,7 +9,7 @@ use evenkeel::core::{
 use serde::Serialize;
 use std::collections::VecDeque;
 
-/// What is under way.
+/// All in-flight requests, responses and watch events. `canon` recognizes this struct by its name.
 #[derive(Clone, Default, Serialize)]
 pub(super) struct Wire {
     #[serde(rename = "effects")]
@@ -18,20 +18,21 @@ pub(super) struct Wire {
     pub responses: Vec<Response>,
     pub listing: Option<PendingList>,
     pub watch: Option<Watch>,
-    /// The events that a watch may still have to show, oldest first.
+    /// Events that a watch may still need to deliver, oldest first.
     pub history: VecDeque<WatchEvent>,
-    /// Everything up to this was shown to the controller.
+    /// The latest revision delivered to the controller.
     pub shown: Option<Revision>,
 }
 
 impl Wire {
-    /// The listing under way is yet to be read.
+    /// Returns whether a list request is in flight and the server has not read the pods for it yet.
     pub fn has_unread_list(&self) -> bool {
         let listing = self.listing.as_ref();
         listing.is_some_and(|listing| listing.read.is_none())
     }
 
-    /// An effect is on its way. In which order they were begun is no matter: any may land next.
+    /// Adds an in-flight request. Requests are kept in a canonical order, because any of them may
+    /// arrive next regardless of when it was sent.
     pub fn send(&mut self, request: Request) {
         let key = |item: &Request| (item.process, item.action.executor(), verb(&item.action));
         let before = |item: &Request| key(item) <= key(&request);
@@ -39,19 +40,19 @@ impl Wire {
         self.requests.insert(index, request);
     }
 
-    /// The effects that somebody waits for.
+    /// Returns the requests whose response the controller is waiting for.
     pub fn awaited(&self) -> impl Iterator<Item = &Request> {
         self.requests.iter().filter(|item| !item.is_abandoned())
     }
 
-    /// Takes an effect off its way.
+    /// Removes and returns an in-flight request.
     pub fn take_request(&mut self, process: u32, id: u64) -> Option<Request> {
         let is_match = |request: &Request| request.process == process && request.id.0 == id;
         let index = self.requests.iter().position(is_match)?;
         Some(self.requests.remove(index))
     }
 
-    /// Of whom something is under way.
+    /// Returns the executors that any in-flight message refers to.
     pub fn executors(&self) -> impl Iterator<Item = ExecutorId> {
         let requested = self
             .requests
@@ -67,14 +68,14 @@ impl Wire {
         requested.chain(shown)
     }
 
-    /// What no watch can have to show any more is forgotten.
+    /// Drops the events that no watch can need any more.
     pub fn compact_history(&mut self) {
         let read = self
             .listing
             .as_ref()
             .and_then(|listing| listing.read.as_ref());
         let read = read.map(|listing| listing.revision);
-        // A process that was shown nothing begins with a listing.
+        // A process that has received nothing starts with a list, so it needs no history.
         let needed = [self.shown, read].into_iter().flatten().min();
         while let Some(first) = self.history.front()
             && needed.is_none_or(|needed| first.revision() <= Some(needed))
@@ -84,16 +85,17 @@ impl Wire {
     }
 }
 
-/// An effect on its way.
+/// A write request in flight.
 #[derive(Clone, Serialize)]
 pub(super) struct Request {
     pub process: u32,
-    /// What choices call it.
+    /// The ID by which a `Choice` refers to the request.
     #[serde(skip)]
     pub id: ActionId,
     pub action: Action,
     pub why: Why,
-    /// What its answer is to; None: nobody waits for one, since its process is dead, or was told that it is lost.
+    /// The action to respond to. `None` if the response is no longer awaited, because the process
+    /// crashed or the request timed out.
     pub awaited: Option<ActionId>,
 }
 
@@ -103,7 +105,7 @@ impl Request {
     }
 }
 
-/// An answer on its way.
+/// A response in flight.
 #[derive(Clone, Serialize)]
 pub(super) struct Response {
     pub action: ActionId,
@@ -111,7 +113,7 @@ pub(super) struct Response {
     pub slow: bool,
 }
 
-/// A listing under way.
+/// A list request in flight.
 #[derive(Clone, Serialize)]
 pub(super) struct PendingList {
     pub request: RequestId,
@@ -121,21 +123,22 @@ pub(super) struct PendingList {
     pub slow: bool,
 }
 
-/// A watch.
+/// An open watch.
 #[derive(Clone, Serialize)]
 pub(super) struct Watch {
     pub request: RequestId,
-    /// What it has to show.
+    /// Events waiting to be delivered.
     pub queue: VecDeque<WatchEvent>,
-    /// An event that others overtake.
+    /// A delayed event, which events of other pods may overtake.
     pub late: Option<WatchEvent>,
-    /// What becomes of the next event, where events are shown at once.
+    /// A fault to apply to the next event. Used when events are delivered immediately and so are
+    /// never queued.
     #[serde(rename = "next")]
     pub next_fault: Option<EventFault>,
 }
 
 impl Watch {
-    /// There is an event to show; those of one pod stay in order.
+    /// Returns whether an event can be delivered. Events of the same pod stay in order.
     pub fn has_next(&self) -> bool {
         let next = self.queue.front();
         next.is_some_and(|next| self.late.as_ref().and_then(pod_of) != pod_of(next))
@@ -152,7 +155,7 @@ impl Response {
     }
 }
 
-/// What becomes of an event that is not shown at once.
+/// A fault that affects a watch event.
 #[derive(Clone, Copy, PartialEq, Eq, Serialize)]
 pub(super) enum EventFault {
     Lost,

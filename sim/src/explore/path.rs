@@ -1,4 +1,4 @@
-//! Paths: how it comes to a broken invariant, made short, and written down for people.
+//! Counterexample paths: replaying, shrinking, and reading and writing them as text.
 
 use super::{Choice, Scope, liveness::ConvergingStates, state::State};
 use crate::{invariants::Violation, recorder::Recorder, test_case::first_line};
@@ -6,19 +6,19 @@ use evenkeel::core::Time;
 use serde::Deserialize;
 use std::{fmt::Write, sync::Arc};
 
-/// The format that is written and read.
+/// Version of the path file format.
 const FORMAT: u32 = 1;
 
-/// A way through a small world.
+/// A sequence of transitions through the model.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Path {
-    /// Which world.
+    /// The parameters of the model.
     pub scope: Scope,
-    /// What happens, in order. What can't happen where it stands is passed over.
+    /// The transitions, in order. A transition that is not enabled when its turn comes is skipped.
     pub choices: Vec<Choice>,
 }
 
-/// A file that is no path.
+/// Error for a file that is not a valid path.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
 pub struct PathError(String);
@@ -31,8 +31,8 @@ struct File {
     path: Vec<Choice>,
 }
 
-/// Takes a path up to the first broken invariant: where it ends, and the choices that could be taken. Where nothing can go
-/// wrong any more, it goes on to rest.
+/// Replays `choices` up to the first invariant violation. Returns the final state and the choices
+/// that were enabled. If the fault and crash budgets are used up, also runs the liveness check.
 pub(super) fn replay_choices(
     scope: &Arc<Scope>,
     choices: &[Choice],
@@ -49,14 +49,15 @@ pub(super) fn replay_choices(
         }
     }
     if state.violation().is_none() && state.is_budget_exhausted() {
-        // What breaks on the way is in the state.
+        // Any violation is recorded in the state, so the result can be ignored.
         let fingerprint = state.fingerprint();
         let _ = ConvergingStates::default().check_convergence(&mut state, fingerprint);
     }
     (state, taken)
 }
 
-/// A path to the same invariant, made short by leaving out runs of choices, long ones first, then single ones.
+/// Shrinks a path while it still violates the same invariant, by removing runs of choices of
+/// decreasing length.
 pub(super) fn shrink(scope: &Arc<Scope>, path: Vec<Choice>) -> (Vec<Choice>, Violation) {
     let find_violation = |choices: &[Choice]| {
         let (state, taken) = replay_choices(scope, choices, None);
@@ -95,17 +96,18 @@ impl Path {
     /// Reads the file at `path`.
     ///
     /// # Errors
-    /// It can't be read, or is no path: the error names the file, where in it, and what is wrong.
+    /// Fails if the file cannot be read or is not a valid path. The error gives the file, the
+    /// location and the problem.
     pub fn read(path: &std::path::Path) -> Result<Self, PathError> {
         let with_file_name = |reason: String| PathError(format!("{}: {reason}", path.display()));
         let text = evenkeel::file::text(path).map_err(|error| PathError(error.to_string()))?;
         Self::parse(&text).map_err(|PathError(reason)| with_file_name(reason))
     }
 
-    /// Reads a path from its text.
+    /// Parses a path from YAML text.
     ///
     /// # Errors
-    /// As [`read`](Self::read).
+    /// See [`read`](Self::read).
     pub fn parse(text: &str) -> Result<Self, PathError> {
         let file: File =
             serde_saphyr::from_str(text).map_err(|error| PathError(first_line(&error)))?;
@@ -122,7 +124,7 @@ impl Path {
         })
     }
 
-    /// The path as text, with what it comes to and, as comments, how it went up to there.
+    /// Formats the path as YAML, with the violation and the timeline as comments.
     #[must_use]
     pub fn write(&self, violation: &Violation, timeline: &[String]) -> String {
         let scope = serde_json::to_string(&self.scope).unwrap_or_default();

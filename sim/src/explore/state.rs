@@ -1,4 +1,5 @@
-//! One state of a small world: a controller, the cluster, and what is under way between them.
+//! One state of the explored model: a controller, the cluster, and the messages in flight between
+//! them.
 
 use super::{
     Order, Scope,
@@ -21,35 +22,37 @@ use std::{
 };
 
 const GROUP: &str = "a";
-/// So many inputs in a row are none that one event can need.
+/// Maximum number of consecutive inputs that one event may cause. Exceeding it indicates a
+/// livelock.
 pub(super) const MAX_INPUTS_PER_EVENT: u32 = 100;
 
-/// A state.
+/// A state of the model.
 #[derive(Clone)]
 pub struct State {
     pub(super) scope: Arc<Scope>,
     pub(super) now: Time,
-    /// The process that lives: the how-manieth.
+    /// The 1-based number of the current controller process.
     pub(super) process: u32,
     pub(super) controller: Controller,
     pub(super) cluster: Cluster,
     pub(super) network: Wire,
     pub(super) engine: Engine,
-    /// What a controller left in the lease for the next, and when.
+    /// The state that a controller stored in the lease for its successor, and the time of the
+    /// write.
     pub(super) memory: (Time, Memory),
     pub(super) used: BudgetUsed,
     pub(super) checker: Checker,
-    /// What went in and came out, where somebody wants to know.
+    /// Records the controller's inputs and outputs, if requested.
     pub(super) recorder: Option<Recorder>,
 }
 
-/// The listing that may come next.
+/// The revision that the next list would have. `canon` recognizes this struct by its name.
 #[derive(Serialize)]
 struct Ahead {
     revision: Option<Revision>,
 }
 
-/// What was used up on the way to a state.
+/// The budgets used on the path to a state.
 #[derive(Clone, Copy, Debug, Default, Serialize)]
 pub(super) struct BudgetUsed {
     pub faults: u32,
@@ -57,22 +60,22 @@ pub(super) struct BudgetUsed {
     pub creates: u32,
 }
 
-/// What the engine does.
+/// The state of the simulated engine.
 #[derive(Clone, Default, Serialize)]
 pub(super) struct Engine {
-    /// How many of its wishes it has said.
+    /// Number of entries of `Scope::targets` that the engine has sent.
     #[serde(rename = "wishes")]
     pub targets_sent: usize,
-    /// Those that run and are known to it as registered.
+    /// Running executors that have registered with the engine.
     pub registered: BTreeSet<ExecutorId>,
-    /// Those of whom it told the controller that lives.
+    /// Executors whose registration has been reported to the current controller.
     #[serde(rename = "told")]
     pub reported: BTreeSet<ExecutorId>,
     pub draining: BTreeSet<ExecutorId>,
 }
 
 impl State {
-    /// The first one: a controller has just started, and the engine has said what it wants.
+    /// Returns the initial state: a controller has just started and has received the first target.
     pub fn initial(scope: Arc<Scope>, recorder: Option<Recorder>) -> Self {
         let config = scope.config();
         let checker = Checker::stateless(FLEET.into(), Arc::new(config.clone()));
@@ -96,9 +99,11 @@ impl State {
         state
     }
 
-    /// What tells it from other states: what may follow is the same where this is.
+    /// Returns a hash that identifies the state. States with equal fingerprints have the same
+    /// possible futures.
     pub fn fingerprint(&self) -> u128 {
-        // Whether what was seen last is of the next listing's very revision counts only where that may come late.
+        // Whether the last observed revision equals that of the next list matters only if that list
+        // can be delayed.
         let can_be_late = self.scope.order == Order::Free || self.used.faults < self.scope.faults;
         let ahead = Ahead {
             revision: can_be_late.then(|| self.cluster.revision()),
@@ -119,27 +124,27 @@ impl State {
         })
     }
 
-    /// The invariant that is broken.
+    /// Returns the invariant violation, if any.
     pub fn violation(&self) -> Option<&Violation> {
         self.checker.violation()
     }
 
-    /// More pods were asked for on the way here than are looked at.
+    /// Returns whether the path to this state requested more pods than the search bound allows.
     pub fn exceeds_create_limit(&self) -> bool {
         self.used.creates > self.scope.max_creates()
     }
 
-    /// Nothing can go wrong any more.
+    /// Returns whether the fault and crash budgets are both used up.
     pub fn is_budget_exhausted(&self) -> bool {
         self.used.faults == self.scope.faults && self.used.crashes == self.scope.crashes
     }
 
-    /// What was kept.
+    /// Returns the recorded inputs and outputs.
     pub fn into_recorder(self) -> Recorder {
         self.recorder.unwrap_or_default()
     }
 
-    /// A process starts; the engine says to it what it wants.
+    /// Starts a controller process and sends it the desired state.
     fn start(&mut self) {
         self.process += 1;
         self.controller = Controller::new(self.controller.config().clone(), FLEET.into());
@@ -177,7 +182,7 @@ impl State {
         self.start();
     }
 
-    /// What the engine wants by now.
+    /// Returns the engine's current desired state.
     pub(super) fn desired_groups(&self) -> BTreeMap<Group, GroupWish> {
         let target = self.scope.targets[self.engine.targets_sent - 1];
         let spec = GroupWish {
@@ -188,7 +193,8 @@ impl State {
         BTreeMap::from([(GROUP.into(), spec)])
     }
 
-    /// The ledger forgets who is over: not there, and with nothing under way that could show them.
+    /// Drops the checker's records of executors that have no pod and appear in no in-flight
+    /// message.
     pub(super) fn prune_executors(&mut self) {
         let (cluster, network) = (&self.cluster, &self.network);
         let exists = |id| cluster.pods.contains_key(&id);
@@ -200,7 +206,7 @@ impl State {
         self.checker.observe(self.now, fact);
     }
 
-    /// What is not as it is wanted; None where all is.
+    /// Describes how the fleet differs from the desired state, or returns `None` if it matches.
     pub fn difference_from_desired(&self) -> Option<String> {
         unconverged_reason(
             self.checker.ground_truth(),
@@ -218,14 +224,14 @@ impl State {
         }
     }
 
-    /// It is at rest: the judge looks at what is left.
+    /// Checks the invariants that must hold once the fleet has converged.
     pub fn check_converged(&mut self) {
         let mut checker = self.checker.clone();
         checker.check_converged(self.now, &self.convergence_context(&BTreeSet::new()));
         self.checker = checker;
     }
 
-    /// It does not come to rest.
+    /// Records a failure to converge as a violation of L1.
     pub fn report_no_convergence(&mut self, message: String) {
         self.checker.report_violation(self.now, "L1", message);
     }

@@ -1,4 +1,4 @@
-//! What happens, one thing at a time: to what is under way, to the pods, and to the engine.
+//! Applies transitions to the in-flight messages, the pods and the engine.
 
 use super::{
     Choice, Order,
@@ -15,7 +15,7 @@ use evenkeel::core::{
 };
 
 impl State {
-    /// Lets it happen, where it can; whether it could.
+    /// Applies `choice` if it is enabled, and returns whether it was.
     pub fn try_apply(&mut self, choice: Choice) -> bool {
         let is_enabled = self.choices().contains(&choice);
         if is_enabled {
@@ -24,7 +24,7 @@ impl State {
         is_enabled
     }
 
-    /// Lets it happen.
+    /// Applies `choice`, which must be enabled.
     pub fn apply(&mut self, choice: Choice) {
         self.used.faults += u32::from(choice.is_fault());
         match choice {
@@ -75,7 +75,7 @@ impl State {
                 self.engine.registered.insert(id);
                 self.engine.reported.insert(id);
                 self.handle(Input::Engine(EngineReport::Registered(id)));
-                // There is no work here: whatever registers may go.
+                // The model has no work to run, so an executor is idle as soon as it registers.
                 self.handle(Input::Engine(EngineReport::Idle {
                     executor: id,
                     keep: 0,
@@ -130,7 +130,7 @@ impl State {
         self.prune_executors();
     }
 
-    /// What is not slow arrives at once.
+    /// Delivers every in-flight message that is not delayed.
     fn deliver_immediate(&mut self) {
         for _ in 0..MAX_INPUTS_PER_EVENT {
             let network = &self.network;
@@ -153,7 +153,8 @@ impl State {
         self.checker.report_violation(self.now, "S6", message);
     }
 
-    /// The next event of the watch is late, or lost: one that is on its way, or else the one that comes next.
+    /// Delays or drops the first queued watch event or, if none is queued, the next one that
+    /// occurs.
     fn inject_event_fault(&mut self, fault: EventFault) {
         if let Some(watch) = &mut self.network.watch {
             match watch.queue.pop_front() {
@@ -195,13 +196,13 @@ impl State {
         }
     }
 
-    /// Something happens to the pods.
+    /// Applies a change to the cluster and publishes the resulting pod changes.
     fn update_cluster(&mut self, update: impl FnOnce(&mut ClusterAt<'_>)) {
         update(&mut self.cluster.at(self.now));
         self.publish_changes();
     }
 
-    /// What changed: to the judge, to the engine, and to the watch.
+    /// Publishes pod changes to the invariant checker, the engine and the watch.
     fn publish_changes(&mut self) {
         for change in self.cluster.take_changes() {
             self.observe(&Fact::PodChanged {
@@ -273,7 +274,7 @@ impl State {
     fn end_watch(&mut self, end: WatchEnd) {
         if let Some(watch) = self.network.watch.take() {
             if end == WatchEnd::Expired {
-                // No watch goes on from there.
+                // An expired watch cannot be resumed.
                 self.network.shown = None;
             }
             let event = WatchEvent::Ended(end);

@@ -1,4 +1,5 @@
-//! Draws the knobs of a fleet: mostly sensible, often short, and beyond all reason where that is the fault.
+//! Generates a fleet's config. Values are mostly realistic, often with short timeouts, and extreme
+//! if `absurd-config` is among the faults.
 
 use super::{Generator, PROCESS_KINDS, Size, generate_claims};
 use crate::test_case::{Kind, TestCase};
@@ -35,7 +36,7 @@ pub(super) fn generate(
     config.living.lease_duration =
         rng.choose(&[Span::seconds(15), Span::seconds(60), Span::seconds(60)]);
     if size == Size::Large {
-        // In three days, what is done each minute would be most of all that is done.
+        // Over three days, renewing and relisting every minute would dominate the run time.
         config.living.lease_duration = Span::seconds(300);
         config.seeing.relist_every = Some(Span::seconds(300));
     }
@@ -46,21 +47,23 @@ pub(super) fn generate(
     config.other_groups = generate_group_config(rng, size);
     let rolls_often = |group: &GroupConfig| group.roll.every.is_some_and(|every| every.0 < 600_000);
     if config.groups.values().any(rolls_often) {
-        // Else there would always be one on its way out.
+        // With frequent rollouts and a longer drain timeout, some executor would always be
+        // draining.
         config.shrinking.drain_timeout = config.shrinking.drain_timeout.min(Span::seconds(60));
     }
     if has(Kind::AbsurdConfig) {
         set_extreme_values(rng, &mut config);
     }
     if has(Kind::Rejecting) || has(Kind::BrokenGroup) {
-        // Else all that is made fails at once, as fast as requests go, for minutes, or for days: most of the time of all
-        // stories would go into that.
+        // Enforce a backoff. Otherwise, creates would fail as fast as they can be sent, for minutes
+        // or days of virtual time, and would dominate the run time of the search.
         config.failing.backoff_after = config.failing.backoff_after.min(100);
         config.failing.backoff_first = config.failing.backoff_first.max(Span::seconds(1));
         config.failing.backoff_window = config.failing.backoff_window.max(Span::seconds(60));
     }
     if has(Kind::BrokenGroup) {
-        // By FAIL-1 a group that can never start halts the others: mostly it is to be seen that they don't mind.
+        // Under FAIL-1, a group that can never start halts the whole fleet. Usually disable that,
+        // to test that the other groups are unaffected.
         if rng.percent(80) {
             config.failing.max_failures = Some(1 << 40);
         }
@@ -80,7 +83,7 @@ pub(super) fn generate(
     config
 }
 
-/// The knobs that are drawn beside the others.
+/// Generates the config values that come from the secondary random stream.
 pub(super) fn generate_secondary(rng: &mut Generator, config: &mut Config) {
     let timeouts = [Some(Span::seconds(600)), Some(Span::seconds(3600)), None];
     config.growing.image_pull_timeout = rng.choose(&timeouts);
@@ -93,16 +96,17 @@ pub(super) fn generate_secondary(rng: &mut Generator, config: &mut Config) {
     config.failing.short_life = rng.choose(&[Some(Span::seconds(60)), None]);
 }
 
-/// Knobs that came later. Each has a stream of its own: seeds draw all else as they did before.
+/// Generates config values that each have their own random stream, so that they do not change
+/// anything else that a seed generates.
 pub(super) fn generate_independent(seed: u64, config: &mut Config) {
     if Generator::named_stream(seed, "on_max_failures").percent(20) {
         config.failing.on_max_failures = TooMany::BackOff;
     }
 }
 
-/// Groups that can go to other nodes, and some that need several executors.
+/// Gives some groups a fallback to other nodes, and some a minimum gang size.
 pub(super) fn generate_fallbacks_and_gangs(rng: &mut Generator, case: &mut TestCase) {
-    // One of them is no spot node.
+    // One node is on-demand, so a second one is needed to have a spot node.
     case.cluster.nodes = case.cluster.nodes.max(2);
     for (name, spec) in &mut case.groups {
         let Some(group) = case.config.groups.get_mut(name) else {
@@ -121,13 +125,14 @@ pub(super) fn generate_fallbacks_and_gangs(rng: &mut Generator, case: &mut TestC
                 executors: 1 + rng.below(3),
                 within: rng.choose(&[Span::seconds(300), Span::seconds(900)]),
             });
-            // Else it may never get there.
+            // With a fleet limit, the group might never reach its minimum.
             case.config.growing.max_executors = None;
         }
     }
 }
 
-/// The knobs that go with the newest kinds of faults, in stories that have these.
+/// Generates the config values that the `outgrown` and `resting` faults need, if the test case has
+/// those faults.
 pub(super) fn generate_for_rare_faults(rng: &mut Generator, config: &mut Config, kinds: &[Kind]) {
     if kinds.contains(&Kind::Outgrown) {
         for group in config.groups.values_mut() {
@@ -143,11 +148,12 @@ pub(super) fn generate_for_rare_faults(rng: &mut Generator, config: &mut Config,
     if kinds.contains(&Kind::Resting) {
         let spans = [60, 300, 1800].map(Span::seconds);
         config.costs.max_idle = Some(rng.choose(&spans));
-        // What is counted is written down again and again.
+        // A price makes the controller persist its cost accounting repeatedly.
         for group in config.groups.values_mut() {
             group.price = rng.percent(50).then_some(250_000);
         }
-        // Who ends the fleet removes the lease: no other process is to come after that.
+        // An idle shutdown removes the lease, so only use it if no other process can start
+        // afterward.
         let single_process = !kinds.iter().any(|kind| PROCESS_KINDS.contains(kind));
         match rng.below(4) {
             0 if single_process => {
@@ -155,7 +161,7 @@ pub(super) fn generate_for_rare_faults(rng: &mut Generator, config: &mut Config,
                 config.costs.on_max_idle = AtRest::End(policy);
             }
             1 => {
-                // Else it would sleep before much is used up.
+                // Otherwise, the fleet would be suspended before it uses much of its budget.
                 config.costs.max_idle = None;
                 let limit = rng.span(60_000, 360_000_000);
                 config.costs.max_time = rng.percent(60).then_some(limit);
@@ -273,7 +279,8 @@ fn generate_group_config(rng: &mut Generator, size: Size) -> GroupConfig {
     group
 }
 
-/// Some knobs at zero, at one, or beyond all reason: as far as a fleet file may say so.
+/// Sets a few config values to zero, one or an extremely large value, within the range that a fleet
+/// file accepts.
 fn set_extreme_values(rng: &mut Generator, config: &mut Config) {
     const VERY_LONG: Span = Span(1 << 50);
     for _ in 0..1 + rng.below(4) {

@@ -1,4 +1,4 @@
-//! Draws when and how each kind of fault strikes.
+//! Generates the timing and parameters of each kind of fault.
 
 use super::{Generator, Size};
 use crate::test_case::{
@@ -7,10 +7,11 @@ use crate::test_case::{
 };
 use evenkeel::core::{Group, Span, Time};
 
-/// The ids of strangers' pods begin here: no controller comes so far in a story.
+/// First sequence number for foreign pods. No controller gets this high in a test case, so the ids
+/// cannot collide.
 const FOREIGN_SEQUENCE_START: u32 = 1_000_000;
 
-/// All that one kind of fault does in a story.
+/// Generates all events of one kind of fault for a test case.
 pub(super) fn generate_faults(
     rng: &mut Generator,
     kind: Kind,
@@ -33,7 +34,8 @@ pub(super) fn generate_faults(
         _ => size.max_faults(),
     };
     let count = 1 + rng.below(u64::from(max_count));
-    // Faults that strike together find what single ones don't.
+    // Sometimes cluster the faults in time, because overlapping faults find bugs that isolated ones
+    // don't.
     let burst_start = rng.percent(40).then(|| rng.below(case.lasts.0));
     let mut events = Vec::new();
     for _ in 0..count {
@@ -66,7 +68,7 @@ fn random_verb(rng: &mut Generator) -> Verb {
     ])
 }
 
-/// One fault: what happens, and how long after the moment.
+/// Generates one fault, as a list of events with their offsets from the start of the fault.
 fn generate_fault(
     rng: &mut Generator,
     kind: Kind,

@@ -1,4 +1,5 @@
-//! Draws a story from a seed: a fleet, its world, what its engine wants, and a mix of faults.
+//! Generates a test case from a seed: a fleet, its cluster, the engine's activity, and a mix of
+//! faults.
 
 mod config;
 mod faults;
@@ -11,22 +12,22 @@ use crate::{
 use evenkeel::core::{Group, Span, Time, config::Claims, input::Shutdown};
 use std::{collections::BTreeMap, str::FromStr};
 
-/// How large a fleet is, and how long it lives.
+/// Size and duration of a generated test case.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Size {
-    /// Up to 8 executors, 10 minutes.
+    /// Up to 8 executors, for 10 minutes.
     Small,
-    /// Up to 50, 2 hours.
+    /// Up to 50 executors, for 2 hours.
     Middle,
-    /// Up to 200, 3 days.
+    /// Up to 200 executors, for 3 days.
     Large,
 }
 
 impl Size {
-    /// All of them.
+    /// All sizes.
     pub const ALL: [Size; 3] = [Self::Small, Self::Middle, Self::Large];
 
-    /// Its name.
+    /// Returns the name that `--size` accepts.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -52,7 +53,7 @@ impl Size {
         }
     }
 
-    /// How many faults of one kind there are at most.
+    /// Returns the default maximum number of faults of each kind.
     fn max_faults(self) -> u32 {
         match self {
             Self::Small => 6,
@@ -71,18 +72,20 @@ impl FromStr for Size {
     }
 }
 
-/// Which faults a story may have.
+/// Selects the kinds of faults in generated test cases.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Mix {
-    /// Each story has some kinds, drawn anew.
+    /// Each test case has its own random subset of the fault kinds (swarm testing).
     Swarm,
-    /// Each story has these.
+    /// Each test case has exactly these fault kinds.
     Only(Vec<Kind>),
-    /// Each story is of a pool, with the faults that matter there; its size is its own.
+    /// Each test case runs a pool, with the faults that are relevant to pools. The requested size
+    /// is ignored.
     Pool,
 }
 
-/// The story of that seed. Without a size: nine in ten are small, most others middle, one in a hundred large.
+/// Generates the test case for `seed`. If `size` is `None`, 90% of the test cases are small, 9%
+/// middle and 1% large.
 #[must_use]
 pub fn test_case(seed: u64, size: Option<Size>, mix: &Mix) -> TestCase {
     if *mix == Mix::Pool {
@@ -97,7 +100,8 @@ pub fn test_case(seed: u64, size: Option<Size>, mix: &Mix) -> TestCase {
     let mut kinds = generate_kinds(&mut rng, mix);
     let has = |kind: Kind| kinds.contains(&kind);
     let has_process_faults = PROCESS_KINDS.into_iter().any(has) || has(Kind::LeaseRemoved);
-    // Without a lease nobody knows what an earlier process did.
+    // Process faults require the lease, because a controller cannot know what an earlier process
+    // did without it.
     let lease = rng.percent(85) || has_process_faults;
     let groups = generate_groups(&mut rng, size, &kinds);
     let names: Vec<Group> = groups.keys().cloned().collect();
@@ -129,7 +133,8 @@ pub fn test_case(seed: u64, size: Option<Size>, mix: &Mix) -> TestCase {
         _ => None,
     };
     case.ends_at = (case.ends.is_some() && rng.percent(30)).then(|| Time(rng.below(duration.0)));
-    // From a stream of their own: the others are drawn as they were without these.
+    // Use separate random streams from here on, so that these values do not change what the main
+    // stream generates.
     let mut secondary_rng = Generator(fastrand::Rng::with_seed(seed ^ SECONDARY_SEED_MASK));
     if *mix == Mix::Swarm {
         kinds.extend(
@@ -172,7 +177,7 @@ pub fn test_case(seed: u64, size: Option<Size>, mix: &Mix) -> TestCase {
         happenings.extend(faults::generate_faults(rng, *kind, size, &case));
     }
     if kinds.contains(&Kind::Ends) {
-        // Some ends take another container.
+        // Some terminations involve a second container.
         for spec in case.groups.values_mut() {
             spec.sidecar |= secondary_rng.percent(50);
         }
@@ -185,24 +190,28 @@ pub fn test_case(seed: u64, size: Option<Size>, mix: &Mix) -> TestCase {
 
 const SECONDARY_SEED_MASK: u64 = 0x6265_7369_6465;
 
-/// Kinds that are drawn beside the others.
+/// Fault kinds that are generated from the secondary random stream.
 const SECONDARY_KINDS: [Kind; 3] = [Kind::FullCluster, Kind::Gated, Kind::ShortLives];
 
-/// Kinds that befall groups which can go to other nodes, or need several executors.
+/// Fault kinds for groups that have a fallback to other nodes or a minimum gang size.
 const SPOT_KINDS: [Kind; 2] = [Kind::SoldOut, Kind::SpotWave];
 
-/// The stream that these are drawn from. It gives none to the seeds in tests/mutants.json.
+/// Name of the random stream for [`SPOT_KINDS`], chosen so that the seeds in `tests/mutants.json`
+/// get none of them.
 const SPOT_STREAM: &str = "other and node types";
-/// What these are drawn from: a stream of their own again. With this one the seeds in `tests/mutants.json` draw none of them.
+/// Derives the random stream for [`RARE_KINDS`], chosen so that the seeds in `tests/mutants.json`
+/// get none of them.
 const RARE_SEED_MASK: u64 = 0x000b_6d6f_7265;
 
-/// Kinds that few stories have, with knobs that only those have: the others are as they were without these.
+/// Fault kinds that few test cases have. They come with their own config values, and leave all
+/// other test cases unchanged.
 const RARE_KINDS: [Kind; 2] = [Kind::Outgrown, Kind::Resting];
 
-/// The stream that a queue is drawn from. It gives none to the seeds in tests/mutants.json.
+/// Name of the random stream for queue faults, chosen so that the seeds in `tests/mutants.json` get
+/// none.
 const QUEUE_STREAM: &str = "a quota that shrinks";
 
-/// What befalls processes.
+/// Fault kinds that affect controller processes.
 const PROCESS_KINDS: [Kind; 7] = [
     Kind::LateEngine,
     Kind::Crash,
@@ -217,7 +226,7 @@ fn generate_kinds(rng: &mut Generator, mix: &Mix) -> Vec<Kind> {
     match mix {
         Mix::Only(kinds) => kinds.clone(),
         Mix::Swarm | Mix::Pool => {
-            // Few kinds often, many now and then: some faults hide others.
+            // Usually enable few kinds and occasionally many, because some faults mask others.
             let share = rng.choose(&[2u8, 5, 10, 20, 40]);
             let own_stream_kinds = [
                 &SECONDARY_KINDS[..],
@@ -229,7 +238,8 @@ fn generate_kinds(rng: &mut Generator, mix: &Mix) -> Vec<Kind> {
             let uses_main_stream = |kind: &&Kind| !own_stream_kinds.contains(kind);
             let kinds = Kind::ALL.iter().filter(uses_main_stream);
             let mut kinds: Vec<Kind> = kinds.filter(|_| rng.percent(share)).copied().collect();
-            // Who removes the lease takes away what the next process has to know: then the one there is must live on.
+            // Removing the lease destroys the state that the next process needs, so don't combine
+            // it with process faults.
             if kinds.iter().any(|kind| PROCESS_KINDS.contains(kind)) {
                 kinds.retain(|kind| *kind != Kind::LeaseRemoved);
             }
@@ -288,7 +298,8 @@ fn generate_cluster(rng: &mut Generator, size: Size) -> Cluster {
     }
 }
 
-/// What engines do in any case: targets change now and then, executors are idle or busy, and have numbers of their own.
+/// Generates normal engine activity: occasional target changes, idle and busy reports, and executor
+/// metrics.
 fn generate_engine_events(rng: &mut Generator, size: Size, groups: &[Group]) -> Vec<Happening> {
     let mut happenings = Vec::new();
     let duration = size.duration();
@@ -326,17 +337,17 @@ fn generate_engine_events(rng: &mut Generator, size: Size, groups: &[Group]) -> 
     happenings
 }
 
-/// Where all of a story is drawn from.
+/// A seeded random stream for generating test cases.
 struct Generator(fastrand::Rng);
 
 impl Generator {
-    /// That knob's own stream.
+    /// Returns a separate random stream that is derived from `seed` and `name`.
     fn named_stream(seed: u64, name: &str) -> Self {
         let mix = |sum: u64, byte| sum.rotate_left(8) ^ u64::from(byte);
         Self(fastrand::Rng::with_seed(name.bytes().fold(seed, mix)))
     }
 
-    /// One of 0 … `bound` - 1.
+    /// Returns a number in `0..bound`, or 0 if `bound` is 0.
     fn below(&mut self, bound: u64) -> u64 {
         self.0.u64(0..bound.max(1))
     }
@@ -349,7 +360,8 @@ impl Generator {
         items[self.0.usize(0..items.len())].clone()
     }
 
-    /// A span of `low` to `high`, of any order of magnitude.
+    /// Returns a duration in `low..=high` milliseconds, biased so that every order of magnitude
+    /// occurs.
     fn span(&mut self, low: u64, high: u64) -> Span {
         let (mut from, mut to) = (low.max(1), high.max(1));
         while from < to && self.percent(50) {
@@ -363,7 +375,7 @@ impl Generator {
     }
 }
 
-/// The claims that a group may use.
+/// Generates the claim config of a group.
 fn generate_claims(rng: &mut Generator) -> Claims {
     Claims {
         bytes: 1 << 30,

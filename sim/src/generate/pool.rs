@@ -1,4 +1,5 @@
-//! Draws the story of a pool: few executors and half a minute, so that a search goes through many.
+//! Generates test cases for pools. They have few executors and last 30 seconds, so that a search
+//! can run many of them.
 
 use super::{Generator, Size, faults, generate_cluster};
 use crate::{
@@ -10,7 +11,7 @@ use evenkeel::{
     defaults,
 };
 
-/// What matters to a pool. Its engine breaks connections itself.
+/// The fault kinds that are relevant to a pool. The pool engine injects connection failures itself.
 const KINDS: [Kind; 14] = [
     Kind::Crash,
     Kind::CrashAtEffect,

@@ -1,5 +1,5 @@
-//! S6: the API budget is kept: no write is repeated before its wait is over, none that was answered done is repeated at
-//! all, and a fleet at rest writes nothing.
+//! S6: the controller does not overload the API server. It never retries a write before its backoff
+//! expires, never repeats a successful write, and makes no writes once the fleet has converged.
 
 use super::{
     ConvergedFleet, Fact, FactKind, GroundTruth, Invariant, Result,
@@ -9,14 +9,14 @@ use super::{
 use evenkeel::core::{Output, output::Action};
 use std::collections::BTreeMap;
 
-/// The shortest wait after a failure, in milliseconds: the first is a second.
+/// Backoff after the first failure of a write.
 const MIN_BACKOFF_MS: u64 = 1000;
-/// The longest.
+/// Maximum backoff between retries of a write.
 const MAX_BACKOFF_MS: u64 = 60_000;
-/// How many listings a fleet at rest may ask for beyond those that are due.
+/// Number of lists or watches that a converged fleet may request in addition to the expected ones.
 const EXTRA_REQUESTS: u64 = 3;
 
-/// The checker.
+/// Checks invariant S6.
 #[derive(Clone, Debug, Default)]
 pub struct ApiBudget {
     lists: u64,
@@ -63,7 +63,8 @@ impl Invariant for ApiBudget {
                 {
                     let (at, now) = (failed.at, ground_truth.now);
                     let too_soon = match name {
-                        // Creates wait with their group, since the first of them failed: they may follow closely, once.
+                        // Creates share their group's backoff, which starts at the first failure.
+                        // One retry may therefore follow quickly.
                         "create" => {
                             u64::from(failed.count)
                                 > 2 + now.since(failed.first_failed_at).0 / MIN_BACKOFF_MS
@@ -117,7 +118,7 @@ impl Invariant for ApiBudget {
         converged: &ConvergedFleet<'_>,
     ) -> Result {
         if converged.stable_for.0 == 0 {
-            // It never came to rest: that is another's business.
+            // The fleet never converged, which L1 reports.
             return Ok(());
         }
         let minutes = converged.stable_for.0 / 60_000;
@@ -135,7 +136,7 @@ impl Invariant for ApiBudget {
                 self.lists
             ));
         }
-        // A server closes a watch after 5 to 10 minutes.
+        // The API server closes a watch after 5 to 10 minutes.
         let max_watches = minutes / 4 + EXTRA_REQUESTS;
         if self.watches > max_watches {
             return violated(format!(
@@ -147,7 +148,7 @@ impl Invariant for ApiBudget {
     }
 }
 
-/// How long to wait after so many failures in a row, in milliseconds.
+/// Returns the required backoff after the given number of consecutive failures.
 fn backoff_ms(failures: u32) -> u64 {
     let doubled = 1u64
         .checked_shl(failures.saturating_sub(1))

@@ -1,14 +1,16 @@
-//! L4: where pods can never start, a bounded number is tried, and the status says why there are none.
+//! L4: if a group's pods can never start, the number of attempts is bounded, and the status
+//! explains the shortfall.
 
 use super::{ConvergedFleet, Fact, FactKind, GroundTruth, Invariant, Result, violated};
 use evenkeel::core::{Group, Input, Output, Time, output::Action, plan::Unmet};
 use std::collections::BTreeMap;
 
-/// The checker.
+/// Checks invariant L4.
 #[derive(Clone, Debug, Default)]
 pub struct BoundedStartAttempts {
     healed_at: Option<Time>,
-    /// How often the engine has lifted a halt since, or would have.
+    /// Number of times that the engine requested a resume since the faults were healed, whether or
+    /// not the fleet was halted.
     resumes: u64,
     attempts: BTreeMap<Group, u64>,
 }
@@ -59,18 +61,20 @@ impl Invariant for BoundedStartAttempts {
             let target = model.and_then(|model| model.groups.get(group));
             let target = target.map_or(0, |spec| spec.target);
             let failing = &ground_truth.config.failing;
-            // Without a wait between them, or with failures forgotten at once, there is no bound.
+            // There is no bound if the backoff is very short or failures are forgotten quickly.
             let unbounded = failing.backoff_first.0 < 1000 || failing.backoff_window.0 < 60_000;
             if target == 0 || unbounded {
                 continue;
             }
             let attempts = self.attempts.get(group).copied().unwrap_or(0);
             let elapsed = ground_truth.now.since(healed_at).0;
-            // What may go out before the backoff, and the probes of that time; twice, for what calm itself started.
+            // Allow the creates before the backoff starts plus one probe per backoff period. Both
+            // are doubled below, to cover attempts that the healing itself triggered.
             let probes = elapsed / failing.backoff_first.0.max(1000) + 1;
             let before_backoff =
                 target.saturating_mul(2) + u64::from(failing.backoff_after.min(1000));
-            // A whole budget of failures, and those under way when it ran out; that again after each halt that is lifted.
+            // Allow one full failure budget plus the creates in flight when it ran out, and the
+            // same again after each resume.
             let budget = failing.max_failures.filter(|_| {
                 let window = failing.failure_window;
                 window.is_none_or(|window| window.0 >= elapsed)

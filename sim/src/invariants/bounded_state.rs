@@ -1,9 +1,9 @@
-//! S11: what a controller remembers is bounded by what lives and what died lately.
+//! S11: a controller only keeps state for executors that are alive or terminated recently.
 
 use super::{ConvergedFleet, Fact, FactKind, GroundTruth, Invariant, Result, violated};
 use std::collections::BTreeSet;
 
-/// The checker.
+/// Checks invariant S11.
 #[derive(Clone, Debug, Default)]
 pub struct BoundedState;
 
@@ -26,7 +26,7 @@ impl Invariant for BoundedState {
         converged: &ConvergedFleet<'_>,
     ) -> Result {
         if !converged.is_quiet {
-            // One that was replaced for its age may have gone just now.
+            // An executor that was replaced because of its age may have been removed just now.
             return Ok(());
         }
         let existing: BTreeSet<_> = ground_truth

@@ -1,4 +1,5 @@
-//! What one controller was told and has said: the other half of the ledger.
+//! The part of the ground truth that models what one controller knows, reconstructed from its
+//! inputs and outputs.
 
 mod lists;
 mod stale_lists;
@@ -21,10 +22,10 @@ use serde::Serialize;
 use stale_lists::StaleLists;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// How a pod is shown.
+/// The source of a pod observation.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum ObservedVia {
-    /// By a listing; `doubted`: one that may have been kept aside.
+    /// A list. `maybe_set_aside` is true if the controller may not have applied it (SHRINK-5).
     List {
         maybe_set_aside: bool,
     },
@@ -32,78 +33,81 @@ enum ObservedVia {
     WatchRemoval,
 }
 
-/// What one controller was told and has said.
+/// Model of one controller's knowledge, reconstructed from its inputs and outputs.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct ControllerModel {
-    /// When its clock began, by the world's.
+    /// Simulation time at which the process started, which is zero on its local clock.
     pub started: Time,
-    /// The incarnation that its lease gave, or the later one that it went over to.
+    /// The incarnation that the lease assigned, or a later one that the controller switched to.
     pub incarnation: u32,
-    /// Until when the lease is its own, by its own clock.
+    /// Time on the process's local clock until which it holds the lease.
     pub held_until: Option<Time>,
-    /// A sidecar's end counts (SEE-1).
+    /// Whether a sidecar failure terminates the executor (SEE-1).
     #[serde(rename = "all")]
     check_all_containers: bool,
-    /// What the engine wants.
+    /// Desired state of each group.
     pub groups: BTreeMap<Group, GroupWish>,
-    /// The engine has said what it wants.
+    /// Whether the engine has sent the complete desired state.
     #[serde(rename = "spoke")]
     pub has_desired_state: bool,
-    /// The fleet is suspended.
+    /// Whether the engine has suspended the fleet.
     pub suspended: bool,
-    /// The fleet is to end.
+    /// The requested shutdown, if any.
     pub shutdown: Option<Shutdown>,
-    /// How many failures it told, or was left by the controller before.
+    /// Number of failures that this controller reported or inherited from its predecessor.
     pub failures: u64,
-    /// It removed the lease, as the one whose fleet it is.
+    /// Whether the controller, as the fleet's leader, requested the removal of the lease.
     pub removed_lease: bool,
-    /// Listings and watches that it asked for, and that are not over: what comes of others is not for it any more.
+    /// The open list and watch requests. Results of any other request are ignored.
     pub requests: BTreeSet<RequestId>,
-    /// How many effects were answered.
+    /// Number of responses to executor actions received so far.
     #[serde(skip)]
     response_count: u64,
-    /// What that was when it asked for each listing.
+    /// The value of `response_count` when each open list was requested.
     #[serde(skip)]
     responses_at_list_request: BTreeMap<RequestId, u64>,
-    /// The revision of the last listing that it was given.
+    /// The highest revision of any applied list.
     pub listed: Option<Revision>,
-    /// The newest revision that it was shown, by whatever.
+    /// The newest revision that the controller has seen in any input.
     newest: Option<Revision>,
-    /// What that was when it last asked for a listing.
+    /// The value of `newest` when the last list was requested.
     floor: Option<Revision>,
-    /// Listings that were below what it knew (SEE-2).
+    /// Tracks lists that were older than the known state (SEE-2).
     #[serde(rename = "back")]
     stale_lists: StaleLists,
-    /// The last one was kept aside, for lacking too many (SHRINK-5).
+    /// Whether the last list was set aside because it omitted too many pods (SHRINK-5).
     #[serde(rename = "aside")]
     last_list_set_aside: bool,
-    /// From how many percent on that is so.
+    /// Percentage of omitted pods at which a list is set aside.
     #[serde(rename = "suspicious")]
     suspicious_loss: Option<u32>,
-    /// Some are gone by that listing, if it was not kept aside.
+    /// Whether changes from the last list were applied tentatively, and must be reverted if the
+    /// controller set it aside.
     #[serde(skip)]
     has_unconfirmed_list: bool,
-    /// What it knows of executors.
+    /// The record of each executor that the controller knows about.
     pub executors: BTreeMap<ExecutorId, ExecutorRecord>,
-    /// Those of whom a listing can say more than that they are gone: of thousands, these are few.
+    /// Index of the executors whose record a list can still change. These are few compared to the
+    /// thousands that may be gone.
     #[serde(skip)]
     unsettled: BTreeSet<ExecutorId>,
-    /// Effects without an answer: whose, and why.
+    /// Actions that have no response yet.
     #[serde(rename = "open")]
     pub open_actions: BTreeMap<ActionId, PendingAction>,
-    /// The fleet is suspended where nobody has work (COST)…
+    /// Whether the fleet is suspended or shut down when all executors are idle (COST).
     #[serde(rename = "sleeps")]
     has_idle_limit: bool,
-    /// …or ends so.
+    /// How an idle fleet is shut down, or `None` if it is suspended instead.
     #[serde(rename = "ends")]
     idle_shutdown: Option<Shutdown>,
-    /// Groups that were removed or suspended at some time: their executors may be let go.
+    /// Groups that were removed or suspended at some point, so that the controller may release
+    /// their executors.
     #[serde(rename = "given_up")]
     pub released_groups: BTreeSet<Group>,
 }
 
 impl ControllerModel {
-    /// What a controller knows that is started now: nothing.
+    /// Creates the empty model of a controller that starts at `now`.
     pub(super) fn new(now: Time, config: &Config) -> Self {
         Self {
             started: now,
@@ -119,7 +123,7 @@ impl ControllerModel {
         }
     }
 
-    /// It asks for a listing.
+    /// Records that the controller requested a list.
     pub(super) fn on_list_requested(&mut self, request: RequestId) {
         self.requests.insert(request);
         self.responses_at_list_request
@@ -149,7 +153,8 @@ impl ControllerModel {
         record.open_writes += 1;
         match action {
             Action::Create { group, .. } => {
-                // One of that id that registered, and was refused, before there was any is not this one.
+                // A refused registration from before this id was first created does not belong to
+                // this executor.
                 if record.refused && record.creates == 0 && record.observed_revision.is_none() {
                     record.refused = false;
                     record.registered = false;
@@ -175,8 +180,8 @@ impl ControllerModel {
                 let record = self.record_mut(*executor);
                 record.started = true;
                 record.adopted = true;
-                // Refused by its id as long as nobody knew whose it is, or while nothing was wanted: that registration
-                // counts for nothing.
+                // Discard a registration that was refused because the id was still unknown or no
+                // executors were wanted, unless the executor has registered again since.
                 record.registered &= !record.refused || record.registered_since_refusal;
                 record.refused = false;
                 record.ghost_or_unlabeled &= !adopted;
@@ -203,7 +208,8 @@ impl ControllerModel {
                 if let Some(id) = id {
                     let record = self.record_mut(id);
                     record.ghost_or_unlabeled = true;
-                    // It is found anew: it waits for nothing.
+                    // The controller treats the pod as newly discovered, so no retry backoff
+                    // applies.
                     record.failed_write = None;
                 }
             }
@@ -218,7 +224,7 @@ impl ControllerModel {
         }
     }
 
-    /// Whether this is something that it still waits for.
+    /// Returns `false` if `input` belongs to a list or watch that is no longer open.
     #[must_use]
     pub fn awaits(&self, input: &Input) -> bool {
         match input {
@@ -241,12 +247,14 @@ impl ControllerModel {
                     memory,
                 } => {
                     self.failures += memory.failures.len() as u64;
-                    // COST: it was left asleep, and may let go who is there yet.
+                    // COST: the previous controller suspended these groups for being idle, so this
+                    // one may release their remaining executors.
                     let suspended_groups = memory.asleep.iter().flatten();
                     self.released_groups
                         .extend(suspended_groups.map(|(group, _)| group.clone()));
-                    // A new incarnation begins: nothing waits any more. And those of incarnations between were not its
-                    // own as long as another led: it looked at none of them.
+                    // A new incarnation begins, so retry backoffs are reset. The controller also
+                    // ignored the executors of intermediate incarnations while another controller
+                    // was the leader, so it has not observed their terminations.
                     let previous = std::mem::replace(&mut self.incarnation, *incarnation);
                     self.unsettled.extend(self.executors.keys());
                     for (id, record) in &mut self.executors {
@@ -295,12 +303,12 @@ impl ControllerModel {
         }
     }
 
-    /// Executors that are over are forgotten, once the engine was told where it was to be; but not where something
-    /// `comes` of them still.
+    /// Removes the records of finished executors, once their loss was reported to the engine if
+    /// necessary. Keeps those for which `may_have_events` returns true.
     pub(super) fn prune(&mut self, may_have_events: &impl Fn(ExecutorId) -> bool) {
         self.executors.retain(|id, record| {
             if record.created_revision.is_some() {
-                // Which of the two is newer is all that counts of them.
+                // Only the newer of the two revisions affects later checks.
                 record.created_revision = record.created_revision.max(record.observed_revision);
             }
             let reported = record.lost.is_some() || !record.started;
@@ -309,13 +317,14 @@ impl ControllerModel {
         });
     }
 
-    /// Those that are not settled; all that may be there are among them.
+    /// Returns the records that are not settled. They include every executor that may still exist.
     fn unsettled(&self) -> impl Iterator<Item = &ExecutorRecord> {
         let record = |id| self.executors.get(id);
         self.unsettled.iter().filter_map(record)
     }
 
-    /// How many of that group it has to think are there and stay: at most.
+    /// Returns an upper bound on the number of executors in `group` that the controller believes to
+    /// exist and keep running.
     #[must_use]
     pub fn believed_count(&self, group: &Group) -> u64 {
         let in_group = self.unsettled().filter(|record| record.group == *group);
@@ -324,9 +333,10 @@ impl ControllerModel {
         present.count() as u64
     }
 
-    /// COST: whether the fleet may be suspended: nobody has work.
+    /// COST: returns whether the fleet may be suspended because no executor is busy.
     pub(super) fn may_suspend_when_idle(&self) -> bool {
-        // One that only the engine has spoken of is of no group, and keeps none awake.
+        // An executor that only the engine has mentioned belongs to no group, so it does not
+        // prevent a suspension.
         let is_known =
             |record: &ExecutorRecord| record.creates > 0 || record.observed_revision.is_some();
         let is_busy = |record: &ExecutorRecord| {
@@ -339,17 +349,19 @@ impl ControllerModel {
         self.has_idle_limit && !records.any(|record| is_busy(record) && !is_leaving(record))
     }
 
-    /// The same, where it ends for that.
+    /// COST: returns whether the fleet may shut down because no executor is busy.
     pub(super) fn may_shut_down_when_idle(&self) -> bool {
         self.idle_shutdown.is_some() && self.may_suspend_when_idle()
     }
 
-    /// Once it has begun to end for that, it does, whoever has work by then.
+    /// Records that the idle shutdown has begun. It continues even if an executor becomes busy
+    /// again.
     fn commit_idle_shutdown(&mut self) {
         self.shutdown = self.shutdown.max(self.idle_shutdown);
     }
 
-    /// It lets executors go since they are not wanted. Where it sleeps, all are.
+    /// Records what a drain for `rule` implies. With an idle limit, SHRINK-4 may mean that all
+    /// groups are suspended. LIVE-4 means that the shutdown has begun.
     pub(super) fn note_release_rule(&mut self, rule: Why) {
         if self.has_idle_limit && rule == Why::Shrink4 {
             self.released_groups.extend(self.groups.keys().cloned());
@@ -370,7 +382,7 @@ impl ControllerModel {
             }
             self.groups.clone_from(whole);
         }
-        // Those that are shown later are looked at then.
+        // Groups of executors that are observed later are checked in `observe_pod`.
         if is_first {
             let known_groups = self.executors.values().map(|record| &record.group);
             let unwanted = known_groups.filter(|group| !self.groups.contains_key(*group));
@@ -387,7 +399,8 @@ impl ControllerModel {
             self.suspended = suspended;
         }
         if self.suspended {
-            // One that is named only now is suspended with the others: who is drained by that goes on (SHRINK-4).
+            // A group that is added during a suspension is suspended too, and drains that this
+            // causes continue afterward (SHRINK-4).
             self.released_groups.extend(self.groups.keys().cloned());
         }
         self.shutdown = self.shutdown.max(change.shutdown);
@@ -415,7 +428,8 @@ impl ControllerModel {
                     self.suspended || self.has_desired_state && !self.groups.contains_key(&group);
                 let record = self.record_mut(*id);
                 record.drained = true;
-                // Let go for good, whatever is said of its group later; one that has no use for a drain is not.
+                // The release is final even if the group is wanted again later. It only applies to
+                // known executors that registered or started.
                 let is_known = record.creates > 0 || record.adopted;
                 record.drained_while_unwanted |=
                     unwanted && is_known && (record.registered || record.started);
@@ -424,34 +438,37 @@ impl ControllerModel {
         }
     }
 
-    /// Something other than a listing is shown at that revision.
+    /// Records a revision that was seen in a watch event or a write response.
     fn advance_revision(&mut self, revision: Option<Revision>) {
         if revision > self.newest {
             self.newest = revision;
-            // A cluster that has gone back gives out none that is new (SEE-2).
+            // A newer revision proves that the cluster has not been rolled back (SEE-2).
             self.stale_lists.reset();
         }
     }
 
-    /// It is shown a pod; whose that is.
+    /// Applies an observation of a pod, and returns the id of its executor.
     fn observe_pod(&mut self, view: &PodView, via: ObservedVia) -> Option<ExecutorId> {
         let id: ExecutorId = view.labels.executor.as_deref()?.parse().ok()?;
         let (check_all_containers, removed) =
             (self.check_all_containers, via == ObservedVia::WatchRemoval);
         let is_event = !matches!(via, ObservedVia::List { .. });
-        // An event that the last listing accounts for changes nothing (SEE-2): what that lacked was gone by then.
+        // An event that is not newer than the last list changes nothing (SEE-2): a pod that the
+        // list omitted was gone by then.
         let covered = is_event && self.listed.is_some_and(|listed| view.revision <= listed);
         let earlier = id.incarnation < self.incarnation;
         let record = self.record_mut(id);
         if covered && record.uid.is_none() {
             return Some(id);
         }
-        // Of one that another controller asked for, it can't know that there was one before under this name.
+        // If another controller created the executor, this one cannot know that an earlier pod had
+        // the same name.
         let is_other_pod = record.uid.as_ref().is_some_and(|uid| *uid != view.uid);
         if is_other_pod && record.gone && record.creates == 0 {
             *record = ExecutorRecord::default();
         }
-        // And what it was shown of one that it has not taken in is no past of it: that begins with what it is taken in by.
+        // Earlier observations of an executor that is not adopted yet are discarded. Its history
+        // starts with the observation that adopts it.
         let newer = record
             .observed_revision
             .is_some_and(|observed| observed < view.revision);
@@ -465,14 +482,16 @@ impl ControllerModel {
             return Some(id);
         }
         if record.uid.as_ref().is_some_and(|uid| *uid != view.uid) {
-            // A ghost, or what came after: not the pod that this executor is. That was gone by then, write and all.
+            // The UID differs, so this is a ghost or a successor. The executor's own pod was gone
+            // by this revision, which closes its write.
             if removed {
                 record.failed_write = None;
             }
             record
                 .awaited_revision
                 .take_if(|revision| *revision <= view.revision);
-            // A ghost can lose our label, too (SEE-4); with that again, it is in view.
+            // A ghost can also lose the fleet label (SEE-4). It is in view again once the label is
+            // restored.
             let previous = record.ghost_left_view.as_ref();
             if previous.is_none_or(|(_, revision)| *revision < view.revision) {
                 let leaves_view =
@@ -481,7 +500,7 @@ impl ControllerModel {
             }
             return Some(id);
         }
-        // Its create was answered with what is newer (GROW-3).
+        // Ignore observations that are older than the create response (GROW-3).
         if record
             .created_revision
             .is_some_and(|made| view.revision < made)
@@ -494,7 +513,8 @@ impl ControllerModel {
         if std::mem::take(&mut record.gone_by_list) && record.lost.is_none() {
             (record.gone, record.end) = (false, None);
         }
-        // What is seen to have changed is decided anew: it waits for nothing.
+        // After an observed change, the controller makes a fresh decision, so no retry backoff
+        // applies.
         let changed = record
             .observed_revision
             .is_some_and(|observed| observed < view.revision);
@@ -514,7 +534,8 @@ impl ControllerModel {
         {
             record.resized = None;
         }
-        // What it was shown as a later incarnation's is no news to it by an event that says the same (SEE-2).
+        // A pod that was observed as part of a later incarnation is not adopted by an event that
+        // repeats the same revision (SEE-2).
         let is_new = !is_event || !covered && record.observed_revision < Some(view.revision);
         record.adopted |= earlier && is_new;
         record.uid = Some(view.uid.clone());
@@ -544,7 +565,7 @@ impl ControllerModel {
                 && view.deleting.is_none()
                 && !is_finished(view, check_all_containers);
         } else if changed {
-            // With our label again, it is in view.
+            // The fleet label was restored, so the pod is in view again.
             record.left_view = false;
         }
         if record
@@ -589,7 +610,7 @@ impl ControllerModel {
                     .completed_writes
                     .insert((name, uid_of(&pending.action)));
                 if let Action::Resize { memory, .. } = &pending.action {
-                    // What was shown since may be an earlier resize that landed late.
+                    // A newer observation may show an earlier resize that was applied late.
                     let newer = record
                         .observed_revision
                         .zip(*revision)
@@ -599,10 +620,12 @@ impl ControllerModel {
                 if is_create {
                     record.create_confirmed = true;
                     record.created_revision = *revision;
-                    // What was shown first is the executor; a late copy of its create may have made another.
+                    // The first observed pod is the executor. A late duplicate of its create may
+                    // have created a second pod.
                     record.uid = record.uid.take().or(uid.clone());
                 } else {
-                    // What is out of view is not shown again.
+                    // Don't wait for a revision of a pod that is out of view, because it will never
+                    // be observed.
                     let is_awaited = |revision: &Revision| {
                         let observed = record
                             .observed_revision
@@ -624,7 +647,8 @@ impl ControllerModel {
                     Some(view) => {
                         record.created_revision = record.created_revision.max(Some(view.revision));
                         record.uid = record.uid.take().or(Some(view.uid.clone()));
-                        // GROW-3: of one that was never shown, that is its first sight.
+                        // GROW-3: if the pod was never observed, the conflict response is its first
+                        // observation.
                         if record.observed_revision.is_none()
                             && record.uid.as_ref() == Some(&view.uid)
                         {
@@ -645,11 +669,13 @@ impl ControllerModel {
             }
             Outcome::Changed => {
                 record.failed_write = None;
-                // It came too late: the executor is let live, as if it had never been asked for.
+                // The delete's precondition failed, so the executor keeps running as if the delete
+                // had never been issued.
                 if record.conditional_delete && !record.maybe_deleted {
                     record.marked_for_deletion = false;
                     record.conditional_delete = false;
-                    // One that was seen going by then has its cause by that delete (END-1).
+                    // If the pod was already seen terminating, the delete still determines the
+                    // cause (END-1).
                     record.deleted_first &= record.end.is_some();
                 }
             }

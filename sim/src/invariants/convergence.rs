@@ -1,17 +1,19 @@
-//! L1: when faults stop and what is wanted stays, what lives is what is wanted, and stays so.
+//! L1: once faults stop and the desired state is stable, the fleet converges to the desired state
+//! and stays there.
 //!
-//! Each pod of a group runs and is registered, as many as its target says, and the controller says so too. Where a group
-//! can never start, the others must not mind (L3), as long as its failures do not halt them all (FAIL-1).
+//! Each group has as many running, registered pods as its target, and the controller's status
+//! agrees. A group that can never start must not affect the others (L3), unless its failures halt
+//! the whole fleet (FAIL-1).
 
 use super::{ConvergedFleet, Fact, FactKind, GroundTruth, Invariant, Result, violated};
 use evenkeel::core::{Group, config::EngineMode, plan::Unmet};
 use std::collections::BTreeMap;
 
-/// The checker.
+/// Checks invariant L1.
 #[derive(Clone, Debug, Default)]
 pub struct Convergence;
 
-/// What is not as it should be at rest; None where all is.
+/// Returns the reason why the fleet has not converged, or `None` if it has.
 #[must_use]
 pub fn unconverged_reason(
     ground_truth: &GroundTruth,
@@ -31,7 +33,8 @@ pub fn unconverged_reason(
             continue;
         };
         let record = model.executors.get(&id);
-        // Where more is wanted than there may be, one on its way out can be in the place of one that is short.
+        // If the targets exceed the fleet's limit, a draining executor may hold a slot that another
+        // group needs.
         if record.is_some_and(|record| record.draining.is_some()) {
             return Some(format!("{} is being drained", view.name));
         }
@@ -60,7 +63,7 @@ pub fn unconverged_reason(
         *live.entry(group).or_default() += 1;
     }
     let status = converged.controller.status();
-    // COST: where nobody had work, nobody is to be there.
+    // COST: a fleet that was suspended for being idle must have no executors.
     let mut groups = status.groups.values();
     let suspended = groups.any(|group| group.unmet.contains_key(&Unmet::Suspended));
     if ground_truth.config.costs.max_idle.is_some() && suspended && !model.suspended {
@@ -72,7 +75,7 @@ pub fn unconverged_reason(
         .groups
         .iter()
         .filter(|(group, _)| !converged.broken_groups.contains(*group));
-    // Where more is wanted than there may be, somebody is short.
+    // If the targets exceed the fleet's limit, some group must stay below its target.
     let total_target: u64 = model.groups.values().map(|spec| spec.target).sum();
     let live_total: u64 = live.values().sum();
     let limit = match converged.is_budget_exhausted(ground_truth) {
@@ -83,13 +86,15 @@ pub fn unconverged_reason(
             .max_executors
             .unwrap_or(u64::MAX),
     };
-    // ROLL: the new one comes first, where there is room for it. FAIL-1: a fleet that has halted with everybody there makes none.
+    // ROLL: a replacement is created first, which requires headroom. FAIL-1: a fleet that halted at
+    // full size creates no replacements.
     let mut groups = status.groups.values();
     let can_create = !groups.any(|group| group.unmet.contains_key(&Unmet::Halted));
     if pending_upgrade.is_some() && total_target < limit && can_create {
         return pending_upgrade;
     }
-    // More than that may be there where a late copy of a dead controller's create came: none is let go for it.
+    // The count may exceed the limit after a late duplicate of a dead controller's create. No
+    // executor is released for that.
     if total_target > limit && live_total < limit {
         return Some(format!(
             "there are {live_total}, of {total_target} wanted and at most {limit}"

@@ -1,40 +1,42 @@
-//! S12: the core keeps its [laws](super::laws); and the same controller, read from a flight record, does the same on the same
-//! input.
+//! S12: the core satisfies its [properties](super::properties), and a controller that is restored
+//! from a flight record behaves exactly like the original on the same input.
 
 use super::{Fact, FactKind, GroundTruth, Invariant, Result, properties, violated};
 use evenkeel::core::{Controller, Input, Output, Time};
 use serde::{Serialize, de::DeserializeOwned};
 
-/// Every so many inputs it is looked at.
+/// Number of inputs between two checks.
 const SAMPLE_INTERVAL: u32 = 97;
 
-/// The checker.
+/// Checks invariant S12.
 #[derive(Clone, Debug, Default)]
 pub struct CoreProperties {
     inputs: u32,
     prediction: Option<Box<Prediction>>,
 }
 
-/// What a controller is to do on an input.
+/// The result of running an input on a restored copy of a controller, which the original must
+/// match.
 #[derive(Clone, Debug)]
 struct Prediction {
     process: u32,
     input: Input,
     outputs: Vec<Output>,
-    /// How many of these it has said.
+    /// Number of `outputs` that the original controller has produced so far.
     outputs_seen: usize,
-    /// As it is to stand then.
+    /// Expected state of the controller after the input.
     controller: Controller,
 }
 
-/// As a flight record gives it back.
+/// Serializes and deserializes a value, as writing and reading a flight record would.
 fn round_trip<T: DeserializeOwned>(value: &impl Serialize) -> std::result::Result<T, String> {
     let text = serde_json::to_string(value).map_err(|error| error.to_string())?;
     serde_json::from_str(&text).map_err(|error| format!("{error}: {text}"))
 }
 
 impl CoreProperties {
-    /// Right before an input: now and then a copy is asked what it would do.
+    /// Called just before each input. Periodically runs the input on a restored copy of the
+    /// controller to predict the result.
     pub(super) fn sample(
         &mut self,
         process: u32,

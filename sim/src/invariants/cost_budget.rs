@@ -1,5 +1,5 @@
-//! S15: what executors use up is counted as it truly is: executors are made until then, and no longer; and when that will be
-//! is told before (COST).
+//! S15: executor time and cost are accounted correctly. Executors are created until the budget is
+//! exhausted and not afterward, and the controller predicts when that will happen (COST).
 
 use super::{
     ConvergedFleet, Fact, FactKind, GroundTruth, Invariant, Result, ground_truth::is_finished,
@@ -8,17 +8,19 @@ use super::{
 use evenkeel::core::{Group, Input, Output, Time, Uid, config::Costs, output::Action};
 use std::collections::BTreeMap;
 
-/// A pod's time is not sure by more than this: views come late, and what a controller counted last dies with it.
+/// Maximum error in a pod's accounted time. Observations arrive late, and a controller's most
+/// recent accounting is lost when it dies.
 const TOLERANCE_MS: u64 = 1_800_000;
-/// Prices are for so many milliseconds.
+/// Milliseconds per hour, the period that prices refer to.
 const HOUR_MS: u128 = 3_600_000;
 
-/// What executors have used up.
+/// Time and cost that executors have consumed.
 #[derive(Clone, Copy, Debug, Default)]
 struct Usage {
-    /// In milliseconds.
+    /// Executor time, in milliseconds.
     time: u64,
-    /// In millionths, for each millisecond of an [`HOUR`].
+    /// Sum of hourly price (in millionths) times milliseconds. Divide by [`HOUR_MS`] to get the
+    /// cost.
     cost: u128,
 }
 
@@ -29,26 +31,26 @@ impl Usage {
         self.cost += u128::from(time) * u128::from(price);
     }
 
-    /// Whether that is all there may be.
+    /// Returns whether this usage reaches the time or cost limit.
     fn exhausts(&self, costs: &Costs) -> bool {
         costs.max_time.is_some_and(|limit| self.time >= limit.0)
             || (costs.max_cost).is_some_and(|limit| self.cost >= u128::from(limit) * HOUR_MS)
     }
 }
 
-/// The checker.
+/// Checks invariant S15.
 #[derive(Clone, Debug, Default)]
 pub struct CostBudget {
-    /// The pods that hold a place on a node, and since when.
+    /// The pods that occupy a node, with their group and the time at which they were scheduled.
     scheduled: BTreeMap<Uid, (Group, Time)>,
-    /// What others have used up: surely, and at most.
+    /// Lower and upper bound on the usage of pods that no longer occupy a node.
     finished_usage: [Usage; 2],
-    /// When all will be used up, as each process had it last.
+    /// Each process's latest prediction of when the budget will be exhausted.
     predicted: BTreeMap<u32, Time>,
 }
 
 impl CostBudget {
-    /// What has been used up until now: surely, and at most.
+    /// Returns the lower and upper bound on the total usage so far.
     fn usage(&self, ground_truth: &GroundTruth) -> [Usage; 2] {
         let mut usage = self.finished_usage;
         for (group, since) in self.scheduled.values() {
@@ -125,7 +127,8 @@ impl Invariant for CostBudget {
                     }
                 }
             }
-            // What was used up under an earlier controller is counted when that is heard of.
+            // These inputs can reveal usage from an earlier controller, which invalidates the
+            // prediction.
             Fact::Input {
                 process,
                 input: Input::Lease(_) | Input::Listed { .. } | Input::Watched { .. },

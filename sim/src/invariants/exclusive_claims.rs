@@ -1,8 +1,11 @@
-//! S10: a claim is held by at most one pod that exists; one that ended and is kept (END-2) holds none. And who runs is not
-//! deleted for a claim that is there, and that nobody else was ever given.
+//! S10: a claim is used by at most one existing pod. A finished pod that is kept (END-2) holds no
+//! claim. A running executor is never deleted because of a claim that exists and was never assigned
+//! to another executor.
 //!
-//! A create that a dead controller sent, or that was given up and lands late, and a copy that something between made,
-//! nobody could know of: what they lead to is to be mended. So with a pod that lost our label and was not shown doing so.
+//! No controller can foresee a create from a dead controller, a timed-out create that is applied
+//! late, or a request that a proxy duplicated. Conflicts that these cause are allowed, but must be
+//! resolved eventually. This also applies to a pod that lost the fleet label without the controller
+//! observing it.
 
 use super::{ConvergedFleet, Fact, FactKind, GroundTruth, Invariant, Result, violated};
 use evenkeel::core::{
@@ -11,14 +14,15 @@ use evenkeel::core::{
 };
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The checker.
+/// Checks invariant S10.
 #[derive(Clone, Debug, Default)]
 pub struct ExclusiveClaims {
-    /// Those whose create landed late.
+    /// Executors whose create was applied late, or after its sender had died.
     late_creates: BTreeSet<ExecutorId>,
-    /// Whose creates named each claim.
+    /// For each claim, the executors whose creates referenced it.
     assignees: BTreeMap<Name, BTreeSet<ExecutorId>>,
-    /// Claims that a controller asked to delete: who shows late, and uses one, goes with it.
+    /// Claims that a controller tried to delete. A pod that appears late and uses one of them may
+    /// be deleted too.
     deleted: BTreeSet<Name>,
 }
 
@@ -85,14 +89,16 @@ impl Invariant for ExclusiveClaims {
                 let records = models.filter_map(|model| model.executors.get(&id));
                 records.filter(|record| record.uid.is_some())
             };
-            // Only who asked for it can know that it is still there.
+            // Only the controller that created the other pod can know that it still exists after it
+            // left the watch.
             let creator = ground_truth.ids.get(&executor).copied();
             let record = creator.and_then(|process| ground_truth.executor_record(process, id));
             let left_view = other.is_alive()
                 && record.is_some_and(|record| record.left_view && record.creates > 0);
-            // With our label lost on its way out.
+            // The pod lost the fleet label while terminating, so every controller considers it
+            // gone.
             let observed_gone = records().next().is_some() && records().all(|record| record.gone);
-            // Never shown, and lacking in a listing that should have had it.
+            // The pod was never observed, and a list wrongly omitted it.
             let omitted =
                 record.is_some_and(|record| record.omitted_after_create && record.lost.is_some());
             let unseen = !other.is_in_view() || other.was_out_of_view || observed_gone || omitted;

@@ -1,4 +1,5 @@
-//! What one controller was told and has said of one executor, and what its effects are about.
+//! Per-executor state in the model of a controller, and helpers that describe the controller's
+//! actions.
 
 use super::ground_truth::End;
 use evenkeel::core::{
@@ -9,175 +10,192 @@ use evenkeel::core::{
 use serde::Serialize;
 use std::collections::BTreeSet;
 
-/// An effect that was asked for.
+/// An action that the controller issued and that has no response yet.
 #[derive(Clone, Debug, Serialize)]
 pub struct PendingAction {
-    /// What.
+    /// The issued action.
     pub action: Action,
-    /// The rule behind it.
+    /// The rule that caused the action.
     #[serde(rename = "why")]
     pub rule: Why,
-    /// When, by the world's clock.
+    /// Simulation time at which the action was issued.
     pub at: Time,
 }
 
-/// What one controller was told and has said of one executor.
+/// The state of one executor, reconstructed from one controller's inputs and outputs.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct ExecutorRecord {
-    /// Its group.
+    /// The executor's group.
     pub group: Group,
-    /// The effects of its own that have no answer.
+    /// Number of writes for this executor that have no response yet.
     #[serde(rename = "open")]
     pub open_writes: u32,
-    /// Its creates: how many it asked for.
+    /// Number of creates that the controller issued for this executor.
     pub creates: u32,
-    /// Its create was answered for good, or it was shown: it is there, or was.
+    /// Whether the pod is known to exist or to have existed, from a definite create response or an
+    /// observation.
     #[serde(rename = "definite")]
     pub create_confirmed: bool,
-    /// A create of it was answered otherwise than by a refusal.
+    /// Whether a create got any response other than a refusal, so that the pod may exist.
     #[serde(rename = "maybe_made")]
     pub maybe_created: bool,
-    /// It was shown, or its create was answered done.
+    /// UID of the pod, once it was observed or its create succeeded.
     pub uid: Option<Uid>,
-    /// The newest revision that it was shown at.
+    /// The newest revision at which the controller observed the pod.
     #[serde(rename = "shown")]
     pub observed_revision: Option<Revision>,
-    /// The same, but for listings that may have been kept aside (SHRINK-5): it need not have looked at them.
+    /// Like `observed_revision`, but excluding lists that the controller may have set aside without
+    /// applying them (SHRINK-5).
     #[serde(rename = "surely_shown")]
     pub(super) trusted_revision: Option<Revision>,
-    /// It was shown, or said to have started, as one of an earlier incarnation: it was taken in (SEE-3). One of a later
-    /// incarnation is not looked at before the lease is taken anew.
+    /// Whether the executor was adopted (SEE-3): it was observed as part of an earlier incarnation,
+    /// or reported as started. A pod of a later incarnation is ignored until the controller
+    /// reacquires the lease.
     #[serde(rename = "taken_in")]
     pub(super) adopted: bool,
-    /// It was shown as gone.
+    /// Whether the controller observed that the pod is gone.
     pub gone: bool,
-    /// That was by a listing that lacked it, which may have lacked more than was right.
+    /// Whether `gone` was inferred from a list that omitted the pod. Such a list may have been
+    /// incomplete.
     #[serde(rename = "lacking")]
     pub(super) gone_by_list: bool,
-    /// And it is not yet said whether that listing was kept aside (SHRINK-5).
+    /// Whether `gone` came from a list that the controller may still turn out to have set aside
+    /// (SHRINK-5).
     #[serde(rename = "gone_doubted")]
     pub(super) gone_unconfirmed: bool,
-    /// The revision and the end that it was shown before a listing of which that is not yet said.
+    /// The observed revision and end from before such an unconfirmed list. They are restored if the
+    /// list was set aside.
     #[serde(rename = "before_doubt")]
     pub(super) before_suspect_list: Option<(Option<Revision>, Option<End>)>,
-    /// It was never shown, and a listing that was asked for after its create had been answered lacked it.
+    /// Whether the pod was never observed, and was missing from a list that was requested after its
+    /// create got a response.
     #[serde(rename = "lacked")]
     pub(super) omitted_after_create: bool,
-    /// How many effects had been answered when its create was, the last time.
+    /// The controller's total number of action responses when this executor's latest create got its
+    /// response.
     #[serde(skip)]
     pub(super) create_response_index: u64,
-    /// The first end that it was shown.
+    /// The first termination that the controller observed.
     pub end: Option<End>,
-    /// That was by a listing that may have been kept aside (SHRINK-5): it need not have looked at it.
+    /// Whether `end` came from a list that the controller may have set aside without applying it
+    /// (SHRINK-5).
     #[serde(rename = "end_doubted")]
     pub(super) end_unconfirmed: bool,
-    /// It was shown running while its node said nothing of its main container: what that ended with is the node's doing.
+    /// Whether the pod was observed as running with no status for its main container. The node then
+    /// caused the container's exit.
     #[serde(rename = "taken_back")]
     pub(super) main_status_lost: bool,
-    /// The revision at which its create was answered done.
+    /// The revision that the successful create returned.
     #[serde(rename = "made")]
     pub created_revision: Option<Revision>,
-    /// A write that was answered done closes when it was shown at this revision.
+    /// Revision of a successful write that the controller has not observed yet. The write stays
+    /// open until then.
     #[serde(rename = "closes_at")]
     pub awaited_revision: Option<Revision>,
-    /// The last effect that failed.
+    /// The most recent write that failed.
     #[serde(rename = "failed")]
     pub failed_write: Option<FailedWrite>,
-    /// The effects that were answered done, and on which pod.
+    /// The verb and target pod UID of each write that succeeded.
     #[serde(rename = "done")]
     pub completed_writes: BTreeSet<(&'static str, Option<Uid>)>,
-    /// The engine said that it registered.
+    /// Whether the engine reported the executor as registered.
     pub registered: bool,
-    /// The engine was asked to drain it, by the world's clock then.
+    /// Simulation time at which the engine was first asked to drain the executor.
     pub draining: Option<Time>,
-    /// The rule behind that, the last time.
+    /// The rule that caused the most recent drain request.
     #[serde(rename = "drained_for")]
     pub(super) drain_rule: Option<Why>,
-    /// The engine said that it is drained.
+    /// Whether the engine reported the executor as drained.
     pub drained: bool,
-    /// That was while nothing was wanted of its group: it goes, whoever asked for it, though it may have to wait for its
-    /// delete until the group is wanted again (SHRINK-4).
+    /// Whether the drain was reported while the group was removed or suspended. The executor is
+    /// then deleted regardless of what requested the drain, even if the delete is delayed until the
+    /// group is wanted again (SHRINK-4).
     #[serde(rename = "drained_unwanted")]
     pub(super) drained_while_unwanted: bool,
-    /// Its create was refused for good, or its name is a stranger's.
+    /// Whether the create was rejected permanently, or a foreign pod has the executor's name.
     pub rejected: bool,
-    /// Its delete was asked for before anything of its end was shown.
+    /// Whether the controller issued a delete before it observed any sign of termination.
     pub deleted_first: bool,
-    /// The memory that it was last given.
+    /// The memory from the last successful resize, in bytes.
     pub resized: Option<u64>,
-    /// Its last delete was bound to a revision: it may come too late, and then the executor is let live.
+    /// Whether the last delete had a revision precondition. If the precondition fails, the executor
+    /// keeps running.
     #[serde(rename = "bound")]
     pub conditional_delete: bool,
-    /// The answer to a delete of it was lost: it may have landed.
+    /// Whether a delete had an unclear outcome, so that it may have been applied.
     pub maybe_deleted: bool,
-    /// The engine said that it will be lost.
+    /// Whether the engine or the pod's status announced a disruption.
     pub disrupted: bool,
-    /// The engine let it go or killed it.
+    /// Whether the engine released or killed the executor.
     #[serde(rename = "let_go")]
     pub released: bool,
-    /// The engine said that it is idle.
+    /// Whether the engine reported the executor as idle.
     pub idle: bool,
-    /// A deletion was decided.
+    /// Whether the controller has decided to delete the executor.
     #[serde(rename = "condemned")]
     pub marked_for_deletion: bool,
-    /// It was to be deleted by name, when nobody knew whether it was there.
+    /// Whether the controller issued a delete without a UID, because it did not know whether the
+    /// pod existed.
     #[serde(rename = "withdrawn")]
     pub deleted_by_name: bool,
-    /// It was shown leaving the view, neither ended nor deleted.
+    /// Whether the pod left the watch without having terminated or been deleted, which happens when
+    /// its label is removed.
     #[serde(rename = "strayed")]
     pub left_view: bool,
-    /// A ghost of its name that was last shown leaving the view like that, and at which revision.
+    /// UID and revision of a ghost pod with this name, if that pod was last seen leaving the watch
+    /// as in `left_view`.
     #[serde(rename = "ghost_strayed")]
     pub(super) ghost_left_view: Option<(Uid, Revision)>,
-    /// The engine was told its end.
+    /// The cause with which the executor was reported to the engine as lost.
     pub lost: Option<Cause>,
-    /// The engine was told that it started.
+    /// Whether the executor was reported to the engine as started.
     pub started: bool,
-    /// The engine was told to refuse it.
+    /// Whether the controller asked the engine to refuse the executor.
     pub refused: bool,
-    /// It registered after it was refused last.
+    /// Whether the executor has registered since it was last refused.
     #[serde(rename = "registered_since")]
     pub registered_since_refusal: bool,
-    /// A pod of its name was said to be a ghost, or to have lost our label.
+    /// Whether the controller reported a pod with this name as a ghost, or as having lost the fleet
+    /// label.
     #[serde(rename = "strange")]
     pub ghost_or_unlabeled: bool,
 }
 
-/// What an action is bound to.
+/// The parameter that distinguishes an action from others with the same verb.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub enum ActionParam {
-    /// The pod at that revision.
+    /// The revision precondition of a delete.
     #[serde(rename = "To")]
     Revision(Revision),
-    /// The memory that is asked for, in bytes.
+    /// The memory that a resize requests, in bytes.
     Memory(u64),
 }
 
-/// An effect that failed, or may have.
+/// A write that failed or had an unclear outcome.
 #[derive(Clone, Debug, Serialize)]
 pub struct FailedWrite {
-    /// What was asked.
+    /// The verb of the write, as returned by [`verb`].
     pub verb: &'static str,
-    /// The rule behind it.
+    /// The rule that caused the write.
     #[serde(rename = "why")]
     pub rule: Why,
-    /// What it was bound to.
+    /// The revision precondition or requested memory of the write, if any.
     #[serde(rename = "bound")]
     pub param: Option<ActionParam>,
-    /// Which pod it was about, where it said so.
+    /// UID of the target pod, if the write specified one.
     pub uid: Option<Uid>,
-    /// When its answer came, by the world's clock.
+    /// Simulation time of the latest failure response.
     pub at: Time,
-    /// When the first of those in a row was.
+    /// Simulation time of the first of the consecutive failures.
     #[serde(rename = "first")]
     pub first_failed_at: Time,
-    /// How many times in a row it has.
+    /// Number of consecutive failures.
     #[serde(rename = "times")]
     pub count: u32,
 }
 
 impl FailedWrite {
-    /// Whether that would be the same once more.
+    /// Returns whether `action` would be a retry of this failed write.
     #[must_use]
     pub fn matches(&self, action: &Action, rule: Why) -> bool {
         self.verb == verb(action)
@@ -188,19 +206,22 @@ impl FailedWrite {
 }
 
 impl ExecutorRecord {
-    /// It was asked for or shown, and is the one of that UID.
+    /// Returns whether the executor was requested or observed, and `view` has its UID (or the UID
+    /// is still unknown).
     #[must_use]
     pub fn matches_pod(&self, view: &PodView) -> bool {
         self.was_requested_or_observed() && self.uid.as_ref().is_none_or(|uid| *uid == view.uid)
     }
 
-    /// The pod that an action of its own is about is out of view: what becomes of it is not shown.
+    /// Returns whether the pod that `action` targets has left the watch, so that the action's
+    /// result cannot be observed.
     pub(super) fn is_out_of_view(&self, action: &Action) -> bool {
         let ghost = self.ghost_left_view.as_ref().map(|(uid, _)| uid);
         self.gone || ghost.is_some_and(|ghost| uid_of(action).as_ref() == Some(ghost))
     }
 
-    /// It is on its way out, as far as this controller has said: it does not count any more.
+    /// Returns whether this controller considers the executor to be on its way out, so that it no
+    /// longer counts toward the target.
     #[must_use]
     pub fn is_leaving(&self) -> bool {
         self.marked_for_deletion
@@ -213,18 +234,22 @@ impl ExecutorRecord {
             || self.ghost_or_unlabeled
     }
 
-    /// END-3: the engine said that it registered, so its pod was made, though its create may have no answer yet; and it
-    /// was told lost for not being in a listing. The engine may have been wrong, and it may come to be after all.
+    /// END-3: returns whether the executor was reported lost because a list omitted it, although
+    /// the engine had reported it as registered. The registration implies that the pod was created,
+    /// even without a create response. However, the engine may have been wrong, so the pod may
+    /// still be created later.
     pub(super) fn is_missing(&self) -> bool {
         self.registered && self.lost == Some(Cause::Missing)
     }
 
-    /// Else it is no more than a name that the engine gave.
+    /// Returns whether the executor was requested or observed. Otherwise, it is only an id that the
+    /// engine mentioned.
     pub(super) fn was_requested_or_observed(&self) -> bool {
         self.creates > 0 || self.observed_revision.is_some()
     }
 
-    /// A listing changes nothing of it, and it counts for nobody, until something else is said of it.
+    /// Returns whether lists cannot change this record and it counts toward no target, until
+    /// another event mentions the executor.
     pub(super) fn is_unaffected_by_lists(&self) -> bool {
         let observed = self.uid.is_some()
             || self.observed_revision.is_some()
@@ -234,18 +259,20 @@ impl ExecutorRecord {
         self.is_settled() || !observed && !may_be_omitted && !counts
     }
 
-    /// It was shown as gone, for good, and nothing of it is waited for: a listing that lacks it changes nothing.
+    /// Returns whether the pod is definitely gone and no write is outstanding, so that a list that
+    /// omits it changes nothing.
     pub(super) fn is_settled(&self) -> bool {
         let is_waiting = self.failed_write.is_some() || self.awaited_revision.is_some();
         self.gone && self.end.is_some() && !self.gone_by_list && !is_waiting
     }
 
-    /// It was shown ended, for sure: what was started again in its pod is not it any more (SEE-1).
+    /// Returns whether the controller definitely observed the termination. A container that
+    /// restarts in the pod afterward is no longer this executor (SEE-1).
     pub(super) fn was_observed_terminated(&self) -> bool {
         self.end.is_some() && !self.end_unconfirmed && !self.gone
     }
 
-    /// Whether this controller may think that it is there and stays.
+    /// Returns whether the controller may believe that the executor exists and will keep running.
     pub(super) fn may_stay(&self) -> bool {
         let being_deleted = self.marked_for_deletion && !self.conditional_delete;
         let ended = self.gone || self.end.is_some();
@@ -255,7 +282,7 @@ impl ExecutorRecord {
     }
 }
 
-/// The pod that an action is about, where it says so.
+/// Returns the UID of the pod that `action` targets, if it specifies one.
 #[must_use]
 pub fn uid_of(action: &Action) -> Option<Uid> {
     match action {
@@ -265,7 +292,7 @@ pub fn uid_of(action: &Action) -> Option<Uid> {
     }
 }
 
-/// What tells an action from another of its kind.
+/// Returns the parameter that distinguishes `action` from other actions with the same verb.
 #[must_use]
 pub fn param_of(action: &Action) -> Option<ActionParam> {
     match action {
@@ -275,7 +302,7 @@ pub fn param_of(action: &Action) -> Option<ActionParam> {
     }
 }
 
-/// What an action is called.
+/// Returns the name of the action's verb, as used in reports and messages.
 #[must_use]
 pub fn verb(action: &Action) -> &'static str {
     match action {

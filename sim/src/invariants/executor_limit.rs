@@ -1,8 +1,10 @@
-//! S1: live pods and creates under way are never more than what is wanted and the surge that a roll may take.
+//! S1: live pods plus creates in flight never exceed the target plus the surge that a rollout
+//! allows.
 //!
-//! Looked at when a create is asked for: what a controller could not know of (a late copy of a dead controller's
-//! create, a stranger's pod) is not its fault. And nobody begins an effect while another one holds the lease, or decides on one
-//! so late that it can't begin any more.
+//! The limit is checked when a create is issued, and excludes pods that the controller could not
+//! know about, such as foreign pods and late duplicates of a dead controller's create. S1 also
+//! checks that no write is sent while another controller holds the lease, and that no action is
+//! issued after its own deadline.
 
 use super::{
     Fact, FactKind, GroundTruth, Invariant, Result,
@@ -12,7 +14,7 @@ use super::{
 };
 use evenkeel::core::{Group, Output, output::Action};
 
-/// The checker.
+/// Checks invariant S1.
 #[derive(Clone, Debug, Default)]
 pub struct ExecutorLimit;
 
@@ -117,10 +119,11 @@ fn check_fleet_limit(ground_truth: &GroundTruth, model: &ControllerModel) -> Res
     if ground_truth.fleet_upper_bound(model) < limit {
         return Ok(());
     }
-    // Nor is one that goes and never had a node.
+    // A pod that is being deleted and was never scheduled does not count toward the limit.
     let never_runs = |pod: &ActualPod| pod.view.deleting.is_some() && pod.view.node.is_none();
-    // One that was shown finished, or gone, is not in the way, though it may be back since; nor is a ghost, nor one that
-    // was told as lost after a listing had lacked it, as missing, or as refused and was never shown (GROW-3).
+    // These pods do not count either: pods that were observed as finished or gone (even if they
+    // have returned since), ghosts, and pods that were reported lost after a list omitted them, as
+    // missing, or as rejected without ever being observed (GROW-3).
     let existing = ground_truth.responsible_pods(model).filter(|pod| {
         let record = pod.executor.and_then(|id| model.executors.get(&id));
         let is_finished = record.is_some_and(|record| {

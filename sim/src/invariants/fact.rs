@@ -1,4 +1,5 @@
-//! What judges see: everything that truly happens, and everything that goes into and comes out of the controllers.
+//! The facts that invariants check: every change in the cluster, and every input and output of the
+//! controllers.
 
 use evenkeel::api::pod::Metadata;
 use evenkeel::core::{
@@ -7,91 +8,94 @@ use evenkeel::core::{
     output::{Action, Why},
 };
 
-/// One thing that happened. The [`GroundTruth`](super::GroundTruth) that comes beside it is as it was right before.
+/// An event in the simulation. The [`GroundTruth`](super::GroundTruth) that is passed with it does
+/// not include it yet.
 #[derive(Debug)]
 pub enum Fact<'a> {
-    /// A controller's process was started. Each has a number of its own, from 1.
+    /// A controller process started. Processes are numbered from 1.
     ProcessStarted {
-        /// Which.
+        /// Number of the process.
         process: u32,
     },
-    /// It died.
+    /// A controller process died.
     ProcessDied {
-        /// Which.
+        /// Number of the process.
         process: u32,
     },
-    /// A controller is given an input.
+    /// A controller is about to handle an input.
     Input {
-        /// Which.
+        /// Number of the process.
         process: u32,
-        /// By its own clock.
+        /// Time on the process's local clock.
         at: Time,
-        /// What it is given.
+        /// The input to be handled.
         input: &'a Input,
-        /// It had asked to be woken by now: what it does may be for time alone.
+        /// Whether the controller's wake-up time has passed, so that its outputs may be caused by a
+        /// timer and not by the input.
         wake_due: bool,
     },
-    /// A controller put something out, on the input that it was given last.
+    /// A controller produced an output in response to its most recent input.
     Output {
-        /// Which.
+        /// Number of the process.
         process: u32,
-        /// By its own clock.
+        /// Time on the process's local clock.
         at: Time,
-        /// What.
+        /// The output that was produced.
         output: &'a Output,
     },
-    /// It has put out all that it had to say on that input.
+    /// A controller has produced all outputs for its most recent input.
     InputHandled {
-        /// Which.
+        /// Number of the process.
         process: u32,
-        /// How it stands.
+        /// State of the controller after the input.
         controller: &'a evenkeel::core::Controller,
     },
-    /// Its shell begins an effect: the request leaves.
+    /// The shell sends the API request for an action.
     RequestSent {
-        /// Whose.
+        /// Number of the sending process.
         process: u32,
-        /// By its own clock.
+        /// Time on the process's local clock.
         at: Time,
-        /// Its number.
+        /// Id of the action.
         action: ActionId,
     },
-    /// A request has reached the API server; whether anybody hears of the outcome is another matter.
+    /// A request reached the API server. The sender does not necessarily receive the response.
     RequestArrived {
-        /// Whose it was; it may be dead.
+        /// Number of the sending process, which may have died since.
         process: u32,
-        /// What was asked.
+        /// The requested action.
         action: &'a Action,
-        /// The rule behind it.
+        /// The rule that caused the action.
         rule: Why,
-        /// What truly came of it.
+        /// The actual outcome on the API server.
         outcome: &'a Outcome,
-        /// Its sender had given up on it, or it is a copy of one that landed before.
+        /// Whether the sender had already timed out, or the request is a duplicate of an earlier
+        /// one.
         late: bool,
     },
-    /// An object was made for us: what it carries.
+    /// The API server created an object for a controller.
     ObjectCreated {
-        /// What was asked.
+        /// The action that requested the object.
         action: &'a Action,
         /// The object's metadata.
         metadata: &'a Metadata,
-        /// The UID of the only owner that it is to have; None: none.
+        /// UID of the object's only expected owner, or `None` if it should have no owner.
         owner: Option<&'a str>,
     },
-    /// A pod changed, in truth.
+    /// A pod changed in the cluster, regardless of whether a controller has observed the change.
     PodChanged {
-        /// Its id, where its name or label gives one.
+        /// The executor id, if the pod's name or label contains one.
         executor: Option<ExecutorId>,
-        /// As it is now; where it is gone, as it was last.
+        /// Current state of the pod, or its last state if it was removed.
         view: &'a PodView,
-        /// It is gone.
+        /// Whether the pod was removed.
         gone: bool,
     },
-    /// Faults are over, and all is made well.
+    /// Fault injection has ended, and all faults are healed.
     Healed,
 }
 
-/// The kinds of facts, to say which ones matter.
+/// The variants of [`Fact`] without their data. Invariants use them to subscribe to facts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[allow(missing_docs, reason = "named as the facts")]
 #[repr(u8)]
@@ -109,12 +113,12 @@ pub enum FactKind {
 }
 
 impl FactKind {
-    /// How many there are.
+    /// Number of variants.
     pub const COUNT: usize = 10;
 }
 
 impl Fact<'_> {
-    /// Its kind.
+    /// Returns the kind of this fact.
     #[must_use]
     pub fn kind(&self) -> FactKind {
         match self {

@@ -1,5 +1,5 @@
-//! The ledger that all judges share: what is true in the cluster, and which controllers there are. It is kept from facts
-//! alone, never from a controller's own view.
+//! The ground truth that all invariants share: the actual state of the cluster, and a model of each
+//! running controller. It is built only from facts, never from a controller's internal state.
 
 use super::{controller_model::ControllerModel, executor::ExecutorRecord, fact::Fact};
 use evenkeel::core::{
@@ -14,116 +14,125 @@ use std::{
     sync::Arc,
 };
 
-/// Everything that judges may rely on.
+/// The state that invariants are checked against.
 #[derive(Clone, Debug, Serialize)]
 pub struct GroundTruth {
-    /// The world's clock.
+    /// Current simulation time.
     pub now: Time,
-    /// The fleet.
+    /// Name of the fleet.
     pub fleet: Name,
-    /// Its knobs.
+    /// The fleet's config.
     #[serde(skip)]
     pub config: Arc<Config>,
-    /// The pods that are there: the fleet's, and others under names of its executors.
+    /// The existing pods: those of the fleet, and foreign pods that have an executor's name.
     pub pods: BTreeMap<Name, ActualPod>,
-    /// Those of them that are in view: of tens of thousands that ended and were kept, these are few.
+    /// Index of the pods that are in view. These are few compared to the tens of thousands of
+    /// finished pods that may be kept.
     #[serde(skip)]
     in_view: BTreeSet<Name>,
-    /// Those of them that live, and do not run yet.
+    /// Index of the pods in view that are alive and still pending.
     #[serde(skip)]
     pending: BTreeSet<Name>,
-    /// How many of those in view live, by group.
+    /// Number of pods that are in view and alive, by group.
     #[serde(skip)]
     alive: BTreeMap<Group, u64>,
-    /// The controllers that live.
+    /// The model of each running controller, by process number.
     pub processes: BTreeMap<u32, ControllerModel>,
-    /// Each id that was ever asked for: by which process.
+    /// Every executor id for which a create was issued, and the first process that issued it.
     pub ids: BTreeMap<ExecutorId, u32>,
-    /// How each executor's pod truly ended first: the pod, and how.
+    /// The first actual termination of each executor: the pod's UID and how it ended.
     pub ends: BTreeMap<ExecutorId, (Uid, End)>,
-    /// Since when all is well.
+    /// Time at which all faults were healed.
     #[serde(rename = "calm")]
     pub healed_at: Option<Time>,
-    /// Claims were deleted: what waits for one may be given up for that, and only the controller knows when it saw it.
+    /// Whether a fault deleted claims. A pod that waits for a claim may then be abandoned, at a
+    /// time that only the controller knows.
     pub claims_lost: bool,
-    /// The same of single claims, whose delete landed late: the next controller may have given them to a pod by then.
+    /// Like `claims_lost`, for individual claims whose delete was applied late. The next controller
+    /// may have assigned them to a pod by then.
     deleted_late: BTreeSet<Name>,
-    /// Claims that were made by a create that landed after its controller had been told that it failed, and that nobody
-    /// deleted since: none can know of them once the last pod is gone.
+    /// Claims whose create was applied after the controller had seen it fail, and that were not
+    /// deleted since. No controller can discover them once the last pod is gone.
     pub late_claims: BTreeSet<Name>,
-    /// Pods that were made by such a create after a controller had asked for the lease to be removed: it has looked for what
-    /// was left behind by then (LIVE-4), and has no say for much longer.
+    /// Pods whose create was applied late, after a controller had requested the removal of the
+    /// lease. By then, the controller has already checked for leftovers (LIVE-4) and is about to
+    /// lose its right to write.
     pub late_pods: BTreeSet<Name>,
 }
 
-/// A pod as it truly is.
+/// The actual state of a pod in the cluster.
 #[derive(Clone, Debug, Serialize)]
 pub struct ActualPod {
-    /// The executor that it is of.
+    /// The executor that the pod belongs to.
     pub executor: Option<ExecutorId>,
-    /// As its newest revision shows it.
+    /// The pod at its newest revision.
     pub view: PodView,
-    /// Its containers have ended, or its main one, or a sidecar where that counts (SEE-1).
+    /// Whether the pod or its main container has terminated, or a sidecar has failed if sidecars
+    /// are checked (SEE-1).
     pub finished: bool,
-    /// It was without our label at some time, or lacked in a listing: a controller may have looked just then.
+    /// Whether the pod ever lacked the fleet label or was omitted from a list. A controller may
+    /// then have concluded that it is gone.
     pub was_out_of_view: bool,
-    /// It waits in a queue, or did.
+    /// Whether the pod is or was waiting in an admission queue.
     pub was_queued: bool,
 }
 
 impl ActualPod {
-    /// It carries the fleet's label, and is not one that ended and was kept.
+    /// Returns whether the fleet's watch covers the pod: it has the fleet's labels and is not
+    /// marked as finished.
     #[must_use]
     pub fn is_in_view(&self) -> bool {
         self.view.labels.executor.is_some() && !self.view.labels.finished
     }
 
-    /// It neither ended nor is being deleted.
+    /// Returns whether the pod has not terminated and is not being deleted.
     #[must_use]
     pub fn is_alive(&self) -> bool {
         self.view.deleting.is_none() && !self.finished
     }
 
-    /// It runs, and stays.
+    /// Returns whether the pod is running and alive.
     #[must_use]
     pub fn is_running(&self) -> bool {
         self.view.phase == Phase::Running && self.is_alive()
     }
 }
 
-/// Whether a pod's containers, or its main one, have ended; `all`: a sidecar that ended otherwise than with 0 counts too.
+/// Returns whether the pod or its main container has terminated. With `check_all_containers`, a
+/// failed sidecar also counts.
 pub(super) fn is_finished(view: &PodView, check_all_containers: bool) -> bool {
     matches!(view.phase, Phase::Succeeded | Phase::Failed)
         || matches!(view.main, Some(ContainerView::Terminated { .. }))
         || (check_all_containers && view.sidecar_failed)
 }
 
-/// How a pod's end began, by its own views.
+/// How a pod's termination began, according to the pod's status.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub enum End {
-    /// Its main container ended by itself with that exit code, or for want of memory.
+    /// The main container exited with an error or was OOM-killed.
     Failed {
-        /// The exit code.
+        /// Exit code of the main container.
         exit_code: i32,
     },
-    /// Its main container ended with 0, or it lived for as long as it was to.
+    /// The main container exited with code 0, or the pod reached the end of its intended lifetime.
     Completed,
-    /// Its node or the cluster put it out, or somebody deleted it: no fault of its own.
+    /// The pod was evicted or deleted, which is not a failure of the executor.
     Voluntary,
-    /// It failed in another way: no container of it was ever made.
+    /// The pod failed without an exit code, because no container was ever created.
     Refused,
 }
 
-/// The end of a pod that wrote more than its template allows.
+/// Name of the termination table row for a pod that exceeded the disk limit in its own template.
 pub(super) const OWN_DISK_LIMIT: &str = "own_disk_limit";
 
-/// What a view says of a pod's end: None where it goes on.
+/// Classifies the pod's termination, or returns `None` if the pod is not terminating.
 pub(super) fn end_of(view: &PodView, gone: bool, check_all_containers: bool) -> Option<End> {
     let finished = is_finished(view, check_all_containers);
     if !finished && view.deleting.is_none() && !gone {
         return None;
     }
-    // One that its node ended for its own disk limit has failed, whoever else meant to put it out.
+    // An eviction for exceeding the pod's own disk limit is a failure, even if another disruption
+    // was also in progress.
     let evicted = view.disruption.is_some() && ends::shown(view).name != OWN_DISK_LIMIT;
     if !finished || view.deleting.is_some() || evicted {
         return Some(End::Voluntary);
@@ -146,25 +155,27 @@ pub(super) fn end_of(view: &PodView, gone: bool, check_all_containers: bool) -> 
     })
 }
 
-/// What that controller has of a pod, where it has to answer for it.
+/// Returns the controller's record of `pod`, if the controller is responsible for that pod.
 fn responsible_record<'a>(
     model: &'a ControllerModel,
     pod: &ActualPod,
 ) -> Option<&'a ExecutorRecord> {
     let id = pod.executor?;
     let record = model.executors.get(&id)?;
-    // What an earlier incarnation asked for without an answer may land, and is not known before it is shown.
+    // An unanswered create of an earlier incarnation may still be applied, but the controller
+    // cannot know about the pod until it observes it.
     let requested = record.open_writes > 0 || record.maybe_created;
     let current = requested && id.incarnation == model.incarnation;
     let issued = record.creates > 0 && (current || record.create_confirmed);
-    // One that was shown leaving before it could be taken in may be back, and is not known then.
+    // A pod that left the watch before it could be adopted may have returned without the controller
+    // knowing.
     let past = id.incarnation < model.incarnation && (record.adopted || !record.gone);
     let observed = record.observed_revision.is_some() && (record.creates > 0 || past);
     Some(record).filter(|record| (issued || observed) && record.matches_pod(&pod.view))
 }
 
 impl GroundTruth {
-    /// Before anything has happened.
+    /// Creates the ground truth for the start of a run.
     #[must_use]
     pub fn new(fleet: Name, config: Arc<Config>) -> Self {
         Self {
@@ -186,7 +197,8 @@ impl GroundTruth {
         }
     }
 
-    /// The pods that truly live, that this controller has to answer for, and that it has not said will go.
+    /// Returns the pods that count toward a target: they are alive, this controller is responsible
+    /// for them, and it has not decided to remove them.
     pub fn counted_pods<'a>(
         &'a self,
         model: &'a ControllerModel,
@@ -195,7 +207,7 @@ impl GroundTruth {
             .filter(|pod| self.counts(model, pod))
     }
 
-    /// Those of them that do not run yet.
+    /// Returns the subset of [`counted_pods`](Self::counted_pods) that is still pending.
     pub fn pending_pods<'a>(
         &'a self,
         model: &'a ControllerModel,
@@ -222,7 +234,7 @@ impl GroundTruth {
         alive && !claim_lost && responsible_record(model, pod).is_some_and(is_staying)
     }
 
-    /// The most that those of a group which count can be, and those under way: that costs little to tell.
+    /// Returns a cheap upper bound on the group's counted pods plus its creates in flight.
     #[must_use]
     pub fn group_upper_bound(&self, model: &ControllerModel, group: &Group) -> u64 {
         let creates = model.open_actions.values().filter(
@@ -231,13 +243,14 @@ impl GroundTruth {
         self.alive.get(group).copied().unwrap_or(0) + creates.count() as u64
     }
 
-    /// The most that all that are there can be, and those under way: that costs nothing to tell.
+    /// Returns a constant-time upper bound on the fleet's pods plus its creates in flight.
     #[must_use]
     pub fn fleet_upper_bound(&self, model: &ControllerModel) -> u64 {
         (self.in_view.len() + model.open_actions.len()) as u64
     }
 
-    /// The pods that are truly there and that this controller has to answer for: it asked for them, or was shown them.
+    /// Returns the existing pods that this controller is responsible for, because it requested or
+    /// observed them.
     pub fn responsible_pods<'a>(
         &'a self,
         model: &'a ControllerModel,
@@ -246,8 +259,9 @@ impl GroundTruth {
         in_view.filter(|pod| responsible_record(model, pod).is_some())
     }
 
-    /// The group of a pod in view that a controller of that incarnation has as an executor: some controller asked for
-    /// it, or it carries an earlier incarnation's labels.
+    /// Returns the pod's group if the pod is in view and a controller of `incarnation` treats it as
+    /// an executor. That is the case if some controller requested the pod, or if it has the labels
+    /// of an earlier incarnation.
     #[must_use]
     pub fn group_of<'a>(&self, pod: &'a ActualPod, incarnation: u32) -> Option<&'a Group> {
         let id = pod.executor?;
@@ -260,7 +274,7 @@ impl GroundTruth {
             .filter(|_| is_ours && name_matches && pod.is_in_view())
     }
 
-    /// A listing lacks these pods, and should not.
+    /// Records that a faulty list omitted these pods.
     pub(super) fn mark_omitted(&mut self, names: &[Name]) {
         for name in names {
             if let Some(pod) = self.pods.get_mut(name) {
@@ -269,8 +283,9 @@ impl GroundTruth {
         }
     }
 
-    /// The creates of that controller that are under way, and have made no pod yet, as far as it can know: whose
-    /// executor is missing (END-3) had made one, by the engine's word.
+    /// Returns this controller's creates that are in flight and, as far as it can know, have not
+    /// produced a pod yet. Missing executors (END-3) are excluded, because their registration
+    /// implied that the pod was created.
     pub fn creates_in_flight<'a>(
         &'a self,
         model: &'a ControllerModel,
@@ -296,7 +311,8 @@ impl GroundTruth {
             })
     }
 
-    /// The groups of those creates under way whose executors count, as far as that controller can know.
+    /// Returns the group of each create in flight whose executor counts toward the target, as far
+    /// as this controller can know.
     pub fn counted_creates_in_flight<'a>(
         &'a self,
         model: &'a ControllerModel,
@@ -304,13 +320,14 @@ impl GroundTruth {
         let counting = self
             .creates_in_flight(model)
             .filter(move |(id, _, claims)| {
-                // One that the engine killed before it was there does not count any more.
+                // An executor that the engine killed before its pod existed no longer counts.
                 let released = model
                     .executors
                     .get(id)
                     .is_some_and(|record| record.released);
-                // Nor does one of an earlier incarnation whose claim the first listing lacked: it is to be deleted, and that is
-                // said only once its create is answered (CLAIM).
+                // An executor of an earlier incarnation does not count either if its claim was missing
+                // from the first list. It will be deleted, but the delete is only issued after its
+                // create gets a response (CLAIM).
                 let past = id.incarnation < model.incarnation;
                 let claimless = past && self.any_claim_maybe_deleted(claims);
                 !released && !claimless
@@ -318,13 +335,13 @@ impl GroundTruth {
         counting.map(|(_, group, _)| group)
     }
 
-    /// What that controller was told and has said.
+    /// Returns the record of `executor` in the model of the controller `process`.
     #[must_use]
     pub fn executor_record(&self, process: u32, executor: ExecutorId) -> Option<&ExecutorRecord> {
         self.processes.get(&process)?.executors.get(&executor)
     }
 
-    /// Takes a fact in.
+    /// Updates the ground truth with a fact.
     pub(super) fn apply(&mut self, fact: &Fact<'_>) {
         match fact {
             Fact::ProcessStarted { process } => {

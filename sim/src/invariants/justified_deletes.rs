@@ -1,5 +1,6 @@
-//! S4: no registered executor is deleted without a reason that the engine, its group or its pod gave; and every delete
-//! says which pod it means, so that another one under that name is not hit.
+//! S4: a registered executor is only deleted for a reason that comes from the engine, its group or
+//! its pod. Every delete also specifies the pod's UID if it is known, so that it cannot hit another
+//! pod with the same name.
 
 use super::{Fact, FactKind, GroundTruth, Invariant, Result, ground_truth::ActualPod, violated};
 use evenkeel::core::{
@@ -10,12 +11,13 @@ use evenkeel::core::{
 };
 use std::collections::BTreeSet;
 
-/// The checker.
+/// Checks invariant S4.
 #[derive(Clone, Debug, Default)]
 pub struct JustifiedDeletes {
-    /// Who just registered.
+    /// The executor that the current input registers for the first time, if any.
     registered: Option<ExecutorId>,
-    /// Who was of an older template when its delete was decided: that is repeated, though the template is back by then.
+    /// Executors whose template was outdated when their delete was issued. The delete may be
+    /// retried even if the template is reverted.
     outdated: BTreeSet<ExecutorId>,
 }
 
@@ -63,7 +65,8 @@ impl Invariant for JustifiedDeletes {
                 if is_still_draining(ground_truth, *process, *executor, *rule) {
                     return violated(format!("{executor} is deleted while the engine drains it"));
                 }
-                // Who was asked to drain goes on, though what that was for is over (SHRINK-4).
+                // Once a drain is requested, the executor is removed even if the reason no longer
+                // applies (SHRINK-4).
                 let drained = record.is_some_and(|record| record.drain_rule == Some(*rule));
                 let drain_continues = drained && *rule == Why::Shrink4;
                 if !drain_continues && !has_reason(ground_truth, *process, *executor, *rule) {
@@ -104,14 +107,15 @@ impl Invariant for JustifiedDeletes {
                     .pods
                     .get(&executor.pod_name(&ground_truth.fleet));
                 let is_waiting = pod.is_some_and(|pod| {
-                    // With another claim or template, say, there would be one.
+                    // Other waiting reasons justify the delete: a pod with a different claim or
+                    // template might be scheduled.
                     let mut waiting = pod.view.waiting.iter();
                     pod.view.node.is_none()
                         && waiting.all(|reason| **reason == *PodView::QUEUED)
                         && !is_outdated(ground_truth, *process, pod)
                         && !self.outdated.contains(executor)
                 });
-                // NEXT: others may get one.
+                // NEXT: a pod with a fallback template might be scheduled.
                 let group = pod.and_then(|pod| pod.view.labels.group.as_ref());
                 let has_no_fallback =
                     group.is_none_or(|group| ground_truth.config.group(group).fallbacks.is_empty());
@@ -119,7 +123,7 @@ impl Invariant for JustifiedDeletes {
                     return violated(format!("{executor} waits for a node, and is given up"));
                 }
                 let is_running = pod.is_some_and(ActualPod::is_running);
-                // With no engine a lowered target takes running ones too.
+                // Without an engine, lowering the target also removes running executors.
                 let refused = ground_truth
                     .executor_record(*process, *executor)
                     .is_none_or(|record| record.refused || record.deleted_by_name);
@@ -137,7 +141,8 @@ impl Invariant for JustifiedDeletes {
                 };
                 let record = ground_truth.executor_record(*process, executor);
                 let should_be_refused = record.is_some_and(|record| {
-                    // Who registers and is drained at once, within no time, is told that instead.
+                    // An executor that is asked to drain at the moment that it registers gets the
+                    // drain notice instead of a refusal.
                     let notified = record.refused || record.draining == Some(ground_truth.now);
                     record.marked_for_deletion
                         && !record.conditional_delete
@@ -167,10 +172,12 @@ impl Invariant for JustifiedDeletes {
     }
 }
 
-/// Whether it was made from a template of before, for which its group replaces it (ROLL).
+/// Returns whether the pod has an outdated template and its group replaces executors on template
+/// changes (ROLL).
 fn is_outdated(ground_truth: &GroundTruth, process: u32, pod: &ActualPod) -> bool {
     let Some(model) = ground_truth.processes.get(&process) else {
-        // It has died since it asked for that, and with it what it knew.
+        // The process died after issuing the delete, and its model is gone, so assume that the
+        // delete was justified.
         return true;
     };
     let (group, template) = (&pod.view.labels.group, pod.view.labels.template);
@@ -182,7 +189,7 @@ fn is_outdated(ground_truth: &GroundTruth, process: u32, pod: &ActualPod) -> boo
     })
 }
 
-/// A lowered target lets nobody go that is still wanted.
+/// Checks that a scale-down does not take the group below its target.
 fn check_not_needed(
     ground_truth: &GroundTruth,
     process: u32,
@@ -209,7 +216,8 @@ fn check_not_needed(
     if remaining >= target || model.suspended || model.shutdown.is_some() {
         return Ok(());
     }
-    // A stranger's that was taken in, and refused before that, counts for the controller all the same.
+    // The controller counts an adopted foreign pod even if it was refused before the adoption, so
+    // the model's count may be too low.
     let has_foreign_pods = model
         .executors
         .keys()
@@ -224,7 +232,7 @@ fn check_not_needed(
     Ok(())
 }
 
-/// Whether the engine was asked to drain it, and still does, within the time that it has for that.
+/// Returns whether the engine is still draining the executor and the drain timeout has not expired.
 fn is_still_draining(
     ground_truth: &GroundTruth,
     process: u32,
@@ -251,7 +259,7 @@ fn is_still_draining(
         && record.end.is_none()
 }
 
-/// Whether what that controller was told gives reason to let the executor go by that rule.
+/// Returns whether the controller's inputs justify removing the executor under `rule`.
 fn has_reason(ground_truth: &GroundTruth, process: u32, executor: ExecutorId, rule: Why) -> bool {
     let Some(model) = ground_truth.processes.get(&process) else {
         return true;
@@ -262,7 +270,7 @@ fn has_reason(ground_truth: &GroundTruth, process: u32, executor: ExecutorId, ru
     let config = &ground_truth.config;
     let group = config.group(&record.group);
     let no_engine = config.engine == EngineMode::None;
-    // One that was refused is of no use to the engine.
+    // An executor whose registration was refused is not usable by the engine.
     let is_serving = record.registered && !record.refused && !no_engine;
     match rule {
         Why::Shrink1 => no_engine || !is_serving,
@@ -276,7 +284,7 @@ fn has_reason(ground_truth: &GroundTruth, process: u32, executor: ExecutorId, ru
                 || no_engine
         }
         Why::Shrink4 => {
-            // A delete that was refused is repeated, though it is over by now.
+            // A delete that was rejected is retried even if the reason no longer applies.
             let being_deleted = record.marked_for_deletion && !record.conditional_delete;
             being_deleted
                 || record.drained_while_unwanted

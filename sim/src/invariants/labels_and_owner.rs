@@ -1,9 +1,9 @@
-//! S9: every pod that is made carries the fleet's labels, and exactly the intended owner.
+//! S9: every created pod has the fleet's labels and exactly the intended owner.
 
 use super::{Fact, FactKind, GroundTruth, Invariant, Result, violated};
 use evenkeel::{api::labels, core::output::Action};
 
-/// The checker.
+/// Checks invariant S9.
 #[derive(Clone, Debug, Default)]
 pub struct LabelsAndOwner;
 

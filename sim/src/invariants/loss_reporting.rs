@@ -1,4 +1,5 @@
-//! S7: each end is told once, with its first cause; and what was no fault of the executor's is not charged to it.
+//! S7: each executor's loss is reported exactly once, with its first cause. A termination that the
+//! executor did not cause does not count as its failure.
 
 use super::{
     ConvergedFleet, Fact, FactKind, GroundTruth, Invariant, Result,
@@ -10,7 +11,7 @@ use evenkeel::core::{
     output::{Cause, Notice},
 };
 
-/// The checker.
+/// Checks invariant S7.
 #[derive(Clone, Debug, Default)]
 pub struct LossReporting;
 
@@ -43,7 +44,8 @@ impl Invariant for LossReporting {
             _ => return Ok(()),
         };
         if !ground_truth.ids.contains_key(executor) {
-            // A stranger's, with our labels: what became of it before it was taken in is no matter.
+            // This is a foreign pod with the fleet's labels. Its history before the adoption is
+            // irrelevant.
             return Ok(());
         }
         let maybe_record = ground_truth.executor_record(*process, *executor);
@@ -87,10 +89,12 @@ impl Invariant for LossReporting {
             let in_view = pod.is_in_view() && !pod.was_out_of_view;
             in_view && pod.is_alive() && record.uid.as_ref() == Some(&pod.view.uid)
         });
-        // One that lost our label has left the view: SEE-4 takes it for gone, whatever became of it since.
-        // One that was shown to have ended is not taken back, whatever its pod does since.
+        // A pod that lost the fleet label has left the view, and SEE-4 treats it as gone. An
+        // observed termination is also final. In both cases, it does not matter what happens to the
+        // pod afterward.
         let out_of_view = record.gone || record.end.is_some();
-        // One whose name was taken never had a pod: what is there is a stranger's.
+        // If the name was already taken, the executor never had a pod, and the existing pod is
+        // foreign.
         let never_created =
             record.created_revision.is_none() && matches!(cause, Cause::CreateRejected { .. });
         if is_alive
@@ -104,7 +108,8 @@ impl Invariant for LossReporting {
                 cause.name()
             ));
         }
-        // What was shown decides; where nothing was shown of its end, what truly happened does.
+        // Check the cause against the termination that the controller observed, and afterward
+        // against the actual termination.
         let deletion_decided = record.marked_for_deletion;
         let observed_end = record.end.as_ref().filter(|_| !record.end_unconfirmed);
         match observed_end {
@@ -114,7 +119,8 @@ impl Invariant for LossReporting {
                         exit_code: reported,
                     } => *reported == Some(*exit_code),
                     Cause::OomKilled => true,
-                    // It ended before it had started well, or was already given up.
+                    // The executor failed before it had started successfully, or was already
+                    // considered missing.
                     Cause::StartFailed { .. } | Cause::Missing => true,
                     Cause::Evicted => record.main_status_lost,
                     _ => false,
@@ -125,7 +131,8 @@ impl Invariant for LossReporting {
                     ));
                 }
             }
-            // Where others count, a sidecar may have failed beside it.
+            // If all containers are checked, a sidecar may have failed even though the main
+            // container succeeded.
             Some(End::Completed)
                 if !ground_truth.config.seeing.check_all_containers
                     && matches!(cause, Cause::AppFailed { .. } | Cause::OomKilled) =>
@@ -139,10 +146,12 @@ impl Invariant for LossReporting {
                     cause,
                     Cause::AppFailed { .. } | Cause::OomKilled | Cause::StartFailed { .. }
                 );
-                // Asked for before it was seen going: that decides, though somebody else's delete came first.
+                // If the controller decided on a delete before it saw the termination, its decision
+                // determines the cause, even if another client's delete was applied first.
                 let deleted_by_controller =
                     deletion_decided || record.deleted_first || record.failed_write.is_some();
-                // A queue puts out who is not ready in time.
+                // An admission queue evicts pods that are not ready in time, which is a start
+                // failure.
                 let queue_timeout = matches!(cause, Cause::StartFailed { reason } if **reason == *"PodsReadyTimeout");
                 if blamed && !deleted_by_controller && !queue_timeout {
                     return violated(format!(
@@ -156,7 +165,8 @@ impl Invariant for LossReporting {
             .ends
             .get(executor)
             .filter(|(uid, _)| record.uid.as_ref() == Some(uid));
-        // Its node may end a pod for its own disk limit after something else has: nothing shows the first cause then.
+        // The kubelet may evict a pod for its own disk limit after another disruption has begun.
+        // The status then no longer shows the first cause.
         let exceeded_disk_limit = matches!(observed_end, Some(End::Failed { .. }))
             && ends::of(cause, evidence).is_some_and(|end| end.name == OWN_DISK_LIMIT);
         if let Some((_, End::Voluntary)) = actual_end
@@ -179,7 +189,8 @@ impl Invariant for LossReporting {
             return Ok(());
         };
         for (executor, (uid, end)) in &ground_truth.ends {
-            // One that was started again in place goes on, where that was not seen.
+            // A pod whose container restarted in place keeps running if the controller did not
+            // observe the exit.
             let pod = ground_truth
                 .pods
                 .get(&executor.pod_name(&ground_truth.fleet));
@@ -199,19 +210,21 @@ impl Invariant for LossReporting {
     }
 }
 
-/// Each failure is counted once: no more of them than were told, and are about to be.
+/// Checks that each failure is counted only once: the status must not count more failures than were
+/// reported or are about to be.
 fn check_failure_count(ground_truth: &GroundTruth, process: u32, status: &Status) -> Result {
     let Some(model) = ground_truth.processes.get(&process) else {
         return Ok(());
     };
     let counted: u64 = status.groups.values().map(|group| group.failures).sum();
-    // Statuses are many, and executors may have been thousands: no more are looked for than are missing, newest first.
+    // Statuses are frequent and there may be thousands of records, so search newest first and stop
+    // once the surplus is explained.
     let Some(surplus) = counted.checked_sub(model.failures) else {
         return Ok(());
     };
     let records = model.executors.values().rev();
     let unreported = records.filter(|record| {
-        // GROW-6: charged when its delete is answered.
+        // GROW-6: the failure is counted when the executor's delete gets its response.
         record.lost.is_none()
             && (record.marked_for_deletion
                 || record.end.is_some()

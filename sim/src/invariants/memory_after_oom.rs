@@ -1,4 +1,5 @@
-//! S14: who is made after another of its group has run out of memory has more than that one, up to the most (MORE).
+//! S14: after an executor is OOM-killed, new executors in its group get more memory than it had, up
+//! to the configured maximum (MORE).
 
 use super::{Fact, FactKind, GroundTruth, Invariant, Result, violated};
 use evenkeel::core::{
@@ -8,19 +9,22 @@ use evenkeel::core::{
 };
 use std::collections::BTreeMap;
 
-/// The checker.
+/// Checks invariant S14.
 #[derive(Clone, Debug, Default)]
 pub struct MemoryAfterOom {
-    /// With how much memory each pod was made.
+    /// The memory limit that each pod was created with.
     initial_memory: BTreeMap<ExecutorId, u64>,
-    /// What a process has to give a group's new executors by what it has told: those of which template, and how much.
+    /// For each process and group: the template hash, and the memory that new executors with that
+    /// template need after the OOM kills that the process reported.
     required: BTreeMap<(u32, Group), (u64, u64)>,
-    /// What was owed to executors when they were first asked for: a create that is repeated makes the same pod.
+    /// The requirement that applied when each executor was first requested. A retried create
+    /// produces the same pod.
     required_at_create: BTreeMap<ExecutorId, Option<(u64, u64)>>,
 }
 
 impl MemoryAfterOom {
-    /// What they were made for is done where the target goes to 0.
+    /// Drops the requirement of groups that are removed or scaled to zero, since their workload is
+    /// finished.
     fn on_desired_change(&mut self, process: u32, change: &DesiredChange) {
         let specs = change.whole.iter().flatten().chain(&change.groups);
         let scaled_to_zero = specs.filter(|(_, spec)| spec.target == 0);

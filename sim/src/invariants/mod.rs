@@ -1,5 +1,6 @@
-//! Judges: the invariants of a fleet, each in a room of its own, looked at from outside: by what is true in the cluster
-//! and by what controllers were told and say, never by what they believe.
+//! The invariants of a fleet, one per module. They are checked from the outside: against the true
+//! state of the cluster and the controllers' inputs and outputs, never against a controller's
+//! internal beliefs.
 
 mod api_budget;
 mod bounded_start_attempts;
@@ -33,34 +34,36 @@ pub use ground_truth::GroundTruth;
 use evenkeel::core::{Config, Controller, ExecutorId, Group, Input, Name, Span, Time};
 use std::{collections::BTreeSet, sync::Arc};
 
-/// The UID of an owner that a webhook of the story's gives to pods: not one of ours.
+/// UID of the extra owner that the simulated webhook adds to pods. It is not an owner that the
+/// fleet sets.
 pub(crate) const SECOND_OWNER: &str = "second";
 
-/// What a checker finds: nothing, or in words what is wrong.
+/// Result of an invariant check. The error describes the violation.
 pub type Result = std::result::Result<(), String>;
 
-/// An invariant that is broken.
+/// Returns a failed check with the given description.
 fn violated(message: String) -> Result {
     Err(message)
 }
 
-/// How things stand when a fleet should have come to rest.
+/// State of a fleet at the point where it should have converged.
 #[derive(Debug)]
 pub struct ConvergedFleet<'a> {
-    /// The controller that runs.
+    /// Number of the running controller process.
     pub process: u32,
-    /// That controller.
+    /// The controller of that process.
     pub controller: &'a Controller,
     /// Groups whose pods can never start.
     pub broken_groups: &'a BTreeSet<Group>,
-    /// How long it has been at rest.
+    /// How long the fleet has been observed since it converged. Zero if it never converged.
     pub stable_for: Span,
-    /// Nothing is to be done any more: no executor is replaced for its age.
+    /// Whether no further activity is expected, such as replacing executors because of their age.
     pub is_quiet: bool,
 }
 
 impl ConvergedFleet<'_> {
-    /// COST: whether no more executors are made, since they have used up what they may.
+    /// COST: returns whether the controller has stopped creating executors because the time or cost
+    /// budget is exhausted.
     fn is_budget_exhausted(&self, ground_truth: &GroundTruth) -> bool {
         let snapshot = self.controller.snapshot();
         let at = snapshot.spent_out_at(&ground_truth.config);
@@ -68,32 +71,34 @@ impl ConvergedFleet<'_> {
     }
 }
 
-/// One invariant.
+/// A property that must hold in every simulation run.
 pub trait Invariant: dyn_clone::DynClone + Send {
-    /// Its name, as `S1`.
+    /// Returns the invariant's id, such as `S1`.
     fn name(&self) -> &'static str;
 
-    /// The kinds of facts that it looks at.
+    /// Returns the kinds of facts that [`check`](Self::check) is called for.
     fn fact_kinds(&self) -> &'static [FactKind];
 
-    /// Looks at a fact. `truth` is as it was right before.
+    /// Checks one fact. The ground truth does not include the fact yet.
     ///
     /// # Errors
-    /// The invariant is broken; how, in words.
+    /// Returns a description of the violation if the invariant does not hold.
     fn check(&mut self, fact: &Fact<'_>, ground_truth: &GroundTruth) -> Result;
 
-    /// Whether it keeps more than the ledger has from one input to the next.
+    /// Returns whether the invariant keeps its own state between inputs, in addition to the ground
+    /// truth.
     fn is_stateful(&self) -> bool {
         false
     }
 
-    /// The fleet seems to have come to rest: from here on it is watched.
+    /// Called when the fleet appears to have converged, at the start of the observation period.
     fn on_converged(&mut self) {}
 
-    /// It has been at rest for a while, or has not come to rest in time.
+    /// Checks the fleet after it has stayed converged for a while, or has failed to converge in
+    /// time.
     ///
     /// # Errors
-    /// As [`look`](Self::look).
+    /// Returns a description of the violation if the invariant does not hold.
     fn check_converged(
         &mut self,
         _ground_truth: &GroundTruth,
@@ -105,14 +110,14 @@ pub trait Invariant: dyn_clone::DynClone + Send {
 
 dyn_clone::clone_trait_object!(Invariant);
 
-/// A broken invariant.
+/// A violation of an invariant.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Violation {
-    /// Which.
+    /// Id of the violated invariant, such as `S1`.
     pub invariant: &'static str,
-    /// When, by the world's clock.
+    /// Simulation time of the violation.
     pub at: Time,
-    /// How, in words.
+    /// Description of the violation.
     pub what: String,
 }
 
@@ -127,26 +132,26 @@ impl std::fmt::Display for Violation {
     }
 }
 
-/// All checkers, and the ledger that they share.
+/// Checks a set of invariants against a shared ground truth, and keeps the first violation.
 #[derive(Clone)]
 pub struct Checker {
     ground_truth: GroundTruth,
     invariants: Vec<Box<dyn Invariant>>,
-    /// For each kind of fact, who looks at it.
+    /// For each kind of fact, the indexes of the invariants that check it.
     subscribers: [Vec<usize>; FactKind::COUNT],
     core_properties: core_properties::CoreProperties,
     violation: Option<Violation>,
 }
 
 impl Checker {
-    /// A judge with every invariant.
+    /// Creates a checker with all invariants.
     #[must_use]
     pub fn new(fleet: Name, config: Arc<Config>) -> Self {
         Self::with_invariants(fleet, config, all_invariants())
     }
 
-    /// A judge with those invariants that need nothing but the ledger: what it thinks of what happens next depends on
-    /// nothing else.
+    /// Creates a checker with only the stateless invariants, so that its future results depend on
+    /// the ground truth alone.
     #[must_use]
     pub fn stateless(fleet: Name, config: Arc<Config>) -> Self {
         let mut invariants = all_invariants();
@@ -154,7 +159,7 @@ impl Checker {
         Self::with_invariants(fleet, config, invariants)
     }
 
-    /// A judge with these checkers, and S12.
+    /// Creates a checker with the given invariants. S12 is always checked in addition.
     #[must_use]
     pub fn with_invariants(
         fleet: Name,
@@ -176,43 +181,44 @@ impl Checker {
         }
     }
 
-    /// Claims were deleted.
+    /// Records that claims were deleted by a fault.
     pub fn mark_claims_lost(&mut self) {
         self.ground_truth.claims_lost = true;
     }
 
-    /// A listing lacks these pods, and should not: who reads it can't know better.
+    /// Records that a faulty list omitted these pods, so the controller cannot be blamed for
+    /// considering them gone.
     pub fn mark_omitted(&mut self, names: &[Name]) {
         self.ground_truth.mark_omitted(names);
     }
 
-    /// Whether that shows a controller what is older than what it was shown before.
+    /// Returns whether `input` carries older data than this process has already received.
     #[must_use]
     pub fn is_stale(&self, process: u32, input: &Input) -> bool {
         monotonic_view::is_stale(&self.ground_truth, process, input)
     }
 
-    /// The ledger.
+    /// Returns the ground truth that the invariants are checked against.
     #[must_use]
     pub fn ground_truth(&self) -> &GroundTruth {
         &self.ground_truth
     }
 
-    /// Of executors that are over, only what can count still is kept in the ledger. `comes`: whether something may be
-    /// seen yet of one.
+    /// Removes finished executors from the ground truth once they can no longer affect a check.
+    /// `may_have_events` returns whether further events about an executor may still arrive.
     pub fn prune(&mut self, may_have_events: impl Fn(ExecutorId) -> bool) {
         for model in self.ground_truth.processes.values_mut() {
             model.prune(&may_have_events);
         }
     }
 
-    /// The first broken invariant.
+    /// Returns the first violation, if any.
     #[must_use]
     pub fn violation(&self) -> Option<&Violation> {
         self.violation.as_ref()
     }
 
-    /// Looks at a fact, then takes it in.
+    /// Checks a fact against the invariants, then applies it to the ground truth.
     pub fn observe(&mut self, now: Time, fact: &Fact<'_>) {
         self.ground_truth.now = now;
         if self.violation.is_none() {
@@ -235,21 +241,23 @@ impl Checker {
         self.ground_truth.apply(fact);
     }
 
-    /// Right before an input is given: now and then a copy of the controller is asked what it would do.
+    /// Called just before a controller handles an input. Periodically runs the input on a copy of
+    /// the controller, for S12.
     pub fn before_input(&mut self, process: u32, controller: &Controller, at: Time, input: &Input) {
         if let Err(message) = self.core_properties.sample(process, controller, at, input) {
             self.report_violation(self.ground_truth.now, "S12", message);
         }
     }
 
-    /// The fleet seems to have come to rest.
+    /// Notifies the invariants that the fleet appears to have converged.
     pub fn on_converged(&mut self) {
         for invariant in &mut self.invariants {
             invariant.on_converged();
         }
     }
 
-    /// The fleet has been at rest for a while, or should have been.
+    /// Runs the final checks, after the fleet has stayed converged for a while or has failed to
+    /// converge in time.
     pub fn check_converged(&mut self, now: Time, converged: &ConvergedFleet<'_>) {
         self.ground_truth.now = now;
         for subscriber in &mut self.invariants {
@@ -266,7 +274,7 @@ impl Checker {
         }
     }
 
-    /// Notes a broken invariant that was found elsewhere, if it is the first.
+    /// Records a violation that was detected outside the checker, unless one is already recorded.
     pub fn report_violation(&mut self, at: Time, invariant: &'static str, message: String) {
         self.violation.get_or_insert(Violation {
             invariant,

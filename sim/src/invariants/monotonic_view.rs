@@ -1,12 +1,14 @@
-//! S13: the view never goes back: what is older than what a controller was shown before leads to nothing.
+//! S13: a controller's view never moves backward. Data that is older than what it has already
+//! observed causes no action.
 
 use super::{Fact, FactKind, GroundTruth, Invariant, Result, violated};
 use evenkeel::core::{ExecutorId, Input, Output, Revision, input::WatchEvent, output::Notice};
 
-/// The checker.
+/// Checks invariant S13.
 #[derive(Clone, Debug, Default)]
 pub struct MonotonicView {
-    /// What the controller is being given is old: of one executor, or a whole listing.
+    /// Set while the controller handles a stale input: either an event about one executor, or a
+    /// whole list.
     stale: Option<StaleInput>,
 }
 
@@ -87,7 +89,7 @@ fn stale_input(ground_truth: &GroundTruth, process: u32, input: &Input) -> Optio
     }
 }
 
-/// Whether that shows a controller what is older than what it was shown before.
+/// Returns whether `input` carries older data than this process has already observed.
 pub(super) fn is_stale(ground_truth: &GroundTruth, process: u32, input: &Input) -> bool {
     stale_input(ground_truth, process, input).is_some()
 }

@@ -1,8 +1,9 @@
-//! S2: a while after the last fault, no pod of the fleet is left that is not wanted, finished ones included.
+//! S2: some time after the last fault, the fleet has no unwanted pods left, including finished
+//! ones.
 
 use super::{ConvergedFleet, Fact, FactKind, GroundTruth, Invariant, Result, violated};
 
-/// The checker.
+/// Checks invariant S2.
 #[derive(Clone, Debug, Default)]
 pub struct NoLeakedPods;
 
@@ -32,7 +33,8 @@ impl Invariant for NoLeakedPods {
             let Some(id) = pod.executor.filter(|_| pod.is_in_view()) else {
                 continue;
             };
-            // One of our incarnation that nobody asked for is a stranger's: told, and never touched.
+            // A pod of the current incarnation that no controller requested is foreign. It is
+            // reported, but never modified.
             let issued = ground_truth.ids.contains_key(&id) || id.incarnation < model.incarnation;
             let Some(group) = view.labels.group.as_ref().filter(|_| issued) else {
                 continue;

@@ -1,8 +1,8 @@
-//! L2: no ghosts: what a controller says it has is there.
+//! L2: every executor in a controller's status exists in the cluster.
 
 use super::{ConvergedFleet, Fact, FactKind, GroundTruth, Invariant, Result, violated};
 
-/// The checker.
+/// Checks invariant L2.
 #[derive(Clone, Debug, Default)]
 pub struct NoPhantomExecutors;
 
@@ -25,7 +25,7 @@ impl Invariant for NoPhantomExecutors {
         converged: &ConvergedFleet<'_>,
     ) -> Result {
         if !converged.is_quiet {
-            // One that was replaced for its age may have gone just now.
+            // An executor that was replaced because of its age may have been removed just now.
             return Ok(());
         }
         for (group, status) in &converged.controller.status().groups {

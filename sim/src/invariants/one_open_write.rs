@@ -1,9 +1,10 @@
-//! S5: nobody acts on an executor before its view has caught up with its own last write.
+//! S5: a controller does not write to an executor until its view reflects its previous write to
+//! that executor.
 
 use super::{Fact, FactKind, GroundTruth, Invariant, Result, violated};
 use evenkeel::core::Output;
 
-/// The checker.
+/// Checks invariant S5.
 #[derive(Clone, Debug, Default)]
 pub struct OneOpenWrite;
 
@@ -36,7 +37,7 @@ impl Invariant for OneOpenWrite {
                 "{action:?} is begun while another write of {executor} has no answer"
             ));
         }
-        // One that a listing lacked was taken for gone, write and all.
+        // If a list omitted the pod, the controller considered it gone and closed its open write.
         let pod = ground_truth
             .pods
             .get(&executor.pod_name(&ground_truth.fleet));

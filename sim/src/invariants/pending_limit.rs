@@ -1,9 +1,10 @@
-//! S8: those that are asked for and do not run yet are never more than the caps allow, of the group and of the fleet.
+//! S8: the number of executors that are requested but not yet running never exceeds the group's or
+//! the fleet's `max_pending`.
 
 use super::{Fact, FactKind, GroundTruth, Invariant, Result, violated};
 use evenkeel::core::{Group, Output, output::Action};
 
-/// The checker.
+/// Checks invariant S8.
 #[derive(Clone, Debug, Default)]
 pub struct PendingLimit;
 
@@ -44,11 +45,12 @@ impl Invariant for PendingLimit {
         if is_retry || (group_limit.is_none() && fleet_limit.is_none()) {
             return Ok(());
         }
-        // Those of a group that is not wanted any more are on their way out.
+        // Executors of a removed group are about to be deleted, so they do not count.
         let is_desired = |group: &Group| model.groups.contains_key(group);
         let pending = ground_truth.pending_pods(model);
         let pending = pending.filter(|pod| pod.view.labels.group.as_ref().is_some_and(is_desired));
-        // NEXT: a group may fill the place that it has left for a trial, though a stranger's pod has crowded the fleet since.
+        // NEXT: a group may refill the slot that it freed to probe a template, even if a foreign
+        // pod has since filled the fleet's limit.
         let has_fallbacks = !ground_truth.config.group(group).fallbacks.is_empty();
         let pending = pending.map(|pod| {
             let is_foreign = pod
@@ -62,7 +64,8 @@ impl Invariant for PendingLimit {
         let in_flight = in_flight.map(|group| (group, false));
         let (mut fleet_pending, mut group_pending) = (1, 1);
         for (pod_group, exempt) in pending.chain(in_flight) {
-            // Nobody is in the way of others from a queue; a controller may not know yet who was let out.
+            // Queued pods do not count toward the fleet's limit, and the controller may not know
+            // yet which pods the queue has admitted.
             fleet_pending += u64::from(!exempt);
             group_pending += u64::from(pod_group == Some(group));
         }

@@ -1,5 +1,5 @@
-//! The laws of the core: what is true of a controller after each input, whatever came in. Scenarios hold it to them at each
-//! step, S12 now and then.
+//! Properties of the core that must hold after every input, whatever the input was. Scenarios check
+//! them at each step, and S12 checks them periodically.
 
 use super::{Result, violated};
 use evenkeel::{
@@ -14,13 +14,14 @@ use evenkeel::{
 };
 use std::collections::BTreeSet;
 
-/// So many executors and more take too long: they are looked at one by one.
+/// Controllers with more executors than this are skipped, because the checks visit every executor
+/// and would be too slow.
 const MAX_EXECUTORS: usize = 200;
 
-/// Whether they hold of a controller that was given this last.
+/// Checks all properties on a controller that has just handled `last_input`.
 ///
 /// # Errors
-/// How one is broken, in words.
+/// Returns a description of the first property that does not hold.
 pub fn check_all(controller: &Controller, last_input: &Input) -> Result {
     let snapshot = controller.snapshot();
     if snapshot.executors().nth(MAX_EXECUTORS).is_some() {
@@ -32,7 +33,7 @@ pub fn check_all(controller: &Controller, last_input: &Input) -> Result {
     check_idempotent(controller, last_input)
 }
 
-/// There is nothing left to decide, and nothing to tell.
+/// Checks that reconciling `snapshot` produces no further actions or notices.
 fn check_settled(controller: &Controller, snapshot: &Snapshot) -> Result {
     let plan = reconcile(snapshot, controller.desired(), controller.config());
     if plan.is_settled() {
@@ -47,7 +48,8 @@ fn snapshot_after(controller: &Controller, at: Time, input: &Input) -> Snapshot 
     after
 }
 
-/// Before the moment at which it is to look again, and as long as the lease is its own, nothing changes by itself.
+/// Checks that the passage of time alone causes no action before the controller's next wake-up, as
+/// long as it holds the lease.
 fn check_stable_until_wake(controller: &Controller) -> Result {
     let snapshot = controller.snapshot();
     let now = snapshot.now();
@@ -62,13 +64,14 @@ fn check_stable_until_wake(controller: &Controller) -> Result {
     Ok(())
 }
 
-/// Whether its name is that of its executor: of others, each view is a finding.
+/// Returns whether the pod's name matches its executor id. Every observation of a mismatched pod
+/// raises a finding.
 fn has_executor_name(view: &PodView) -> bool {
     let id = view.labels.executor.as_deref().map(str::parse);
     matches!(id, Some(Ok::<ExecutorId, _>(id)) if view.name.ends_with(&*id.pod_name("")))
 }
 
-/// What was just seen, and what is older than that, changes nothing.
+/// Checks that repeating the last observation, or delivering an older one, changes nothing.
 fn check_idempotent(controller: &Controller, last_input: &Input) -> Result {
     let snapshot = controller.snapshot();
     match last_input {
@@ -80,7 +83,7 @@ fn check_idempotent(controller: &Controller, last_input: &Input) -> Result {
                 let view = view.clone();
                 WatchEvent::Seen(PodView { revision, ..view })
             });
-            // What is due at this very moment is done by now.
+            // First run any timers that are due now, so that they don't affect the comparison.
             let mut before = controller.clone();
             before.handle(snapshot.now(), Input::Wake);
             let mut replayed = before.clone();
@@ -107,7 +110,8 @@ fn check_idempotent(controller: &Controller, last_input: &Input) -> Result {
         } if snapshot.listed_to() == Some(listing.revision) => {
             let replayed = snapshot_after(controller, snapshot.now(), last_input);
             let mut plan = reconcile(&replayed, controller.desired(), controller.config());
-            // Findings without a subject last until a listing.
+            // Findings that are not about a specific object are cleared by any list, so ignore
+            // those notices.
             plan.notices
                 .retain(|notice| !matches!(notice, Notice::Cleared(_)));
             if !plan.is_settled() {
@@ -119,10 +123,10 @@ fn check_idempotent(controller: &Controller, last_input: &Input) -> Result {
     Ok(())
 }
 
-/// Whether other knobs hold at once for all that is derived.
+/// Checks that a config change immediately updates all derived state.
 ///
 /// # Errors
-/// As [`hold`].
+/// Returns a description of the index that is inconsistent.
 pub fn check_reconfigure(controller: &Controller) -> Result {
     let (mut copy, mut config, soon) = (controller.clone(), defaults::config(), Span(1));
     config.growing.register_timeout = Some(soon);

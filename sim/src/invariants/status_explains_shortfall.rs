@@ -1,10 +1,10 @@
-//! O1: whenever a fleet is not as wanted, its status says why, per group and by a reason that a machine can read; and it
-//! is said to be at its target only when as many as are wanted have started.
+//! O1: whenever a group is not at its target, the status gives a machine-readable reason. The fleet
+//! is only reported as being at its target when the desired number of executors has started.
 
 use super::{Fact, FactKind, GroundTruth, Invariant, Result, violated};
 use evenkeel::core::Output;
 
-/// The checker.
+/// Checks invariant O1.
 #[derive(Clone, Debug, Default)]
 pub struct StatusExplainsShortfall;
 
@@ -27,7 +27,7 @@ impl Invariant for StatusExplainsShortfall {
             return Ok(());
         };
         for (group, group_status) in &status.groups {
-            // A fleet that ends needs no reason.
+            // A fleet that is shutting down does not need to give a reason.
             let shutting_down = ground_truth
                 .processes
                 .get(process)
@@ -36,7 +36,8 @@ impl Invariant for StatusExplainsShortfall {
                 && (!(group_status.target..=group_status.target + group_status.rolling)
                     .contains(&group_status.counting)
                     || group_status.serving < group_status.target);
-            // What is said of the whole group explains nobody's absence.
+            // A reason that covers zero executors describes the group as a whole, and does not
+            // explain a shortfall.
             let unexplained = group_status
                 .unmet
                 .values()
@@ -62,7 +63,8 @@ impl Invariant for StatusExplainsShortfall {
                 .map(|group_status| group_status.target);
             let target_matches = model.suspended
                 || model.shutdown.is_some()
-                // COST: a fleet without executors begins to end with no delete that would show it.
+                // COST: an empty fleet can start its idle shutdown without a delete, so the model
+                // does not see it start.
                 || (model.may_shut_down_when_idle() && status.groups.values().all(|group_status| group_status.target == 0))
                 || reported.is_none_or(|reported| reported == spec.target);
             if !target_matches {
@@ -74,10 +76,11 @@ impl Invariant for StatusExplainsShortfall {
             if !status.at_target || reported != Some(spec.target) {
                 continue;
             }
-            // Of thousands that there ever were, the newest are there.
+            // Search newest first: there may be thousands of records, and the live executors are
+            // the most recent ones.
             let newest = model.executors.values().rev();
             let in_group = newest.filter(|record| record.group == *group);
-            // Whether they are there still is for S7 and L2.
+            // S7 and L2 check whether these executors still exist.
             let started = in_group
                 .filter(|record| record.lost.is_none() && (record.started || record.registered));
             let limit = usize::try_from(spec.target).unwrap_or(usize::MAX);

@@ -1,6 +1,8 @@
-//! S3: an id is given to one executor, once, for the life of the fleet, over all incarnations.
+//! S3: each id is assigned to exactly one executor over the lifetime of the fleet, across all
+//! incarnations.
 //!
-//! A create may be repeated only while nobody knows whether it took effect, and only by the one who asked first.
+//! A create may only be retried while its outcome is unknown, and only by the process that first
+//! issued it.
 
 use super::{Fact, FactKind, GroundTruth, Invariant, Result, ground_truth::ActualPod, violated};
 use evenkeel::core::{
@@ -8,7 +10,7 @@ use evenkeel::core::{
     output::{Action, Notice},
 };
 
-/// The checker.
+/// Checks invariant S3.
 #[derive(Clone, Debug, Default)]
 pub struct UniqueIds;
 
@@ -68,7 +70,8 @@ impl Invariant for UniqueIds {
                 let pod = ground_truth
                     .pods
                     .get(&executor.pod_name(&ground_truth.fleet));
-                // It may have lost our label since its create was answered with it (GROW-3).
+                // The pod may have lost the fleet label after the create response returned it
+                // (GROW-3).
                 let has_created_uid = |pod: &ActualPod| {
                     record.is_some_and(|record| record.uid.as_ref() == Some(&pod.view.uid))
                 };

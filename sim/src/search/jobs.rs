@@ -1,4 +1,4 @@
-//! Goes through seeds on several threads; what is found does not depend on how many.
+//! Runs seeds on several threads. The result does not depend on the number of threads.
 
 use super::{
     oracle,
@@ -19,33 +19,33 @@ use std::{
     },
 };
 
-/// A search.
+/// Parameters of a search for invariant violations.
 #[derive(Clone, Debug)]
 pub struct Search {
-    /// The seeds.
+    /// The seeds to run.
     pub seeds: Range<u64>,
-    /// How many threads.
+    /// Number of threads.
     pub jobs: usize,
-    /// How large the fleets are; None: nine in ten small, most others middle, one in a hundred large.
+    /// Size of the test cases. If `None`, 90% are small, 9% middle and 1% large.
     pub size: Option<Size>,
-    /// Which faults.
+    /// The kinds of faults to inject.
     pub mix: Mix,
-    /// Each story is compared with itself without faults.
+    /// Whether each test case is compared with a fault-free run of the same test case.
     pub oracle: bool,
-    /// The most stories that are played to make a find smaller; 0: it is left as it is.
+    /// Maximum number of runs to spend on shrinking a failing test case. Zero disables shrinking.
     pub shrink: u32,
 }
 
-/// How far a search is. Counted as it goes; read at any time.
+/// Live counters of a search, which other threads can read at any time.
 #[derive(Debug, Default)]
 pub struct Progress {
-    /// Stories played.
+    /// Number of test cases completed.
     pub seeds: AtomicU64,
-    /// Inputs that controllers were given, in stories and in the same stories without faults.
+    /// Number of controller inputs, including those of the fault-free reference runs.
     pub inputs: AtomicU64,
-    /// Virtual milliseconds lived, in both.
+    /// Simulated time in milliseconds, including the reference runs.
     pub virtual_ms: AtomicU64,
-    /// It is to stop.
+    /// Set this flag to stop the search.
     pub stop: AtomicBool,
 }
 
@@ -58,36 +58,36 @@ impl Progress {
     }
 }
 
-/// An invariant that a seed breaks.
+/// A seed that violates an invariant.
 #[derive(Clone, Debug)]
 pub struct Failure {
-    /// The seed.
+    /// The failing seed.
     pub seed: u64,
-    /// The story, made small.
+    /// The failing test case, after shrinking.
     pub case: TestCase,
-    /// How it breaks what.
+    /// The violation that `case` causes.
     pub violation: Violation,
 }
 
-/// What a search came to.
+/// Result of a search.
 #[derive(Clone, Debug, Default)]
 pub struct SearchResult {
-    /// The find with the lowest seed.
+    /// The failure with the lowest seed, if any.
     pub failure: Option<Failure>,
-    /// What met what.
+    /// Fault and rule coverage of all runs.
     pub coverage: Coverage,
-    /// Over the digests of all lives, in any order.
+    /// Order-independent combination of the digests of all runs.
     pub digest: u128,
 }
 
 impl Search {
-    /// The story of that seed.
+    /// Generates the test case for `seed`.
     #[must_use]
     pub fn test_case(&self, seed: u64) -> TestCase {
         generate::test_case(seed, self.size, &self.mix)
     }
 
-    /// Goes through the seeds, until one breaks an invariant.
+    /// Runs the seeds until one violates an invariant, and shrinks that test case.
     #[must_use]
     pub fn run(&self, progress: &Progress) -> SearchResult {
         let next = AtomicU64::new(self.seeds.start);
@@ -101,7 +101,8 @@ impl Search {
                     let mut digest = 0u128;
                     loop {
                         let seed = next.fetch_add(1, Ordering::Relaxed);
-                        // Seeds below a find are played to their end, so that the lowest one is told.
+                        // Seeds below a failing one still run to completion, so that the lowest
+                        // failing seed is reported.
                         let done =
                             seed >= self.seeds.end || seed > lowest_failing.load(Ordering::Relaxed);
                         if done || progress.stop.load(Ordering::Relaxed) {
@@ -143,7 +144,8 @@ impl Search {
         summary.failure = failure.map(|(seed, case, violation)| {
             let stop = || progress.stop.load(Ordering::Relaxed);
             let (case, violation) = match violation.invariant {
-                // The oracle compares two lives; only one is played while a story is made smaller.
+                // L5 failures cannot be shrunk: the oracle compares two runs, but shrinking only
+                // performs one.
                 "L5" => (case, violation),
                 _ => shrink(&case, &violation, self.shrink, stop),
             };
@@ -157,7 +159,7 @@ impl Search {
     }
 }
 
-/// A life's digest, bound to its seed.
+/// Combines the digest of a run with its seed.
 fn seeded_digest(seed: u64, digest: &str) -> u128 {
     let digest = u128::from_str_radix(digest, 16).unwrap_or(0);
     digest.rotate_left((seed % 127) as u32) ^ u128::from(seed)

@@ -1,7 +1,8 @@
-//! The search: lives drawn from seeds, judged, and made small where an invariant breaks.
+//! Randomized search: generates test cases from seeds, checks the invariants, and shrinks test
+//! cases that violate one.
 //!
-//! The rooms: `play` lives one story through, `shrink` makes a story smaller, `oracle` compares it with the same story
-//! without faults, `jobs` goes through seeds on several threads.
+//! `play` runs one test case, `shrink` minimizes it, `oracle` compares it with a fault-free run,
+//! and `jobs` distributes seeds over threads.
 
 mod jobs;
 mod oracle;

@@ -1,4 +1,5 @@
-//! The differential oracle: the same story without its faults ends in the same place, with a bounded surplus of writes.
+//! The differential oracle (L5): a test case must reach the same final state as its fault-free
+//! version, with a bounded number of extra writes.
 
 use super::play::{RunResult, play};
 use crate::{
@@ -7,14 +8,15 @@ use crate::{
 };
 use evenkeel::core::config::Costs;
 
-/// Writes that each end of an executor, and each fault, may lead to beyond what happens anyway.
+/// Extra writes allowed for each executor termination and each fault.
 const WRITES_PER_EVENT: u64 = 8;
-/// Writes that one whose create is rejected takes: its claim, and that claim's delete.
+/// Extra writes allowed for each rejected create: one to create its claim, and one to delete it.
 const WRITES_PER_REJECTION: u64 = 2;
-/// Writes that are never too many.
+/// Extra writes that are always allowed.
 const EXTRA_WRITES: u64 = 40;
 
-/// How the story went without its faults, and what breaks the comparison; None where that says nothing.
+/// Runs the test case without faults, and returns that result and any L5 violation. Returns `None`
+/// if the runs are not comparable.
 pub(super) fn compare(
     case: &TestCase,
     result: &RunResult,
@@ -24,12 +26,13 @@ pub(super) fn compare(
     Some((reference, violation))
 }
 
-/// The story without its faults, where to compare says something.
+/// Returns the fault-free version of the test case, or `None` if a comparison would be meaningless.
 fn without_faults(case: &TestCase, result: &RunResult) -> Option<TestCase> {
     let is_permanent = |kind| matches!(kind, Kind::BrokenGroup);
     let not_comparable = result.violation.is_some()
         || case.ends_at.is_some()
-        // It sleeps, or not yet; or makes nobody any more.
+        // With cost limits, the final state depends on timing: the fleet may be suspended or out of
+        // budget.
         || case.config.costs != Costs::default()
         || case
             .config
@@ -76,7 +79,8 @@ fn find_difference(
             failure.invariant, failure.what
         ));
     }
-    // Where more is wanted than there may be, nothing says who is short.
+    // If the targets exceed the fleet's limit, it is unspecified which group falls short, so only
+    // compare the totals.
     let total_target = reference.rested.wanted;
     let is_capped = case
         .config
@@ -95,14 +99,16 @@ fn find_difference(
             result.rested.live, reference.rested.live
         ));
     }
-    // Without a wait between failures nothing bounds the writes that a fault may lead to.
+    // Without a backoff between failures, a fault can cause an unbounded number of writes.
     let failing = &case.config.failing;
     let has_backoff = failing.backoff_first.0 >= 1000 && failing.backoff_window.0 >= 1000;
     if failing.backoff_after > 1000 || !has_backoff {
         return None;
     }
-    // What is rejected is asked for again at once, up to backoff_after times before each backoff of its group: there is no
-    // pod that ends. Backoffs come anew after a good start, and over a crash that the lease's next renewal was not before.
+    // A rejected create is retried immediately, up to `backoff_after` times before each backoff of
+    // its group, and no pod termination accounts for those writes. The count restarts after a
+    // successful start, and after a crash that happens before the next lease renewal has persisted
+    // it.
     let rejected = result.report.lost.get("create_rejected");
     let rejection_writes = WRITES_PER_REJECTION * rejected.copied().unwrap_or(0);
     let event_writes = WRITES_PER_EVENT * (result.rested.ended + faults);

@@ -1,4 +1,4 @@
-//! Lives one story through: faults, then calm, then the end.
+//! Runs one test case through its phases: fault injection, healing and convergence, and shutdown.
 
 use crate::{
     Report,
@@ -22,47 +22,49 @@ use evenkeel::{
 use serde_json::json;
 use std::{collections::BTreeMap, sync::Arc};
 
-/// The fleet of every story.
+/// Name of the fleet in every test case.
 pub const FLEET: &str = "sim";
-/// How many versions of its template a group has.
+/// Number of template versions per group.
 const VERSIONS: u32 = 3;
-/// Where a config waits for ages, a fleet that does not come to rest without that never will.
+/// Cap on each configured wait when computing the convergence timeout. A fleet that needs a longer
+/// wait is treated as never converging.
 const LONGEST_WAIT: Span = Span::seconds(86_400);
-/// A shutdown takes no longer.
+/// Maximum time that a shutdown may take.
 const SHUTDOWN_TIMEOUT: Span = Span::seconds(3600);
 
-/// What became of a story.
+/// Result of running a test case.
 #[derive(Clone, Debug)]
 pub struct RunResult {
-    /// What it came to.
+    /// Summary of the run.
     pub report: Report,
-    /// The first invariant that was broken.
+    /// The first invariant violation, if any.
     pub violation: Option<Violation>,
-    /// Where it came to rest, once faults were over.
+    /// State of the fleet once it had converged after the faults. Empty if the run ended before
+    /// that phase.
     pub rested: FleetSummary,
 }
 
-/// Plays a story with the plain engine and every invariant.
+/// Runs a test case with the built-in engine, and checks all invariants.
 #[must_use]
 pub fn play(case: &TestCase) -> RunResult {
     let mut coverage = None;
     run(case, default_engine(case), &mut coverage, false).0
 }
 
-/// Plays a story with an engine of your own, and every invariant.
+/// Runs a test case with your own engine, and checks all invariants.
 #[must_use]
 pub fn play_with(case: &TestCase, engine: Box<dyn Engine>) -> RunResult {
     run(case, engine, &mut None, false).0
 }
 
-/// Plays a story, and keeps everything that goes in and comes out.
+/// Like [`play`], but also records all inputs and outputs.
 #[must_use]
 pub fn play_recorded(case: &TestCase) -> (RunResult, Recorder) {
     let (result, recorder) = run(case, default_engine(case), &mut None, true);
     (result, recorder.unwrap_or_default())
 }
 
-/// Plays a story, and adds what met what to the tally.
+/// Like [`play`], but also adds the run's fault and rule coverage to `coverage`.
 pub(super) fn play_with_coverage(case: &TestCase, coverage: &mut Option<Coverage>) -> RunResult {
     run(case, default_engine(case), coverage, false).0
 }
@@ -120,7 +122,7 @@ fn run(
         simulation.come_to_rest(convergence_timeout(case), observation_time(&case.config));
         summary = simulation.rested();
     }
-    // COST: it may have ended by itself.
+    // COST: the fleet may have shut itself down because it was idle.
     let idle_shutdown = match case.config.costs.on_max_idle {
         AtRest::End(policy) if case.ends_at.is_none() && simulation.is_over() => Some(policy),
         _ => None,
@@ -143,7 +145,8 @@ fn run(
     (result, recorder)
 }
 
-/// How long a fleet may take to come to rest once all is well: all that it may have to wait for, one after another.
+/// Returns how long the fleet may take to converge after healing, based on the sum of all waits
+/// that it may go through.
 fn convergence_timeout(case: &TestCase) -> Span {
     let config = &case.config;
     let millis = |span: Option<Span>| span.map_or(0, |span| span.0);
@@ -178,7 +181,8 @@ fn convergence_timeout(case: &TestCase) -> Span {
     Span(2 * sum + 1_800_000)
 }
 
-/// How long groups may wait for other nodes, or to begin again (NEXT, GANG).
+/// Returns the longest time that a group may wait for its fallbacks or for a gang restart, in
+/// milliseconds (NEXT, GANG).
 fn fallback_and_gang_wait(config: &Config) -> u64 {
     let groups = config.every_group().map(|group| {
         let after = group
@@ -191,7 +195,8 @@ fn fallback_and_gang_wait(config: &Config) -> u64 {
     groups.max().unwrap_or(0)
 }
 
-/// How long it takes to replace all for their template, so many at a time (ROLL).
+/// Returns the time to replace all executors in batches after a template change, in milliseconds
+/// (ROLL).
 fn rollout_time(case: &TestCase) -> u64 {
     let mut happenings = case.happenings.iter();
     if !happenings
@@ -212,7 +217,8 @@ fn rollout_time(case: &TestCase) -> u64 {
     peak_target(case).div_ceil(at_once.max(1).into()) * per_batch
 }
 
-/// How long the config's own bounds alone stretch so many creates and as many deletes.
+/// Returns the time that the configured rate limits need to create and delete this many executors,
+/// in milliseconds.
 fn throttling_time(config: &Config, executors: u64) -> u64 {
     let time_for = |size: u32, every: Span| executors.div_ceil(u64::from(size.max(1))) * every.0;
     let creates = match config.growing.ramp {
@@ -223,7 +229,7 @@ fn throttling_time(config: &Config, executors: u64) -> u64 {
     creates + deletes.map_or(0, |budget| time_for(budget.size, budget.every))
 }
 
-/// The most executors that a story ever wants at a time, or more.
+/// Returns an upper bound on the total target at any point in the test case.
 fn peak_target(case: &TestCase) -> u64 {
     let mut peak: BTreeMap<&Group, u64> = BTreeMap::new();
     let first = case.groups.iter().map(|(group, spec)| (group, spec.target));
@@ -241,19 +247,20 @@ fn peak_target(case: &TestCase) -> u64 {
     peak.into_values().fold(0, u64::saturating_add)
 }
 
-/// How long it is watched at rest: over the next listing.
+/// Returns how long a converged fleet is observed, which is long enough to include the next relist.
 fn observation_time(config: &Config) -> Span {
     let every = config.seeing.relist_every.map_or(300_000, |every| every.0);
     Span(every + 60_000)
 }
 
-/// The config that a story is played with: its groups' fallbacks have templates there.
+/// Returns the config that the test case runs with, in which the template hashes of the fallbacks
+/// are filled in.
 #[must_use]
 pub fn config(case: &TestCase) -> Config {
     setup(case, FLEET.into()).config
 }
 
-/// The world and the fleet of a story.
+/// Builds the cluster and fleet setup for a test case.
 fn setup(case: &TestCase, fleet: Name) -> Setup {
     let mut templates = Templates::new();
     let mut versions = BTreeMap::new();

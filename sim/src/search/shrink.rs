@@ -1,4 +1,5 @@
-//! Makes a story smaller as long as it breaks the same invariant: fewer happenings, a plainer fleet, a shorter life.
+//! Shrinks a failing test case to fewer events, a simpler fleet and a shorter run, while it still
+//! violates the same invariant.
 
 use super::play::play;
 use crate::{
@@ -8,7 +9,8 @@ use crate::{
 };
 use evenkeel::core::{Span, Time};
 
-/// The smallest story found that breaks the same invariant, and how it does. `tries`: the most stories that are played.
+/// Returns the smallest test case found that violates the same invariant, and its violation.
+/// Performs at most `max_runs` runs, and stops early when `should_stop` returns true.
 #[must_use]
 pub fn shrink(
     case: &TestCase,
@@ -21,7 +23,7 @@ pub fn shrink(
         violation: violation.clone(),
         runs_remaining: max_runs,
     };
-    // Nothing that comes after can matter for what is always to hold.
+    // Events after the violation cannot have caused it, so remove them first.
     best.truncate_after_violation();
     loop {
         let before = best.case.clone();
@@ -33,7 +35,7 @@ pub fn shrink(
     }
 }
 
-/// Makes a story plainer in one respect.
+/// A function that simplifies one aspect of a test case.
 type Simplify = Box<dyn Fn(&mut TestCase)>;
 
 struct Shrinker {
@@ -43,7 +45,8 @@ struct Shrinker {
 }
 
 impl Shrinker {
-    /// Takes that story instead, if it breaks the same invariant.
+    /// Runs `case`, and keeps it as the new best if it violates the same invariant. Returns whether
+    /// it was kept.
     fn try_case(&mut self, case: TestCase) -> bool {
         if self.runs_remaining == 0 || case == self.case {
             return false;
@@ -69,7 +72,7 @@ impl Shrinker {
         }
     }
 
-    /// Leaves out runs of happenings: halves first, single ones last.
+    /// Tries to remove consecutive chunks of events, halving the chunk size down to single events.
     fn drop_events(&mut self, should_stop: &mut impl FnMut() -> bool) {
         let mut size = self.case.happenings.len();
         while size > 0 {
@@ -140,7 +143,7 @@ impl Shrinker {
         self.round_times(should_stop);
     }
 
-    /// Whole seconds are easier to read.
+    /// Tries to round event times down to whole seconds, which are easier to read.
     fn round_times(&mut self, should_stop: &mut impl FnMut() -> bool) {
         for index in 0..self.case.happenings.len() {
             if should_stop() {
@@ -158,7 +161,7 @@ impl Shrinker {
     }
 }
 
-/// The defaults, for the story's engine and seed.
+/// Returns the default config with the test case's engine mode and seed.
 fn default_config(case: &TestCase) -> evenkeel::core::Config {
     evenkeel::core::Config {
         engine: case.config.engine,

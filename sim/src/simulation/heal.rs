@@ -1,4 +1,5 @@
-//! The end of all faults: everything is made well, and the engine does as it should.
+//! The final phase of a run: heals all faults, waits for the fleet to converge, and checks the
+//! result.
 
 use super::{Simulation, inject::permission_for, network::ScheduledEvent};
 use crate::{
@@ -16,17 +17,20 @@ use evenkeel::{
 };
 use std::collections::BTreeMap;
 
-/// How often it is looked whether the fleet has come to rest.
+/// Interval between checks for convergence.
 const POLL_INTERVAL: Span = Span::seconds(5);
-/// Where executors are replaced for their age, it rests at least once in such a time.
+/// A fleet that replaces executors because of their age must converge at least once within this
+/// time.
 const MAX_ROLLOUT_TIME: Span = Span::seconds(3600);
-/// What happened before may only show after so long: a lost node's pods are collected after a minute.
+/// Time for delayed consequences of faults to appear. For example, the pods of a lost node are
+/// garbage-collected after a minute.
 const SETTLE_TIME: Span = Span::seconds(70);
-/// Halts that old failures still lead to are lifted so long after faults end.
+/// For this long after the faults end, a halt that earlier failures still cause is lifted
+/// automatically.
 const RESUME_WINDOW: Span = Span::seconds(900);
 
 impl Simulation {
-    /// Faults are over: what they left is healed, but for groups that can never start.
+    /// Ends the fault phase and heals all faults, except for groups that can never start.
     pub fn calm(&mut self) {
         if let Some(recorder) = &mut self.recorder {
             recorder.record_heal(self.world.now());
@@ -97,7 +101,7 @@ impl Simulation {
         }
     }
 
-    /// Pods that somebody took our label off are gone: nobody of ours can know of them.
+    /// Force-deletes pods that lack the fleet label, since no controller can discover them.
     fn remove_unlabeled_pods(&mut self) {
         let prefix = format!("{}-exec-", self.setup.fleet);
         let unlabeled: Vec<Name> = self
@@ -114,7 +118,7 @@ impl Simulation {
         }
     }
 
-    /// What never was as the engine said is taken back.
+    /// Kills the executors that were falsely reported as registered and are not running.
     fn retract_false_registrations(&mut self) {
         let registrations = std::mem::take(&mut self.false_registrations);
         let kill = registrations
@@ -127,7 +131,7 @@ impl Simulation {
         });
     }
 
-    /// One process is left, the newest.
+    /// Leaves exactly one running process: the newest, or a new one if none is alive.
     fn heal_processes(&mut self) {
         while self.processes.len() > 1 {
             let old = self.processes.remove(0);
@@ -148,8 +152,8 @@ impl Simulation {
         }
     }
 
-    /// Waits for the fleet to come to rest, for at most `bound`, and then whether it stays so for `stay`. What is wrong,
-    /// the judge has.
+    /// Waits up to `timeout` for the fleet to converge, then checks that it stays converged for
+    /// `observe_for`. Use [`violation`](Self::violation) to get the result.
     pub fn come_to_rest(&mut self, timeout: Span, observe_for: Span) {
         let start = self.world.now();
         let end = start.after(timeout);
@@ -160,7 +164,8 @@ impl Simulation {
                 return;
             }
             if self.is_converged() {
-                // What only a listing shows is to be seen before it counts as rest.
+                // Force a relist first, so that changes that only a list reveals are handled before
+                // the fleet counts as converged.
                 if let Some(serial) = self.processes.last().map(|process| process.serial) {
                     self.handle(serial, Input::Relist);
                 }
@@ -192,7 +197,8 @@ impl Simulation {
                 break;
             }
         }
-        // Where executors are replaced for their age, it rests in between.
+        // If executors are replaced because of their age, wait for a converged moment between two
+        // rollouts.
         let last = self.world.now().after(MAX_ROLLOUT_TIME);
         while !quiet && !self.is_converged() && self.world.now() < last {
             self.run(POLL_INTERVAL);
@@ -204,7 +210,8 @@ impl Simulation {
         self.check_converged(stable_for, quiet);
     }
 
-    /// Nothing is replaced for its age alone, and nobody let go for having nothing to do.
+    /// Returns whether a converged fleet should stay inactive: it has no periodic rollout, no idle
+    /// limit and no broken group.
     fn is_quiet(&self) -> bool {
         let groups = self.setup.config.every_group();
         let mut roll_intervals = groups.map(|group| group.roll.every);
@@ -227,13 +234,14 @@ impl Simulation {
         }
     }
 
-    /// All is as it should be, and nothing is under way.
+    /// Returns whether the fleet matches the desired state and no write is in flight.
     fn is_converged(&self) -> bool {
         let writes_in_flight = self
             .event_queue
             .values()
             .any(|event| matches!(event, ScheduledEvent::Write(_)));
-        // One that waits for a dead one's lease has yet to begin.
+        // A controller that is still waiting for a dead process's lease has not started working
+        // yet.
         let is_leader = |controller: &Controller| controller.snapshot().is_acting();
         if writes_in_flight
             || !self.controller().is_some_and(is_leader)
@@ -250,7 +258,7 @@ impl Simulation {
                 .controller()
                 .is_some_and(|controller| controller.status().at_target);
         };
-        // What took effect, and whose answer is on its way, leads to the next.
+        // A response that is still in flight may trigger another action.
         let model = checker.ground_truth().processes.get(&converged.process);
         let answered = model.is_none_or(|model| model.open_actions.is_empty());
         answered && unconverged_reason(checker.ground_truth(), &converged).is_none()
@@ -279,17 +287,19 @@ impl Simulation {
         self.checker = Some(checker);
     }
 
-    /// The fleet was shut down, and should have ended by now: what is left of it, the judge has.
+    /// Checks that the shutdown has completed and left nothing behind. Use
+    /// [`violation`](Self::violation) to get the result.
     pub fn judge_end(&mut self, shutdown: Shutdown) {
         if self.violation().is_some() {
             return;
         }
-        // A claim goes a moment after the last pod that used it.
+        // A claim is removed shortly after the last pod that used it.
         let now = self.world.now().after(Span::seconds(60));
         self.world.advance(now);
         self.sync_pod_changes();
         let leftover = self.find_leftover();
-        // One that does not have the lease ends at once, and leaves the fleet to whom it is.
+        // A controller without the lease exits immediately and leaves the fleet to the leader, so
+        // only check for leftovers if the lease was removed.
         let mut models = self
             .checker
             .iter()
@@ -312,7 +322,7 @@ impl Simulation {
         }
     }
 
-    /// Something of the fleet's that is there.
+    /// Returns the name of a pod or claim of the fleet that still exists.
     fn find_leftover(&self) -> Option<String> {
         let ground_truth = self.checker.as_ref()?.ground_truth();
         let pod = ground_truth.pods.values().find(|pod| {
@@ -322,7 +332,8 @@ impl Simulation {
             let name_matches = pod
                 .executor
                 .is_some_and(|id| id.pod_name(&ground_truth.fleet) == pod.view.name);
-            // What was without our label for a while may be back since.
+            // Skip pods that lacked the fleet label for a while, because it may have been restored
+            // after the controller last checked.
             let in_view = pod.view.labels.executor.is_some() && !pod.was_out_of_view;
             let late = ground_truth.late_pods.contains(&pod.view.name);
             is_ours && name_matches && in_view && !late && pod.view.labels.group.is_some()
@@ -339,13 +350,13 @@ impl Simulation {
         Some(format!("the claim {}", claim.metadata.name))
     }
 
-    /// The first invariant that was broken.
+    /// Returns the first invariant violation, if any.
     #[must_use]
     pub fn violation(&self) -> Option<&Violation> {
         self.checker.as_ref()?.violation()
     }
 
-    /// Where the fleet is now: what lives, and what that took.
+    /// Returns a summary of the fleet's live executors and of the writes and terminations so far.
     #[must_use]
     pub fn rested(&self) -> FleetSummary {
         let mut summary = FleetSummary {
@@ -368,22 +379,22 @@ impl Simulation {
         summary
     }
 
-    /// What met what, at the end.
+    /// Consumes the simulation and returns its fault and rule coverage, if that was collected.
     #[must_use]
     pub fn into_tally(self) -> Option<Coverage> {
         self.coverage
     }
 }
 
-/// Where a fleet came to rest.
+/// Summary of a fleet, normally taken after it has converged.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FleetSummary {
-    /// Live executors by group.
+    /// Number of live executors, by group.
     pub live: BTreeMap<Group, u64>,
-    /// Executors that the engine wants, over all groups.
+    /// Sum of the targets of all groups.
     pub wanted: u64,
-    /// Effects up to there.
+    /// Number of writes that the API server has applied so far.
     pub effects: u64,
-    /// Pods that ended up to there.
+    /// Number of pods that have terminated so far.
     pub ended: u64,
 }

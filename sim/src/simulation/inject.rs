@@ -1,4 +1,4 @@
-//! Makes happen what a story says.
+//! Injects the events of a test case into a running simulation.
 
 use super::{
     Simulation,
@@ -25,10 +25,10 @@ use evenkeel::{
 };
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Something that a story began, and that ends by itself.
+/// A scheduled follow-up to an injected fault. Most variants end the fault with the same name.
 #[derive(Clone, Debug)]
 pub(super) enum FaultTimer {
-    /// The engine tells that process what it wants.
+    /// The engine sends its delayed state to this process.
     SendEngineState(u32),
     Unschedulable,
     FaultProfile,
@@ -38,44 +38,44 @@ pub(super) enum FaultTimer {
     Label(Name),
     AddNode,
     Webhook,
-    /// A webhook answers for that group again.
+    /// The webhook starts responding for this group again.
     GroupFault(Group),
     Full,
     Gated,
-    /// The queue has that quota from now on.
+    /// Sets the admission queue's quota, or removes the queue if `None`.
     Queue(Option<u64>),
     SoldOut,
-    /// An executor has done its work.
+    /// The executor in this pod finishes its work and exits successfully.
     ExecutorCompletes(Name),
-    /// An executor has used all its memory.
+    /// The executor in this pod runs out of memory.
     ExecutorOom(Name),
 }
 
-/// The process is to die at one of its effects.
+/// A pending crash that one of the process's writes will trigger.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct CrashTrigger {
-    /// After so many more.
+    /// Number of writes to let through before the one that triggers the crash.
     writes_remaining: u32,
     after_write: bool,
     restart_delay: Span,
 }
 
-/// Which effect it is: of the newest process.
+/// Whether the newest process crashes before or after the triggering write is applied.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum CrashPoint {
     Before,
     After,
 }
 
-/// How long it takes work to use up an executor's memory.
+/// Time from an executor's start until it runs out of memory, if it has too little.
 pub(super) const OOM_DELAY: Span = Span::seconds(15);
 
 const FOREIGN_CLIENT: &str = "stranger";
-/// The owner that a webhook gives to pods.
+/// Name and UID of the extra owner that the webhook adds to pods.
 const SECOND_OWNER: &str = crate::invariants::SECOND_OWNER;
-/// How long a container that is started again in place is down.
+/// Downtime of a container that is restarted in place.
 const RESTART_DELAY: Span = Span::seconds(2);
-/// The finalizer that a stranger sets.
+/// The finalizer that another client adds to pods.
 const FINALIZER: &str = "example.com/hold";
 
 impl Simulation {
@@ -362,7 +362,8 @@ impl Simulation {
         }
     }
 
-    /// What a test kit refuses (there is no such pod any more) does not happen.
+    /// Applies a change to the fake cluster and ignores errors, such as a pod that no longer
+    /// exists.
     pub(super) fn try_world<T, E>(
         &mut self,
         act: impl FnOnce(&mut evenkeel::fake::World) -> Result<T, E>,
@@ -370,7 +371,7 @@ impl Simulation {
         drop(act(&mut self.world));
     }
 
-    /// A pod of the fleet's: counted in order of names, and around again.
+    /// Returns the name of the fleet's pod at `index`, in name order and modulo the number of pods.
     fn nth_pod_name(&self, index: u32) -> Option<Name> {
         let prefix = format!("{}-exec-", self.setup.fleet);
         let names: Vec<&str> = self
@@ -447,7 +448,7 @@ impl Simulation {
         }
     }
 
-    /// A stranger deletes a claim.
+    /// Deletes the claim at `index`, modulo the number of claims, as another client.
     fn delete_claim(&mut self, index: u32) {
         let names: Vec<Name> = self
             .world
@@ -459,7 +460,7 @@ impl Simulation {
         }
     }
 
-    /// A stranger deletes a pod without any grace.
+    /// Deletes a pod with a grace period of zero, as another client.
     pub(super) fn force_delete(&mut self, name: &Name) {
         let options = DeleteOptions {
             grace: Some(0),
@@ -490,7 +491,7 @@ impl Simulation {
         }
     }
 
-    /// Spot nodes take no more pods.
+    /// Cordons all spot nodes for `duration`.
     fn cordon_spot_nodes(&mut self, duration: Span) {
         let nodes = self.world.nodes().keys().filter(|node| is_spot(node));
         let nodes: Vec<Name> = nodes.cloned().collect();
@@ -509,7 +510,7 @@ impl Simulation {
         self.schedule(at, ScheduledEvent::FaultTimer(FaultTimer::FaultProfile));
     }
 
-    /// What ends by itself, ends.
+    /// Handles an expired fault timer, which usually ends the fault.
     pub(super) fn on_fault_timer(&mut self, timer: FaultTimer) {
         match timer {
             FaultTimer::SendEngineState(serial) => self.send_engine_state(serial),
@@ -599,7 +600,7 @@ impl Simulation {
         self.try_world(|world| world.create_as_stranger(&manifest.to_string()));
     }
 
-    /// The highest id that the newest process asked for.
+    /// Returns the highest executor id that the newest process has in its current incarnation.
     fn newest_id(&self) -> ExecutorId {
         let newest = self
             .processes
@@ -755,7 +756,7 @@ impl Simulation {
         self.schedule(at, ScheduledEvent::FaultTimer(FaultTimer::Webhook));
     }
 
-    /// Another webhook does not answer for so long. It is asked about the pods of one group alone.
+    /// Makes a second webhook, which only matches the pods of one group, fail for `duration`.
     fn fail_webhook_for_group(&mut self, duration: Span) {
         let now = self.world.now();
         let groups = &self.desired.groups;
@@ -772,7 +773,8 @@ impl Simulation {
         );
     }
 
-    /// Whether the process dies at this effect.
+    /// Counts `write` toward the pending crash, and returns the crash point if this write triggers
+    /// it.
     pub(super) fn crash_point(&mut self, write: &InFlightWrite) -> Option<CrashPoint> {
         let crash = self.crash_trigger.as_mut()?;
         let newest = self
@@ -803,7 +805,8 @@ impl Simulation {
         self.schedule(at, ScheduledEvent::Start { in_new_pod: false });
     }
 
-    /// Another process comes after one that died. In the same pod there is one at a time.
+    /// Starts a replacement for a crashed process. A restart in the same pod is skipped if a
+    /// process is already running.
     pub(super) fn restart_process(&mut self, in_new_pod: bool) {
         if in_new_pod || self.processes.is_empty() {
             self.start_process(in_new_pod);
@@ -811,14 +814,14 @@ impl Simulation {
     }
 }
 
-/// The one node that is no spot node.
+/// Name of the only node that is not a spot node.
 pub(crate) const ON_DEMAND: &str = "node-1";
 
 fn is_spot(node: &str) -> bool {
     node != ON_DEMAND
 }
 
-/// The right that a verb needs.
+/// Returns the RBAC resource and verb that requests of type `verb` need.
 pub(super) fn permission_for(verb: Verb) -> Option<(Kind, evenkeel::fake::Verb)> {
     use evenkeel::fake::Verb as V;
     Some(match verb {

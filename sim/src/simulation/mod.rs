@@ -1,7 +1,9 @@
-//! One fleet's life: a discrete-event loop of controllers, an engine and the world, with nothing but virtual time.
+//! One simulation run: a discrete-event loop that drives controllers, an engine and the fake
+//! cluster in virtual time.
 //!
-//! The rooms: `process` is one controller's process, `wire` what is under way between it and the cluster, `sight` what it
-//! is shown, `strike` makes things happen, `calm` makes all well again.
+//! `process` models a controller process, `network` the requests between it and the cluster, and
+//! `watches` its lists and watches. `inject` applies the events of a test case, and `heal` ends the
+//! faults and waits for convergence.
 
 mod heal;
 mod inject;
@@ -41,62 +43,64 @@ use std::{
     sync::Arc,
 };
 
-/// What a life begins with.
+/// Initial state of a simulation.
 #[derive(Clone, Debug)]
 pub struct Setup {
     /// The fleet's name.
     pub fleet: Name,
-    /// The knobs.
+    /// The fleet's config.
     pub config: Config,
-    /// What the engine wants at first.
+    /// Initial desired state of each group.
     pub wishes: BTreeMap<Group, GroupWish>,
-    /// What the pods are made from.
+    /// The pod templates of all groups.
     pub templates: Templates,
-    /// The hashes of the versions of each group's template, the first one first.
+    /// For each group, the hashes of its template versions, starting with version 0.
     pub versions: BTreeMap<Group, Vec<u64>>,
-    /// Whether the lease is taken (LIVE-1).
+    /// Whether the controller uses a lease (LIVE-1).
     pub lease: bool,
     /// Whether the pods have an owner (LIVE-3).
     pub owner: bool,
-    /// The world, its weather and its seed.
+    /// Config of the fake cluster, including its fault profile and seed.
     pub world: WorldConfig,
 }
 
-/// So many inputs at one moment are none that a fleet can need.
+/// More inputs than this at a single instant indicate a livelock.
 const MAX_INPUTS_PER_INSTANT: u64 = 100_000;
 
-/// A life under way.
+/// A simulation run in progress.
 pub struct Simulation {
     setup: Setup,
     requests: RequestMaker,
     world: World,
-    /// Those that live; the last one is the one that the engine talks to.
+    /// The running controller processes. The engine is connected to the last one.
     processes: Vec<Process>,
     process_count: u32,
     engine: Box<dyn Engine>,
     rng: fastrand::Rng,
-    /// What is under way, in order of time, then of issue.
+    /// Scheduled events, ordered by time and then by the order in which they were scheduled.
     event_queue: BTreeMap<(Time, u64), ScheduledEvent>,
     next_sequence: u64,
     network: Network,
     desired: DesiredState,
     seen_signals: u64,
-    /// The revision up to which changes of pods were told.
+    /// Revision up to which pod changes have been dispatched to the checker and the engine.
     dispatched_revision: u64,
-    /// The executors whose main container runs.
+    /// Executors whose main container is running.
     running: BTreeSet<ExecutorId>,
-    /// Those of whom the engine said that they registered, whether they did or not.
+    /// Executors for which an injected fault reported a registration, whether or not they had
+    /// registered.
     false_registrations: BTreeSet<ExecutorId>,
     owners: u32,
     spare_nodes: u32,
     broken_groups: BTreeSet<Group>,
-    /// How long executors work that begin before that moment; None: until they are told to end.
+    /// Lifetime of executors that start before the given time. If `None`, executors run until they
+    /// are terminated.
     short_lifetime: Option<(Span, Time)>,
-    /// How much memory executors need that begin before that moment.
+    /// Memory, in bytes, that executors need if they start before the given time.
     required_memory: Option<(u64, Time)>,
-    /// The process dies at one of its effects.
+    /// A pending crash of the newest process, which one of its writes will trigger.
     crash_trigger: Option<inject::CrashTrigger>,
-    /// The moment of the last input, and how many came at it.
+    /// Time of the last input, and the number of inputs at that instant.
     inputs_at_instant: (Time, u64),
     checker: Option<Checker>,
     coverage: Option<crate::coverage::Coverage>,
@@ -105,7 +109,7 @@ pub struct Simulation {
     report: Report,
 }
 
-/// What the engine wants, as it would say it to a new controller.
+/// The engine's current desired state, which is sent to each new controller.
 #[derive(Clone, Debug, Default)]
 struct DesiredState {
     groups: BTreeMap<Group, GroupWish>,
@@ -114,13 +118,15 @@ struct DesiredState {
 }
 
 impl Simulation {
-    /// A life at its first moment; the engine has said what it wants.
+    /// Creates a simulation at time zero, with a running controller that has received the desired
+    /// state.
     #[must_use]
     pub fn new(setup: Setup, engine: impl Engine + 'static) -> Self {
         Self::watched(setup, Box::new(engine), None, None, None)
     }
 
-    /// A life that a judge looks at, that keeps a tally of what met what, and a recorder of all that goes in and comes out.
+    /// Like [`new`](Self::new), with an optional invariant checker, coverage table and recorder of
+    /// all inputs and outputs.
     #[must_use]
     pub fn watched(
         setup: Setup,
@@ -176,46 +182,47 @@ impl Simulation {
         simulation
     }
 
-    /// Remembers what watches showed, for [`Event::WatchReplay`].
+    /// Enables the history of delivered watch events that [`Event::WatchReplay`] needs.
     pub fn remember_shown(&mut self) {
         self.network.keep_watch_history = true;
     }
 
-    /// What was kept.
+    /// Returns the recording of this run, if recording is enabled.
     #[must_use]
     pub fn recorder(&self) -> Option<&Recorder> {
         self.recorder.as_ref()
     }
 
-    /// The world, to look at and to make things happen in.
+    /// Returns the fake cluster, to inspect or modify it.
     pub fn world(&mut self) -> &mut World {
         &mut self.world
     }
 
-    /// The controller that the engine talks to; none between the death of one and the start of the next.
+    /// Returns the controller that the engine is connected to, or `None` between a crash and the
+    /// next start.
     #[must_use]
     pub fn controller(&self) -> Option<&Controller> {
         self.processes.last().map(|process| &process.controller)
     }
 
-    /// Who looks at it.
+    /// Returns the invariant checker, if there is one.
     #[must_use]
     pub fn judge(&self) -> Option<&Checker> {
         self.checker.as_ref()
     }
 
-    /// What met what so far.
+    /// Returns the fault and rule coverage so far, if it is collected.
     #[must_use]
     pub fn tally(&self) -> Option<&crate::coverage::Coverage> {
         self.coverage.as_ref()
     }
 
-    /// The engine changes what it wants.
+    /// Changes the desired state on behalf of the engine.
     pub fn update(&mut self, change: DesiredChange) {
         self.change_desired_state(change);
     }
 
-    /// The engine wants the fleet to end.
+    /// Requests a shutdown of the fleet on behalf of the engine.
     pub fn shut_down(&mut self, policy: Shutdown) {
         self.change_desired_state(DesiredChange {
             shutdown: Some(policy),
@@ -223,19 +230,20 @@ impl Simulation {
         });
     }
 
-    /// The controller dies with all it knew, and another one starts in its place.
+    /// Kills the controller process, losing its in-memory state, and immediately starts a new one.
     pub fn crash(&mut self) {
         self.kill_newest();
         self.start_process(false);
     }
 
-    /// Lives on until that moment of the world's clock, as [`Life::run`] does.
+    /// Like [`Simulation::run`], but runs until the simulation time `at`.
     pub fn run_to(&mut self, at: Time) {
         let now = self.world.now();
         self.run(at.since(now));
     }
 
-    /// Lives on for `span`, or until the controller has finished, or an invariant is broken.
+    /// Runs for `span` of virtual time. Stops early if the controller finishes or an invariant is
+    /// violated.
     pub fn run(&mut self, span: Span) {
         let end = self.world.now().after(span);
         while !self.is_over() {
@@ -251,7 +259,8 @@ impl Simulation {
         }
     }
 
-    /// There is nothing more to live for: the controller has finished, or something is wrong.
+    /// Returns whether the run has ended, because the controller finished or an invariant was
+    /// violated.
     #[must_use]
     pub fn is_over(&self) -> bool {
         self.report.finished
@@ -261,7 +270,7 @@ impl Simulation {
                 .is_some_and(|checker| checker.violation().is_some())
     }
 
-    /// What it came to so far.
+    /// Returns a report of the run so far.
     #[must_use]
     pub fn report(&self) -> Report {
         let prefix = format!("{}-exec-", self.setup.fleet);
@@ -286,7 +295,8 @@ impl Simulation {
         }
     }
 
-    /// Over every input and output of every controller, and the state of the world now.
+    /// Returns a hash of every input and output of every controller, and of the current cluster
+    /// state.
     fn digest(&self) -> String {
         let mut hasher = self.hasher;
         self.world.now().hash(&mut hasher);
@@ -335,7 +345,8 @@ impl Simulation {
         }
     }
 
-    /// What changed of pods since it was told last: to the judge, and to the executors' processes.
+    /// Dispatches pod changes to the checker and the simulated executor processes, until no new
+    /// changes remain.
     fn sync_pod_changes(&mut self) {
         while self.dispatched_revision != self.world.revision() {
             self.dispatch_pod_changes();
@@ -395,7 +406,7 @@ impl Simulation {
         }
     }
 
-    /// An executor's process began or ended.
+    /// Notifies the engine if the executor's process has started or exited.
     fn update_connection(&mut self, executor: ExecutorId, group: Option<Group>, is_running: bool) {
         if let (true, Some(group)) = (is_running, group) {
             if self.running.insert(executor) {
@@ -406,7 +417,7 @@ impl Simulation {
         }
     }
 
-    /// Lets the engine act, and puts on its way what it says.
+    /// Invokes an engine callback, then schedules the inputs and timers that it produced.
     fn call_engine(&mut self, act: impl FnOnce(&mut dyn Engine, &mut EngineContext<'_>)) {
         let (mut inputs, mut timers, mut violation) = (Vec::new(), Vec::new(), None);
         let (now, driver) = (self.world.now(), self.processes.last());
@@ -435,7 +446,7 @@ impl Simulation {
         }
     }
 
-    /// The engine finds a law of its own broken.
+    /// Passes a violation of one of the engine's own invariants to the checker.
     fn report_engine_violation(&mut self, violation: Option<(&'static str, String)>) {
         if let (Some(checker), Some((invariant, message))) = (&mut self.checker, violation) {
             checker.report_violation(self.world.now(), invariant, message);
@@ -454,7 +465,7 @@ impl Simulation {
             .position(|process| process.serial == serial)
     }
 
-    /// Gives a controller an input; one that stands still gets it later.
+    /// Delivers an input to a controller, or buffers it if the process is paused.
     fn handle(&mut self, serial: u32, input: Input) {
         let Some(index) = self.process_index(serial) else {
             return;
@@ -528,7 +539,8 @@ impl Simulation {
         }
     }
 
-    /// Ends a life that does not get on: time would stand still in it for ever.
+    /// Counts the inputs at the current instant, and reports a livelock if they exceed
+    /// [`MAX_INPUTS_PER_INSTANT`].
     fn detect_livelock(&mut self, now: Time) {
         if self.inputs_at_instant.0 == now {
             self.inputs_at_instant.1 += 1;
@@ -596,7 +608,7 @@ impl Simulation {
         }
     }
 
-    /// The engine changes what it wants, and says so to the controller that it talks to.
+    /// Updates the engine's desired state, and sends the change to the current controller.
     fn change_desired_state(&mut self, change: DesiredChange) {
         let desired = &mut self.desired;
         if let Some(whole) = &change.whole {
@@ -615,7 +627,7 @@ impl Simulation {
         }
     }
 
-    /// The owner that pods have from now on.
+    /// Creates a new owner object, which all pods created from now on refer to.
     fn new_owner(&mut self) {
         self.owners += 1;
         let uid = format!("driver-{}", self.owners);
@@ -628,7 +640,7 @@ impl Simulation {
         });
     }
 
-    /// Something goes wrong, as a story says.
+    /// Injects a fault or another test case event at the current time.
     pub fn strike(&mut self, event: &Event) {
         let now = self.world.now();
         if let (Some(coverage), Some(kind)) = (&mut self.coverage, event.kind()) {
@@ -647,7 +659,7 @@ impl Simulation {
     }
 }
 
-/// The executor whose pod this is: by its label, else by its name.
+/// Returns the pod's executor id from its label, or from its name if the label is missing.
 fn executor_of(fleet: &str, view: &PodView) -> Option<ExecutorId> {
     if let Some(label) = &view.labels.executor {
         return label.parse().ok();

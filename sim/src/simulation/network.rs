@@ -1,4 +1,5 @@
-//! What is under way between a controller's process and the cluster, and how it goes wrong there.
+//! Simulates the requests and responses between a controller process and the API server, including
+//! their faults.
 
 use super::{Simulation, inject::CrashPoint};
 use crate::{
@@ -16,39 +17,39 @@ use evenkeel::{
 };
 use std::collections::VecDeque;
 
-/// How the network is at present.
+/// The active network and API server faults. Each `Time` is the end of its fault.
 #[derive(Debug, Default)]
 pub(super) struct Network {
-    /// Requests that will go wrong, in order.
+    /// Faults to inject into upcoming requests, in order.
     pub queued_faults: VecDeque<(Verb, RequestFault)>,
-    /// So many percent of all requests fail, until then.
+    /// Percentage of requests that fail, and the time at which that ends.
     pub storm: Option<(u8, Time)>,
     pub watch_slow: Option<(Span, Time)>,
     pub watch_shuffle: Option<(Span, Time)>,
     pub watch_coalesce: Option<Time>,
     pub lag: Option<(Span, Time)>,
     pub namespace_terminating_until: Option<Time>,
-    /// Admission refuses creates until then.
+    /// Time until which admission control rejects creates.
     pub rejects_until: Time,
-    /// A controller that is started before then is told what is wanted so long after.
+    /// Delay of the desired state for controllers that start before the given time.
     pub engine_delay: Option<(Span, Time)>,
-    /// No connection until then.
+    /// Time until which the API server is unreachable.
     pub outage_until: Option<Time>,
-    /// The next listing is read from a replica that is so many revisions behind.
+    /// Number of revisions by which the next list is out of date.
     pub list_stale: Option<u32>,
-    /// The next listing lacks so many percent of its pods.
+    /// Percentage of pods that the next list omits.
     pub list_partial: Option<u8>,
-    /// Some event may have to be shown again.
+    /// Whether watch events are kept, because a fault may replay them.
     pub keep_watch_history: bool,
-    /// The pods that drivers ran in so far.
+    /// Counter that names the driver's pod. It increases when a process starts in a new pod.
     pub driver_pods: u32,
 }
 
-/// What happens at a moment.
+/// An entry in the simulation's event queue.
 pub(super) enum ScheduledEvent {
-    /// An effect reaches the API server.
+    /// A write reaches the API server.
     Write(Box<InFlightWrite>),
-    /// A listing is read.
+    /// A list request reaches the API server.
     List {
         process: u32,
         request: RequestId,
@@ -56,39 +57,39 @@ pub(super) enum ScheduledEvent {
         requested_at: Time,
         fault: Option<RequestFault>,
     },
-    /// A watch is opened.
+    /// A watch request reaches the API server.
     Watch {
         process: u32,
         request: RequestId,
         from: Revision,
         fault: Option<RequestFault>,
     },
-    /// A step with the lease reaches the API server.
+    /// A lease request reaches the API server.
     Lease {
         process: u32,
         request: LeaseRequest,
         fault: Option<RequestFault>,
     },
-    /// Its answer reaches the process.
+    /// The response to a lease request reaches the process.
     LeaseResponse {
         process: u32,
         response: Result<Option<Lease>, LeaseError>,
     },
-    /// A controller is told.
+    /// An input reaches a controller.
     Input { process: u32, input: Box<Input> },
-    /// The engine says something, to whom it talks to by then.
+    /// An input from the engine reaches the controller that is current at that time.
     EngineInput(Box<Input>),
-    /// A timer of the engine's runs out.
+    /// An engine timer fires.
     Timer(u64),
-    /// A process that stood still goes on.
+    /// A paused process resumes.
     Resume(u32),
-    /// A process is started.
+    /// A new process starts.
     Start { in_new_pod: bool },
-    /// Something that a story began is over.
+    /// The timer of an injected fault expires.
     FaultTimer(super::inject::FaultTimer),
 }
 
-/// An effect under way.
+/// A write request on its way to the API server.
 pub(super) struct InFlightWrite {
     pub process: u32,
     pub id: ActionId,
@@ -96,19 +97,20 @@ pub(super) struct InFlightWrite {
     pub rule: Why,
     pub request: Request,
     pub fault: Option<RequestFault>,
-    /// It was answered already: nobody waits for it.
+    /// Whether the sender gets a timeout instead of this write's response. Also set for duplicates,
+    /// whose response is dropped.
     pub timed_out: bool,
-    /// It landed before.
+    /// Whether this is a duplicate of a request that has already arrived.
     pub is_duplicate: bool,
-    /// The UID of the owner that the object is to have.
+    /// UID of the owner that the created object is expected to have.
     pub owner: Option<String>,
 }
 
 impl ScheduledEvent {
-    /// Whether it happens though that process is dead.
+    /// Returns whether this event still happens after the process `dead` has died.
     pub fn outlives(&self, dead: u32) -> bool {
         match self {
-            // What was sent, was sent.
+            // A write that was already sent arrives even if its sender is dead.
             Self::Write(_)
             | Self::EngineInput(_)
             | Self::Timer(_)
@@ -127,7 +129,7 @@ impl ScheduledEvent {
 }
 
 impl Simulation {
-    /// How the next request of that verb goes wrong, if it does.
+    /// Takes the fault to inject into the next request with this verb, if any.
     pub(super) fn next_fault(&mut self, verb: Verb) -> Option<RequestFault> {
         let queued_faults = &mut self.network.queued_faults;
         if let Some(index) = queued_faults
@@ -155,7 +157,7 @@ impl Simulation {
         })
     }
 
-    /// How long a request is under way, before it lands and after.
+    /// Returns the delay of a request and the delay of its response.
     pub(super) fn delays(&mut self, fault: Option<RequestFault>) -> (Span, Span) {
         let (request_delay, response_delay) = self.world.latency();
         match fault {
@@ -166,7 +168,7 @@ impl Simulation {
         }
     }
 
-    /// The answer is on its way.
+    /// Schedules the delivery of a response to a process, after the network latency.
     pub(super) fn reply(&mut self, process: u32, input: Input) {
         let (_, response_delay) = self.world.latency();
         let at = self.world.now().after(response_delay);
@@ -174,7 +176,7 @@ impl Simulation {
         self.schedule(at, ScheduledEvent::Input { process, input });
     }
 
-    /// The shell begins an effect.
+    /// Sends the API request for an action, as the shell would.
     pub(super) fn send_write(
         &mut self,
         process: u32,
@@ -230,7 +232,8 @@ impl Simulation {
             );
         }
         let (request_delay, _) = self.delays(fault);
-        // The shell gives an answer in time, if only "unclear".
+        // The shell always reports an outcome by the request timeout, even if that outcome is
+        // `Unclear`.
         let timeout = self.setup.config.growing.request_timeout;
         let timed_out = request_delay >= timeout;
         if timed_out {
@@ -263,7 +266,8 @@ impl Simulation {
             .is_some_and(|until| self.world.now() < until)
     }
 
-    /// An effect reaches the API server.
+    /// Handles a write that reaches the API server, and crashes the sender if the write triggers a
+    /// pending crash.
     fn deliver_write(&mut self, write: InFlightWrite) {
         let crash = self.crash_point(&write);
         if crash == Some(CrashPoint::Before) {
@@ -282,7 +286,8 @@ impl Simulation {
         }
     }
 
-    /// What comes of an effect, as its sender is told.
+    /// Processes a write according to its injected fault, and returns the outcome that the sender
+    /// sees.
     fn apply_with_fault(&mut self, write: &InFlightWrite) -> Outcome {
         let refused = |refusal| Outcome::Refused(refusal);
         let is_create = matches!(
@@ -337,7 +342,7 @@ impl Simulation {
         }
     }
 
-    /// It takes effect.
+    /// Executes a write against the fake cluster, and returns its actual outcome.
     fn apply_write(&mut self, write: &InFlightWrite) -> Outcome {
         let fleet = self.setup.fleet.clone();
         let outcome = self.world.execute(&fleet, &write.request);
@@ -360,7 +365,7 @@ impl Simulation {
         outcome
     }
 
-    /// What a create has made, to be looked at.
+    /// If the write created a pod, reports that pod to the checker.
     fn observe_created(&mut self, write: &InFlightWrite) {
         let Request::Create { name, manifest: _ } = &write.request else {
             return;
@@ -493,7 +498,8 @@ impl Simulation {
         }
     }
 
-    /// What the engine says reaches the controller that it talks to; while there is none, nobody.
+    /// Delivers an input from the engine to the current controller. Reports are dropped while no
+    /// controller is running.
     fn deliver_engine_input(&mut self, input: Input) {
         match input {
             Input::Desired(change) => self.change_desired_state(change),
@@ -506,7 +512,8 @@ impl Simulation {
     }
 }
 
-/// What a request that can't be answered is answered with; None where it is answered after all.
+/// Returns the error that `fault` causes for a list, watch or lease request, or `None` if the
+/// request still succeeds.
 pub(super) fn failure_for(fault: Option<RequestFault>) -> Option<Failure> {
     Some(match fault? {
         RequestFault::ReplyLost | RequestFault::RequestLost | RequestFault::NotSent => {

@@ -1,4 +1,5 @@
-//! One controller's process: its clock, its lease, its watches, and how it starts and dies.
+//! A simulated controller process: its clock, lease and watches, and how it starts, pauses and
+//! dies.
 
 use super::{Simulation, network::ScheduledEvent};
 use crate::invariants::Fact;
@@ -14,60 +15,63 @@ use evenkeel::{
 use jiff::Timestamp;
 use std::collections::{BTreeMap, VecDeque};
 
-/// A process that lives.
+/// A running controller process.
 pub(super) struct Process {
-    /// Its number, from 1.
+    /// Number of the process, starting at 1.
     pub serial: u32,
     pub controller: Controller,
-    /// When the controller is to be woken, by the world's clock: it changes with inputs only, and is asked for far more often.
+    /// Cached simulation time of the controller's next wake-up. It only changes on inputs, and is
+    /// read far more often.
     wake: Option<Time>,
-    /// When it was started: its clock begins there.
+    /// Simulation time at which the process started, which is zero on its local clock.
     pub started: Time,
     pub keeper: LeaseKeeper,
     pub watches: BTreeMap<RequestId, OpenWatch>,
-    /// Until when it stands still.
+    /// Time until which the process is paused, if it is.
     pub paused_until: Option<Time>,
-    /// What came while it stood still.
+    /// Inputs that arrived while the process was paused.
     pub buffered_inputs: Vec<Input>,
-    /// An answer about the lease that came while it stood still.
+    /// A lease response that arrived while the process was paused.
     pub buffered_lease_response: Option<Result<Option<Lease>, LeaseError>>,
-    /// How far its wall clock is off, in milliseconds.
+    /// Offset of the process's wall clock from the true time.
     pub wall_offset_ms: i64,
-    /// The incarnation in which it was last given a listing.
+    /// The incarnation in which the process last received a list.
     pub last_list_incarnation: Option<u32>,
 }
 
 /// An open watch.
 pub(super) struct OpenWatch {
     pub id: WatchId,
-    /// Until when its last event is under way: order is kept.
+    /// Latest delivery time of any scheduled event, used to keep events in order.
     pub last_delivery: Time,
-    /// Until when the last event of each object is under way, where only their order is kept.
+    /// Event queue key of the last event for each object, used when only the order per object is
+    /// preserved.
     pub last_per_object: BTreeMap<evenkeel::core::Name, (Time, u64)>,
-    /// Until when a bookmark is under way, or an event that kept the order of all: nothing overtakes those.
+    /// Delivery time of the last bookmark or fully ordered event. No later event may overtake it.
     pub barrier: Time,
-    /// What it showed last.
+    /// The most recent events, kept for replay faults.
     pub history: VecDeque<WatchEvent>,
 }
 
 impl Process {
-    /// Its own time.
+    /// Converts a simulation time to the process's local clock.
     pub fn local_time(&self, now: Time) -> Time {
         Time(now.since(self.started).0)
     }
 
-    /// When it is to be woken, by the world's clock.
+    /// Returns the simulation time of the next wake-up, or `None` if there is none or the process
+    /// is paused.
     pub fn wakes_at(&self) -> Option<Time> {
         self.wake.filter(|_| self.paused_until.is_none())
     }
 
-    /// Gives its controller an input, by its own clock.
+    /// Passes an input to the controller. `at` is a time on the local clock.
     pub fn handle(&mut self, at: Time, input: Input) {
         self.controller.handle(at, input);
         self.wake = wake_time(&self.controller, self.started);
     }
 
-    /// Its wall clock.
+    /// Returns the time on the process's wall clock, including any injected offset.
     pub fn wall_time(&self, now: Time) -> Timestamp {
         let true_millis = World::wall(now).as_millisecond();
         Timestamp::from_millisecond(true_millis.saturating_add(self.wall_offset_ms))
@@ -76,8 +80,8 @@ impl Process {
 }
 
 impl Simulation {
-    /// Starts a process, to which the engine talks from now on. `elsewhere`: in another pod, so that it can't tell
-    /// whether those before it are dead.
+    /// Starts a process and connects the engine to it. With `in_new_pod`, it runs in a different
+    /// pod than its predecessors, so it cannot tell whether they are dead.
     pub(super) fn start_process(&mut self, in_new_pod: bool) {
         self.process_count += 1;
         let serial = self.process_count;
@@ -112,18 +116,19 @@ impl Simulation {
         self.connect_engine(serial);
     }
 
-    /// The process that the engine talks to dies. What it had sent is under way still.
+    /// Kills the process that the engine is connected to. Requests that it has already sent stay in
+    /// flight.
     pub(super) fn kill_newest(&mut self) {
         if let Some(process) = self.processes.pop() {
             self.clean_up_process(&process);
         }
-        // Where an older one lives on, the engine talks to that again.
+        // If an older process is still running, the engine reconnects to it.
         if let Some(serial) = self.processes.last().map(|process| process.serial) {
             self.connect_engine(serial);
         }
     }
 
-    /// A process that has finished exits, while a newer one lives on.
+    /// Removes a process that has finished while a newer one keeps running.
     pub(super) fn exit(&mut self, serial: u32) {
         let index = self
             .processes
@@ -135,7 +140,8 @@ impl Simulation {
         }
     }
 
-    /// The engine begins to talk to that process: it says what it wants, and repeats what it knows.
+    /// Connects the engine to a process. The engine sends its state immediately, unless a fault
+    /// delays it.
     fn connect_engine(&mut self, serial: u32) {
         let now = self.world.now();
         if let Some((delay, _)) = self.network.engine_delay.filter(|(_, until)| now < *until) {
@@ -174,7 +180,7 @@ impl Simulation {
         }
     }
 
-    /// The newest process stands still until then.
+    /// Pauses the newest process for `duration`.
     pub(super) fn pause(&mut self, duration: Span) {
         let until = self.world.now().after(duration);
         let Some(process) = self.processes.last_mut() else {
@@ -188,7 +194,7 @@ impl Simulation {
         }
     }
 
-    /// A process that stood still goes on: what came meanwhile is there at once.
+    /// Resumes a paused process, and delivers everything that arrived during the pause.
     pub(super) fn resume(&mut self, serial: u32) {
         let now = self.world.now();
         let Some(index) = self.process_index(serial) else {
@@ -209,7 +215,7 @@ impl Simulation {
     }
 }
 
-/// When that controller is to be woken, by the world's clock.
+/// Returns the controller's next wake-up in simulation time.
 fn wake_time(controller: &Controller, started: Time) -> Option<Time> {
     let (at, _) = controller.wake_at()?;
     (at != Time::NEVER).then(|| started.after(Span(at.0)))

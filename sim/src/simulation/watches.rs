@@ -1,4 +1,4 @@
-//! What a controller sees on its way to it: listings and watches, and how they go wrong.
+//! Simulates a controller's list and watch requests, including their faults.
 
 use super::{
     Simulation,
@@ -15,9 +15,9 @@ use evenkeel::{
 };
 use std::collections::{BTreeMap, VecDeque};
 
-/// How long an event of a watch is under way, at least.
+/// Minimum delivery delay of a watch event.
 const WATCH_DELAY: Span = Span(2);
-/// How many events are kept for an older replica to show again.
+/// Number of watch events that are kept for replay faults.
 const HISTORY_LEN: usize = 24;
 
 impl Simulation {
@@ -75,14 +75,16 @@ impl Simulation {
             state.last_list_incarnation = incarnation;
         }
         if let Ok(listing) = &mut outcome {
-            // Against a first listing that lies, nobody has anything to hold.
+            // Never make the first list stale, because the controller has no earlier state to
+            // detect that with.
             if !is_first && let Some(behind) = self.network.list_stale.take() {
                 let revision = self.world.revision().saturating_sub(u64::from(behind));
                 if let Some(older) = self.world.listing_at(&fleet, options, revision) {
                     *listing = older;
                 }
             }
-            // Nor has a fleet that ends by what its last listing shows.
+            // Don't truncate a list during shutdown either, because the controller finishes based
+            // on its last list.
             let may_truncate = !is_first && self.desired.shutdown.is_none();
             if may_truncate && let Some(percent) = self.network.list_partial.take() {
                 let omit_count = (listing.pods.len() * usize::from(percent)).div_ceil(100);
@@ -165,7 +167,7 @@ impl Simulation {
         if let Some(watch) = self.processes[index].watches.remove(&request) {
             self.world.watch_close(watch.id);
         }
-        // A request that was not opened yet never is.
+        // Cancel the request if it has not reached the API server yet.
         self.event_queue.retain(|_, event| match event {
             ScheduledEvent::Watch {
                 process: event_process,
@@ -181,7 +183,7 @@ impl Simulation {
         });
     }
 
-    /// Puts on its way what watches show by now.
+    /// Schedules the delivery of all events that are ready on open watches.
     pub(super) fn poll_watches(&mut self) {
         if self.seen_signals == self.world.signals() {
             return;
@@ -200,7 +202,8 @@ impl Simulation {
         }
     }
 
-    /// One event of a watch sets out.
+    /// Schedules the delivery of one watch event, applying any delay, reordering or coalescing
+    /// fault.
     fn schedule_watch_event(&mut self, index: usize, request: RequestId, event: WatchEvent) {
         let now = self.world.now();
         let is_active = |until: Time| now < until;
@@ -247,7 +250,8 @@ impl Simulation {
                     .last_per_object
                     .insert(name.clone(), (at, self.next_sequence + 1));
             }
-            // A bookmark, the end, and all that is in order, comes after all that came before.
+            // Bookmarks, the end of the watch, and events without a reordering fault are delivered
+            // after all earlier events.
             _ => {
                 at = at.max(watch.last_delivery);
                 watch.barrier = at;
@@ -270,7 +274,8 @@ impl Simulation {
         self.schedule(at, ScheduledEvent::Input { process, input });
     }
 
-    /// An older replica shows again what the newest process was shown before.
+    /// Delivers the last `count` watch events to the newest process again, as a lagging replica
+    /// would.
     pub(super) fn replay_watch_events(&mut self, count: u32) {
         let Some(process) = self.processes.last() else {
             return;

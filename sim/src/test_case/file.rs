@@ -1,4 +1,4 @@
-//! Stories as text: YAML that a person can read, with one happening a line.
+//! Reads and writes test case files: human-readable YAML with one event per line.
 
 use super::{Cluster, FORMAT, GroupSpec, Happening, TestCase};
 use crate::engine::EngineBehavior;
@@ -10,24 +10,24 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 use std::{collections::BTreeMap, fmt::Write, path::Path};
 
-/// What a story is known to come to.
+/// The invariant violation that a test case file is expected to reproduce.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub struct ExpectedViolation {
-    /// The invariant that is broken.
+    /// Id of the violated invariant, such as `S1`.
     pub invariant: String,
-    /// When, by the world's clock.
+    /// Simulation time of the violation.
     pub at: Time,
-    /// How, in words.
+    /// Description of the violation.
     pub what: String,
 }
 
-/// A file that is no story.
+/// Error returned when a test case file cannot be read or parsed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
 pub struct ParseError(String);
 
-/// A story file. The config is written as far as it differs from the defaults.
+/// Contents of a test case file. `config` only contains the values that differ from the defaults.
 #[derive(Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 struct File {
@@ -54,20 +54,21 @@ struct File {
 }
 
 impl TestCase {
-    /// Reads the story file at `path`; what it says to come to beside, where it does.
+    /// Reads the test case at `path`, along with its expected violation if the file records one.
     ///
     /// # Errors
-    /// It can't be read, or is no story: the error names the file, where in it, and what is wrong.
+    /// Fails if the file cannot be read or is not a valid test case. The error names the file, the
+    /// location and the problem.
     pub fn read(path: &Path) -> Result<(Self, Option<ExpectedViolation>), ParseError> {
         let text = evenkeel::file::text(path).map_err(|error| ParseError(error.to_string()))?;
         Self::parse(&text)
             .map_err(|ParseError(reason)| ParseError(format!("{}: {reason}", path.display())))
     }
 
-    /// Reads a story from its text.
+    /// Parses a test case from YAML, along with its expected violation if the text records one.
     ///
     /// # Errors
-    /// As [`read`](Self::read).
+    /// Fails if the text is not a valid test case.
     pub fn parse(text: &str) -> Result<(Self, Option<ExpectedViolation>), ParseError> {
         let head: Value =
             serde_saphyr::from_str(text).map_err(|error| ParseError(first_line(&error)))?;
@@ -110,13 +111,14 @@ impl TestCase {
         Ok((case, file.verdict))
     }
 
-    /// The story as text, with what it comes to and, as comments, how it went up to there.
+    /// Serializes the test case to YAML, with its expected violation and with `timeline` appended
+    /// as comments.
     #[must_use]
     pub fn write(&self, expected: Option<&ExpectedViolation>, timeline: &[String]) -> String {
         let mut text =
             String::from("# A story of evenkeel-sim. Play it: evenkeel-sim replay FILE\n");
         let mut line = |key: &str, value: &Value| {
-            // JSON is YAML too, and keeps each on one line.
+            // JSON is valid YAML, and it keeps each value on one line.
             let _ = writeln!(text, "{key}: {value}");
         };
         line("format", &json!(FORMAT));
@@ -161,13 +163,13 @@ impl TestCase {
     }
 }
 
-/// What the reader says of a text that it can't read, in one line.
+/// Returns the first line of a YAML parse error.
 pub(crate) fn first_line(error: &serde_saphyr::Error) -> String {
     let text = error.to_string();
     text.lines().next().unwrap_or_default().to_owned()
 }
 
-/// The config that stories are written against.
+/// Returns the default config, which test case files store their differences from.
 fn default_config() -> Value {
     as_value(&defaults::config())
 }
@@ -176,7 +178,7 @@ fn as_value(config: &Config) -> Value {
     serde_json::to_value(config).unwrap_or_default()
 }
 
-/// What of `to` is not as in `from`; None where nothing is.
+/// Returns the parts of `to` that differ from `from`, or `None` if there are none.
 fn difference(from: &Value, to: &Value) -> Option<Value> {
     match (from, to) {
         (Value::Object(from), Value::Object(to)) => {
@@ -193,7 +195,7 @@ fn difference(from: &Value, to: &Value) -> Option<Value> {
     }
 }
 
-/// Writes a difference over what it was made from.
+/// Applies the result of [`difference`] to the value that it was computed from.
 fn merge(merged: &mut Value, difference: Value) {
     match (merged, difference) {
         (Value::Object(merged), Value::Object(difference)) => {

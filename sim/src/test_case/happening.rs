@@ -1,68 +1,69 @@
-//! What happens in a story, moment by moment: plain data, so that a story can be written down, read and made smaller.
+//! The timed events of a test case. They are plain data, so that a test case can be saved, loaded
+//! and shrunk.
 
 use super::{kinds::Kind, termination::Termination};
 use evenkeel::core::{Group, Span, Time};
 use serde::{Deserialize, Serialize};
 
-/// One thing that happens at a moment of the world's clock.
+/// An event that is scheduled for a point in simulation time.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Happening {
-    /// When, in milliseconds since the world began.
+    /// Time of the event, in milliseconds since the start of the simulation.
     pub at: Time,
-    /// What.
+    /// The event to inject.
     #[serde(flatten)]
     pub what: Event,
 }
 
-/// Which requests a fault is for.
+/// The type of API request that a fault applies to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[allow(missing_docs, reason = "the verbs are Kubernetes' own")]
 pub enum Verb {
     Create,
     Delete,
-    /// Labels and resizes.
+    /// Label updates and resizes.
     Patch,
-    /// Creating and deleting claims.
+    /// Creation and deletion of claims.
     Claim,
     List,
     Watch,
     Lease,
 }
 
-/// How one request goes wrong.
+/// A fault that affects a single API request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum RequestFault {
-    /// It takes effect, and the connection breaks before the answer.
+    /// The request is applied, but the connection breaks before the response arrives.
     ReplyLost,
-    /// No effect, and the connection breaks.
+    /// The connection breaks, and the request is not applied.
     RequestLost,
-    /// It takes effect so long after it was sent; the client gives up before.
+    /// The request is applied after this delay, by which time the client has timed out.
     LandsLate(Span),
-    /// It takes so much longer.
+    /// The request is delayed by this duration.
     Slow(Span),
-    /// It lands a second time so much later.
+    /// A duplicate of the request arrives after this delay.
     Twice(Span),
-    /// That status code, without effect.
+    /// The server responds with this status code and does not apply the request.
     ServerError(u16),
-    /// That status code, with effect.
+    /// The server applies the request, but responds with this error status code.
     ServerErrorAfter(u16),
-    /// 429, with so many milliseconds of Retry-After, or none.
+    /// The server responds with 429 and an optional `Retry-After`, in milliseconds.
     Throttled(Option<u64>),
-    /// 422, 400 and the like.
+    /// The server rejects the request as invalid, for example with 400 or 422.
     Invalid,
-    /// 403 by admission.
+    /// Admission control rejects the request with 403.
     Forbidden,
-    /// 409 on the quota's status.
+    /// The server responds with 409 because of a conflicting update to the quota's status.
     QuotaRace,
-    /// 401.
+    /// The server responds with 401.
     Unauthorized,
-    /// Connection refused.
+    /// The connection is refused, so the request is never sent.
     NotSent,
 }
 
-/// What becomes of a pod.
+/// A fault that affects a single pod.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[allow(missing_docs, reason = "named as their kinds, which say what happens")]
@@ -72,335 +73,343 @@ pub enum PodFault {
     OutOfMemory,
     Evicted,
     EvictedByNode,
-    /// As real pods do, by the table of ends.
+    /// The pod terminates like one of the real-world examples in the core's termination table.
     Ends(Termination),
     Preempted,
     Tainted,
     StrangerDeletes,
     StrangerForces,
-    /// The label goes, and comes back after so long, or never.
+    /// The fleet label is removed. It is restored after this duration, or never if `None`.
     LosesLabel(Option<Span>),
-    /// The next change is shown by no watch.
+    /// The pod's next change is not delivered to any watch.
     EventLost,
-    /// A finalizer holds it for so long.
+    /// A finalizer blocks the pod's removal for this duration.
     Finalizer(Span),
-    /// Its main container ends, and is started again in place.
+    /// The main container exits and is restarted in place.
     Restarts,
 }
 
-/// What a stranger makes.
+/// A pod that is created by another client.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum ForeignPod {
-    /// A pod with our labels and an id of that incarnation and sequence.
+    /// A pod with the fleet's labels and a valid executor id.
     Executor {
-        /// The incarnation, counted from the present one.
+        /// Incarnation of the id, as an offset from the current incarnation.
         ahead: i32,
-        /// The sequence.
+        /// Sequence number of the id.
         sequence: u32,
-        /// The group that it says.
+        /// Value of the pod's group label.
         group: Group,
     },
-    /// A pod with our label and an id that is none.
+    /// A pod with the fleet's label and this malformed executor id.
     Malformed(String),
-    /// A pod without our labels under the name of an executor that is so many away from being asked for.
+    /// An unlabeled pod that takes the name of a future executor, this many sequence numbers after
+    /// the latest one.
     Name(u32),
 }
 
-/// How the engine misbehaves.
+/// A fault in the engine's behavior.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum EngineFault {
-    /// Registrations take so much longer, for so long.
+    /// Registrations are delayed.
     Late {
-        /// By how much.
+        /// Additional delay of each registration.
         by: Span,
-        /// For how long.
+        /// Duration of the fault.
         lasts: Span,
     },
-    /// Each registration is told twice, for so long.
+    /// Each registration is reported twice, for this duration.
     Twice(Span),
-    /// Executors that start within this time never register.
+    /// Executors that start within this duration never register.
     Never(Span),
-    /// Drains asked for within this time are never answered.
+    /// Drain requests that are made within this duration are never answered.
     DeafDrain(Span),
 }
 
-/// What the engine says of one executor; which is counted among those in the cluster.
+/// A report or request from the engine about one executor. [`Event::Report`] selects the executor.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum ExecutorReport {
-    /// It has nothing to do; higher stays longer.
+    /// The executor is idle. Executors with a higher value are kept longer.
     Idle(i32),
-    /// It has work.
+    /// The executor is busy.
     Busy,
-    /// It registered, whether it did or not.
+    /// The executor is reported as registered, even if it never registered.
     Registered,
-    /// It will be lost after so long, or nobody knows when.
+    /// The executor will be lost after this duration, or at an unknown time if `None`.
     Disrupted(Option<Span>),
-    /// A number of its own.
+    /// A metric of the executor.
     Metric {
-        /// `memory`, `tasks`, or any.
+        /// Name of the metric, such as `memory` or `tasks`.
         name: String,
-        /// Its value.
+        /// Value of the metric.
         value: i64,
     },
-    /// The engine lets it go.
+    /// The engine releases the executor.
     Release,
-    /// The engine kills it.
+    /// The engine kills the executor.
     Kill,
-    /// The engine gives it up.
+    /// The engine kills the executor as unhealthy.
     Unhealthy,
 }
 
-/// What the engine wants from now on.
+/// A change that the engine makes to the desired state.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum SpecChange {
-    /// A target.
+    /// Sets the target of a group.
     Target {
-        /// Whose.
+        /// The group to scale.
         group: Group,
-        /// How many.
+        /// Desired number of executors.
         target: u64,
     },
-    /// A group is no longer wanted.
+    /// Removes a group.
     Remove(Group),
-    /// A group is made from another version of its template.
+    /// Switches a group to another version of its pod template.
     Template {
-        /// Which group.
+        /// The group to update.
         group: Group,
-        /// Which version.
+        /// Index of the template version.
         version: u32,
     },
-    /// Suspended, or not.
+    /// Suspends the fleet (`true`) or lifts the suspension (`false`).
     Suspend(bool),
-    /// A halt is lifted.
+    /// Resumes the fleet after a halt.
     Resume,
-    /// The whole is said again.
+    /// Resends the complete desired state.
     Whole,
 }
 
-/// What happens.
+/// An event in a test case: either an injected fault or normal engine activity.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Event {
-    /// The next request of that verb goes wrong.
+    /// Injects a fault into the next request with the given verb.
     Call {
-        /// Of which kind.
+        /// Type of the affected request.
         verb: Verb,
-        /// How.
+        /// The fault to inject.
         fate: RequestFault,
     },
-    /// No connection for so long.
+    /// The API server is unreachable for this duration.
     Outage(Span),
-    /// So many percent of all requests fail.
+    /// A share of all requests fails, each with a random fault.
     Storm {
-        /// How many percent.
+        /// Percentage of requests that fail.
         percent: u8,
-        /// For how long.
+        /// Duration of the fault.
         lasts: Span,
     },
-    /// Events come later.
+    /// Watch events are delayed.
     WatchSlow {
-        /// By how much.
+        /// Additional delay of each event.
         by: Span,
-        /// For how long.
+        /// Duration of the fault.
         lasts: Span,
     },
-    /// Events overtake each other by up to so much.
+    /// Watch events of different objects are reordered by random delays.
     WatchShuffle {
-        /// By how much.
+        /// Maximum additional delay of an event.
         by: Span,
-        /// For how long.
+        /// Duration of the fault.
         lasts: Span,
     },
-    /// Events of one object are merged while they are under way.
+    /// For this duration, in-flight watch events of the same object are coalesced.
     WatchCoalesce(Span),
-    /// All open watches fall silent.
+    /// All open watches stop delivering events, but stay open.
     WatchStall,
     /// All open watches are closed.
     WatchClose,
-    /// History is forgotten, and the watch ends with 410.
+    /// The watch history is compacted, and the watch ends with 410 Gone.
     WatchExpire,
-    /// The last so many changes are shown once more.
+    /// This number of recent watch events is delivered again.
     WatchReplay(u32),
-    /// The next listing is as it was so many changes ago.
+    /// The next list returns the state from this many revisions ago.
     ListStale(u32),
-    /// The next listing lacks so many percent of the pods, from its end.
+    /// The next list is truncated by this percentage of its pods.
     ListPartial(u8),
-    /// Lists and watches lag.
+    /// Lists and watches are served by a lagging replica.
     ReplicaLag {
-        /// By how much.
+        /// Lag of the replica.
         by: Span,
-        /// For how long.
+        /// Duration of the fault.
         lasts: Span,
     },
-    /// Something becomes of a pod.
+    /// Injects a fault into one pod.
     Pod {
-        /// Which: counted among the fleet's, and around again.
+        /// Index of the pod among the fleet's pods, modulo their number.
         pod: u32,
-        /// What.
+        /// The fault to inject.
         fate: PodFault,
     },
-    /// A container beside the main one ends with that exit code.
+    /// The sidecar container of a pod exits.
     Sidecar {
-        /// Which pod.
+        /// Index of the pod among the fleet's pods, modulo their number.
         pod: u32,
-        /// The exit code.
+        /// Exit code of the sidecar.
         exit_code: i32,
     },
     /// A node is lost.
     NodeLost {
-        /// Which.
+        /// Index of the node, modulo the number of nodes.
         node: u32,
-        /// After how long another takes its place.
+        /// Delay until a replacement node joins.
         back: Span,
     },
-    /// The scheduler stands still.
+    /// The scheduler stops scheduling pods for this duration.
     Unschedulable(Span),
-    /// Images of pods that start within this time can't be pulled.
+    /// Image pulls fail for pods that start while the fault is active.
     PullError {
-        /// How many percent of them.
+        /// Percentage of pods that are affected.
         percent: u8,
-        /// For how long.
+        /// Duration of the fault.
         lasts: Span,
     },
-    /// Nodes refuse the next so many pods.
+    /// Kubelets reject this number of upcoming pods.
     KubeletRejects(u32),
     /// Pods take ten times as long to start.
     SlowStart {
-        /// How many percent.
+        /// Percentage of pods that are affected.
         percent: u8,
-        /// For how long.
+        /// Duration of the fault.
         lasts: Span,
     },
-    /// Pods take so long to end.
+    /// Pods terminate slowly.
     SlowStop {
-        /// How long.
+        /// Time that a pod takes to terminate.
         stop: Span,
-        /// For how long.
+        /// Duration of the fault.
         lasts: Span,
     },
-    /// Pods created within this time get a sidecar from a webhook. Those of one group can't be created in its first half: another
-    /// webhook is asked about them, and does not answer.
+    /// For this duration, a webhook injects a sidecar into new pods. During the first half, creates
+    /// in one group fail because a second webhook, which only matches that group, does not respond.
     Webhook(Span),
-    /// Pods created within this time get a second owner, which is deleted after it.
+    /// Pods that are created within this duration get a second owner, which is deleted when the
+    /// duration ends.
     SecondOwner(Span),
-    /// Somebody else makes a pod.
+    /// Another client creates a pod.
     Stranger(ForeignPod),
-    /// The owner goes with the process; another of both comes after so long.
+    /// The process dies and the pods' owner is deleted. A new process with a new owner starts after
+    /// this delay.
     OwnerGone(Span),
-    /// The process dies; another comes after so long.
+    /// The controller process crashes and is replaced.
     Crash {
-        /// After how long.
+        /// Delay until the replacement process starts.
         back: Span,
-        /// It runs elsewhere: nobody knows that the first is dead.
+        /// Whether the replacement runs in a different pod, so that it cannot tell that its
+        /// predecessor is dead.
         elsewhere: bool,
     },
-    /// The process dies at one of its effects.
+    /// The controller process crashes when one of its writes reaches the API server.
     CrashAtEffect {
-        /// So many effects from now.
+        /// Number of writes to let through before the one that triggers the crash.
         nth: u32,
-        /// After it has taken effect, else before.
+        /// Whether the crash happens after the write is applied, rather than before.
         after: bool,
-        /// After how long another comes.
+        /// Delay until the replacement process starts.
         back: Span,
     },
-    /// A second controller is started, while the first one lives on.
+    /// A second controller starts while the first one is still running.
     SecondController,
-    /// The process stands still for so long.
+    /// The controller process is paused for this duration.
     Pause(Span),
-    /// The wall clock jumps by so many milliseconds.
+    /// The process's wall clock jumps by this many milliseconds.
     ClockJump(i64),
-    /// Somebody else holds the lease for so long.
+    /// Another client takes the lease and does not renew it. The duration is only used for
+    /// reporting.
     LeaseTaken(Span),
-    /// Somebody removes the lease.
+    /// Another client deletes the lease.
     LeaseRemoved,
     /// The engine misbehaves.
     Engine(EngineFault),
-    /// The engine says something of an executor.
+    /// The engine sends a report about an executor.
     Report {
-        /// Which: counted among the fleet's, and around again.
+        /// Index of the executor's pod among the fleet's pods, modulo their number.
         pod: u32,
-        /// What.
+        /// The report to send.
         report: ExecutorReport,
     },
-    /// The engine says that one registered whom nobody asked for.
+    /// The engine reports the registration of an arbitrary executor id, which may never have been
+    /// created.
     Unknown {
-        /// The incarnation.
+        /// Incarnation of the id.
         incarnation: u32,
-        /// The sequence.
+        /// Sequence number of the id.
         sequence: u32,
     },
-    /// A quota of so many pods.
+    /// A resource quota limits the number of pods.
     Quota {
-        /// How many.
+        /// Maximum number of pods.
         pods: u64,
-        /// For how long.
+        /// Duration of the fault.
         lasts: Span,
     },
-    /// A verb is taken away.
+    /// The permission for a verb is revoked.
     Deny {
-        /// Which.
+        /// The verb to deny.
         verb: Verb,
-        /// For how long.
+        /// Duration of the fault.
         lasts: Span,
     },
-    /// Admission refuses all creates.
+    /// Admission control rejects all pod creates for this duration.
     Rejecting(Span),
-    /// Controllers that start while it lasts are told what is wanted only so long after.
+    /// Controllers that start while the fault is active receive the desired state late.
     LateEngine {
-        /// How long they wait.
+        /// Delay between the start of a controller and its first desired state.
         by: Span,
-        /// For how long.
+        /// Duration of the fault.
         lasts: Span,
     },
-    /// A stranger deletes one of the fleet's claims: the nth, modulo how many there are.
+    /// Another client deletes the claim at this index, modulo the number of claims.
     ClaimDeleted(u32),
-    /// Creates are answered as by a namespace that is ending.
+    /// For this duration, creates are rejected as if the namespace were terminating.
     NamespaceEnding(Span),
-    /// The engine changes its mind.
+    /// The engine changes the desired state.
     Wish(SpecChange),
-    /// Others take all the room for so long.
+    /// Other workloads use all cluster capacity for this duration.
     Full(Span),
-    /// Pods that are made within this time may not be scheduled before it is over.
+    /// Pods that are created within this duration have a scheduling gate until the duration ends.
     Gated(Span),
-    /// Pods that are made within this time wait in a queue.
+    /// Pods that are created while the fault is active wait in an admission queue.
     Queue {
-        /// So many are let in at a time.
+        /// Number of pods that the queue admits at a time.
         pods: u64,
-        /// So many after half of the time.
+        /// Number of pods that the queue admits during the second half of the fault.
         then: u64,
-        /// For how long.
+        /// Duration of the fault.
         lasts: Span,
     },
-    /// Executors that begin within this time end well after a while.
+    /// Executors that start while the fault is active exit successfully after a short time.
     ShortLives {
-        /// After how long.
+        /// Time that each executor runs before it exits.
         life: Span,
-        /// For how long.
+        /// Duration of the fault.
         lasts: Span,
     },
-    /// Spot nodes, which are all but the first, take no more pods for so long.
+    /// Spot nodes (all nodes except the first) accept no new pods for this duration.
     SoldOut(Span),
-    /// The same, and their pods are put out.
+    /// Like `SoldOut`, but the pods on the spot nodes are also preempted.
     SpotWave(Span),
-    /// Executors that begin within this time with less memory than that run out of it.
+    /// Executors that start while the fault is active are OOM-killed unless they have enough
+    /// memory.
     Outgrown {
-        /// How much they need, in bytes.
+        /// Memory that an executor needs, in bytes.
         memory: u64,
-        /// For how long.
+        /// Duration of the fault.
         lasts: Span,
     },
-    /// The engine says of each executor that it has nothing to do.
+    /// The engine reports every executor as idle.
     Resting,
-    /// The pods of this group fail as soon as they run from now on; also when all else is well again.
+    /// From now on, this group's pods fail as soon as they run. Healing the cluster does not end
+    /// this fault.
     Break(Group),
 }
 
 impl Event {
-    /// The kind of fault that this is; None for what any engine does.
+    /// Returns the kind of fault, or `None` if the event is routine engine activity.
     #[must_use]
     pub fn kind(&self) -> Option<Kind> {
         Some(match self {
@@ -510,8 +519,8 @@ impl Event {
         })
     }
 
-    /// Whether this is what the engine wants, rather than something that goes wrong: it happens in the run without
-    /// faults too.
+    /// Returns whether the event is an intentional action of the engine rather than a fault. Such
+    /// events are kept in the fault-free reference run.
     #[must_use]
     pub fn is_wanted(&self) -> bool {
         matches!(
@@ -528,7 +537,8 @@ impl Event {
         )
     }
 
-    /// How long it goes on.
+    /// Returns the duration that reports and coverage attribute to the event; zero for events
+    /// without one.
     #[must_use]
     pub fn lasts(&self) -> Span {
         match self {

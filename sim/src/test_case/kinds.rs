@@ -1,26 +1,26 @@
-//! The kinds of faults, by name: what `--faults` takes and the table of pairs is made of.
+//! The named kinds of faults, as accepted by `--faults` and listed in the coverage table.
 
 use std::{fmt, str::FromStr};
 
 macro_rules! kinds {
     ($($(#[doc = $doc:literal])+ $kind:ident = $name:literal,)*) => {
-        /// A kind of fault, or of rough treatment by the engine.
+        /// A kind of fault, or of demanding engine behavior.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
         pub enum Kind {
             $($(#[doc = $doc])+ $kind,)*
         }
 
         impl Kind {
-            /// All of them.
+            /// All kinds of faults.
             pub const ALL: &[Kind] = &[$(Kind::$kind),*];
 
-            /// Its name, as `--faults` takes it.
+            /// Returns the name that `--faults` accepts.
             #[must_use]
             pub const fn name(self) -> &'static str {
                 match self { $(Self::$kind => $name),* }
             }
 
-            /// What happens, in a sentence.
+            /// Returns a one-sentence description of the fault.
             #[must_use]
             pub const fn says(self) -> &'static str {
                 match self { $(Self::$kind => concat!($($doc),+).trim_ascii()),* }
@@ -30,175 +30,176 @@ macro_rules! kinds {
 }
 
 kinds! {
-    /// A request takes effect, and its answer is lost.
+    /// A request is applied, but its response is lost.
     ReplyLost = "reply-lost",
-    /// A request is lost on its way, and nobody can tell.
+    /// A request is lost before it reaches the API server.
     RequestLost = "request-lost",
-    /// A request is given up as timed out, and lands later.
+    /// A request times out on the client and is applied later.
     LandsLate = "lands-late",
-    /// A request takes long.
+    /// A request is slow.
     Slow = "slow",
-    /// A request lands twice, as where something between repeats it.
+    /// A request arrives twice, as if a proxy had retried it.
     Twice = "twice",
-    /// The server answers 500, 503 or 504, with effect or without.
+    /// The server responds with 500, 503 or 504, and may have applied the request.
     ServerError = "server-error",
-    /// The server answers 429.
+    /// The server responds with 429.
     Throttled = "throttled",
-    /// The server refuses for good: 400, 422, 403 by admission.
+    /// The server rejects a request permanently: 400, 422, or 403 from admission.
     Rejected = "rejected",
-    /// Admission refuses all creates for a while.
+    /// Admission control rejects all creates for a while.
     Rejecting = "rejecting",
-    /// Two writers raced for the quota's status: 409.
+    /// A conflicting update to the quota's status causes a 409.
     QuotaRace = "quota-race",
-    /// The token is no longer good: 401.
+    /// The token is rejected with 401.
     Unauthorized = "unauthorized",
-    /// No connection for a while.
+    /// The API server is unreachable for a while.
     Outage = "outage",
-    /// Many requests fail for a while, each in its own way.
+    /// Many requests fail for a while, with random errors.
     Storm = "storm",
-    /// Events of the watch come late.
+    /// Watch events are delayed.
     WatchSlow = "watch-slow",
-    /// Events of different objects overtake each other.
+    /// Watch events of different objects are reordered.
     WatchShuffle = "watch-shuffle",
-    /// Of several changes of an object only the last is shown.
+    /// Only the last of several changes to an object is delivered.
     WatchCoalesce = "watch-coalesce",
-    /// An event is lost for good.
+    /// A watch event is never delivered.
     EventLost = "event-lost",
-    /// The watch says nothing any more, and stays open.
+    /// The watch stays open but stops delivering events.
     WatchStall = "watch-stall",
     /// The watch is closed.
     WatchClose = "watch-close",
-    /// History is forgotten: 410.
+    /// The watch history is compacted, which causes a 410.
     WatchExpire = "watch-expire",
-    /// An older replica shows again what was shown before.
+    /// A lagging replica delivers old watch events again.
     WatchReplay = "watch-replay",
-    /// A listing is answered by a replica that is behind.
+    /// A list is served by a replica with stale data.
     ListStale = "list-stale",
-    /// A page of a listing fails.
+    /// A page of a list fails.
     ListFails = "list-fails",
-    /// A listing lacks a part of the pods, and does not say so.
+    /// A list silently omits some of the pods.
     ListPartial = "list-partial",
     /// Lists and watches are served by a replica that lags.
     ReplicaLag = "replica-lag",
     /// An executor's main container fails.
     PodFails = "pod-fails",
-    /// An executor's main container ends with exit code 0.
+    /// An executor's main container exits with code 0.
     PodCompletes = "pod-completes",
-    /// An executor goes over its memory limit.
+    /// An executor exceeds its memory limit.
     OutOfMemory = "out-of-memory",
-    /// A sidecar fails, or is all that still runs.
+    /// A sidecar fails, or is the only container still running.
     Sidecar = "sidecar",
-    /// A pod is put out through the eviction API.
+    /// A pod is evicted through the eviction API.
     Evicted = "evicted",
-    /// A pod is put out by its node for want of memory.
+    /// A pod is evicted by its kubelet under memory pressure.
     EvictedByNode = "evicted-by-node",
-    /// A pod ends in any way that the table of ends has.
+    /// A pod terminates in one of the ways listed in the termination table.
     Ends = "ends",
-    /// A pod is put out for one of higher priority.
+    /// A pod is preempted by a pod with higher priority.
     Preempted = "preempted",
-    /// A pod is put out by a taint of its node.
+    /// A pod is evicted by a taint on its node.
     Tainted = "tainted",
-    /// A node is lost with all that is on it.
+    /// A node is lost with all of its pods.
     NodeLost = "node-lost",
-    /// No pod finds a node.
+    /// No pod can be scheduled.
     Unschedulable = "unschedulable",
     /// Images can't be pulled.
     PullError = "pull-error",
-    /// Nodes refuse pods that the API server took.
+    /// Kubelets reject pods that the API server accepted.
     KubeletRejects = "kubelet-rejects",
-    /// Pods take long to start.
+    /// Pods start slowly.
     SlowStart = "slow-start",
-    /// Pods take long to end.
+    /// Pods terminate slowly.
     SlowStop = "slow-stop",
-    /// A finalizer holds a pod.
+    /// A finalizer blocks the removal of a pod.
     Finalizer = "finalizer",
-    /// A container is started again in place.
+    /// A container is restarted in place.
     Restart = "restart",
-    /// A webhook changes what is created, and another one does not answer for one group.
+    /// A webhook mutates new pods, and another webhook times out for one group.
     Webhook = "webhook",
-    /// A stranger deletes a pod.
+    /// Another client deletes a pod.
     StrangerDeletes = "stranger-deletes",
-    /// A stranger deletes a pod by force.
+    /// Another client force-deletes a pod.
     StrangerForces = "stranger-forces",
-    /// A stranger makes a pod with our labels, or under a name that ours will take.
+    /// Another client creates a pod with the fleet's labels or a future executor's name.
     StrangerCreates = "stranger-creates",
-    /// A stranger takes our label off a pod, and puts it back or not.
+    /// Another client removes the fleet label from a pod, and may restore it later.
     StrangerRelabels = "stranger-relabels",
-    /// The owner of the pods is gone, and another one takes over.
+    /// The owner of the pods is deleted, and a new owner takes over.
     OwnerGone = "owner-gone",
-    /// A webhook gives pods a second owner, which goes.
+    /// A webhook adds a second owner to pods, which is later deleted.
     SecondOwner = "second-owner",
-    /// The controller's process dies, and another takes its place.
+    /// The controller process crashes and is replaced.
     Crash = "crash",
-    /// It dies right before, or right after, one of its effects.
+    /// The controller process crashes just before or just after one of its writes.
     CrashAtEffect = "crash-at-effect",
-    /// A second controller is started while the first one lives.
+    /// A second controller starts while the first one is still running.
     SecondController = "second-controller",
-    /// The process is stopped, and goes on later.
+    /// The controller process is paused and later resumed.
     Pause = "pause",
     /// The wall clock of the process jumps.
     ClockJump = "clock-jump",
-    /// A stranger takes the lease, and does not renew it.
+    /// Another client takes the lease and does not renew it.
     LeaseTaken = "lease-taken",
-    /// Somebody removes the lease.
+    /// Another client deletes the lease.
     LeaseRemoved = "lease-removed",
-    /// The engine takes its time to tell a new controller what it wants.
+    /// The engine is slow to send the desired state to a new controller.
     LateEngine = "late-engine",
-    /// A stranger deletes a persistent volume claim.
+    /// Another client deletes a persistent volume claim.
     ClaimDeleted = "claim-deleted",
-    /// Registrations come late.
+    /// Registrations are delayed.
     LateRegistration = "late-registration",
-    /// Registrations come twice.
+    /// Registrations are reported twice.
     DoubleRegistration = "double-registration",
-    /// The engine says that one registered which did not, or is dead, or was never asked for.
+    /// The engine reports a registration for an unregistered, dead or unknown executor.
     FalseRegistration = "false-registration",
     /// An executor never registers.
     NeverRegisters = "never-registers",
-    /// The engine hears nothing of an executor any more, and gives it up.
+    /// The engine loses contact with an executor and kills it as unhealthy.
     Silence = "silence",
     /// The engine is warned that an executor will be lost.
     Warning = "warning",
-    /// Drains are never answered.
+    /// Drain requests are never answered.
     DeafDrain = "deaf-drain",
-    /// A quota is set, and lifted.
+    /// A pod quota is set and later removed.
     Quota = "quota",
-    /// A verb is taken away, and given back.
+    /// The permission for a verb is revoked and later restored.
     Forbidden = "forbidden",
-    /// The namespace is ending, as far as creates can tell.
+    /// Creates are rejected as if the namespace were terminating.
     NamespaceEnding = "namespace-ending",
     /// Targets go up and down faster than pods start.
     Flapping = "flapping",
     /// All targets go to 0 for a while.
     ToZero = "to-zero",
-    /// A group is removed, and comes back.
+    /// A group is removed, and usually added again.
     GroupRemoved = "group-removed",
     /// The fleet is suspended for a while.
     Suspended = "suspended",
-    /// A group gets another template.
+    /// A group's pod template changes.
     Template = "template",
     /// The engine releases executors.
     Released = "released",
     /// The engine kills executors.
     Killed = "killed",
-    /// One group's pods can never start; the others must not mind.
+    /// One group's pods can never start, which must not affect the other groups.
     BrokenGroup = "broken-group",
-    /// Knobs at zero, at one, and beyond all reason.
+    /// Config values are set to zero, one or extremely large values.
     AbsurdConfig = "absurd-config",
-    /// Others take all the room of the cluster, and give it back later.
+    /// Other workloads use all cluster capacity for a while.
     FullCluster = "full-cluster",
-    /// Pods wait behind a scheduling gate until their turn comes.
+    /// Pods are held by a scheduling gate for a while.
     Gated = "gated",
     /// Pods wait in a queue whose quota shrinks.
     Queue = "queue",
-    /// Executors end well soon after they began, again and again.
+    /// Executors repeatedly exit with code 0 soon after they start.
     ShortLives = "short-lives",
-    /// One type of node is sold out for a while: what is there goes on, and nothing more finds a place there.
+    /// One node type has no capacity for a while: its pods keep running, but no new ones fit.
     SoldOut = "sold-out",
-    /// All nodes of one type are taken back, and come again later.
+    /// All nodes of one type are reclaimed, and become available again later.
     SpotWave = "spot-wave",
-    /// Work needs more memory than executors have: they run out of it soon after they began.
+    /// The workload needs more memory than executors have, so they are OOM-killed soon after
+    /// starting.
     Outgrown = "outgrown",
-    /// Nobody has anything to do, in a fleet that is suspended for that.
+    /// All executors become idle in a fleet that is configured to suspend when idle.
     Resting = "resting",
 }
 

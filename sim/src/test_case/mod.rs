@@ -1,4 +1,4 @@
-//! Stories: what a life begins with, and all that happens in it, written down.
+//! Test cases: the initial state and the timed events of a simulation run, as data.
 
 mod file;
 mod happening;
@@ -19,69 +19,72 @@ use evenkeel::core::{Config, Group, Span, Time, input::Shutdown};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// The format that this version writes and reads.
+/// Version of the test case file format that this release reads and writes.
 pub const FORMAT: u32 = 1;
 
-/// A fleet, its world and its engine, and all that happens to them. Played twice, it goes the same way, to the byte.
+/// A fleet, its cluster and engine, and the events to inject. Every run of a test case is
+/// identical, byte for byte.
 #[derive(Clone, Debug, PartialEq)]
 pub struct TestCase {
-    /// What chance within the world is drawn from: how long things take.
+    /// Random seed of the simulated cluster, which determines latencies and other timing.
     pub seed: u64,
-    /// The knobs of the fleet.
+    /// The fleet's config.
     pub config: Config,
-    /// Whether the lease is taken (LIVE-1).
+    /// Whether the controller uses a lease (LIVE-1).
     pub lease: bool,
     /// Whether the pods have an owner (LIVE-3).
     pub owner: bool,
-    /// The cluster.
+    /// Size and timing of the simulated cluster.
     pub cluster: Cluster,
-    /// The groups at first.
+    /// The initial groups.
     pub groups: BTreeMap<Group, GroupSpec>,
-    /// The engine; what it is told where the fleet's config says `engine: none` is little.
+    /// Behavior of the built-in engine. Mostly irrelevant if the fleet's config has `engine: none`.
     pub engine: EngineBehavior,
-    /// Faults strike up to here; then all is made well, and the fleet has to come to rest.
+    /// Duration of the fault phase. Afterward, all faults are healed and the fleet must converge.
     pub lasts: Span,
-    /// What happens, in order of time.
+    /// The events to inject, sorted by time.
     pub happenings: Vec<Happening>,
-    /// How the fleet is shut down once it has come to rest; None: it is left as it is.
+    /// How the fleet is shut down after it has converged, or `None` to leave it running.
     pub ends: Option<Shutdown>,
-    /// It is shut down at that moment, in the midst of it all, and not only when it has come to rest.
+    /// If set, the shutdown starts at this time during the fault phase, instead of after
+    /// convergence.
     pub ends_at: Option<Time>,
-    /// The config was drawn beyond all reason.
+    /// Whether the config was generated with extreme values.
     pub absurd: bool,
 }
 
-/// What is wanted of a group at first.
+/// Initial desired state of a group.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub struct GroupSpec {
-    /// How many executors.
+    /// Desired number of executors.
     pub target: u64,
-    /// Each has a sidecar.
+    /// Whether each pod has a sidecar container.
     #[serde(default)]
     pub sidecar: bool,
-    /// Its own template is for spot nodes, its fallback for all (NEXT).
+    /// Whether the group's primary template requires spot nodes. Its fallback template runs on any
+    /// node (NEXT).
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub spot: bool,
 }
 
-/// The cluster of a story: how large, and how long things take on average.
+/// Size and average timings of the simulated cluster in a test case.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub struct Cluster {
-    /// How many nodes.
+    /// Number of nodes.
     pub nodes: u32,
-    /// How many pods a node has room for.
+    /// Maximum number of pods per node.
     pub pods_per_node: u32,
-    /// How long a request takes.
+    /// Latency of an API request.
     pub latency: Span,
-    /// How long the scheduler takes for each pod.
+    /// Time that the scheduler takes per pod.
     pub schedule: Span,
-    /// How long a pod takes to start.
+    /// Time that a pod takes to start.
     pub start: Span,
-    /// How long it takes to end.
+    /// Time that a pod takes to terminate.
     pub stop: Span,
-    /// The grace of pods, in seconds.
+    /// Termination grace period of pods, in seconds.
     pub grace: u32,
 }
 

@@ -1,19 +1,19 @@
-//! A way in which a pod ends, by the core's table of ends: written `own_disk_limit/1`.
+//! References to the examples in the core's termination table, written like `own_disk_limit/1`.
 
 use evenkeel::core::ends::{self, End, Example};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error as _};
 use std::fmt;
 
-/// One of the examples of a row.
+/// One way in which a pod can terminate: a specific example from a row of the termination table.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Termination {
     row_name: &'static str,
-    /// Which of the row's examples, from 1.
+    /// One-based index into the row's examples.
     example_number: usize,
 }
 
 impl Termination {
-    /// All there are.
+    /// Returns every example of every row.
     #[must_use]
     pub fn all() -> Vec<Self> {
         let rows = ends::TABLE.iter();
@@ -27,20 +27,21 @@ impl Termination {
         terminations.collect()
     }
 
-    /// Whether it is of that row.
+    /// Returns whether this example belongs to the row `end`.
     #[must_use]
     pub fn belongs_to(self, end: &End) -> bool {
         self.row_name == end.name
     }
 
-    /// Whether a queue ends pods so: there is one where a story says so.
+    /// Returns whether this termination is caused by an admission queue, which only exists in test
+    /// cases that add one.
     #[must_use]
     pub fn is_caused_by_queue(self) -> bool {
         let reason = self.example().disruption.map(|(reason, _)| reason);
         reason.is_some_and(ends::is_by_queue)
     }
 
-    /// What such pods show.
+    /// Returns the status that a pod has after this termination.
     #[must_use]
     pub fn example(self) -> &'static Example {
         let end = ends::TABLE.iter().find(|end| end.name == self.row_name);

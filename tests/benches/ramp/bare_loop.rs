@@ -1,5 +1,5 @@
-//! A bare kube-rs loop that makes pods, 32 at a time, while it watches them: what Evenkeel is measured against. It keeps
-//! nothing of what it sees.
+//! The baseline for Evenkeel: a bare kube-rs loop that creates pods 32 at a time while watching
+//! them. It keeps no state.
 
 use evenkeel::{
     PodTemplate,
@@ -17,7 +17,7 @@ use std::{error::Error, path::Path};
 
 const IN_FLIGHT: usize = 32;
 
-/// Makes so many pods, and watches them until the process is killed.
+/// Creates `pods` pods, and watches them until the process is killed.
 pub async fn run(kubeconfig: &Path, namespace: &str, pods: u32) -> Result<(), Box<dyn Error>> {
     let kubeconfig = Kubeconfig::read_from(kubeconfig)?;
     let mut config =
@@ -26,7 +26,7 @@ pub async fn run(kubeconfig: &Path, namespace: &str, pods: u32) -> Result<(), Bo
     config.read_timeout = None;
     let api: Api<Pod> = Api::namespaced(Client::try_from(config)?, namespace);
 
-    // The pods that `evenkeel run` makes, so that both ask the same of the server.
+    // Use the same pods as `evenkeel run`, so that both put the same load on the server.
     let template = PodTemplate::try_from(&ShortTemplate {
         image: "registry.example/worker:1".to_owned(),
         ..ShortTemplate::default()
@@ -55,7 +55,7 @@ pub async fn run(kubeconfig: &Path, namespace: &str, pods: u32) -> Result<(), Bo
     Ok(())
 }
 
-/// Goes on from where the last watch ended: the server ends those that are slow.
+/// Watches the pods, resuming from the last revision whenever the server closes a slow watch.
 async fn watch(pods: &Api<Pod>) -> Result<(), Box<dyn Error>> {
     let mut revision = "0".to_owned();
     loop {

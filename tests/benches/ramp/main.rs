@@ -1,5 +1,6 @@
-//! How fast fleets grow, and what that costs: Evenkeel, a bare kube-rs loop and a ReplicaSet take turns on one real control
-//! plane. `cargo bench -p evenkeel-tests --bench ramp`, or `… -- --help`.
+//! Measures the speed and cost of scaling up. Evenkeel, a bare kube-rs loop and a ReplicaSet take
+//! turns on one real control plane. Run with `cargo bench -p evenkeel-tests --bench ramp`, or add
+//! `-- --help`.
 
 mod bare_loop;
 mod ramps;
@@ -13,27 +14,28 @@ use evenkeel_tests::{
 use ramps::{Contender, Ramp, clear, ramp};
 use std::{path::PathBuf, process::ExitCode};
 
-/// Measures how fast fleets grow on a real control plane, and what that costs: Evenkeel, a bare kube-rs loop (32 creates in
-/// flight, the same watch open, decoded and dropped), and a ReplicaSet.
+/// Measures the speed and cost of scaling up on a real control plane. Compares Evenkeel, a bare
+/// kube-rs loop (32 creates in flight, with the same watch decoded and discarded), and a
+/// ReplicaSet.
 #[derive(Parser)]
 #[command(name = "cargo bench -p evenkeel-tests --bench ramp --")]
 struct Arguments {
-    /// How many executors; each number is measured for itself
+    /// Numbers of executors, each measured separately
     #[arg(default_values_t = [1000, 5000])]
     executors: Vec<usize>,
-    /// How often each contender takes its turn; the medians are shown
+    /// Number of runs per contender; the medians are shown
     #[arg(long, default_value_t = 5)]
     rounds: usize,
-    /// Only these
+    /// Run only these contenders
     #[arg(long, value_delimiter = ',', value_name = "CONTENDER")]
     only: Vec<Contender>,
-    /// Let nothing schedule and run the pods: there are creates, and no changes of status
+    /// Do not schedule or run the pods, so that there are creates but no status changes
     #[arg(long)]
     no_nodes: bool,
-    /// Given by cargo bench
+    /// Passed by cargo bench
     #[arg(long, hide = true)]
     bench: bool,
-    /// Given by ourselves: be the bare loop, in that namespace
+    /// Internal: run as the bare loop in this namespace
     #[arg(long, hide = true, requires = "kubeconfig")]
     bare_loop: Option<String>,
     #[arg(long, hide = true)]
@@ -44,7 +46,7 @@ struct Arguments {
 async fn main() -> ExitCode {
     let arguments = Arguments::parse();
     if !arguments.bench {
-        // `cargo test --benches` only looks whether it starts.
+        // `cargo test --benches` only checks that the benchmark starts.
         println!("measures only where cargo bench starts it");
         return ExitCode::SUCCESS;
     }
@@ -64,11 +66,11 @@ async fn main() -> ExitCode {
     ExitCode::SUCCESS
 }
 
-/// Measures ramps to that many executors.
+/// Measures scale-ups to `executors` executors.
 async fn measure(arguments: &Arguments, executors: usize) {
     let mut ramps: Vec<Ramp> = Vec::new();
     for round in 1..=arguments.rounds.max(1) {
-        // Each round has a server of its own, so that none is older than another.
+        // Each round gets a fresh server, so that all rounds start from the same state.
         let nodes = if arguments.no_nodes {
             0
         } else {
@@ -83,7 +85,8 @@ async fn measure(arguments: &Arguments, executors: usize) {
         let mut turns: Vec<_> = Contender::ALL
             .into_iter()
             .filter(|contender| arguments.only.is_empty() || arguments.only.contains(contender))
-            // The manager's own limit of 20 requests a second decides about it: once is enough.
+            // The ReplicaSet is bound by the controller manager's limit of 20 requests per second,
+            // so one run is enough.
             .filter(|contender| round == 1 || *contender != Contender::ReplicaSet)
             .collect();
         if round % 2 == 0 {
@@ -92,7 +95,7 @@ async fn measure(arguments: &Arguments, executors: usize) {
         if round == 1 && turns.contains(&Contender::Evenkeel) {
             ramps.push(ramp(&env, Contender::Evenkeel, "empty", 0, false).await);
         }
-        // The server's first creates are slow: nobody is to pay for that.
+        // Warm up the server, because its first creates are slow.
         let mut last = "warm-up".to_owned();
         ramp(&env, Contender::BareLoop, &last, 200, nodes > 0).await;
         for contender in turns {

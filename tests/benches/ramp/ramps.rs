@@ -1,4 +1,5 @@
-//! One ramp by one contender, seen from outside: by the audit log, and by what its process used.
+//! Runs one scale-up by one contender, and measures it from the audit log and the process's
+//! resource usage.
 
 use clap::ValueEnum;
 use evenkeel_tests::{
@@ -17,10 +18,10 @@ use std::{
 use tokio::process::Command;
 
 const TIMEOUT: Duration = Duration::from_secs(1200);
-/// kube-controller-manager's name, as a program and as a client.
+/// The name of kube-controller-manager, both as a binary and as a user agent.
 const MANAGER: &str = "kube-controller-manager";
 
-/// Who makes the pods.
+/// The program that creates the pods.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Contender {
     Evenkeel,
@@ -40,20 +41,21 @@ impl Contender {
     }
 }
 
-/// What a ramp came to.
+/// The result of one scale-up.
 pub struct Ramp {
     pub contender: Contender,
     pub executors: usize,
-    /// Creates a second, by the audit log.
+    /// Creates per second, according to the audit log.
     pub rate: f64,
-    /// Its requests, by verb and kind.
+    /// The contender's request counts, by verb and resource.
     pub calls: BTreeMap<String, usize>,
-    /// What its process used until all pods ran. Of the manager's CPU only what it used meanwhile.
+    /// The process's resource usage until all pods were running. For the controller manager, the
+    /// CPU time covers only this scale-up.
     pub usage: Usage,
 }
 
 impl Ramp {
-    /// Requests that write pods, for each pod.
+    /// Returns the number of pod writes per pod.
     #[allow(clippy::cast_precision_loss, reason = "a few thousand pods")]
     pub fn writes_per_pod(&self) -> f64 {
         let writes = self.calls.iter().filter(|(call, _)| {
@@ -64,7 +66,8 @@ impl Ramp {
     }
 }
 
-/// Lets the contender make so many pods in a new namespace. `run`: they are scheduled and run.
+/// Lets the contender create `executors` pods in a new namespace. `run` is whether the pods are
+/// also scheduled and run.
 pub async fn ramp(
     env: &TestEnv,
     contender: Contender,
@@ -75,12 +78,12 @@ pub async fn ramp(
     env.admin.create_namespace(namespace).await;
     let wait_for_pods = async || {
         wait_until("all are made and run", TIMEOUT, async || {
-            // Seldom: we are not to take part.
+            // Poll rarely, to avoid affecting the measurement.
             tokio::time::sleep(Duration::from_millis(500)).await;
             all_pods_ready(env, namespace, executors, run).await
         })
         .await;
-        // For what is still on its way to the contender.
+        // Let the last events reach the contender.
         tokio::time::sleep(Duration::from_secs(1)).await;
     };
     let program = match contender {
@@ -120,7 +123,7 @@ pub async fn ramp(
     }
 }
 
-/// `evenkeel`, built as this program is.
+/// Returns the path of `evenkeel`, built with the same profile as this benchmark.
 fn command() -> &'static Path {
     static COMMAND: OnceLock<PathBuf> = OnceLock::new();
     COMMAND.get_or_init(|| {
@@ -143,7 +146,7 @@ fn evenkeel(env: &TestEnv, fleet: &str, executors: usize) -> Option<Command> {
     Some(program)
 }
 
-/// A process of its own, so that what it uses is its own too.
+/// Runs the bare loop as a separate process, so that its resource usage can be measured on its own.
 fn bare_loop(env: &TestEnv, namespace: &str, pods: usize) -> Option<Command> {
     let mut program = Command::new(std::env::current_exe().expect("we run"));
     program.args(["--bench", "--bare-loop", namespace, "--kubeconfig"]);
@@ -151,7 +154,8 @@ fn bare_loop(env: &TestEnv, namespace: &str, pods: usize) -> Option<Command> {
     Some(program)
 }
 
-/// Whether there are so many pods, and all of them run. Asks for one at most, which costs the server next to nothing.
+/// Returns whether all pods exist and are running. Lists at most one pod, which costs the server
+/// almost nothing.
 async fn all_pods_ready(env: &TestEnv, namespace: &str, executors: usize, run: bool) -> bool {
     let pods = format!("/api/v1/namespaces/{namespace}/pods?limit=1");
     let first = env.admin.get(&pods).await.expect("a list");
@@ -177,7 +181,7 @@ async fn create_replica_set(env: &TestEnv, namespace: &str, create_replica_set: 
     env.admin.post(&path, &set).await.expect("a ReplicaSet");
 }
 
-/// How often the contender asked for what.
+/// Counts the contender's requests by verb and resource.
 fn calls(audit: &[AuditEvent], contender: Contender, namespace: &str) -> BTreeMap<String, usize> {
     let mut calls = BTreeMap::new();
     for event in audit.iter().filter(|event| event.namespace() == namespace) {
@@ -185,7 +189,8 @@ fn calls(audit: &[AuditEvent], contender: Contender, namespace: &str) -> BTreeMa
             Contender::ReplicaSet => event.user_agent.starts_with(MANAGER),
             _ => event.user() == USER,
         };
-        // A watch is told when it begins and when it ends, all others when they end.
+        // A watch is logged when it starts and when it ends. All other requests are logged only
+        // when they end.
         if from_contender && (event.verb == "watch") == (event.stage == "ResponseStarted") {
             let call = format!("{} {}", event.verb, event.resource());
             *calls.entry(call).or_default() += 1;
@@ -194,14 +199,16 @@ fn calls(audit: &[AuditEvent], contender: Contender, namespace: &str) -> BTreeMa
     calls
 }
 
-/// Clears away what was made there, so that the next one begins with the same.
+/// Deletes everything that was created in `namespace`, so that the next contender starts from the
+/// same state.
 pub async fn clear(env: &TestEnv, namespace: &str) {
     let sets = format!("/apis/apps/v1/namespaces/{namespace}/replicasets");
     let pods = format!("/api/v1/namespaces/{namespace}/pods");
     let options = json!({"gracePeriodSeconds": 0, "propagationPolicy": "Background"});
     env.admin.delete(&sets, &options).await.expect("deleted");
     wait_until("they are gone", TIMEOUT, async || {
-        // With thousands the server does not get through in the minute that a request may take, but on.
+        // With thousands of pods, the request times out after a minute, but each attempt makes
+        // progress.
         let _ = env.admin.delete(&pods, &options).await;
         let remaining = env.admin.get(&format!("{pods}?limit=1")).await;
         remaining.is_ok_and(|remaining| remaining["items"].as_array().is_some_and(Vec::is_empty))

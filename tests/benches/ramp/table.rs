@@ -1,11 +1,11 @@
-//! What the ramps came to, in words and numbers.
+//! Formats the results of the scale-ups.
 
 use crate::ramps::{Contender, Ramp};
 use std::fmt::Write;
 
 const MIB: f64 = (1u64 << 20) as f64;
 
-/// One ramp.
+/// Formats the result of one scale-up.
 pub fn line(ramp: &Ramp) -> String {
     let calls: Vec<_> = ramp
         .calls
@@ -23,7 +23,7 @@ pub fn line(ramp: &Ramp) -> String {
     )
 }
 
-/// The medians of all ramps to that many executors, beside those of the bare loop.
+/// Formats the medians of all scale-ups to `executors`, and compares them with the bare loop.
 pub fn medians(executors: usize, ramps: &[Ramp]) -> String {
     let median_of = |contender: Contender, number: fn(&Ramp) -> f64| {
         let ramps = ramps.iter();

@@ -1,7 +1,8 @@
-//! What every adapter of [`Cluster`] must do: the same cases for Kubernetes and for the fake, held against each other.
+//! The conformance suite that every [`Cluster`] adapter must pass. The same cases run on Kubernetes
+//! and on the fake.
 //!
-//! Each line of what was measured on a real API server about pods, watches, claims and leases is a case here. Where an adapter
-//! differs from the real server, the real server is right.
+//! Each behavior of pods, watches, claims and leases that was measured on a real API server is a
+//! case here. If an adapter differs from the real server, the adapter is wrong.
 
 mod claims;
 mod creating;
@@ -23,68 +24,74 @@ use evenkeel::{core::Revision, port::Cluster};
 use futures::future::LocalBoxFuture;
 use std::{sync::Arc, time::Duration};
 
-/// The fleet whose eyes the cases look through.
+/// Name of the fleet that the cases act as.
 pub const FLEET: &str = "conf";
 
-/// A cluster with nothing in it, and all that others may do there: strangers, nodes, administrators.
+/// The test fixture for a `Cluster` adapter: an empty cluster, and the operations that other
+/// clients, nodes and administrators can perform on it.
 ///
-/// What is asked of it must succeed; it panics otherwise. Each that changes a pod gives the revision of its answer.
+/// Every operation must succeed, and panics otherwise. Operations that change a pod return the
+/// revision from the response.
 #[async_trait]
 pub trait Stage: Send + Sync {
-    /// The cluster as [`FLEET`] sees it: what is being tested.
+    /// Returns the adapter under test, for the fleet [`FLEET`].
     fn cluster(&self) -> Arc<dyn Cluster>;
-    /// The same place, as another fleet sees it.
+    /// Returns an adapter for the same cluster and namespace, but for another fleet.
     fn cluster_of(&self, fleet: &str) -> Arc<dyn Cluster>;
 
-    /// A stranger makes this pod.
+    /// Creates a pod as another client.
     async fn create(&self, manifest: &str) -> Revision;
-    /// A stranger deletes the pod: with its own grace, or with so many seconds.
+    /// Deletes a pod as another client. `grace` is in seconds, and `None` uses the pod's own grace
+    /// period.
     async fn delete(&self, pod: &str, grace: Option<u32>) -> Revision;
-    /// A stranger sets a label, or removes it.
+    /// Sets or removes a label as another client.
     async fn label(&self, pod: &str, key: &str, value: Option<&str>) -> Revision;
-    /// A stranger sets all finalizers.
+    /// Replaces the pod's finalizers as another client.
     async fn finalizers(&self, pod: &str, finalizers: &[&str]) -> Revision;
-    /// The scheduler binds the pod.
+    /// Binds the pod to a node, as the scheduler does.
     async fn bind(&self, pod: &str, node: &str);
-    /// The scheduler or the kubelet sets a condition of the pod: its type, whether it is so, why, and in words.
+    /// Sets a pod condition from its type, status, reason and message, as the scheduler or the
+    /// kubelet does.
     async fn condition(&self, pod: &str, condition: [&str; 4]) -> Revision;
-    /// The kubelet says that the main container waits.
+    /// Reports the main container as waiting, as the kubelet does.
     async fn wait(&self, pod: &str, reason: &str) -> Revision;
-    /// The kubelet says that the pod runs.
+    /// Reports the pod as running, as the kubelet does.
     async fn run(&self, pod: &str) -> Revision;
-    /// The kubelet says that the pod's main container ended, and with it the pod.
+    /// Reports the main container, and therefore the pod, as terminated, as the kubelet does.
     async fn finish(&self, pod: &str, exit_code: i32, reason: &str) -> Revision;
-    /// The kubelet has stopped a terminating pod, and lets it go.
+    /// Removes a terminating pod, as the kubelet does once it has stopped the containers.
     async fn let_go(&self, pod: &str);
-    /// Somebody evicts the pod by the API.
+    /// Evicts the pod through the eviction API.
     async fn evict(&self, pod: &str);
 
-    /// A stranger makes this claim.
+    /// Creates a claim as another client.
     async fn create_claim(&self, manifest: &str) -> Revision;
-    /// The controllers find that no pod uses the claim, which was deleted, and let it go.
+    /// Completes the deletion of a claim, as the controllers do once no pod uses it.
     async fn let_claim_go(&self, claim: &str);
-    /// The name of a node that is there, with room for all that a case asks for.
+    /// Returns the name of an existing node with enough capacity for any case.
     async fn node(&self) -> String;
-    /// The kubelet says how much memory the main container has, which runs, and why it gets no more.
+    /// Reports the running main container's memory, as the kubelet does. `pending` is the reason
+    /// why a resize is still pending, if any.
     async fn has_memory(&self, pod: &str, bytes: u64, pending: Option<&str>) -> Revision;
 
-    /// The API server is started again; what it knew of the past is gone.
+    /// Restarts the API server, which discards its watch history.
     async fn restart(&self);
-    /// The API server can't be reached from here on, or can again.
+    /// Makes the API server unreachable, or reachable again.
     async fn reachable(&self, reachable: bool);
-    /// Time passes.
+    /// Lets `time` pass.
     async fn pass(&self, time: Duration);
 }
 
-/// One case.
+/// A conformance test case.
 pub struct Case {
-    /// Its name.
+    /// The case's name, as `module::function`.
     pub name: &'static str,
-    /// It stops or restarts the API server: nothing else may run meanwhile.
+    /// Whether the case stops or restarts the API server, so that no other case may run
+    /// concurrently.
     pub alone: bool,
-    /// The first minor version of Kubernetes that does so.
+    /// The first Kubernetes minor version with this behavior.
     pub since: u32,
-    /// The case itself; panics where the adapter fails it.
+    /// Runs the case. Panics if the adapter fails it.
     pub run: fn(Arc<dyn Stage>) -> LocalBoxFuture<'static, ()>,
 }
 
@@ -153,7 +160,7 @@ cases! {
     resizing::resize_is_idempotent,
     resizing::wrong_uid_returns_changed,
     resizing::missing_pod_returns_absent,
-    // Before, only the node refuses.
+    // In earlier versions, only the node rejects these resizes.
     [since 36] resizing::missing_node_is_invalid_not_forbidden,
     [since 36] resizing::exceeding_the_node_is_invalid_not_forbidden,
     resizing::qos_class_cannot_change,
@@ -187,5 +194,5 @@ cases! {
     [alone] outages::state_survives_an_outage,
 }
 
-/// What is to happen at once, and has not after this, hangs.
+/// Timeout for anything that should happen immediately.
 const EVENT_TIMEOUT: Duration = Duration::from_secs(50);

@@ -1,17 +1,17 @@
-//! What needs no cluster to be tried, and is tried on one as well: the cases that every cluster adapter passes, and the lives of
-//! pods as a real kubelet wrote them.
+//! Test material that runs both with and without a real cluster: the conformance cases that every
+//! cluster adapter must pass, and pod traces recorded from a real kubelet.
 //!
-//! These are tests' tools: what goes wrong in them panics, with what is needed to see why.
+//! These are test utilities, so they panic on failure, with enough context to diagnose it.
 
 pub mod conformance;
 pub mod traces;
 
 use std::path::Path;
 
-/// The workspace's folder.
+/// Returns the workspace's root directory.
 ///
 /// # Panics
-/// Never: this crate is two folders below it.
+/// Never panics in practice: this crate is two levels below the root.
 #[must_use]
 pub fn workspace() -> &'static Path {
     let crate_dir = Path::new(env!("CARGO_MANIFEST_DIR"));

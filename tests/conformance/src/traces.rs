@@ -1,7 +1,8 @@
-//! The lives of pods, as a real kubelet wrote them: what was asked for, what was done, and each status that a watch showed.
+//! Pod traces recorded from a real kubelet: the pod's manifest, the script that was run, and each
+//! status that a watch reported.
 //!
-//! They are the files in `tests/lives`, one life each. The first part of a file is written by hand; `steps` and `events` are
-//! recorded by `cargo test -p evenkeel-tests --test node -- --ignored record`.
+//! Each file in `tests/lives` holds one trace. The first part of a file is written by hand. `steps`
+//! and `events` are recorded by `cargo test -p evenkeel-tests --test node -- --ignored record`.
 
 mod normalize;
 mod text;
@@ -14,65 +15,67 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::path::PathBuf;
 
-/// What stands for every moment.
+/// The placeholder that replaces every timestamp.
 pub const TIMESTAMP: &str = "2026-01-01T00:00:00Z";
 
-/// One life.
+/// A recorded pod trace.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct PodTrace {
-    /// What happens, in a sentence.
+    /// A one-sentence description.
     pub about: String,
-    /// It needs a node that no other pod is on, since that node or all of its pods are struck.
+    /// Whether the pod needs a dedicated node, because the script disrupts the node or all of its
+    /// pods.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub own_node: bool,
-    /// The pod's `metadata` and `spec`, as it is asked for.
+    /// The `metadata` and `spec` that the pod is created with.
     pub pod: Value,
-    /// What is done, in this order: `create`, `until WORD`, or a command line. See `tests/lives/README.md`.
+    /// The commands to run, in order: `create`, `until WORD`, or a shell command line. See
+    /// `tests/lives/README.md`.
     pub script: Vec<String>,
-    /// What a watch showed, but for what says the same as the one before it.
+    /// The pod states that a watch reported, without consecutive duplicates.
     #[serde(default)]
     pub steps: Vec<Step>,
-    /// What the cluster told of the pod, each thing once.
+    /// The pod's Kubernetes Events, without duplicates.
     #[serde(default)]
     pub events: Vec<RecordedEvent>,
 }
 
-/// The pod at one moment.
+/// The state of the pod at one point in a trace.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Step {
-    /// It is gone, and this is how it was last.
+    /// Whether the pod has been deleted, in which case this is its last state.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub gone: bool,
-    /// Its node's name.
+    /// The name of the pod's node.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub node: Option<String>,
-    /// It has a deletion timestamp, and this grace in seconds.
+    /// The deletion grace period in seconds, if the pod has a deletion timestamp.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub deleting: Option<i64>,
-    /// What its containers ask for, once that is not what they were made with.
+    /// The containers' resources, if they differ from those that the pod was created with.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub asks: Option<Value>,
-    /// Its `status`.
+    /// The pod's `status`.
     pub status: Value,
 }
 
-/// One of the pod's Events.
+/// One of the pod's Kubernetes Events.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct RecordedEvent {
-    /// One word.
+    /// The Event's short, machine-readable reason.
     pub reason: String,
-    /// A sentence.
+    /// The Event's human-readable message.
     pub message: String,
 }
 
 impl PodTrace {
-    /// The pod as it was at that step.
+    /// Returns the pod as it was at `step`.
     ///
     /// # Panics
-    /// It does not decode.
+    /// Panics if the pod cannot be decoded.
     #[must_use]
     pub fn pod_at(&self, name: &str, step: &Step) -> Pod {
         let mut pod = self.pod.clone();
@@ -99,16 +102,16 @@ impl PodTrace {
     }
 }
 
-/// Where they lie.
+/// Returns the directory that contains the traces.
 #[must_use]
 pub fn dir() -> PathBuf {
     crate::workspace().join("tests/lives")
 }
 
-/// All of them by name, in order.
+/// Returns all traces with their names, sorted by name.
 ///
 /// # Panics
-/// One can't be read.
+/// Panics if a trace cannot be read.
 #[must_use]
 pub fn all() -> Vec<(String, PodTrace)> {
     let files = std::fs::read_dir(dir()).expect("the lives");
@@ -127,10 +130,10 @@ pub fn all() -> Vec<(String, PodTrace)> {
     all
 }
 
-/// Writes one down.
+/// Writes a trace to its file.
 ///
 /// # Panics
-/// It can't be written.
+/// Panics if the file cannot be written.
 pub fn save(name: &str, trace: &PodTrace) {
     let all = serde_json::to_value(trace).expect("plain data");
     std::fs::write(dir().join(format!("{name}.json")), text(&all)).expect("written");

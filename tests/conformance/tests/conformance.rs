@@ -1,4 +1,5 @@
-//! The fake and the process adapter, case by case, in virtual time. `cargo test -p evenkeel-conformance --test conformance`.
+//! Runs the conformance cases on the fake and process adapters, in virtual time: `cargo test -p
+//! evenkeel-conformance --test conformance`.
 
 use evenkeel_conformance::conformance::{CASES, Case, FakeStage};
 use libtest_mimic::{Arguments, Failed, Trial};

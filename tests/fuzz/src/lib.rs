@@ -1,8 +1,9 @@
-//! Everything that Evenkeel reads from outside, each as a function that takes any bytes and must come back from them.
+//! Fuzz targets for all external input. Each is a function that takes arbitrary bytes and must
+//! return without panicking or hanging.
 //!
-//! `cargo fuzz run --fuzz-dir tests/fuzz --sanitizer none NAME` looks for bytes that it does not come back from. Those that
-//! were found are kept in `corpus/NAME`, and `cargo test` plays them. `cargo run -p evenkeel-fuzz --bin NAME FILE…` plays some
-//! by hand.
+//! `cargo fuzz run --fuzz-dir tests/fuzz --sanitizer none NAME` searches for inputs that break a
+//! target. Those found are stored in `corpus/NAME` and replayed by `cargo test`.
+//! `cargo run -p evenkeel-fuzz --bin NAME FILE…` replays files manually.
 
 use evenkeel::{
     Fleet, PodTemplate, Running,
@@ -28,10 +29,10 @@ use tokio::{
     runtime::Runtime,
 };
 
-/// One of them.
+/// A fuzz target.
 pub type Target = fn(&[u8]);
 
-/// All of them, by name.
+/// All fuzz targets by name.
 pub const TARGETS: &[(&str, Target)] = &[
     ("fleet_file", fleet_file),
     ("scenario", scenario),
@@ -43,7 +44,8 @@ pub const TARGETS: &[(&str, Target)] = &[
     ("request", request),
 ];
 
-/// The program of a target: the fuzzer's, or one that plays the files that it is given.
+/// Defines a target's entry point: for libFuzzer when fuzzing, and otherwise a `main` that replays
+/// the files in its arguments.
 #[macro_export]
 macro_rules! target {
     ($name:ident) => {
@@ -63,13 +65,13 @@ macro_rules! target {
 /// Feeds a file to a target.
 ///
 /// # Errors
-/// It can't be read.
+/// Returns an error if the file cannot be read.
 pub fn replay_file(target: Target, file: &Path) -> std::io::Result<()> {
     target(&std::fs::read(file)?);
     Ok(())
 }
 
-/// A fleet file.
+/// Parses a fleet file.
 pub fn fleet_file(data: &[u8]) {
     let text = String::from_utf8_lossy(data);
     if let Ok(file) = evenkeel::file::parse(&text, "fleet.yaml") {
@@ -77,20 +79,20 @@ pub fn fleet_file(data: &[u8]) {
     }
 }
 
-/// A scenario file, which is then played.
+/// Parses and runs a scenario file.
 pub fn scenario(data: &[u8]) {
     let text = String::from_utf8_lossy(data);
     let _ = evenkeel_sim::check::run_text(&text, "scenario.yaml");
 }
 
-/// A story of the simulator's, or a path of its explorer's.
+/// Parses a simulator test case, and an explorer path.
 pub fn story(data: &[u8]) {
     let text = String::from_utf8_lossy(data);
     let _ = evenkeel_sim::test_case::TestCase::parse(&text);
     let _ = evenkeel_sim::explore::Path::parse(&text);
 }
 
-/// A flight record, which is played again and made a page of.
+/// Replays a flight record and renders its report page.
 pub fn flight_record(data: &[u8]) {
     let _ = evenkeel::shell::replay(data);
     let _ = evenkeel::page::of_flight("flight.jsonl", data);
@@ -98,7 +100,8 @@ pub fn flight_record(data: &[u8]) {
 
 const FIRST: Revision = Revision(NonZero::<u64>::MIN);
 
-/// A cluster whose server has one answer to everything: the first byte chooses its status, the rest is its body.
+/// Returns a cluster whose server sends the same response to every request. The first byte selects
+/// the status code, and the rest is the body.
 fn cluster(data: &[u8]) -> KubeCluster {
     const CODES: [u16; 8] = [200, 201, 409, 403, 404, 410, 422, 500];
     let (first, body) = data.split_first().unwrap_or((&0, &[]));
@@ -119,7 +122,7 @@ fn run(act: impl AsyncFnOnce()) {
     runtime.expect("a runtime").block_on(act());
 }
 
-/// What an API server answers where pods and claims are listed.
+/// Decodes an API server's response to a list of pods and claims.
 pub fn listing(data: &[u8]) {
     run(async || {
         let options = ListWish {
@@ -130,7 +133,7 @@ pub fn listing(data: &[u8]) {
     });
 }
 
-/// What an API server writes into a watch.
+/// Decodes an API server's watch stream.
 pub fn watch(data: &[u8]) {
     run(async || {
         if let Ok(events) = cluster(data).watch(FIRST).await {
@@ -139,7 +142,7 @@ pub fn watch(data: &[u8]) {
     });
 }
 
-/// What an API server answers to an effect, and where the lease is asked for.
+/// Decodes an API server's response to a create, a delete and a lease read.
 pub fn answer(data: &[u8]) {
     run(async || {
         let cluster = cluster(data);
@@ -158,7 +161,7 @@ pub fn answer(data: &[u8]) {
     });
 }
 
-/// A fleet that is served over HTTP, and where.
+/// A fleet that is served over HTTP, and its address.
 struct Served {
     runtime: Runtime,
     address: SocketAddr,
@@ -172,7 +175,7 @@ fn served() -> Served {
             serde_json::json!({"spec": {"containers": [{"name": "worker", "image": "worker:1"}]}});
         let template = PodTemplate::from_value(pod).expect("a good template");
         let mut config = evenkeel::defaults::config();
-        // However many are asked for.
+        // Cap the fleet's size, whatever target a request sets.
         config.growing.max_executors = Some(3);
         let fleet = Fleet::builder("demo").config(config);
         let cluster = FakeCluster::new(World::new(WorldConfig::default()), "demo");
@@ -190,7 +193,7 @@ fn served() -> Served {
     }
 }
 
-/// What a client sends to the control API. It has to serve the next one, too.
+/// Sends the bytes to the control API, which must still serve the next request afterwards.
 pub fn request(data: &[u8]) {
     static SERVED: LazyLock<Served> = LazyLock::new(served);
     SERVED.runtime.block_on(async {
@@ -200,10 +203,10 @@ pub fn request(data: &[u8]) {
         ] {
             let mut client = TcpStream::connect(SERVED.address).await.expect("connected");
             let mut response = Vec::new();
-            // It may hang up before it has heard all.
+            // The server may close the connection before it has read everything.
             let _ = client.write_all(data).await;
             let _ = client.shutdown().await;
-            // Notices go on until nobody listens any more.
+            // The notice stream never ends while the client is connected.
             let streams_notices = data.windows(11).any(|window| window == b"/v1/notices");
             if !streams_notices {
                 let _ = client.read_to_end(&mut response).await;
@@ -212,13 +215,13 @@ pub fn request(data: &[u8]) {
     });
 }
 
-// In here, so that `cargo test` need not build each target's program.
+// The tests are in the library, so that `cargo test` does not have to build each target's binary.
 #[cfg(test)]
 mod tests {
     use super::{TARGETS, replay_file};
     use std::path::Path;
 
-    /// What the fuzzer has found, and one good input of each kind, is taken in and come back from.
+    /// Every target handles all inputs that the fuzzer has found, and one valid input.
     #[test]
     fn corpus_replays_without_panics() {
         let corpus = Path::new(env!("CARGO_MANIFEST_DIR")).join("corpus");

@@ -1,4 +1,4 @@
-//! What an API server answers to an effect, and where the lease is asked for.
+//! Fuzzes the API server's responses to pod writes and lease reads.
 #![cfg_attr(fuzzing, no_main)]
 
 evenkeel_fuzz::target!(answer);

@@ -1,4 +1,4 @@
-//! A fleet file.
+//! Fuzzes the fleet file parser.
 #![cfg_attr(fuzzing, no_main)]
 
 evenkeel_fuzz::target!(fleet_file);

@@ -1,4 +1,4 @@
-//! A flight record, which is played again and made a page of.
+//! Fuzzes the replay of flight records and their report pages.
 #![cfg_attr(fuzzing, no_main)]
 
 evenkeel_fuzz::target!(flight_record);

@@ -1,4 +1,4 @@
-//! What an API server answers where pods and claims are listed.
+//! Fuzzes the API server's responses to lists of pods and claims.
 #![cfg_attr(fuzzing, no_main)]
 
 evenkeel_fuzz::target!(listing);

@@ -1,4 +1,4 @@
-//! What a client sends to the control API.
+//! Fuzzes requests to the control API.
 #![cfg_attr(fuzzing, no_main)]
 
 evenkeel_fuzz::target!(request);

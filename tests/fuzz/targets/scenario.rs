@@ -1,4 +1,4 @@
-//! A scenario file, which is then played.
+//! Fuzzes the parsing and execution of scenario files.
 #![cfg_attr(fuzzing, no_main)]
 
 evenkeel_fuzz::target!(scenario);

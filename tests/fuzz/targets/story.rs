@@ -1,4 +1,4 @@
-//! A story of the simulator's, or a path of its explorer's.
+//! Fuzzes the parsers for simulator test cases and explorer paths.
 #![cfg_attr(fuzzing, no_main)]
 
 evenkeel_fuzz::target!(story);

@@ -1,4 +1,4 @@
-//! What an API server writes into a watch.
+//! Fuzzes the API server's watch stream.
 #![cfg_attr(fuzzing, no_main)]
 
 evenkeel_fuzz::target!(watch);

@@ -1,5 +1,6 @@
-//! Sees that the tests find each planted bug: the scenarios, small worlds gone through as a whole, and the search.
-//! Of use only in the copy that `planted` makes: elsewhere no bug is there to be found.
+//! Checks that the tests detect each planted bug, using the scenarios, exhaustive exploration of
+//! small worlds, and the random search. This is only useful in the source copy that `planted`
+//! creates, because the bugs exist nowhere else.
 
 mod scenarios;
 mod search;
@@ -33,7 +34,7 @@ fn main() -> ExitCode {
     }
 }
 
-/// Whether all were found.
+/// Returns whether all selected bugs were detected.
 fn run(args: &Args) -> Result<bool, String> {
     let all = bugs::all(Path::new(ROOT))?;
     let chosen = args.choose(&all)?;
@@ -42,12 +43,12 @@ fn run(args: &Args) -> Result<bool, String> {
         let finders = bug.spec.found_by.iter();
         finders.map(move |finder| (*bug, &**finder))
     });
-    // Small worlds take all threads, and a bug is there for all of them.
+    // Exploration uses all threads and enables its bug globally, so it runs separately.
     let (worlds, others): (Vec<_>, Vec<_>) = tasks.partition(|(_, finder)| *finder == "explore");
     let jobs = args
         .jobs
         .unwrap_or_else(|| thread::available_parallelism().map_or(1, usize::from));
-    // A planted bug may panic in any of many thousand lives.
+    // Silence panic messages: a planted bug may panic in any of thousands of simulation runs.
     let hook = std::panic::take_hook();
     std::panic::set_hook(Box::new(|_| {}));
     let missed: usize = worlds
@@ -78,7 +79,8 @@ fn run(args: &Args) -> Result<bool, String> {
     Ok(missed == 0)
 }
 
-/// Looks for a bug in one way, and says what came of it; 1 where it was not found.
+/// Runs one detector on a bug and prints the result. Returns 1 if the bug was not found, and 0
+/// otherwise.
 fn run_finder(bug: &Bug, finder: &str, find: impl FnOnce() -> Result<String, String>) -> usize {
     let start = Instant::now();
     let found = catch_unwind(AssertUnwindSafe(find)).unwrap_or_else(|_| Err("a panic".to_owned()));

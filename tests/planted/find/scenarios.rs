@@ -1,11 +1,11 @@
-//! A rule that is left out fails a scenario that names it.
+//! Checks that a bug that breaks a rule fails a scenario that names the rule.
 
 use crate::ROOT;
 use evenkeel_planted::{bugs::Bug, switch};
 use evenkeel_sim::check;
 use std::{fs, path::Path};
 
-/// Whether the file's `about` names the rule.
+/// Returns whether the scenario's `about` line mentions `rule`.
 fn mentions_rule(text: &str, rule: &str) -> bool {
     let about = text.lines().find_map(|line| line.strip_prefix("about:"));
     let mut words = about
@@ -14,7 +14,7 @@ fn mentions_rule(text: &str, rule: &str) -> bool {
     words.any(|word| word == rule)
 }
 
-/// The scenario that fails.
+/// Finds a scenario that fails with `bug` enabled.
 pub fn find(bug: &Bug) -> Result<String, String> {
     let rule = &bug.spec.rule;
     let mut tried = 0;

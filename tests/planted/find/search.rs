@@ -1,5 +1,5 @@
-//! The search finds bugs: seeds are gone through until an invariant on the true world breaks. A panic is no find: it says
-//! something of the planted bug, not of the judges.
+//! Detects bugs by random search: seeds are tried until an invariant on the ground truth is
+//! violated. A panic does not count, because it says nothing about the invariant checkers.
 
 use crate::ROOT;
 use evenkeel_planted::{bugs::Bug, switch};
@@ -17,11 +17,12 @@ use std::{
     sync::Mutex,
 };
 
-/// A search for each bug.
+/// The random search for planted bugs.
 pub struct Search {
-    /// The seeds that find, by the bug's name.
+    /// The seed that detects each bug, by bug name.
     seeds: Mutex<BTreeMap<String, u64>>,
-    /// In how many stories others are looked for; None: in none.
+    /// Maximum number of test cases to search for a new seed, or `None` to use only the stored
+    /// seeds.
     search_limit: Option<u64>,
 }
 
@@ -29,7 +30,7 @@ fn path() -> PathBuf {
     PathBuf::from(ROOT).join("tests/mutants.json")
 }
 
-/// Nine in ten are small, one is middle.
+/// Returns the test case size for a seed: nine in ten are small, and the rest are medium.
 fn size(seed: u64) -> Size {
     match seed % 10 {
         9 => Size::Middle,
@@ -41,7 +42,8 @@ fn generate_case(seed: u64) -> TestCase {
     generate::test_case(seed, Some(size(seed)), &Mix::Swarm)
 }
 
-/// The first so many seeds, those of small stories before the others: a middle one takes as long as a dozen of them.
+/// Returns the first `max` seeds with the small test cases first, because a medium one takes as
+/// long as a dozen small ones.
 fn small_first(max: u64) -> Vec<u64> {
     let mut seeds: Vec<u64> = (0..max).collect();
     seeds.sort_by_key(|seed| size(*seed) != Size::Small);
@@ -61,7 +63,7 @@ impl Search {
         })
     }
 
-    /// The invariant that breaks, and the seed.
+    /// Searches for `bug`, and describes the violated invariant and the seed.
     pub fn find(&self, bug: &Bug, expected: &str) -> Result<String, String> {
         let known = {
             let mut seeds = self.seeds.lock().map_err(|error| error.to_string())?;
@@ -108,7 +110,7 @@ impl Search {
         ))
     }
 
-    /// Keeps the seeds that were found.
+    /// Saves the seeds that were found.
     pub fn write(&self) -> Result<(), String> {
         if self.search_limit.is_none() {
             return Ok(());

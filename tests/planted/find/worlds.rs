@@ -1,4 +1,4 @@
-//! Bugs that show in a world of one or two executors, with a fault or a crash.
+//! Detects bugs by exhaustively exploring worlds of one or two executors, with a fault or a crash.
 
 use evenkeel::core::config::EngineMode;
 use evenkeel_planted::{bugs::Bug, switch};
@@ -21,7 +21,8 @@ fn scope(name: &str) -> Option<Scope> {
     })
 }
 
-/// The invariant that breaks there, and that breaks again on the way that was written down.
+/// Explores the bug's world, checks that the violation reproduces on the recorded path, and
+/// describes it.
 pub fn find(bug: &Bug, jobs: usize) -> Result<String, String> {
     let scope = scope(&bug.name).ok_or("no small world is known for it")?;
     switch::with_bug_globally(bug, || {

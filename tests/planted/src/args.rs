@@ -1,35 +1,39 @@
-//! What `planted` is told, both where it makes the copy and where it runs there.
+//! Command-line arguments of `planted`, shared by the outer command and the test binary in the
+//! copy.
 
 use crate::bugs::Bug;
 
-/// Plants bugs in a copy of the source, all in one build, and sees that the tests find each of them.
+/// Plants bugs in a copy of the source, all in one build, and checks that the tests detect each of
+/// them.
 #[derive(Debug, clap::Parser)]
 #[command(
     after_help = "EXIT CODES\n  0  each was found by all that has to find it\n  1  one was not\n  2  usage, or an entry that no longer fits the source"
 )]
 pub struct Args {
-    /// Only list them.
+    /// List the bugs and exit.
     #[arg(long)]
     pub list: bool,
-    /// Only these, with commas between.
+    /// Check only these bugs (comma-separated).
     #[arg(long, value_delimiter = ',', value_name = "NAME")]
     pub only: Vec<String>,
-    /// Search for seeds anew, and write them to tests/mutants.json; else those there have to find their bugs.
+    /// Search for new seeds and write them to tests/mutants.json. By default, the stored seeds must
+    /// detect their bugs.
     #[arg(long)]
     pub search: bool,
-    /// In how many stories each bug is searched at most: nine in ten are small and come first, the others are middle.
+    /// Maximum number of test cases to search per bug. Nine in ten are small and run first; the
+    /// rest are medium.
     #[arg(long, default_value = "3000", value_name = "STORIES")]
     pub most: u64,
-    /// How many threads; as many as there are processors where it is not given.
+    /// Number of threads (default: the number of CPUs).
     #[arg(long)]
     pub jobs: Option<usize>,
 }
 
 impl Args {
-    /// Those of the bugs that are meant.
+    /// Returns the bugs selected by `--only`, or all of them.
     ///
     /// # Errors
-    /// There is none of a name.
+    /// Returns an error if a name is unknown.
     pub fn choose<'a>(&self, all: &'a [Bug]) -> Result<Vec<&'a Bug>, String> {
         if self.only.is_empty() {
             return Ok(all.iter().collect());

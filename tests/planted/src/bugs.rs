@@ -1,4 +1,4 @@
-//! The planted bugs, as the files in `bugs` have them.
+//! Loads the planted bugs from the files in `bugs`.
 
 use serde::Deserialize;
 use std::{collections::BTreeMap, fs, path::Path};
@@ -6,50 +6,51 @@ use std::{collections::BTreeMap, fs, path::Path};
 /// A planted bug.
 #[derive(Clone, Debug)]
 pub struct Bug {
-    /// Its name, by what goes wrong.
+    /// The bug's name, which describes what goes wrong.
     pub name: String,
-    /// Its place among all, from 1.
+    /// The bug's 1-based index among all bugs.
     pub number: u16,
-    /// The file in `bugs` that has it.
+    /// The file in `bugs` that defines the bug.
     pub file: String,
-    /// What is written of it.
+    /// The bug's definition.
     pub spec: BugSpec,
 }
 
-/// What is written of a bug.
+/// The definition of a planted bug.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub struct BugSpec {
-    /// The rule of docs/rules.md that it breaks.
+    /// The rule in docs/rules.md that the bug violates.
     pub rule: String,
-    /// What the controller does wrong.
+    /// A description of the controller's faulty behavior.
     pub what: String,
-    /// What has to find it: `scenarios` that name the rule, `explore`, or an invariant that the search is expected to find
-    /// broken.
+    /// The tests that must detect the bug: `scenarios` (those that name the rule), `explore`, or
+    /// the invariant that the search is expected to find violated.
     pub found_by: Vec<String>,
-    /// The rows of tests/faults.md that it is one of.
+    /// The rows of tests/faults.md that the bug is an instance of.
     #[serde(default)]
     pub faults: Vec<u8>,
-    /// The changes to the source that plant it.
+    /// The source edits that plant the bug.
     pub edits: Vec<Edit>,
 }
 
-/// A change to a file: this text becomes that text. `PLANTED` is true where the bug is there.
+/// A text replacement in a source file. In the replacement, `PLANTED` evaluates to true while the
+/// bug is enabled.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Edit {
-    /// The file, from the top of the repository.
+    /// The file's path, relative to the repository root.
     pub file: String,
-    /// A text that is there once; blank space and line breaks do not count.
+    /// The text to replace, which must occur exactly once. Whitespace is ignored.
     pub text: String,
-    /// What it becomes.
+    /// The replacement text.
     pub becomes: String,
 }
 
-/// All that are written down in the repository at `root`, in order of their files and names.
+/// Loads all bugs of the repository at `root`, sorted by file and name.
 ///
 /// # Errors
-/// A file can't be read, or a name is there twice.
+/// Returns an error if a file cannot be read or a name is defined twice.
 pub fn all(root: &Path) -> Result<Vec<Bug>, String> {
     let dir = root.join("tests/planted/bugs");
     let with_path = |error: std::io::Error| format!("{}: {error}", dir.display());

@@ -1,4 +1,5 @@
-//! The copy of the source that the bugs are planted in. What has not changed in it stays as it is, so that it is soon built.
+//! Maintains the source copy in which the bugs are planted. Unchanged files are not rewritten,
+//! which keeps rebuilds fast.
 
 use crate::{
     bugs::{Bug, Edit},
@@ -11,20 +12,20 @@ use std::{
     process::Command,
 };
 
-/// Files with their changes, each with the bug that it is for.
+/// The edits for each file, each with the bug that it belongs to.
 type Files<'a> = BTreeMap<&'a str, Vec<(&'a Bug, &'a Edit)>>;
 
-/// The core's manifest, and how it comes to know of `switch`.
+/// The core's manifest, and the replacement that adds the dependency needed for `switch`.
 const MANIFEST: (&str, &str, &str) = (
     "core/Cargo.toml",
     "\n[dependencies]\n",
     "\n[dependencies]\nevenkeel-planted = { path = \"../tests/planted\" }\n",
 );
 
-/// Each file that a bug changes, with all of them in it.
+/// Returns the content of each file that a bug changes, with all bugs planted.
 ///
 /// # Errors
-/// What is wrong with each entry that no longer fits the source.
+/// Returns an error message for each entry that no longer matches the source.
 pub fn planted(root: &Path, bugs: &[Bug]) -> Result<BTreeMap<PathBuf, String>, Vec<String>> {
     let mut files = Files::new();
     for bug in bugs {
@@ -54,10 +55,11 @@ pub fn planted(root: &Path, bugs: &[Bug]) -> Result<BTreeMap<PathBuf, String>, V
     }
 }
 
-/// Copies the repository at `root`, as Git sees it, and plants the bugs in the copy.
+/// Copies the files that Git tracks or does not ignore from `root` to `copy`, and plants the bugs
+/// there.
 ///
 /// # Errors
-/// An entry does not fit, Git does not answer, or a file can't be read or written.
+/// Returns an error if an entry does not match, Git fails, or a file cannot be read or written.
 pub fn create(root: &Path, copy: &Path, bugs: &[Bug]) -> Result<(), String> {
     let mut planted = planted(root, bugs).map_err(|errors| errors.join("\n"))?;
     let (file, text, becomes) = MANIFEST;
@@ -104,7 +106,7 @@ pub fn create(root: &Path, copy: &Path, bugs: &[Bug]) -> Result<(), String> {
     remove_stale_files(copy, Path::new(""), &files).map_err(with_path)
 }
 
-/// A module that has moved would be there twice.
+/// Removes files that are no longer in the repository. Otherwise a moved module would exist twice.
 fn remove_stale_files(copy: &Path, dir: &Path, files: &BTreeSet<PathBuf>) -> io::Result<()> {
     for entry in fs::read_dir(copy.join(dir))? {
         let entry = entry?;

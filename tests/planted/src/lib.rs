@@ -1,7 +1,9 @@
-//! Bugs planted on purpose: each is a change to the core's source, written down in `bugs`, and made in a copy of it.
+//! Deliberately planted bugs. Each is an edit to the core's source that is defined in `bugs` and
+//! applied to a copy.
 //!
-//! The rooms: `bugs` reads what is written down, `text` makes the changes in a text, `copy` keeps the copy, `switch` says
-//! which bug a thread has, `args` is what the command is told.
+//! Modules: `bugs` loads the definitions, `text` applies edits to source text, `copy` maintains the
+//! copy, `switch` selects the bug that is enabled for a thread, and `args` defines the command
+//! line.
 
 pub mod args;
 pub mod bugs;

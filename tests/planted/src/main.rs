@@ -1,4 +1,5 @@
-//! `planted`: makes a copy of the source with all bugs in it, builds it, and lets the tests find them there.
+//! `planted`: creates a copy of the source with all bugs planted, builds it, and runs the tests
+//! that must detect them.
 
 use clap::Parser;
 use evenkeel_planted::{args::Args, bugs, copy};
@@ -51,7 +52,7 @@ fn run(args: &Args) -> Result<ExitCode, String> {
         ])
         .args(env::args_os().skip(1))
         .current_dir(&copy_dir)
-        // What others have built of the libraries is not built again.
+        // Share the target directory, so that dependencies are not rebuilt.
         .env("CARGO_TARGET_DIR", &target)
         .status()
         .map_err(|error| format!("cargo: {error}"))?;

@@ -1,4 +1,5 @@
-//! Which planted bug is there. One build has them all; each is there only while it is asked for.
+//! Selects the enabled planted bug. One build contains all bugs, and each is active only while it
+//! is enabled.
 
 use crate::bugs::Bug;
 use std::{
@@ -9,14 +10,15 @@ use std::{
 thread_local!(static HERE: Cell<u16> = const { Cell::new(0) });
 static EVERYWHERE: AtomicU16 = AtomicU16::new(0);
 
-/// Whether the bug of that number is there for this thread; what `PLANTED` stands for.
+/// Returns whether bug `number` is enabled for this thread. `PLANTED` expands to a call of this
+/// function.
 #[inline]
 #[must_use]
 pub fn is_on(number: u16) -> bool {
     HERE.get() == number || EVERYWHERE.load(Ordering::Relaxed) == number
 }
 
-/// Does something at its end, after a panic too.
+/// Runs a function on drop, including during a panic.
 struct OnDrop(fn());
 
 impl Drop for OnDrop {
@@ -25,14 +27,14 @@ impl Drop for OnDrop {
     }
 }
 
-/// Does something with that bug there, for this thread alone.
+/// Runs `act` with `bug` enabled for the current thread only.
 pub fn with_bug_on_thread<T>(bug: &Bug, act: impl FnOnce() -> T) -> T {
     HERE.set(bug.number);
     let _off = OnDrop(|| HERE.set(0));
     act()
 }
 
-/// Does something with that bug there, for all threads.
+/// Runs `act` with `bug` enabled for all threads.
 pub fn with_bug_globally<T>(bug: &Bug, act: impl FnOnce() -> T) -> T {
     EVERYWHERE.store(bug.number, Ordering::Relaxed);
     let _off = OnDrop(|| EVERYWHERE.store(0, Ordering::Relaxed));

@@ -1,9 +1,10 @@
-//! Plants bugs in a text. Blank space does not count when a text is looked for, so that it is found however it is laid out.
+//! Applies bug edits to source text. Matching ignores whitespace, so that it does not depend on
+//! formatting.
 
 use crate::bugs::{Bug, Edit};
 use std::ops::Range;
 
-/// A text without its blank space, and where each byte that is left was.
+/// A text with its whitespace removed, and the original offset of each remaining byte.
 struct Dense {
     text: String,
     offsets: Vec<usize>,
@@ -22,7 +23,8 @@ impl Dense {
         dense
     }
 
-    /// What of the text lies between those that stay on its left and on its right, with the blank space there.
+    /// Returns the original range of `whole` without its first `left` and last `right` bytes,
+    /// including the adjacent whitespace.
     fn between(&self, whole: Range<usize>, left: usize, right: usize) -> Range<usize> {
         let from = match left {
             0 => self.offsets[whole.start],
@@ -36,7 +38,7 @@ impl Dense {
     }
 }
 
-/// How many letters two texts have in common from their beginning, in bytes.
+/// Returns the length in bytes of the common prefix of two texts.
 fn common_prefix_len<'a>(
     a: impl Iterator<Item = char> + 'a,
     b: impl Iterator<Item = char> + 'a,
@@ -45,18 +47,18 @@ fn common_prefix_len<'a>(
     same.map(|(c, _)| c.len_utf8()).sum()
 }
 
-/// What is to be put in place of a part of the source.
+/// A replacement for a range of the source.
 struct Change<'a> {
     range: Range<usize>,
     text: String,
     bug: &'a Bug,
 }
 
-/// The source of a file with these bugs in it.
+/// Returns `source` with the given edits applied.
 ///
 /// # Errors
-/// What is wrong with each that can't be planted: its text is not there, or there more than once, or two get into each
-/// other's way.
+/// Returns an error message for each edit that cannot be applied: its text is missing or ambiguous,
+/// or it overlaps another edit.
 pub fn plant(source: &str, edits: &[(&Bug, &Edit)]) -> Result<String, Vec<String>> {
     let dense = Dense::of(source);
     let (mut changes, mut errors) = (Vec::new(), Vec::new());
@@ -95,7 +97,7 @@ pub fn plant(source: &str, edits: &[(&Bug, &Edit)]) -> Result<String, Vec<String
     Ok(planted)
 }
 
-/// Only what differs is changed, so that several bugs can name the same text.
+/// Computes the minimal change for an edit, so that several bugs can match the same text.
 fn change<'a>(source: &Dense, bug: &'a Bug, edit: &Edit) -> Result<Change<'a>, String> {
     let (old, new) = (Dense::of(&edit.text), Dense::of(&edit.becomes));
     if old.text.is_empty() || old.text == new.text {
@@ -120,7 +122,7 @@ fn change<'a>(source: &Dense, bug: &'a Bug, edit: &Edit) -> Result<Change<'a>, S
     };
     let mut range = source.between(start..start + old.text.len(), left, right);
     if left + right == old.text.len() {
-        // What is only put in leaves the blank space there to others.
+        // A pure insertion leaves the surrounding whitespace to other edits.
         range.end = range.start;
     }
     let on = format!("::evenkeel_planted::switch::is_on({})", bug.number);

@@ -1,4 +1,4 @@
-//! Each planted bug still fits the source, and says what there is to say of it.
+//! Checks that each planted bug still matches the source and has a complete definition.
 
 use evenkeel_planted::{
     bugs::{self, Bug, BugSpec, Edit},

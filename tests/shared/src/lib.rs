@@ -1,1 +1,1 @@
-//! Nothing: this crate is there for the features in its manifest.
+//! An empty crate that exists only to enable the dependency features in its manifest.

@@ -1,7 +1,8 @@
-//! Runs a control plane until its input ends, and says where its kubeconfig and its etcd are: for measuring, and for
-//! trying things out.
+//! Runs a control plane until stdin is closed, and prints its kubeconfig path and etcd address.
+//! Useful for benchmarks and experiments.
 //!
-//! `control-plane [NODES]`: with NODES, also scheduler, controller manager, and so many nodes that KWOK keeps.
+//! Usage: `control-plane [NODES]`. With NODES, it also runs the scheduler, the controller manager
+//! and that many KWOK nodes.
 
 use evenkeel_tests::control_plane::{ControlPlane, assets, missing_message};
 use std::{error::Error, io::Read};

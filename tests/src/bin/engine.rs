@@ -1,8 +1,10 @@
-//! An engine in a process of its own, for tests that look at what a fleet costs: `engine KUBECONFIG NAMESPACE FLEET
-//! [FLIGHT]`; with FLIGHT it writes a flight record there.
+//! A standalone engine process, for tests that measure a fleet's resource usage. Usage:
+//! `engine KUBECONFIG NAMESPACE FLEET [FLIGHT]`. If FLIGHT is given, a flight record is written to
+//! that path.
 //!
-//! Each line of its input is the number of executors that it wants. It writes what it is told, in the lines of
-//! `evenkeel run --format json` as far as tests read them, and ends its fleet when its input ends.
+//! Each line on stdin sets the target number of executors. Status updates and notices are printed
+//! in the format of `evenkeel run --format json`, limited to the fields that tests read. The fleet
+//! shuts down when stdin is closed.
 
 use evenkeel::{
     Event, Fleet, PodTemplate,
@@ -33,7 +35,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
     let pod =
         json!({"spec": {"containers": [{"name": "main", "image": "registry.example/worker:1"}]}});
     let mut config = evenkeel::defaults::config();
-    // What a fault has broken is to be found broken while the test looks.
+    // Use short timeouts, so that connections broken by a fault are detected within the test.
     config.seeing.watch_silence = Span::seconds(15);
     config.growing.request_timeout = Span::seconds(5);
     let mut group = evenkeel::defaults::group();
@@ -64,7 +66,8 @@ async fn main() -> Result<(), Box<dyn Error>> {
             event = running.events.recv() => match event {
                 Some(Event::Notice(notice)) => {
                     match &notice {
-                        // It has no work for anybody: whoever is too many may go (SHRINK-2).
+                        // This engine has no work, so every executor is idle and any surplus may be
+                        // removed (SHRINK-2).
                         Notice::Started { executor, .. } => {
                             handle.registered(*executor)?;
                             handle.idle(*executor, 0)?;

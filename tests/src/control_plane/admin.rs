@@ -1,10 +1,11 @@
-//! An administrator: what a test does to the cluster behind the fleet's back, as plain JSON over the API.
+//! An administrator client that tests use to change the cluster without the fleet's knowledge. It
+//! sends plain JSON to the API.
 
 use evenkeel::api::answer::Refused;
 use http::{Method, Request};
 use serde_json::{Value, json};
 
-/// Has every right.
+/// An API client with all permissions.
 #[derive(Clone)]
 pub struct Admin {
     client: kube::Client,
@@ -15,36 +16,36 @@ impl Admin {
         Self { client }
     }
 
-    /// GET.
+    /// Sends a GET request.
     ///
     /// # Errors
-    /// The server's refusal.
+    /// Returns an error if the server rejects the request.
     pub async fn get(&self, path: &str) -> Result<Value, Refused> {
         self.send(Method::GET, path, "application/json", None).await
     }
 
-    /// POST.
+    /// Sends a POST request.
     ///
     /// # Errors
-    /// The server's refusal.
+    /// Returns an error if the server rejects the request.
     pub async fn post(&self, path: &str, object: &Value) -> Result<Value, Refused> {
         self.send(Method::POST, path, "application/json", Some(object))
             .await
     }
 
-    /// PUT.
+    /// Sends a PUT request.
     ///
     /// # Errors
-    /// The server's refusal.
+    /// Returns an error if the server rejects the request.
     pub async fn put(&self, path: &str, object: &Value) -> Result<Value, Refused> {
         self.send(Method::PUT, path, "application/json", Some(object))
             .await
     }
 
-    /// PATCH, as a merge.
+    /// Sends a JSON merge patch.
     ///
     /// # Errors
-    /// The server's refusal.
+    /// Returns an error if the server rejects the request.
     pub async fn merge(&self, path: &str, patch: &Value) -> Result<Value, Refused> {
         self.send(
             Method::PATCH,
@@ -55,25 +56,25 @@ impl Admin {
         .await
     }
 
-    /// DELETE, with these options.
+    /// Sends a DELETE request with the given options.
     ///
     /// # Errors
-    /// The server's refusal.
+    /// Returns an error if the server rejects the request.
     pub async fn delete(&self, path: &str, options: &Value) -> Result<Value, Refused> {
         self.send(Method::DELETE, path, "application/json", Some(options))
             .await
     }
 
-    /// GET of something that is no JSON.
+    /// Sends a GET request and returns the response as plain text.
     ///
     /// # Errors
-    /// The server's refusal.
+    /// Returns an error if the server rejects the request.
     pub async fn text(&self, path: &str) -> Result<String, Refused> {
         let request = Request::get(path).body(Vec::new()).expect("a path");
         self.client.request_text(request).await.map_err(to_refused)
     }
 
-    /// Makes a namespace, and waits for nothing.
+    /// Creates a namespace without waiting for controllers to set it up.
     pub async fn create_namespace(&self, name: &str) {
         let object = json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}});
         self.post("/api/v1/namespaces", &object)
@@ -81,7 +82,7 @@ impl Admin {
             .unwrap_or_else(|error| panic!("namespace {name}: {error:?}"));
     }
 
-    /// Makes a node of 64 CPUs, 256 GiB and 1,000 pods, with these annotations.
+    /// Creates a node with 64 CPUs, 256 GiB, capacity for 1,000 pods and the given annotations.
     pub async fn create_node(&self, name: &str, annotations: Value) {
         let capacity = json!({"cpu": "64", "memory": "256Gi", "pods": "1000"});
         let object = json!({
@@ -94,7 +95,7 @@ impl Admin {
             .unwrap_or_else(|error| panic!("node {name}: {error:?}"));
     }
 
-    /// Whether the node is there and ready.
+    /// Returns whether the node exists and is ready.
     pub async fn node_is_ready(&self, name: &str) -> bool {
         let node = self.get(&format!("/api/v1/nodes/{name}")).await;
         let conditions = node
@@ -123,7 +124,7 @@ impl Admin {
     }
 }
 
-/// Code 0 where there was no answer.
+/// Converts a kube error to `Refused`. The code is 0 if there was no response.
 pub(crate) fn to_refused(error: kube::Error) -> Refused {
     let kube::Error::Api(status) = error else {
         return Refused {

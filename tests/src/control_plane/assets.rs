@@ -1,8 +1,8 @@
-//! Where the control plane's programs are, and what a test does where there are none.
+//! Locates the control plane binaries, and skips tests if they are missing.
 
 use std::path::PathBuf;
 
-/// The folder with the control plane's programs.
+/// Returns the directory that contains the control plane binaries.
 #[must_use]
 pub fn assets() -> Option<PathBuf> {
     let named = std::env::var_os("KUBEBUILDER_ASSETS").map(PathBuf::from);
@@ -14,26 +14,28 @@ pub fn assets() -> Option<PathBuf> {
     })
 }
 
-/// What is missing, and the way out.
+/// Returns the message that explains how to get the missing control plane.
 #[must_use]
 pub fn missing_message() -> String {
     "no control plane: build one by tests/control-plane/build.sh target/control-plane, or name one by KUBEBUILDER_ASSETS".into()
 }
 
-/// Whether a test of that name is to be skipped for want of a control plane: says so where it is. In CI (`CI` or
-/// `EVENKEEL_REQUIRE_CONTROL_PLANE` set) a missing control plane fails the test instead.
+/// Returns whether `test` must be skipped because there is no control plane, and prints a message
+/// if so. In CI (`CI` or `EVENKEEL_REQUIRE_CONTROL_PLANE` set), a missing control plane fails the
+/// test instead.
 ///
 /// # Panics
-/// Where a control plane is required and missing.
+/// Panics if a control plane is required but missing.
 #[must_use]
 pub fn should_skip(test: &str) -> bool {
     assets().is_none() && skip(test, &missing_message())
 }
 
-/// The same, of a test that needs kubectl as well: folders from before it was built have none.
+/// Like [`should_skip`], for a test that also needs kubectl, which older builds of the control
+/// plane lack.
 ///
 /// # Panics
-/// Where a control plane is required, and it or its kubectl is missing.
+/// Panics if a control plane is required, and it or its kubectl is missing.
 #[must_use]
 pub fn should_skip_without_kubectl(test: &str) -> bool {
     let missing = "no kubectl beside the control plane: build both by tests/control-plane/build.sh target/control-plane";
@@ -41,7 +43,7 @@ pub fn should_skip_without_kubectl(test: &str) -> bool {
     should_skip(test) || (!has_kubectl() && skip(test, missing))
 }
 
-/// Says that a test is skipped for want of something that can be built or installed.
+/// Reports that a test is skipped because a prerequisite has not been built or installed.
 pub(crate) fn skip(test: &str, missing: &str) -> bool {
     let required = ["CI", "EVENKEEL_REQUIRE_CONTROL_PLANE"].iter().any(|name| {
         std::env::var(name).is_ok_and(|value| !["", "0", "false"].contains(&value.as_str()))
@@ -51,7 +53,7 @@ pub(crate) fn skip(test: &str, missing: &str) -> bool {
     true
 }
 
-/// Returns from a test that needs a control plane where there is none (see [`should_skip`]).
+/// Returns early from a test if there is no control plane (see [`should_skip`]).
 #[macro_export]
 macro_rules! needs_control_plane {
     ($test:expr) => {

@@ -1,14 +1,15 @@
-//! The API server's audit log: what it was asked, by whom, when, and with what result.
+//! Reads the API server's audit log: each request with its user, time and result.
 
 use jiff::Timestamp;
 use serde::Deserialize;
 use std::path::Path;
 
-/// One request for pods or leases, as the API server saw it end (a watch: also begin).
+/// An audit event for a request on pods or leases, logged when the request completes (for a watch,
+/// also when it starts).
 #[derive(Clone, Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct AuditEvent {
-    /// `ResponseComplete`, or `ResponseStarted` for a watch that goes on.
+    /// `ResponseComplete`, or `ResponseStarted` for a watch that is still open.
     pub stage: String,
     /// Kubernetes' verb: `create`, `delete`, `get`, `list`, `patch`, `update`, `watch`.
     pub verb: String,
@@ -23,15 +24,15 @@ pub struct AuditEvent {
     object_ref: ObjectRef,
     #[serde(default)]
     response_status: ResponseStatus,
-    /// When it came.
+    /// When the server received the request.
     #[serde(rename = "requestReceivedTimestamp")]
     pub requested: Timestamp,
-    /// When this stage was reached.
+    /// When the request reached `stage`.
     #[serde(rename = "stageTimestamp")]
     pub responded: Timestamp,
 }
 
-/// Empty where the server did not know who it was.
+/// The authenticated user. Empty if the request was unauthenticated.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
 struct User {
@@ -60,7 +61,7 @@ impl AuditEvent {
         &self.object_ref.resource
     }
 
-    /// `status`, `binding`, `eviction`, or nothing.
+    /// Returns `status`, `binding`, `eviction`, or an empty string.
     #[must_use]
     pub fn subresource(&self) -> &str {
         &self.object_ref.subresource
@@ -72,26 +73,26 @@ impl AuditEvent {
         &self.object_ref.namespace
     }
 
-    /// The object's name; nothing for lists.
+    /// Returns the object's name, which is empty for lists.
     #[must_use]
     pub fn name(&self) -> &str {
         &self.object_ref.name
     }
 
-    /// The HTTP status code of the answer.
+    /// Returns the HTTP status code of the response.
     #[must_use]
     pub fn code(&self) -> u16 {
         self.response_status.code
     }
 
-    /// Who asked.
+    /// Returns the user that sent the request.
     #[must_use]
     pub fn user(&self) -> &str {
         &self.user.username
     }
 }
 
-/// Reads what the API servers have written into that folder so far, in order of their answers.
+/// Reads the audit logs of all API servers in `dir`, ordered by response time.
 pub(super) fn read(dir: &Path) -> Vec<AuditEvent> {
     let files = std::fs::read_dir(dir).into_iter().flatten().flatten();
     let logs = files.filter(|file| {
@@ -104,7 +105,7 @@ pub(super) fn read(dir: &Path) -> Vec<AuditEvent> {
     events
 }
 
-/// The last line may be half written.
+/// Reads one audit log, ignoring a partially written last line.
 fn read_log(path: &Path) -> Vec<AuditEvent> {
     let text = std::fs::read_to_string(path).unwrap_or_default();
     let whole = text.rsplit_once('\n').map_or("", |(whole, _)| whole);

@@ -1,4 +1,4 @@
-//! etcd itself, behind the API server's back: what a restore or a compaction does to the store.
+//! Direct access to etcd, bypassing the API server, to simulate restores and compactions.
 
 use base64::{Engine, engine::general_purpose::STANDARD};
 use http::Request;
@@ -7,7 +7,7 @@ use hyper::body::Bytes;
 use hyper_util::{client::legacy::Client, rt::TokioExecutor};
 use serde_json::{Value, json};
 
-/// The store behind the API server, by etcd's JSON gateway.
+/// A client for etcd's JSON gateway.
 pub struct Etcd {
     port: u16,
 }
@@ -17,20 +17,21 @@ impl Etcd {
         Self { port }
     }
 
-    /// Removes a pod from the store, as if it had never been: no API server sees it go.
+    /// Deletes a pod directly from etcd, as if it had never existed, without going through an API
+    /// server.
     ///
     /// # Panics
-    /// There was no such pod.
+    /// Panics if the pod does not exist.
     pub async fn erase_pod(&self, namespace: &str, name: &str) {
         let key = STANDARD.encode(format!("/registry/pods/{namespace}/{name}"));
         let response = self.post("kv/deleterange", &json!({"key": key})).await;
         assert_eq!(response["deleted"], "1", "{namespace}/{name}: {response}");
     }
 
-    /// Forgets all history before now.
+    /// Compacts all history before the current revision.
     ///
     /// # Panics
-    /// It could not.
+    /// Panics if the compaction fails.
     pub async fn compact(&self) {
         let key = STANDARD.encode("/");
         let response = self
@@ -46,10 +47,10 @@ impl Etcd {
         assert!(response["error"].is_null(), "{response}");
     }
 
-    /// Gives the space of forgotten history back to the disk; it answers nobody meanwhile.
+    /// Releases the disk space of compacted history. etcd serves no requests in the meantime.
     ///
     /// # Panics
-    /// It could not.
+    /// Panics if the defragmentation fails.
     pub async fn defragment(&self) {
         let response = self.post("maintenance/defragment", &json!({})).await;
         assert!(response["error"].is_null(), "{response}");

@@ -1,4 +1,5 @@
-//! What the control plane's programs read: keys, certificates, tokens, the audit policy, kubeconfigs.
+//! Generates the control plane's input files: keys, certificates, tokens, the audit policy and
+//! kubeconfigs.
 
 use rcgen::{BasicConstraints, CertificateParams, IsCa, Issuer, KeyPair};
 use serde_json::{Value, json};
@@ -9,7 +10,7 @@ use std::{
 
 const ADMIN: &str = "admin";
 
-/// Pods, claims and leases with who, when and what came of it; not what they contain.
+/// Logs requests for pods, claims and leases with their user, time and result, but without bodies.
 const AUDIT_POLICY: &str = "
 apiVersion: audit.k8s.io/v1
 kind: Policy
@@ -22,10 +23,10 @@ rules:
 - level: None
 ";
 
-/// Users that tests may grant rights to.
+/// Users that tests may grant permissions to.
 const USERS: [&str; 4] = ["fleet-controller", "nobody-much", "no-create", "no-delete"];
 
-/// The certificate that the API server gets when it is changed.
+/// File stem of the certificate that the API server gets on rotation.
 const NEXT_CERT: &str = "server-next";
 
 pub(super) fn write(dir: &Path, port: u16) {
@@ -73,7 +74,8 @@ pub(super) fn write(dir: &Path, port: u16) {
     );
 }
 
-/// Another certificate for the API server, by the same authority, and another token for that user.
+/// Replaces the API server's certificate with another from the same CA, and issues a new token for
+/// `user`.
 pub(super) fn rotate(dir: &Path, user: &str) {
     for extension in ["crt", "key"] {
         let next = dir.join(format!("{NEXT_CERT}.{extension}"));
@@ -100,7 +102,7 @@ pub(super) fn kubeconfig_for(dir: &Path, port: u16, user: &str) -> PathBuf {
     path
 }
 
-/// JSON, which is YAML too.
+/// Returns the content of a kubeconfig as JSON, which is also valid YAML.
 fn kubeconfig_json(dir: &Path, port: u16, credentials: Value) -> Value {
     json!({
         "apiVersion": "v1", "kind": "Config", "current-context": "test",
@@ -112,7 +114,8 @@ fn kubeconfig_json(dir: &Path, port: u16, credentials: Value) -> Value {
     })
 }
 
-/// The administrator's client configuration; made by hand, so that no proxy of the surroundings comes in.
+/// Returns the administrator's client config. It is built by hand so that proxy settings in the
+/// environment are ignored.
 pub(super) fn config(dir: &Path, port: u16) -> kube::Config {
     let url = format!("https://127.0.0.1:{port}").parse().expect("a URL");
     let mut config = kube::Config::new(url);
@@ -130,7 +133,7 @@ fn der(pem: &[u8]) -> Vec<u8> {
         .to_vec()
 }
 
-/// Writes a file that only we may read.
+/// Writes a file that only its owner can read.
 fn write_private(path: &Path, text: &str) {
     use std::os::unix::fs::OpenOptionsExt;
     let mut options = std::fs::File::options();

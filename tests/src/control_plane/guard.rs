@@ -1,9 +1,10 @@
-//! A program that does not outlive us.
+//! A child process that cannot outlive the test process.
 //!
-//! A shell stands between: it starts the program, then reads a pipe that only we hold the other end of. When we close
-//! it (drop, panic) or die in any way at all, SIGKILL included, the kernel ends the pipe and the shell kills the program.
-//! PR_SET_PDEATHSIG would need unsafe code, and follows the thread that spawned, not the process. SIGKILL, because on
-//! SIGTERM the API server waits for its watches to end.
+//! A wrapper shell starts the program and then reads from a pipe whose write end only this process
+//! holds. When the pipe is closed (on drop or panic) or this process dies for any reason, including
+//! SIGKILL, the shell reads EOF and kills the program. PR_SET_PDEATHSIG would need unsafe code, and
+//! is tied to the spawning thread instead of the process. The shell uses SIGKILL because on SIGTERM
+//! the API server waits for its watches to end.
 
 use crate::usage::first_child;
 use std::{
@@ -33,9 +34,10 @@ impl Guarded {
             .arg(program)
             .args(flags)
             .current_dir(dir)
-            // Loopback only: no proxy is to come between.
+            // Loopback traffic must not go through a proxy.
             .env("NO_PROXY", "127.0.0.1")
-            // What a terminal or a time limit sends to our group is not for them: they end when we do, at once.
+            // Use a separate process group, so that signals from a terminal or a timeout don't
+            // reach the child. It is killed as soon as this process exits.
             .process_group(0)
             .stdin(Stdio::piped())
             .stdout(log.try_clone().expect("a log file"))
@@ -49,7 +51,7 @@ impl Guarded {
         }
     }
 
-    /// The program's process, where the system says which it is.
+    /// Returns the PID of the wrapped program, if the OS exposes it.
     pub(super) fn pid(&self) -> Option<u32> {
         first_child(self.shell.id())
     }
@@ -58,7 +60,7 @@ impl Guarded {
 impl Drop for Guarded {
     fn drop(&mut self) {
         self.keepalive_pipe = None;
-        // Its status tells nothing: the program was killed.
+        // The exit status is meaningless, because the program was killed.
         let _ = self.shell.wait();
     }
 }

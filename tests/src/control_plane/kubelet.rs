@@ -1,4 +1,4 @@
-//! Playing the kubelet, on nodes that KWOK leaves alone: what a node does to a pod, one step at a time.
+//! Simulates a kubelet step by step, for pods on nodes that KWOK does not manage.
 
 use super::admin::Admin;
 use evenkeel::api::answer::Refused;
@@ -13,7 +13,7 @@ impl Admin {
     /// Binds the pod to a node, as a scheduler does. The node need not exist.
     ///
     /// # Errors
-    /// The server's refusal.
+    /// Returns an error if the server rejects the request.
     pub async fn bind(&self, namespace: &str, name: &str, node: &str) -> Result<Value, Refused> {
         let binding = json!({
             "apiVersion": "v1", "kind": "Binding", "metadata": {"name": name},
@@ -23,10 +23,10 @@ impl Admin {
             .await
     }
 
-    /// Merges this into the pod's status.
+    /// Merges `status` into the pod's status.
     ///
     /// # Errors
-    /// The server's refusal.
+    /// Returns an error if the server rejects the request.
     pub async fn patch_status(
         &self,
         namespace: &str,
@@ -37,10 +37,11 @@ impl Admin {
         self.merge(&path, &json!({"status": status})).await
     }
 
-    /// Sets a condition of the pod, and leaves the others: its type, whether it is so, why, and in words.
+    /// Sets one pod condition from its type, status, reason and message, and keeps the other
+    /// conditions.
     ///
     /// # Errors
-    /// The server's refusal.
+    /// Returns an error if the server rejects the request.
     pub async fn set_condition(
         &self,
         namespace: &str,
@@ -57,10 +58,10 @@ impl Admin {
             .await
     }
 
-    /// The pod's containers run.
+    /// Marks the pod as running and ready.
     ///
     /// # Errors
-    /// The server's refusal.
+    /// Returns an error if the server rejects the request.
     pub async fn set_running(&self, namespace: &str, name: &str) -> Result<Value, Refused> {
         let container = json!({"running": {"startedAt": "2026-01-01T00:00:00Z"}});
         let status = json!({
@@ -71,10 +72,11 @@ impl Admin {
         self.patch_status(namespace, name, status).await
     }
 
-    /// The main container runs with so much memory, and with a reason (`Deferred`, `Infeasible`), gets no more.
+    /// Reports that the main container runs with `bytes` of memory. `pending` is the reason
+    /// (`Deferred`, `Infeasible`) why a resize is still pending, if any.
     ///
     /// # Errors
-    /// The server's refusal.
+    /// Returns an error if the server rejects the request.
     pub async fn set_memory(
         &self,
         namespace: &str,
@@ -94,10 +96,10 @@ impl Admin {
         self.patch_status(namespace, name, status).await
     }
 
-    /// The main container waits, for this reason (`ImagePullBackOff`).
+    /// Marks the main container as waiting for `reason`, such as `ImagePullBackOff`.
     ///
     /// # Errors
-    /// The server's refusal.
+    /// Returns an error if the server rejects the request.
     pub async fn set_waiting(
         &self,
         namespace: &str,
@@ -110,10 +112,11 @@ impl Admin {
         self.patch_status(namespace, name, status).await
     }
 
-    /// The main container ends with this code and reason (`Completed`, `Error`, `OOMKilled`), and so does the pod.
+    /// Marks the main container and the pod as terminated, with the given exit code and reason
+    /// (`Completed`, `Error`, `OOMKilled`).
     ///
     /// # Errors
-    /// The server's refusal.
+    /// Returns an error if the server rejects the request.
     pub async fn finish(
         &self,
         namespace: &str,
@@ -130,10 +133,10 @@ impl Admin {
         self.patch_status(namespace, name, status).await
     }
 
-    /// The node has stopped the pod's containers and lets it go: a delete without grace.
+    /// Deletes the pod with no grace period, as a kubelet does once it has stopped the containers.
     ///
     /// # Errors
-    /// The server's refusal.
+    /// Returns an error if the server rejects the request.
     pub async fn force_delete(&self, namespace: &str, name: &str) -> Result<Value, Refused> {
         self.delete(
             &pod_path(namespace, name),
@@ -145,7 +148,7 @@ impl Admin {
     /// Evicts the pod through the eviction API.
     ///
     /// # Errors
-    /// The server's refusal.
+    /// Returns an error if the server rejects the request.
     pub async fn evict(&self, namespace: &str, name: &str) -> Result<Value, Refused> {
         let eviction = json!({"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": name, "namespace": namespace}});
         self.post(

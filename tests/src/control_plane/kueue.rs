@@ -1,4 +1,5 @@
-//! Kueue beside the control plane, as its own manifests install it: only its Deployment's pod is played here.
+//! Installs Kueue on the control plane from its own manifests. A local process stands in for the
+//! pod of its Deployment.
 
 use super::{ControlPlane, TIMEOUT, free_port};
 use base64::{Engine as _, engine::general_purpose::STANDARD};
@@ -15,16 +16,17 @@ const KINDS: [&str; 5] = [
 ];
 
 impl ControlPlane {
-    /// Whether Kueue was built with the control plane: `tests/control-plane/build.sh FOLDER kueue`.
+    /// Returns whether Kueue was built along with the control plane:
+    /// `tests/control-plane/build.sh DIR kueue`.
     #[must_use]
     pub fn has_kueue() -> bool {
         super::assets().is_some_and(|dir| dir.join("kueue").exists())
     }
 
-    /// Starts Kueue for single pods, and waits until it takes them.
+    /// Starts Kueue with the plain pod integration, and waits until it accepts requests.
     ///
     /// # Panics
-    /// It does not start in time, or refuses a queue.
+    /// Panics if Kueue does not start in time or rejects a queue.
     pub async fn start_kueue(&mut self) {
         let (port, health, admin) = (free_port(), free_port(), self.admin());
         let all = std::fs::read_to_string(self.assets.join("kueue.yaml")).expect("its manifests");
@@ -35,7 +37,7 @@ impl ControlPlane {
             kinds.into_iter().any(|kind| KINDS.contains(&kind))
         };
         let all: Vec<_> = all.split("\n---\n").filter(wanted).collect();
-        // Its Service leads to this machine, where 443 may be taken.
+        // The webhook Service points to this machine, where port 443 may be in use.
         let name = "name: kueue-webhook-service\n";
         let manifests = all.join("\n---\n");
         let lines = manifests.split_inclusive('\n').map(|line| {
@@ -68,7 +70,7 @@ impl ControlPlane {
             "kueue",
             &[&config, "--feature-gates=VisibilityOnDemand=false"],
         );
-        // A kubelet would mount them.
+        // Write the certificates to disk, where a kubelet would mount them.
         let deadline = Instant::now() + TIMEOUT;
         let secret = loop {
             let path = format!("{NAMESPACE}/secrets/kueue-webhook-server-cert");
@@ -92,10 +94,11 @@ impl ControlPlane {
         }
     }
 
-    /// Makes a queue of that name in that namespace, with so many CPUs; `path` is that of its ClusterQueue.
+    /// Creates a LocalQueue and a ClusterQueue with a quota of `cpu` CPUs, and returns the
+    /// ClusterQueue's API path.
     ///
     /// # Panics
-    /// Kueue refuses it.
+    /// Panics if Kueue rejects a queue.
     pub async fn add_queue(&self, namespace: &str, name: &str, cpu: u32) -> String {
         let (admin, group) = (self.admin(), "/apis/kueue.x-k8s.io/v1beta2");
         let object = |kind: &str, spec: Value| json!({"apiVersion": "kueue.x-k8s.io/v1beta2", "kind": kind, "metadata": {"name": name}, "spec": spec});

@@ -1,4 +1,4 @@
-//! Cases that share one control plane, each a test with a name of its own.
+//! Runs test cases that share one control plane, each as a separately named test.
 
 use super::TestEnv;
 use crate::control_plane::should_skip;
@@ -7,10 +7,10 @@ use libtest_mimic::{Arguments, Trial};
 use std::{panic::AssertUnwindSafe, sync::Arc};
 use tokio::{runtime::Runtime, sync::Mutex};
 
-/// One case.
+/// A test case.
 pub type Case = for<'a> fn(&'a mut TestEnv) -> LocalBoxFuture<'a, ()>;
 
-/// The cases of a test: `cases! { ROOM: CASE, CASE; … }`, where each room is a module.
+/// Lists the cases of a suite: `cases! { MODULE: CASE, CASE; … }`.
 #[macro_export]
 macro_rules! cases {
     ($($room:ident: $($case:ident),+;)+) => {
@@ -22,14 +22,14 @@ macro_rules! cases {
     };
 }
 
-/// Runs the cases that the command line asks for, one after the other, each so many times in a row, and ends the process.
-/// `prepare` comes before all, where any is run.
+/// Runs the cases selected on the command line sequentially, each `rounds` times in a row, and
+/// exits the process. `prepare` is called once beforehand, if any case will run.
 ///
 /// # Panics
-/// In CI, where there is no control plane.
+/// Panics in CI if there is no control plane.
 pub fn run(test: &str, rounds: usize, cases: &[(&'static str, Case)], prepare: fn()) -> ! {
     let mut arguments = Arguments::from_args();
-    // They share one server, some stop it, and all look at the time.
+    // The cases share one server, some of them stop it, and all are timing-sensitive.
     arguments.test_threads = Some(1);
     let missing = !arguments.list && should_skip(test);
     let runtime = Arc::new(Runtime::new().expect("a runtime"));
@@ -47,7 +47,7 @@ pub fn run(test: &str, rounds: usize, cases: &[(&'static str, Case)], prepare: f
                 stage.round = round;
                 let run = || runtime.block_on(case(&mut stage));
                 let failed = std::panic::catch_unwind(AssertUnwindSafe(run));
-                // A case that failed midway may have left something down.
+                // A case that failed midway may have left a component stopped.
                 runtime.block_on(stage.plane.restart_stopped());
                 if let Err(panic) = failed {
                     if rounds > 1 {
@@ -61,7 +61,7 @@ pub fn run(test: &str, rounds: usize, cases: &[(&'static str, Case)], prepare: f
         trial.with_ignored_flag(missing)
     });
     let conclusion = libtest_mimic::run(&arguments, trials.collect());
-    // Before the process ends: exit runs no destructors.
+    // Drop explicitly, because `exit` runs no destructors.
     drop(stage);
     conclusion.exit()
 }

@@ -1,4 +1,4 @@
-//! `evenkeel` as a child process.
+//! Runs `evenkeel` as a child process.
 
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
@@ -15,11 +15,11 @@ use tokio::{
     task::JoinHandle,
 };
 
-/// The command's binary, of the same profile as this program: built the first time that it is asked for, unless
-/// `EVENKEEL_BIN` names one.
+/// Returns the path of the `evenkeel` binary. Unless `EVENKEEL_BIN` is set, it is built on first
+/// use with the same profile as this program.
 ///
 /// # Panics
-/// It does not build.
+/// Panics if the build fails.
 #[must_use]
 pub fn binary() -> &'static Path {
     static BINARY: OnceLock<PathBuf> = OnceLock::new();
@@ -37,8 +37,8 @@ pub fn binary() -> &'static Path {
     })
 }
 
-/// A build of the workspace that starts as from a shell: what cargo tells a test of the test's own package would have
-/// other crates built anew.
+/// Returns a workspace build with the environment that a shell would have. The package variables
+/// that cargo sets for a test would cause other crates to be rebuilt.
 #[must_use]
 pub fn cargo_build() -> escargot::CargoBuild {
     let manifest = crate::control_plane::workspace().join("Cargo.toml");
@@ -53,7 +53,7 @@ pub fn cargo_build() -> escargot::CargoBuild {
         .manifest_path(manifest)
 }
 
-/// A call of the command.
+/// A builder for an invocation of `evenkeel` or another program.
 #[derive(Clone, Debug, Default)]
 pub struct Command {
     program: Option<PathBuf>,
@@ -61,37 +61,37 @@ pub struct Command {
     environment: Vec<(&'static str, OsString)>,
 }
 
-/// A line that the command wrote.
+/// A line of the command's output.
 #[derive(Clone, Debug)]
 pub struct Line {
-    /// When we read it.
+    /// When the line was read.
     pub at: Instant,
-    /// The line.
+    /// The text of the line.
     pub text: String,
-    /// Its JSON; null where it is none.
+    /// The line parsed as JSON, or null if it is not JSON.
     pub json: Value,
 }
 
 impl Line {
-    /// Whether it is a JSON line of that type.
+    /// Returns whether this is a JSON line of type `kind`.
     #[must_use]
     pub fn is(&self, kind: &str) -> bool {
         self.json["type"] == kind
     }
 
-    /// Whether it tells of such a notice.
+    /// Returns whether this line reports the given notice.
     #[must_use]
     pub fn notice(&self, notice: &str) -> bool {
         self.is("notice") && self.json["notice"] == notice
     }
 
-    /// The executor that it is about.
+    /// Returns the executor that the line refers to.
     #[must_use]
     pub fn executor(&self) -> &str {
         self.json["executor"].as_str().unwrap_or_default()
     }
 
-    /// Whether it is a status, and says that the fleet is at its target.
+    /// Returns whether this is a status line that reports the fleet at its target.
     #[must_use]
     pub fn at_target(&self) -> bool {
         self.is("status") && self.json["at_target"] == true
@@ -100,27 +100,27 @@ impl Line {
 
 type Lines = Arc<Mutex<Vec<Line>>>;
 
-/// How it ended, and all that it wrote.
+/// The exit status and complete output of a command.
 #[derive(Clone, Debug)]
 pub struct Output {
-    /// Its status.
+    /// The exit status.
     pub status: ExitStatus,
-    /// Its standard output.
+    /// The lines written to stdout.
     pub out: Vec<Line>,
-    /// Its standard error.
+    /// The lines written to stderr.
     pub err: Vec<Line>,
-    /// How long it ran.
+    /// How long the command ran.
     pub elapsed: Duration,
 }
 
 impl Output {
-    /// Its exit code; None: a signal ended it.
+    /// Returns the exit code, or `None` if the command was killed by a signal.
     #[must_use]
     pub fn code(&self) -> Option<i32> {
         self.status.code()
     }
 
-    /// What it wrote to standard error.
+    /// Returns stderr as text.
     #[must_use]
     pub fn errors(&self) -> String {
         self.err
@@ -129,7 +129,7 @@ impl Output {
             .collect()
     }
 
-    /// What it wrote to standard output.
+    /// Returns stdout as text.
     #[must_use]
     pub fn text(&self) -> String {
         self.out
@@ -141,7 +141,7 @@ impl Output {
     /// The summary: the last line of `--format json`.
     ///
     /// # Panics
-    /// There is none.
+    /// Panics if the last line is not a summary.
     #[must_use]
     pub fn summary(&self) -> &Value {
         let last = self.out.last().filter(|line| line.is("summary"));
@@ -152,13 +152,13 @@ impl Output {
 }
 
 impl Command {
-    /// `evenkeel`, with nothing.
+    /// Returns an invocation of `evenkeel` without arguments.
     #[must_use]
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// Another program, which can be told something: see [`Child::tell`].
+    /// Returns an invocation of another program, with piped stdin: see [`Child::write_line`].
     #[must_use]
     pub fn with_program(program: impl Into<PathBuf>) -> Self {
         Self {
@@ -167,14 +167,14 @@ impl Command {
         }
     }
 
-    /// With one more argument.
+    /// Adds an argument.
     #[must_use]
     pub fn arg(mut self, argument: impl AsRef<OsStr>) -> Self {
         self.arguments.push(argument.as_ref().to_owned());
         self
     }
 
-    /// With more arguments.
+    /// Adds several arguments.
     #[must_use]
     pub fn args<S: AsRef<OsStr>>(mut self, arguments: impl IntoIterator<Item = S>) -> Self {
         for argument in arguments {
@@ -183,15 +183,16 @@ impl Command {
         self
     }
 
-    /// With that in its environment.
+    /// Sets an environment variable.
     #[must_use]
     pub fn env(mut self, name: &'static str, value: impl AsRef<OsStr>) -> Self {
         self.environment.push((name, value.as_ref().to_owned()));
         self
     }
 
-    /// The same in a container, as far as that is about processes: it sees its own alone, and has the host's name. None where
-    /// this machine does not let us make one.
+    /// Runs the command in its own PID namespace, like a container: it sees only its own processes,
+    /// but has the host's name. Returns `None` if this machine does not allow creating the
+    /// namespace.
     #[must_use]
     pub fn in_a_container(mut self) -> Option<Self> {
         const UNSHARE_FLAGS: [&str; 4] = ["--pid", "--fork", "--mount-proc", "--kill-child"];
@@ -215,10 +216,10 @@ impl Command {
         Some(self)
     }
 
-    /// Starts it. It is killed when the child is dropped.
+    /// Starts the command. The process is killed when the `Child` is dropped.
     ///
     /// # Panics
-    /// It does not start.
+    /// Panics if the command cannot be started.
     #[must_use]
     pub fn start(self) -> Child {
         let input = match self.program {
@@ -229,7 +230,8 @@ impl Command {
         let mut command = process::Command::new(program);
         let child = command
             .args(&self.arguments)
-            // What a terminal sends to our group is not for it.
+            // Use a separate process group, so that signals from the terminal don't reach the
+            // child.
             .process_group(0)
             .env("NO_PROXY", "127.0.0.1")
             .env_remove("KUBECONFIG")
@@ -255,10 +257,10 @@ impl Command {
         }
     }
 
-    /// Starts it, and waits for its end.
+    /// Starts the command and waits for it to exit.
     ///
     /// # Panics
-    /// It does not end in time.
+    /// Panics on timeout.
     pub async fn run(self, timeout: Duration) -> Output {
         self.start().wait_with_output(timeout).await
     }
@@ -287,48 +289,48 @@ pub struct Child {
 }
 
 impl Child {
-    /// When it was started.
+    /// Returns the time at which the command was started.
     #[must_use]
     pub fn started(&self) -> Instant {
         self.started
     }
 
-    /// Its process.
+    /// Returns the process ID.
     ///
     /// # Panics
-    /// It has ended.
+    /// Panics if the process has exited.
     #[must_use]
     pub fn pid(&self) -> u32 {
         self.child.id().expect("it runs")
     }
 
-    /// Writes a line to its standard input.
+    /// Writes a line to the child's stdin.
     ///
     /// # Panics
-    /// It reads none, or has ended.
+    /// Panics if stdin is not piped or the process has exited.
     pub async fn write_line(&mut self, line: &str) {
         let input = self.child.stdin.as_mut().expect("it is told things");
         let written = input.write_all(format!("{line}\n").as_bytes()).await;
         written.unwrap_or_else(|error| panic!("{error}\n{}", self.tail()));
     }
 
-    /// Ends its standard input.
+    /// Closes the child's stdin.
     pub fn close_stdin(&mut self) {
         self.child.stdin = None;
     }
 
-    /// What it wrote to standard output so far.
+    /// Returns the lines written to stdout so far.
     #[must_use]
     pub fn out(&self) -> Vec<Line> {
         lock(&self.out).clone()
     }
 
-    /// Whether a line so far is such.
+    /// Returns whether any line so far matches `predicate`.
     pub fn wrote(&self, predicate: impl Fn(&Line) -> bool) -> bool {
         lock(&self.out).iter().any(predicate)
     }
 
-    /// The last line that is such.
+    /// Returns the last line that matches `predicate`.
     pub fn last(&self, predicate: impl Fn(&Line) -> bool) -> Option<Line> {
         lock(&self.out)
             .iter()
@@ -337,10 +339,10 @@ impl Child {
             .cloned()
     }
 
-    /// Waits for a line that is such.
+    /// Waits for a line that matches `predicate`.
     ///
     /// # Panics
-    /// There is none in time, or it has ended without.
+    /// Panics on timeout, or if the process exits without writing such a line.
     pub async fn wait_for_line(
         &mut self,
         what: &str,
@@ -350,10 +352,10 @@ impl Child {
         self.wait_for_line_from(0, what, timeout, predicate).await
     }
 
-    /// Waits for a line that is such, the first `from` lines aside.
+    /// Waits for a line that matches `predicate`, skipping the first `from` lines.
     ///
     /// # Panics
-    /// There is none in time, or it has ended without.
+    /// Panics on timeout, or if the process exits without writing such a line.
     pub async fn wait_for_line_from(
         &mut self,
         from: usize,
@@ -381,7 +383,7 @@ impl Child {
         }
     }
 
-    /// The last lines, for messages.
+    /// Returns the last lines of stdout and stderr, for failure messages.
     #[must_use]
     pub fn tail(&self) -> String {
         let tail_of = |lines: &Lines| {
@@ -396,26 +398,27 @@ impl Child {
     /// Sends a signal.
     ///
     /// # Panics
-    /// It has ended.
+    /// Panics if the process has exited.
     pub fn signal(&self, signal: Signal) {
         let pid = Pid::from_raw(self.pid().cast_signed());
         kill_process(pid.expect("it runs"), signal).expect("it is ours");
     }
 
-    /// Kills it by SIGKILL, and waits until it is gone.
+    /// Sends SIGKILL and waits for the process to exit.
     pub async fn kill(&mut self) {
         self.child.kill().await.expect("it is ours");
     }
 
-    /// Waits until it is over; [`ended`](Self::ended) tells how that was.
+    /// Waits for the process to exit. Use [`wait_with_output`](Self::wait_with_output) to get the
+    /// result.
     pub async fn wait(&mut self) {
         self.child.wait().await.expect("it is ours");
     }
 
-    /// Waits for its end.
+    /// Waits for the process to exit, and returns its status and output.
     ///
     /// # Panics
-    /// It does not end in time.
+    /// Panics on timeout.
     pub async fn wait_with_output(mut self, timeout: Duration) -> Output {
         let status = match tokio::time::timeout(timeout, self.child.wait()).await {
             Ok(status) => status.expect("a status"),

@@ -1,25 +1,26 @@
-//! What the audit log says of a fleet: which creates there were, how fast, and how its lease was taken.
+//! Derives facts about a fleet from the audit log: its pod creates, their rate, and how its lease
+//! was acquired.
 
 use crate::control_plane::AuditEvent;
 use jiff::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// A create of a pod: when it came, when it was answered, with what.
+/// A pod create request, with its timing and result.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CreateRequest {
-    /// The pod.
+    /// The pod's name.
     pub name: String,
-    /// When it came to the server.
+    /// When the server received the request.
     pub requested: Timestamp,
-    /// When it was answered.
+    /// When the server responded.
     pub responded: Timestamp,
     /// The HTTP status code.
     pub code: u16,
-    /// Who asked.
+    /// The user that sent the request.
     pub user: String,
 }
 
-/// All POSTs of pods in the namespace, whatever came of them, in order of their coming.
+/// Returns all pod POST requests in the namespace, successful or not, in order of arrival.
 #[must_use]
 pub fn creates(audit: &[AuditEvent], namespace: &str) -> Vec<CreateRequest> {
     let mut creates: Vec<_> = audit
@@ -42,7 +43,7 @@ pub fn creates(audit: &[AuditEvent], namespace: &str) -> Vec<CreateRequest> {
     creates
 }
 
-/// Those that made a pod.
+/// Returns the create requests that succeeded.
 #[must_use]
 pub fn created(audit: &[AuditEvent], namespace: &str) -> Vec<CreateRequest> {
     let mut creates = creates(audit, namespace);
@@ -50,13 +51,13 @@ pub fn created(audit: &[AuditEvent], namespace: &str) -> Vec<CreateRequest> {
     creates
 }
 
-/// The names among them.
+/// Returns the distinct pod names in `creates`.
 #[must_use]
 pub fn names(creates: &[CreateRequest]) -> BTreeSet<&str> {
     creates.iter().map(|create| &*create.name).collect()
 }
 
-/// The names that were made more than once.
+/// Returns the names of pods that were created more than once.
 #[must_use]
 pub fn duplicates(created: &[CreateRequest]) -> Vec<&str> {
     let mut times: BTreeMap<&str, usize> = BTreeMap::new();
@@ -67,7 +68,7 @@ pub fn duplicates(created: &[CreateRequest]) -> Vec<&str> {
     times.into_keys().collect()
 }
 
-/// From the coming of the first to the answer of the last, in seconds.
+/// Returns the seconds from the first request's arrival to the last response.
 #[must_use]
 pub fn elapsed_seconds(created: &[CreateRequest]) -> Option<f64> {
     let first = created.iter().map(|create| create.requested).min()?;
@@ -75,16 +76,18 @@ pub fn elapsed_seconds(created: &[CreateRequest]) -> Option<f64> {
     Some(last.duration_since(first).as_secs_f64())
 }
 
-/// Creates a second, from the coming of the first to the answer of the last.
+/// Returns the creates per second, measured from the first request's arrival to the last response.
 #[must_use]
 #[allow(clippy::cast_precision_loss, reason = "a few thousand pods")]
 pub fn per_second(created: &[CreateRequest]) -> f64 {
     elapsed_seconds(created).map_or(0.0, |seconds| created.len() as f64 / seconds)
 }
 
-/// How often the lease in that namespace was read after that moment, until it was written. None: it was not written.
+/// Returns how many times the lease in `namespace` was read between `after` and the next write, or
+/// `None` if it was not written.
 ///
-/// Whoever waits for a lease reads it again and again: this tells whether one waited, however slow the machine is.
+/// A driver that waits for a lease polls it, so this shows whether it had to wait, regardless of
+/// the machine's speed.
 #[must_use]
 pub fn reads_until_leased(
     audit: &[AuditEvent],
@@ -98,7 +101,7 @@ pub fn reads_until_leased(
         .collect();
     requests.sort_by_key(|event| event.requested);
     let read = requests.iter().position(|event| event.verb == "get")?;
-    // A write before the first read is a late one of its last holder.
+    // A write before the first read is a late write by the previous holder.
     requests[read..]
         .iter()
         .position(|event| event.verb != "get")

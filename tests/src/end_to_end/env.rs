@@ -1,4 +1,5 @@
-//! A control plane with KWOK nodes, and fleets in namespaces of their own.
+//! The end-to-end test environment: a control plane with KWOK nodes, and fleets that each have
+//! their own namespace.
 
 use super::{Command, Link, PodObserver, Proxy};
 use crate::{
@@ -14,23 +15,23 @@ use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
 use tempfile::TempDir;
 
-/// Whom the command runs as: it has the rights that `KubeCluster` asks for, and no other.
+/// The user that the command runs as. It has exactly the permissions that `KubeCluster` requires.
 pub const USER: &str = "fleet-controller";
 
-/// A control plane where pods are scheduled and run, for one case at a time.
+/// A control plane on which pods are scheduled and run, used by one test case at a time.
 pub struct TestEnv {
     /// The control plane.
     pub plane: ControlPlane,
-    /// An administrator.
+    /// An administrator client.
     pub admin: Admin,
-    /// How many times the case was played before.
+    /// How many times the current case has already run.
     pub round: usize,
     kubeconfig: PathBuf,
     dir: TempDir,
 }
 
 impl TestEnv {
-    /// Starts it.
+    /// Starts a new control plane and sets up the environment.
     pub async fn start() -> Self {
         let builder = ControlPlane::builder()
             .scheduler(true)
@@ -39,7 +40,7 @@ impl TestEnv {
         Self::with_control_plane(builder.start().await).await
     }
 
-    /// On a control plane that runs.
+    /// Sets up the environment on a running control plane.
     pub async fn with_control_plane(plane: ControlPlane) -> Self {
         let admin = plane.admin();
         let kubeconfig = plane.kubeconfig_for(USER);
@@ -53,19 +54,20 @@ impl TestEnv {
         }
     }
 
-    /// Our own folder.
+    /// Returns the environment's temporary directory.
     #[must_use]
     pub fn dir(&self) -> &Path {
         self.dir.path()
     }
 
-    /// The kubeconfig that the command gets.
+    /// Returns the kubeconfig that the command runs with.
     #[must_use]
     pub fn kubeconfig(&self) -> &Path {
         &self.kubeconfig
     }
 
-    /// A fleet of that name in a new namespace of that name; in later rounds, the round's number is added.
+    /// Creates a namespace called `name` and returns a fleet of the same name. In later rounds, the
+    /// round number is appended.
     pub async fn fleet(&self, name: &str) -> Fleet {
         let name = match self.round {
             0 => name.to_owned(),
@@ -81,21 +83,22 @@ impl TestEnv {
         }
     }
 
-    /// A kubeconfig for another user, who has these rights (a role's rules) instead of [`permissions`]. Asked for again, the
-    /// user has them from then on.
+    /// Returns a kubeconfig for another user, which gets the Role rules `rules` instead of
+    /// [`permissions`]. Calling this again for the same user replaces its rules.
     pub async fn user(&self, name: &str, rules: Value) -> PathBuf {
         grant(&self.admin, name, rules).await;
         self.plane.kubeconfig_for(name)
     }
 
-    /// A link to the API server, and the kubeconfig that leads through it, as the command's user.
+    /// Starts a link to the API server, and returns it with a kubeconfig that connects through it
+    /// as the command's user.
     pub async fn link(&self) -> (Link, PathBuf) {
         let link = Link::to(self.plane.port()).await;
         let kubeconfig = self.plane.kubeconfig_via(USER, link.port());
         (link, kubeconfig)
     }
 
-    /// A proxy to the API server, as the command's user.
+    /// Starts a proxy to the API server that authenticates as the command's user.
     pub async fn proxy(&self) -> Proxy {
         let kubeconfig = Kubeconfig::read_from(&self.kubeconfig).expect("a kubeconfig");
         let config =
@@ -108,10 +111,10 @@ impl TestEnv {
     }
 }
 
-/// The rights that users are told to give, as a role's rules; those on pods come first.
+/// Returns the Role rules from the example manifest for users. The rules for pods come first.
 ///
 /// # Panics
-/// There is no role in the manifest.
+/// Panics if the manifest contains no Role.
 #[must_use]
 pub fn permissions() -> Value {
     let objects = manifests::objects("driver-rights.yaml");
@@ -119,7 +122,7 @@ pub fn permissions() -> Value {
     role.expect("a role")["rules"].take()
 }
 
-/// Gives a user these rights, and no other.
+/// Grants `user` exactly the given rules.
 async fn grant(admin: &Admin, user: &str, rules: Value) {
     const ROLES: &str = "/apis/rbac.authorization.k8s.io/v1/clusterroles";
     let role = json!({"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole",
@@ -137,11 +140,11 @@ async fn grant(admin: &Admin, user: &str, rules: Value) {
     }
 }
 
-/// A fleet, its namespace, and what is seen of it.
+/// A fleet under test, with its namespace and an independent pod watch.
 pub struct Fleet {
-    /// Its name, and its namespace's.
+    /// The name of both the fleet and its namespace.
     pub name: String,
-    /// What we see ourselves.
+    /// The test's own view of the fleet's pods.
     pub observer: PodObserver,
     dir: PathBuf,
     kubeconfig: PathBuf,
@@ -149,10 +152,11 @@ pub struct Fleet {
 }
 
 impl Fleet {
-    /// The fleet's cluster, for a fleet that is kept in this process by that user.
+    /// Connects to the fleet's cluster with the given kubeconfig, for a fleet that runs inside the
+    /// test process.
     ///
     /// # Panics
-    /// The kubeconfig is no good.
+    /// Panics if the kubeconfig is invalid.
     pub async fn cluster(&self, kubeconfig: &Path) -> KubeCluster {
         let options = KubeOptions {
             kubeconfig: Some(kubeconfig.to_owned()),
@@ -163,7 +167,7 @@ impl Fleet {
         cluster.expect("a good kubeconfig")
     }
 
-    /// Writes a fleet file with one group of that target, and these shutdown and config.
+    /// Writes a fleet file with a single group, and the given target, shutdown mode and config.
     #[must_use]
     pub fn file(&self, target: usize, shutdown: &str, config: Value) -> PathBuf {
         let group = json!({"target": target, "image": "registry.example/worker:1",
@@ -183,10 +187,10 @@ impl Fleet {
         self.write("fleet.yaml", &file.to_string())
     }
 
-    /// Writes a file of the fleet's own.
+    /// Writes a file that belongs to this fleet.
     ///
     /// # Panics
-    /// It can't be written.
+    /// Panics if the file cannot be written.
     #[must_use]
     pub fn write(&self, name: &str, text: &str) -> PathBuf {
         let path = self.path(name);
@@ -194,19 +198,19 @@ impl Fleet {
         path
     }
 
-    /// Where a file of the fleet's own is.
+    /// Returns the path of a file that belongs to this fleet.
     #[must_use]
     pub fn path(&self, name: &str) -> PathBuf {
         self.dir.join(format!("{}-{name}", self.name))
     }
 
-    /// `evenkeel run FILE` in the fleet's namespace.
+    /// Returns the command `evenkeel run FILE` for the fleet's namespace.
     #[must_use]
     pub fn run(&self, file: &Path) -> Command {
         self.run_with_kubeconfig(file, &self.kubeconfig)
     }
 
-    /// `evenkeel run FILE` in the fleet's namespace, by that kubeconfig.
+    /// Like `run`, but with the given kubeconfig.
     #[must_use]
     pub fn run_with_kubeconfig(&self, file: &Path, kubeconfig: &Path) -> Command {
         Command::new()
@@ -214,11 +218,12 @@ impl Fleet {
             .arg(file)
             .arg("--kubeconfig")
             .arg(kubeconfig)
-            // It may outlive a test that is killed: then it finds nobody to read its lines, and ends with this.
+            // The command may outlive a killed test. It then finds its stdout closed, and shuts
+            // down within this timeout.
             .args(["--namespace", &self.name, "--shutdown-timeout", "110s"])
     }
 
-    /// The API's path of the fleet's pods.
+    /// Returns the API path of the fleet's pods.
     #[must_use]
     pub fn pods_path(&self) -> String {
         format!("/api/v1/namespaces/{}/pods", self.name)
@@ -227,7 +232,7 @@ impl Fleet {
     /// The names of all pods in the namespace.
     ///
     /// # Panics
-    /// There is no answer.
+    /// Panics if the request fails.
     pub async fn pods(&self) -> Vec<String> {
         let pods = self.admin.get(&self.pods_path()).await.expect("a list");
         let items = pods["items"].as_array().expect("items");
@@ -237,10 +242,11 @@ impl Fleet {
             .collect()
     }
 
-    /// The pods that do not run, each with its phase and node, as the API server has them.
+    /// Lists the pods that are not running, each with its phase and node according to the API
+    /// server.
     ///
     /// # Panics
-    /// There is no answer.
+    /// Panics if the request fails.
     pub async fn not_running(&self) -> Vec<String> {
         let pods = self.admin.get(&self.pods_path()).await.expect("a list");
         let items = pods["items"].as_array().expect("items");
@@ -255,10 +261,10 @@ impl Fleet {
             .collect()
     }
 
-    /// Whose pod that is: `NAME-exec-1-17` is that of `1-17`.
+    /// Returns the executor ID of a pod: `1-17` for `NAME-exec-1-17`.
     ///
     /// # Panics
-    /// It is no pod of the fleet.
+    /// Panics if the pod does not belong to this fleet.
     #[must_use]
     pub fn executor(&self, pod: &str) -> String {
         let prefix = format!("{}-exec-", self.name);
@@ -273,10 +279,10 @@ impl Fleet {
         self.admin.get(&path).await.ok()
     }
 
-    /// What is left in the namespace of what a fleet makes: pods, leases and claims.
+    /// Lists the pods, leases and claims that remain in the namespace.
     ///
     /// # Panics
-    /// There is no answer.
+    /// Panics if a request fails.
     pub async fn leftovers(&self) -> Vec<String> {
         let namespace = &self.name;
         let mut leftovers = Vec::new();

@@ -1,4 +1,5 @@
-//! A link between a client and a server that fails as networks do. It sees bytes, not requests: TLS passes through.
+//! A TCP proxy that injects network faults between a client and a server. It forwards bytes, not
+//! requests, so TLS passes through.
 
 use std::time::Duration;
 use tokio::{
@@ -9,36 +10,38 @@ use tokio::{
     time::sleep,
 };
 
-/// How long a server has for what has reached it, when its client is gone.
+/// How long the server connection stays open after the client is gone, so that the server can
+/// process what it received.
 const SERVER_LINGER: Duration = Duration::from_secs(2);
 
-/// What is wrong with a link.
+/// A network fault on a link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fault {
-    /// Nothing.
+    /// No fault.
     None,
-    /// What is sent arrives later by this.
+    /// Data is delayed by this duration.
     Slow(Duration),
-    /// Every connection is cut, and each new one too.
+    /// All existing and new connections are closed.
     Cut,
-    /// What a client sends arrives, and then its connection is reset, before it can be answered.
+    /// The client's data is delivered, and then its connection is reset before a response can
+    /// arrive.
     Reset,
-    /// All that is sent is lost, and nobody is told: connections stay half open for good.
+    /// All data is dropped silently, and connections stay half open forever.
     Silent,
-    /// What clients send arrives; what they are answered is lost, for good.
+    /// Requests are delivered, but responses are dropped permanently.
     DropResponses,
-    /// What clients send arrives when the trouble is over, though they may have given up by then.
+    /// Requests are held back until the fault is cleared, even if the client has given up by then.
     Held,
 }
 
 #[derive(Clone, Copy)]
 struct State {
-    /// Of the server, on this machine.
+    /// The server's local port.
     server_port: u16,
     fault: Fault,
 }
 
-/// The link; it ends when it is dropped.
+/// A fault-injecting TCP proxy. It stops when it is dropped.
 pub struct Link {
     port: u16,
     state: watch::Sender<State>,
@@ -46,10 +49,10 @@ pub struct Link {
 }
 
 impl Link {
-    /// A link to that port of this machine, with no trouble.
+    /// Starts a link to the local port `server`, initially without a fault.
     ///
     /// # Panics
-    /// There is no port for it.
+    /// Panics if no port can be bound.
     pub async fn to(server: u16) -> Self {
         let listener = TcpListener::bind(("127.0.0.1", 0)).await.expect("a port");
         let port = listener.local_addr().expect("its address").port();
@@ -66,18 +69,18 @@ impl Link {
         Self { port, state, task }
     }
 
-    /// The port of this machine where it begins.
+    /// Returns the local port that clients connect to.
     #[must_use]
     pub fn port(&self) -> u16 {
         self.port
     }
 
-    /// Has this trouble from now on.
+    /// Sets the link's current fault.
     pub fn set_fault(&self, fault: Fault) {
         self.state.send_modify(|state| state.fault = fault);
     }
 
-    /// Leads to another server from now on; connections to the one before are cut.
+    /// Redirects the link to another server, and closes the connections to the previous one.
     pub fn redirect_to(&self, server: u16) {
         self.state.send_modify(|state| state.server_port = server);
     }
@@ -91,7 +94,7 @@ impl Drop for Link {
 
 /// How a connection ends.
 enum End {
-    /// One of the two has closed it, or it was cut.
+    /// Either side closed the connection, or it was cut.
     Closed,
     Reset,
     Silent,
@@ -122,7 +125,7 @@ async fn forward(mut client: TcpStream, state: watch::Receiver<State>) {
         End::Reset => {
             let _ = client.set_zero_linger();
         }
-        // Neither hears of the other any more: this lasts until the client gives up.
+        // Neither side receives anything more. Discard the client's data until it gives up.
         End::Silent => {
             let _ = copy(&mut client, &mut sink()).await;
         }
@@ -131,7 +134,7 @@ async fn forward(mut client: TcpStream, state: watch::Receiver<State>) {
     let _ = tokio::time::timeout(SERVER_LINGER, copy(&mut server, &mut sink())).await;
 }
 
-/// What the client sends.
+/// Forwards data from the client to the server.
 async fn forward_requests(
     from: &mut (impl AsyncRead + Unpin),
     to: &mut (impl AsyncWrite + Unpin),
@@ -157,7 +160,7 @@ async fn forward_requests(
     End::Closed
 }
 
-/// What the server sends.
+/// Forwards data from the server to the client.
 async fn forward_responses(
     from: &mut (impl AsyncRead + Unpin),
     to: &mut (impl AsyncWrite + Unpin),

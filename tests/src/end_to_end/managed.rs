@@ -1,4 +1,5 @@
-//! A fleet that the command keeps while something befalls it, and what is true of it when that is over.
+//! A fleet managed by the `evenkeel` command while a fault is injected, and the checks that must
+//! hold afterwards.
 
 use super::{Child, Fleet, Line, Output, TestEnv, created, duplicates, wait_until};
 use crate::control_plane::Admin;
@@ -10,14 +11,14 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// How soon after a fault all is to be well again.
+/// Maximum time for the fleet to become healthy again after a fault.
 pub const RECOVERY_TIMEOUT: Duration = Duration::from_secs(30);
-/// What was under way when all is well has come by then.
+/// Time for requests that were still in flight at recovery to take effect.
 const SETTLE_TIME: Duration = Duration::from_secs(2);
-/// Whatever takes longer than this on a machine of two busy cores hangs.
+/// Anything that takes longer than this is hanging, even on a busy two-core machine.
 const TIMEOUT: Duration = Duration::from_secs(120);
 
-/// The command and its fleet, of one group.
+/// A running `evenkeel` command and its single-group fleet.
 pub struct ManagedFleet {
     /// The fleet.
     pub fleet: Fleet,
@@ -27,7 +28,7 @@ pub struct ManagedFleet {
 }
 
 impl ManagedFleet {
-    /// Starts the command by that kubeconfig.
+    /// Starts the command with the given kubeconfig.
     #[must_use]
     pub fn start(fleet: Fleet, target: usize, config: Value, kubeconfig: &Path) -> Self {
         let file = fleet.file(target, "delete", config);
@@ -35,7 +36,7 @@ impl ManagedFleet {
         Self::from_child(fleet, target, child.args(["--format", "json"]).start())
     }
 
-    /// A command that runs already.
+    /// Wraps a command that is already running.
     #[must_use]
     pub fn from_child(fleet: Fleet, target: usize, child: Child) -> Self {
         Self {
@@ -53,10 +54,10 @@ impl ManagedFleet {
             .await;
     }
 
-    /// Waits until so many pods are there, of more that are to come.
+    /// Waits until at least `pods` pods exist while the fleet is still scaling up.
     ///
     /// # Panics
-    /// It has them all.
+    /// Panics if the fleet has already reached its target.
     pub async fn wait_for_pods(&self, pods: usize) {
         let what = format!("there are {pods} pods\n{}", self.child.tail());
         wait_until(&what, TIMEOUT, async || self.fleet.observer.pods() >= pods).await;
@@ -64,7 +65,8 @@ impl ManagedFleet {
         assert!(pods < self.target, "too late for a ramp: {pods} pods");
     }
 
-    /// Holds the command in the middle of its ramp until that is done, however long it takes. Says how many lines it had written.
+    /// Suspends the command in the middle of its scale-up until `fault` completes, however long
+    /// that takes. Returns the number of lines that the command had written.
     pub async fn inject_during_ramp(&self, fault: impl Future<Output = ()>) -> usize {
         self.wait_for_pods(10).await;
         self.child.signal(Signal::STOP);
@@ -74,7 +76,8 @@ impl ManagedFleet {
         lines
     }
 
-    /// Waits until a later line than those says that its group is short of executors for that reason, and sees that pods are missing.
+    /// Waits for a line after the first `from` that reports a shortfall for `reason`, and asserts
+    /// that pods are really missing.
     pub async fn wait_for_shortfall(&mut self, from: usize, reason: &str) {
         let short = |line: &Line| line.json["groups"]["workers"]["unmet"][reason].is_object();
         self.child
@@ -84,7 +87,7 @@ impl ManagedFleet {
         assert!(pods < self.target, "{pods} pods, in spite of {reason}");
     }
 
-    /// Deletes so many of its pods behind its back; whose they were.
+    /// Deletes `pods` of the fleet's pods without its knowledge, and returns their executor IDs.
     pub async fn delete_pods(&self, admin: &Admin, pods: usize) -> BTreeSet<String> {
         let mut all = self.fleet.pods().await;
         all.truncate(pods);
@@ -95,17 +98,18 @@ impl ManagedFleet {
         all.iter().map(|pod| self.fleet.executor(pod)).collect()
     }
 
-    /// Waits until all of these are made good, and no fault is left.
+    /// Waits until all `killed` executors are replaced and the fleet is healthy.
     pub async fn wait_for_replacements(&self, killed: &BTreeSet<String>) {
         let what = format!("{killed:?} are replaced");
         wait_until(&what, TIMEOUT, async || self.is_healthy(killed)).await;
     }
 
-    /// What is over has killed these executors, and no other. Soon the fleet is at its target again, and has told each
-    /// loss once; nothing was made twice; and when it is ended, nothing is left.
+    /// Asserts recovery from a fault that killed exactly the `killed` executors: the fleet soon
+    /// returns to its target and reports each loss once, no pod is created twice, and nothing is
+    /// left after shutdown.
     ///
     /// # Panics
-    /// It is not so.
+    /// Panics if any of these checks fails.
     pub async fn assert_recovers(self, stage: &TestEnv, killed: &BTreeSet<String>) {
         let healed_at = Instant::now();
         while !self.is_healthy(killed) {
@@ -151,7 +155,7 @@ impl ManagedFleet {
     }
 }
 
-/// Ends the command by SIGTERM.
+/// Stops the command with SIGTERM.
 async fn terminate(mut child: Child) -> Output {
     child.signal(Signal::TERM);
     let stopping = |line: &Line| line.is("stopping");
@@ -161,10 +165,10 @@ async fn terminate(mut child: Child) -> Output {
     child.wait_with_output(TIMEOUT).await
 }
 
-/// The executors that a command has told lost.
+/// Returns the executors that the command reported as lost.
 ///
 /// # Panics
-/// One was told started, or lost, more than once.
+/// Panics if an executor was reported as started or lost more than once.
 #[must_use]
 pub fn lost(out: &[Line]) -> BTreeSet<String> {
     let mut counts: BTreeMap<(&str, &str), usize> = BTreeMap::new();

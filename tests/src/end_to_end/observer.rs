@@ -1,4 +1,4 @@
-//! A watch of a namespace's pods by us, beside the program under test.
+//! An independent watch on a namespace's pods, separate from the program under test.
 
 use super::wait_until;
 use futures::StreamExt;
@@ -14,10 +14,10 @@ use std::{
 };
 use tokio::task::JoinHandle;
 
-/// How far the watch may be behind others on a machine of two busy cores.
+/// Maximum lag of this watch behind other watches on a busy two-core machine.
 const MAX_LAG: Duration = Duration::from_secs(30);
 
-/// Watches until it is dropped.
+/// Watches the pods of a namespace until it is dropped.
 pub struct PodObserver {
     seen: Arc<Mutex<Seen>>,
     task: JoinHandle<()>,
@@ -26,13 +26,13 @@ pub struct PodObserver {
 #[derive(Default)]
 struct Seen {
     pods: BTreeMap<String, PodState>,
-    /// The uids of all that ever were there.
+    /// The UIDs of all pods ever observed.
     created: BTreeSet<String>,
     peak_live: usize,
     min_running: usize,
 }
 
-/// How a pod is.
+/// The observed state of a pod.
 #[derive(Clone, Copy)]
 struct PodState {
     /// Neither finished nor being deleted.
@@ -78,7 +78,7 @@ impl PodState {
 }
 
 impl PodObserver {
-    /// Begins to watch, and returns when the first listing is there.
+    /// Starts watching, and returns once the initial list has been received.
     pub async fn watch(client: Client, namespace: &str) -> Self {
         let api: Api<Pod> = Api::namespaced(client, namespace);
         let seen = Arc::new(Mutex::new(Seen::default()));
@@ -87,33 +87,35 @@ impl PodObserver {
         Self { seen, task }
     }
 
-    /// How many pods are live now: neither finished nor being deleted.
+    /// Returns the number of live pods, which are neither finished nor being deleted.
     #[must_use]
     pub fn live(&self) -> usize {
         lock(&self.seen).live()
     }
 
-    /// The most that ever were live at once.
+    /// Returns the peak number of live pods.
     #[must_use]
     pub fn peak_live(&self) -> usize {
         lock(&self.seen).peak_live
     }
 
-    /// Waits until so many are live, of which the program's own watch may have heard first.
+    /// Waits until `live` pods are live, since this watch may lag behind the program's own, and
+    /// asserts that there were never more.
     ///
     /// # Panics
-    /// They are not, or more were at some moment.
+    /// Panics on timeout, or if more pods were live at any time.
     pub async fn assert_live_and_peak(&self, live: usize) {
         let what = format!("{live} are live");
         wait_until(&what, MAX_LAG, async || self.live() >= live).await;
         assert_eq!((self.peak_live(), self.live()), (live, live));
     }
 
-    /// Waits until so many pods were made in all. The audit log has fewer where a create landed that was given up: it has an error
-    /// for that one, and a conflict for its repeat.
+    /// Waits until a total of `pods` pods have been created. The audit log shows fewer if an
+    /// abandoned create still took effect: it logs an error for that request and a conflict for its
+    /// retry.
     ///
     /// # Panics
-    /// They were not, or more were.
+    /// Panics on timeout, or if more pods were created.
     pub async fn assert_total_created(&self, pods: usize) {
         let created = || lock(&self.seen).created.len();
         let what = format!("{pods} pods were made");
@@ -121,25 +123,25 @@ impl PodObserver {
         assert_eq!(created(), pods);
     }
 
-    /// How many pods are live and run now.
+    /// Returns the number of pods that are live and running.
     #[must_use]
     pub fn running(&self) -> usize {
         lock(&self.seen).running()
     }
 
-    /// Begins to count anew for [`min_running`](Self::min_running).
+    /// Restarts the measurement of [`min_running`](Self::min_running).
     pub fn reset_min_running(&self) {
         let mut seen = lock(&self.seen);
         seen.min_running = seen.running();
     }
 
-    /// The fewest that were live and ran at any moment since the mark.
+    /// Returns the lowest number of live, running pods since the last reset.
     #[must_use]
     pub fn min_running(&self) -> usize {
         lock(&self.seen).min_running
     }
 
-    /// How many pods there are.
+    /// Returns the number of existing pods.
     #[must_use]
     pub fn pods(&self) -> usize {
         lock(&self.seen).pods.len()

@@ -1,7 +1,8 @@
-//! A proxy between the command and the API server that sees each request in the clear, and can hold one at the moment
-//! when the command is to be killed.
+//! A proxy between the command and the API server that inspects each request, and can hold one at
+//! the point where the test kills the command.
 //!
-//! TLS ends here, with a certificate that its own kubeconfig trusts; to the server it talks by a client of ours.
+//! The proxy terminates TLS with a certificate that its own kubeconfig trusts, and forwards
+//! requests with a separate client.
 
 use http::{HeaderMap, Request, Response, header};
 use http_body_util::{BodyExt, Full, combinators::UnsyncBoxBody};
@@ -28,38 +29,39 @@ use tokio_rustls::TlsAcceptor;
 
 type ProxyResponse = Response<UnsyncBoxBody<Bytes, std::io::Error>>;
 
-/// How long the command gets to read an answer before the trap springs.
+/// Time that the command gets to read a response before the trap triggers.
 const READ_DELAY: Duration = Duration::from_millis(20);
 
-/// When of a request's life.
+/// The point in a request's lifecycle at which a trap triggers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Moment {
-    /// The command has sent the whole of it. It goes on to the server when the trap is released, with the command dead:
-    /// a create that lands late.
+    /// The command has sent the complete request. It is forwarded to the server when the trap is
+    /// released, after the command has died, which simulates a create that takes effect late.
     Sent,
-    /// The server has answered it, and the answer is on its way to the command, or lost with it.
+    /// The server has responded. The command may or may not have received the response.
     Responded,
 }
 
-/// Which requests a trap counts.
+/// The kind of write that a trap counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Write {
-    /// Creates of pods.
+    /// Pod creates.
     Create,
-    /// All that changes a pod: creates, deletes and patches.
+    /// All pod writes: creates, deletes and patches.
     Any,
 }
 
-/// Waits for one write of a pod.
+/// A breakpoint on one pod write.
 pub struct Trap {
     triggered: oneshot::Receiver<oneshot::Sender<()>>,
 }
 
 impl Trap {
-    /// Waits until it springs. The request is held until what comes is used or dropped.
+    /// Waits until the trap triggers. The request is held until the returned sender is used or
+    /// dropped.
     ///
     /// # Panics
-    /// It can't spring any more.
+    /// Panics if the trap can no longer trigger.
     pub async fn triggered(self) -> oneshot::Sender<()> {
         self.triggered.await.expect("the proxy runs")
     }
@@ -79,7 +81,7 @@ struct Control {
     armed: Option<ArmedTrap>,
 }
 
-/// The proxy; it ends when it is dropped.
+/// A request-inspecting proxy. It stops when it is dropped.
 pub struct Proxy {
     kubeconfig: PathBuf,
     control: Arc<Mutex<Control>>,
@@ -87,10 +89,11 @@ pub struct Proxy {
 }
 
 impl Proxy {
-    /// Starts it. `upstream` reaches the server; certificate and kubeconfig go into the folder.
+    /// Starts the proxy. `upstream` is the client for the API server. The certificate and
+    /// kubeconfig are written to `dir`.
     ///
     /// # Panics
-    /// There is no port or no folder for it.
+    /// Panics if no port can be bound or `dir` is not writable.
     pub async fn start(upstream: Client, dir: &Path) -> Self {
         let generated = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]);
         let generated = generated.expect("a certificate");
@@ -124,13 +127,14 @@ impl Proxy {
         }
     }
 
-    /// The kubeconfig that leads here.
+    /// Returns the kubeconfig that points to this proxy.
     #[must_use]
     pub fn kubeconfig(&self) -> &Path {
         &self.kubeconfig
     }
 
-    /// Holds the `at`-th such write since the proxy's start, or the first one after, at that moment.
+    /// Sets a trap that holds the `at`-th matching write since the proxy started, or the next one
+    /// if that has passed, at the given `moment`.
     #[must_use]
     pub fn trap(&self, write: Write, at: u64, moment: Moment) -> Trap {
         let (triggered, receiver) = oneshot::channel();
@@ -171,12 +175,13 @@ async fn serve(
             let service = service_fn(move |request| {
                 let (upstream, control) = (upstream.clone(), control.clone());
                 async move {
-                    // On its own: what has come goes on to the server, though the command be dead by then.
+                    // Use a separate task, so that a received request is forwarded even if the
+                    // command has died.
                     let reply = tokio::spawn(forward(upstream, control, request)).await;
                     Ok::<_, Infallible>(reply.unwrap_or_else(|_| bad_gateway()))
                 }
             });
-            // A client that goes away in the middle is what this is for.
+            // Ignore errors: clients that disconnect mid-request are expected here.
             let _ = http1::Builder::new()
                 .serve_connection(TokioIo::new(stream), service)
                 .await;
@@ -232,7 +237,7 @@ async fn forward(
     response
 }
 
-/// Counts a write; the trap, where it is for this one.
+/// Counts a write, and returns the armed trap if it applies to this write.
 fn count(control: &Mutex<Control>, create: bool) -> Option<ArmedTrap> {
     let mut control = control.lock().unwrap_or_else(PoisonError::into_inner);
     control.all += 1;
@@ -251,7 +256,7 @@ async fn hold(armed: ArmedTrap) {
     }
 }
 
-/// The headers that are not about one connection only.
+/// Removes the hop-by-hop headers.
 fn strip_hop_by_hop(mut headers: HeaderMap) -> HeaderMap {
     for name in [
         header::CONNECTION,

@@ -1,4 +1,4 @@
-//! The fake as a server to be compared: its scheduler and kubelets are off.
+//! The fake cluster as a `Server` under comparison, with its scheduler and kubelets disabled.
 
 use super::{Call, Reply, Server, Version, history::Disruption};
 use async_trait::async_trait;
@@ -11,7 +11,7 @@ use evenkeel::{
 use serde::Serialize;
 use serde_json::{Value, json};
 
-/// A world in which no time passes.
+/// A fake API server whose clock never advances.
 pub struct FakeServer(World);
 
 impl Default for FakeServer {
@@ -132,11 +132,12 @@ impl Server for FakeServer {
 }
 
 impl FakeServer {
-    /// That befalls it.
+    /// Applies a compaction or restart to the server.
     pub(super) fn disrupt(&mut self, disruption: Disruption) {
         match disruption {
             Disruption::Compacted => {
-                // Others write to the same store: what was read before is older than what is kept.
+                // Simulate another client's write, so that revisions read earlier are older than
+                // the compaction point.
                 let other = held_by("other".to_owned());
                 let written = self.0.api("other").create_lease("other", &other);
                 written.expect("it is the first");

@@ -1,4 +1,5 @@
-//! The fake with its scheduler, kubelets and controllers; minutes pass after each deed.
+//! The fake cluster with its scheduler, kubelets and controllers. Simulated time advances by
+//! minutes after each step.
 
 use super::steps::{Site, Step, manifest, normalize, pod_state};
 use async_trait::async_trait;
@@ -10,11 +11,11 @@ use evenkeel::{
 use serde_json::{Map, Value, json};
 use std::sync::Arc;
 
-/// A world whose kubelets are like KWOK.
+/// A fake cluster whose kubelets behave like KWOK.
 pub struct FakeSite {
     world: World,
     limit: Option<u64>,
-    /// How often each owner was made.
+    /// How many times each owner has been created.
     owners: [u32; 3],
 }
 
@@ -70,7 +71,7 @@ impl Site for FakeSite {
                 let name = format!("pod-{pod}");
                 let not_deleting = |pod: &Arc<Pod>| pod.metadata.deletion_timestamp.is_none();
                 if world.pod(&name).is_some_and(not_deleting) {
-                    // One that does not run goes on as it is.
+                    // A pod that is not running is left unchanged.
                     let _ = world.kill_container(&name, *code, None);
                 }
                 json!("done")
@@ -122,7 +123,7 @@ impl Site for FakeSite {
                 (claim.metadata.name.clone(), json!({"deleting": deleting}))
             })
             .collect();
-        // By now one that is still on its way out is stuck, and does not count any more.
+        // A pod that is still terminating by now is stuck, and no longer counts against the quota.
         let is_live = |pod: &&Value| {
             let finished = ["Failed", "Succeeded"]
                 .iter()

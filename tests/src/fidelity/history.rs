@@ -1,29 +1,31 @@
-//! The past of a server: its store forgets, or it is started anew; then it is asked for what was before.
+//! Cases in which a server loses history, through an etcd compaction or a restart, and is then
+//! asked about earlier revisions.
 
 use super::{FakeServer, Op, PodVariant, Precondition, Session};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-/// What befalls a server's memory.
+/// An event that discards some of a server's history.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Disruption {
-    /// etcd forgets all revisions but the newest.
+    /// etcd discards all revisions except the newest.
     Compacted,
     /// The API server is stopped and started.
     Restarted,
 }
 
-/// A written case: after some requests, that befalls the server, and then it is asked this.
+/// A fixed test case: after the setup requests, the server is disrupted and then receives more
+/// requests.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct HistoryCase {
-    /// One after the other.
+    /// The disruptions, in order.
     pub past: Vec<Disruption>,
-    /// What is asked then.
+    /// The requests sent afterwards.
     pub then: Vec<Op>,
 }
 
-/// The pasts that are told.
+/// The sequences of disruptions that are tested.
 pub const DISRUPTIONS: [&[Disruption]; 5] = [
     &[],
     &[Disruption::Compacted],
@@ -32,7 +34,8 @@ pub const DISRUPTIONS: [&[Disruption]; 5] = [
     &[Disruption::Restarted, Disruption::Compacted],
 ];
 
-/// What is asked before: three pods that change, one that goes, a lease, and a list that is read to its first page.
+/// Returns the setup requests: three pods are created, two are changed and one is deleted, a lease
+/// is created, and the first page of a list is read.
 #[must_use]
 pub fn setup_ops() -> Vec<Op> {
     let label = |pod, value: &str| Op::Label {
@@ -63,7 +66,7 @@ pub fn setup_ops() -> Vec<Op> {
     ]
 }
 
-/// What is asked after each of them.
+/// Returns the request sequences that are sent after each sequence of disruptions.
 #[must_use]
 pub fn follow_up_ops() -> Vec<Vec<Op>> {
     let watch = |selector, back| vec![Op::Watch { selector, back }];
@@ -120,7 +123,7 @@ pub fn follow_up_ops() -> Vec<Vec<Op>> {
     ]
 }
 
-/// What the fake tells.
+/// Runs `case` on the fake cluster and returns the normalized responses.
 pub async fn run_on_fake(case: &HistoryCase) -> Vec<Value> {
     let (mut session, mut server) = (Session::default(), FakeServer::default());
     let mut responses = session.run(&setup_ops(), &mut server).await;
@@ -131,7 +134,8 @@ pub async fn run_on_fake(case: &HistoryCase) -> Vec<Value> {
     responses
 }
 
-/// Pasts that a fake may mistake for others, planted to show that comparing finds them.
+/// Planted bugs, each replacing a disruption with a wrong sequence, which show that the comparison
+/// detects such mistakes.
 pub const PLANTED_BUGS: [(Disruption, &[Disruption]); 4] = [
     (Disruption::Compacted, &[]),
     (Disruption::Restarted, &[]),

@@ -1,4 +1,5 @@
-//! A real API server to compare with: a namespace of its own, plain requests, no controllers.
+//! A real API server as the reference `Server`, with a dedicated namespace, plain requests and no
+//! controllers.
 
 use super::{Call, Reply, Server, Version};
 use crate::control_plane::{Admin, ControlPlane, to_refused};
@@ -22,11 +23,11 @@ pub struct KubeServer {
     namespace: String,
 }
 
-/// As the adapter asks: what is not known is refused.
+/// Rejects unknown fields, as in the adapter's requests.
 const STRICT_VALIDATION: &str = "?fieldValidation=Strict";
 
 impl KubeServer {
-    /// Makes the namespace.
+    /// Creates the namespace.
     pub async fn new(plane: &ControlPlane, namespace: &str) -> Self {
         let admin = plane.admin();
         admin.create_namespace(namespace).await;
@@ -54,7 +55,8 @@ impl KubeServer {
         format!("/apis/coordination.k8s.io/v1/namespaces/{namespace}/leases{suffix}")
     }
 
-    /// The server decides some requests by what its cache shows: waits until that has caught up with what was written.
+    /// Waits until the server's cache has caught up with the latest write, because the server
+    /// decides some requests from its cache.
     async fn catch_up(&self, name: &str) {
         let newest = self.admin.get(&self.core("pods", "?limit=1")).await;
         let newest = newest.expect("a list");
@@ -63,7 +65,7 @@ impl KubeServer {
         let _ = self.admin.get(&path).await;
     }
 
-    /// All events up to the one that shows the pod of that name.
+    /// Returns all events up to the first one for the pod named `until`.
     async fn watch(&self, selector: &str, from: u64, until: &str) -> Result<Reply, Refused> {
         let query = format!(
             "?watch=1&resourceVersion={from}&labelSelector={}",
@@ -90,7 +92,7 @@ impl KubeServer {
     }
 }
 
-/// The fields that a fleet looks at, as the fake writes them.
+/// Reduces an object to the fields that a fleet reads, serialized as the fake does.
 fn decoded<T: Serialize + DeserializeOwned>(object: Value) -> Value {
     let object: T = serde_json::from_value(object).expect("an object");
     serde_json::to_value(object).expect("JSON")
@@ -298,7 +300,7 @@ impl Server for KubeServer {
     }
 }
 
-/// As if the namespace were the fake's.
+/// Rewrites the namespace in an error message to `default`, which the fake uses.
 pub(super) fn normalize_namespace(refused: Refused, namespace: &str) -> Refused {
     let message = refused.message;
     let message = message.replace(&format!("\"{namespace}\""), "\"default\"");

@@ -1,4 +1,4 @@
-//! A namespace of a real control plane with all its parts, and KWOK for kubelets.
+//! A `Site` on a real control plane with all of its components, and KWOK in place of kubelets.
 
 use super::{
     kube::normalize_namespace,
@@ -9,25 +9,25 @@ use async_trait::async_trait;
 use evenkeel::api::answer::Refused;
 use serde_json::{Map, Value, json};
 
-/// A namespace, and the volumes of a storage class that is its own.
+/// A namespace with its own storage class and volumes.
 pub struct KubeSite {
     admin: Admin,
     namespace: String,
-    /// The UID of each owner that was made last.
+    /// The UID of the most recent instance of each owner.
     owners: [String; 3],
     volumes: u32,
     quota: Option<u8>,
 }
 
 impl KubeSite {
-    /// Makes the namespace.
+    /// Creates the namespace.
     pub async fn new(plane: &ControlPlane, namespace: &str) -> Self {
         let admin = plane.admin();
         admin.create_namespace(namespace).await;
         Self {
             admin,
             namespace: namespace.to_owned(),
-            // No object has it.
+            // A UID that no object has.
             owners: [(); 3].map(|()| "6f2c1b0a-0000-4000-8000-000000000001".to_owned()),
             volumes: 0,
             quota: None,
@@ -42,7 +42,7 @@ impl KubeSite {
         normalize(response.map_err(|refused| normalize_namespace(refused, &self.namespace)))
     }
 
-    /// Takes the quota away, and makes it anew: what is used is counted again.
+    /// Deletes and recreates the quota, which forces its usage to be recalculated.
     async fn renew_quota(&self) {
         let path = self.path("resourcequotas", "");
         let _ = self.admin.delete(&format!("{path}/few"), &json!({})).await;
@@ -55,7 +55,7 @@ impl KubeSite {
         }
     }
 
-    /// Binds to a claim of this namespace.
+    /// Creates a volume that can bind to a claim in this namespace.
     async fn add_volume(&mut self) {
         self.volumes += 1;
         let volume = json!({
@@ -81,7 +81,7 @@ impl Site for KubeSite {
                 let (path, pod) = (self.path("pods", ""), pod.expect("a pod"));
                 let created = admin.post(&path, &pod).await;
                 if created.as_ref().is_err_and(|refused| refused.code == 409) {
-                    // It has been charged all the same, for up to 5 minutes.
+                    // The failed create still counts against the quota, for up to 5 minutes.
                     self.renew_quota().await;
                 }
                 self.normalize_response(created)
@@ -112,7 +112,7 @@ impl Site for KubeSite {
                 let name = format!("owner-{owner}");
                 let object =
                     json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name}});
-                // One that is there already stays.
+                // An existing owner is kept.
                 let created = admin.post(&self.path("configmaps", ""), &object).await;
                 if let Ok(created) = created {
                     let uid = created["metadata"]["uid"].as_str();

@@ -1,8 +1,9 @@
-//! What a client may ask, with objects by number, so that the same can be asked of two servers, and be kept in a file.
+//! Abstract client requests. Objects are identified by number, so that a request can be sent to two
+//! servers and stored in a file.
 
 use serde::{Deserialize, Serialize};
 
-/// One thing that a client, a scheduler or a kubelet asks of the API server.
+/// A request from a client, a scheduler or a kubelet to the API server.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[allow(missing_docs, reason = "the requests are Kubernetes' own")]
@@ -19,7 +20,7 @@ pub enum Op {
         revision: Precondition,
         grace: Option<u32>,
     },
-    /// A merge patch that sets a label or, without a value, takes it away.
+    /// A merge patch that sets a label, or removes it if `value` is `None`.
     Label {
         pod: u8,
         key: String,
@@ -31,7 +32,7 @@ pub enum Op {
         pod: u8,
         value: Option<String>,
     },
-    /// A merge patch after which so many finalizers hold it.
+    /// A merge patch that sets the number of finalizers on the pod.
     Hold {
         pod: u8,
         finalizers: u8,
@@ -56,7 +57,7 @@ pub enum Op {
     },
     /// The next page of the last list that had one.
     More,
-    /// All events since the revision that was the newest so many revisions ago.
+    /// Watches from the revision that is `back` revisions before the newest.
     Watch {
         selector: u8,
         back: u8,
@@ -83,20 +84,20 @@ pub enum Op {
     },
 }
 
-/// What a request says of the UID or the revision of its object.
+/// The UID or revision precondition of a request.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Precondition {
-    /// Nothing.
+    /// No precondition.
     #[default]
     None,
-    /// What it was last told.
+    /// The value that the client last saw.
     Known,
-    /// What is certainly wrong.
+    /// A value that never matches.
     Wrong,
 }
 
-/// What a new pod is like.
+/// The kind of manifest that a pod is created with.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[allow(missing_docs, reason = "each says what it is")]
@@ -107,11 +108,11 @@ pub enum PodVariant {
     LabelledA,
     /// `app=b, tier=x`.
     LabelledB,
-    /// A finalizer holds it.
+    /// The pod has a finalizer.
     Held,
-    /// A grace of its own, of so many seconds.
+    /// The pod has its own grace period, in seconds.
     Grace(i64),
-    /// So many MiB are its request; twice as many its limit.
+    /// The pod requests this many MiB of memory, and its limit is twice that.
     Memory(u64),
     NameInCapitals,
     NoContainers,
@@ -125,7 +126,7 @@ pub enum PodVariant {
     WithRevision,
 }
 
-/// What a kubelet says of a pod.
+/// The pod state that a kubelet reports.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[allow(missing_docs, reason = "each says what it is")]
@@ -134,12 +135,12 @@ pub enum PodStage {
     Waiting,
     #[serde(rename = "runs")]
     Running,
-    /// Its main container has ended with that code, and the pod with it.
+    /// The main container, and therefore the pod, has terminated with this exit code.
     #[serde(rename = "ends")]
     Terminated(i32),
 }
 
-/// The label selectors, each with labels that it selects.
+/// The label selectors under test, each with a set of labels that it matches.
 pub(super) const SELECTORS: [(&str, &[(&str, &str)]); 7] = [
     ("", &[]),
     ("app=a", &[("app", "a")]),

@@ -1,4 +1,4 @@
-//! Errors that a fake may have, planted to show that comparing finds them.
+//! Planted API server bugs, which show that the comparison detects them.
 
 use super::{Call, Reply, Server, Version};
 use async_trait::async_trait;
@@ -8,7 +8,7 @@ use evenkeel::{
 };
 use serde_json::json;
 
-/// What a server does wrong.
+/// A bug planted in a server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[allow(missing_docs, reason = "each says what it is")]
 pub enum ServerBug {
@@ -30,7 +30,7 @@ pub enum ServerBug {
 }
 
 impl ServerBug {
-    /// All of them.
+    /// All planted bugs.
     pub const ALL: [Self; 15] = [
         Self::IgnoresUids,
         Self::IgnoresRevisions,
@@ -49,7 +49,7 @@ impl ServerBug {
         Self::ReturnsGoneForMissing,
     ];
 
-    /// What the server hears.
+    /// Returns the request as the buggy server interprets it.
     fn rewrite_request(self, call: Call) -> Call {
         match (self, call) {
             (Self::IgnoresUids, Call::Delete(name, options)) => Call::Delete(
@@ -107,11 +107,11 @@ impl ServerBug {
     }
 }
 
-/// A server with an error.
+/// A server wrapped with a planted bug.
 pub struct BuggyServer<S> {
-    /// The server as it should be.
+    /// The correct server.
     pub server: S,
-    /// Its error.
+    /// The planted bug.
     pub bug: ServerBug,
 }
 

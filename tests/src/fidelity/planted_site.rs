@@ -1,10 +1,10 @@
-//! Errors that a fake's controllers may have, planted to show that comparing finds them.
+//! Planted controller bugs, which show that the comparison detects them.
 
 use super::{Site, Step};
 use async_trait::async_trait;
 use serde_json::{Value, json};
 
-/// What a site does wrong.
+/// A bug planted in a site.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[allow(missing_docs, reason = "each says what it is")]
 pub enum SiteBug {
@@ -19,7 +19,7 @@ pub enum SiteBug {
 }
 
 impl SiteBug {
-    /// All of them.
+    /// All planted bugs.
     pub const ALL: [Self; 8] = [
         Self::KeepsDependents,
         Self::KeepsPodsWithMissingOwner,
@@ -32,11 +32,11 @@ impl SiteBug {
     ];
 }
 
-/// A site with an error.
+/// A site wrapped with a planted bug.
 pub struct BuggySite<S> {
-    /// The site as it should be.
+    /// The correct site.
     pub site: S,
-    /// Its error.
+    /// The planted bug.
     pub bug: SiteBug,
 }
 

@@ -1,4 +1,4 @@
-//! Random requests: few objects, so that they meet.
+//! Generates random requests. They use few objects, so that they often affect each other.
 
 use super::{Op, PodStage, PodVariant, Precondition};
 use proptest::{collection::vec, option, prelude::*, sample::select};
@@ -83,7 +83,7 @@ fn op() -> impl Strategy<Value = Op> {
     ]
 }
 
-/// 10 to 30 requests.
+/// Generates 10 to 30 requests.
 pub fn ops() -> impl Strategy<Value = Vec<Op>> {
     vec(op(), 10..=30)
 }

@@ -1,4 +1,5 @@
-//! What a client has been told: by that it names objects again, and makes answers comparable.
+//! Tracks the responses that a client has received, in order to refer to objects in later requests
+//! and to normalize responses for comparison.
 
 use super::{Call, Op, PodStage, PodVariant, Precondition, Reply, Server, Version, op::SELECTORS};
 use evenkeel::{
@@ -14,27 +15,27 @@ use evenkeel::{
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// No object has it.
+/// A UID that no object has.
 const WRONG_UID: &str = "6f2c1b0a-0000-4000-8000-000000000001";
-/// Revisions begin above it.
+/// A revision below all real ones.
 const WRONG_REVISION: u64 = 1;
-/// The pod that shows a watch where to stop.
+/// Name of the sentinel pod that marks the end of a watch.
 const FENCE: &str = "fence";
 
-/// Asks all of it, one after another; for each, what the server said, fit to be compared.
+/// Executes `ops` in order on `server`, and returns the normalized response to each.
 pub async fn run(ops: &[Op], server: &mut dyn Server) -> Vec<Value> {
     Session::default().run(ops, server).await
 }
 
-/// What one client was told by a server.
+/// The UIDs and revisions that one client has received from a server.
 #[derive(Default)]
 pub struct Session {
-    /// Of each object, by resource and name, what was last told of it.
+    /// The latest known version of each object, keyed by resource and name.
     known: BTreeMap<String, Version>,
-    /// In the order in which they were first told.
+    /// UIDs in order of first appearance.
     uids: Vec<String>,
     revisions: Vec<u64>,
-    /// The next page of the last list.
+    /// The options for requesting the next page of the last list.
     next: Option<ListOptions>,
 }
 
@@ -51,7 +52,7 @@ fn lease(n: u8) -> String {
 }
 
 impl Session {
-    /// Asks all of it, and goes on from what was told before.
+    /// Executes `ops` in order, continuing from the state of earlier calls.
     pub async fn run(&mut self, ops: &[Op], server: &mut dyn Server) -> Vec<Value> {
         let mut responses = Vec::new();
         for op in ops {
@@ -262,7 +263,7 @@ impl Session {
         (uid.map(Uid::from), revision.and_then(Revision::new))
     }
 
-    /// Where both are to be given.
+    /// Returns the preconditions for a request that requires both a UID and a revision.
     fn version(
         &self,
         resource: &str,
@@ -297,7 +298,7 @@ impl Session {
         }
         meta["uid"] = json!(self.uid(&uid));
         meta["resourceVersion"] = json!(self.revision(revision));
-        // What an older event or page shows is no news.
+        // An older event or page must not overwrite a newer known version.
         let known = self.known.entry(format!("{kind}/{name}"));
         let known = known.or_insert_with(|| Version {
             uid: uid.clone(),
@@ -318,7 +319,8 @@ impl Session {
         format!("uid {nth}")
     }
 
-    /// Which revision it is, and for a new one, between which others.
+    /// Returns the normalized name of a revision. For a new revision, the name includes its
+    /// position among the known ones.
     fn revision(&mut self, revision: u64) -> String {
         if let Some(nth) = self.revisions.iter().position(|known| *known == revision) {
             return format!("revision {nth}");
@@ -328,13 +330,15 @@ impl Session {
         format!("revision {} after {after}", self.revisions.len() - 1)
     }
 
-    /// Which revision a message names; one that was never told has no number.
+    /// Returns the normalized name of a revision in an error message. A revision that the client
+    /// never saw has no number.
     fn revision_in_message(&self, revision: u64) -> String {
         let nth = self.revisions.iter().position(|known| *known == revision);
         nth.map_or_else(|| "another".to_owned(), |nth| format!("revision {nth}"))
     }
 
-    /// The last known one that is not above it: others write to the same server.
+    /// Returns the name of the highest known revision that is at most `revision`. The exact value
+    /// varies because other clients write to the same server.
     fn latest_known_at(&self, revision: u64) -> String {
         let known = self.revisions.iter().enumerate();
         let below = known.filter(|(_, known)| **known <= revision);
@@ -347,7 +351,7 @@ impl Session {
         for (nth, uid) in self.uids.iter().enumerate() {
             message = message.replace(uid, &format!("uid {nth}"));
         }
-        // How far back it goes depends on what others wrote.
+        // The oldest available revision depends on other clients' writes.
         if let Some(at) = message.find("too old resource version") {
             message.truncate(at + "too old resource version".len());
         }
@@ -359,7 +363,8 @@ impl Session {
             });
             message = parts.collect();
         }
-        // A patch is checked more than once, and what is wrong with it stands there as often.
+        // The server validates a patch several times and repeats the cause each time, so
+        // deduplicate.
         let causes: BTreeSet<&String> = refused.causes.iter().collect();
         json!({"code": refused.code, "reason": refused.reason, "message": message, "causes": causes})
     }

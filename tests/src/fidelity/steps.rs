@@ -1,4 +1,5 @@
-//! What controllers, scheduler and kubelets make of what is done: compared once they have settled.
+//! Steps that controllers, the scheduler and kubelets react to. The resulting state is compared
+//! once it has settled.
 
 use async_trait::async_trait;
 use evenkeel::{api::pod::Pod, fake::Answer};
@@ -6,56 +7,56 @@ use proptest::{collection::vec, option, prelude::*, sample::select};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-/// Something that somebody does in a namespace; things have numbers.
+/// A change made in a namespace. Objects are identified by number.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Step {
-    /// Makes a pod.
+    /// Creates a pod.
     Create {
-        /// Which.
+        /// The pod's number.
         pod: u8,
-        /// Its owner; one that is not there has it collected soon.
+        /// The pod's owner. If the owner does not exist, the pod is soon garbage collected.
         owner: Option<u8>,
-        /// The claim that it uses.
+        /// The claim that the pod mounts.
         claim: Option<u8>,
-        /// It asks for more memory than any node has.
+        /// Whether the pod requests more memory than any node has.
         huge: bool,
-        /// A finalizer holds it.
+        /// Whether the pod has a finalizer.
         held: bool,
     },
-    /// Deletes a pod, with its own grace or with so many seconds.
+    /// Deletes a pod.
     Delete {
-        /// Which.
+        /// The pod's number.
         pod: u8,
-        /// The seconds.
+        /// The grace period in seconds, or `None` for the pod's own.
         grace: Option<u32>,
     },
-    /// Takes a pod's finalizers away.
+    /// Removes a pod's finalizers.
     Release(u8),
-    /// The main container of a pod that runs ends with that code.
+    /// The main container of a running pod exits with the given code.
     End(u8, i32),
-    /// Makes an owner.
+    /// Creates an owner.
     Owner(u8),
     /// Deletes an owner.
     OwnerGone(u8),
-    /// Makes a claim, and a volume for it.
+    /// Creates a claim and a volume for it.
     Claim(u8),
     /// Deletes a claim.
     ClaimGone(u8),
-    /// The namespace may have so many pods; None: as many as there is room for.
+    /// Sets the namespace's pod quota. `None` removes the quota.
     Quota(Option<u8>),
 }
 
-/// A namespace with all that acts in it.
+/// A namespace together with the scheduler, kubelets and controllers that act on it.
 #[async_trait]
 pub trait Site: Send {
-    /// Does it, and gives the answer: `done`, or the server's refusal.
+    /// Applies `step`, and returns `done` or the server's error.
     async fn apply(&mut self, step: &Step) -> Value;
-    /// How things stand.
+    /// Returns the current state of the namespace.
     async fn state(&mut self) -> Value;
 }
 
-/// An answer, as it is compared.
+/// Normalizes a response for comparison.
 pub(super) fn normalize<T>(response: Answer<T>) -> Value {
     match response {
         Ok(_) => json!("done"),
@@ -63,7 +64,7 @@ pub(super) fn normalize<T>(response: Answer<T>) -> Value {
     }
 }
 
-/// The fields of the state that a pod has.
+/// Returns the fields of a pod that are compared.
 pub(super) fn pod_state(pod: &Pod) -> Value {
     let scheduled = pod.status.conditions.iter();
     let mut scheduled = scheduled
@@ -78,7 +79,7 @@ pub(super) fn pod_state(pod: &Pod) -> Value {
     })
 }
 
-/// A pod's manifest, where its owner has that UID.
+/// Returns the pod manifest for a `Create` step. `uid_of` maps an owner's number to its UID.
 pub(super) fn manifest(step: &Step, uid_of: impl Fn(u8) -> String) -> Option<Value> {
     let Step::Create {
         pod,
@@ -113,7 +114,7 @@ pub(super) fn manifest(step: &Step, uid_of: impl Fn(u8) -> String) -> Option<Val
     Some(object)
 }
 
-/// 4 to 12 deeds.
+/// Generates 4 to 12 steps.
 pub fn steps() -> impl Strategy<Value = Vec<Step>> {
     let (pod, two) = (0..4u8, 0..2u8);
     let create = (
@@ -126,7 +127,7 @@ pub fn steps() -> impl Strategy<Value = Vec<Step>> {
     let create = create.prop_map(|(pod, owner, claim, huge, held)| Step::Create {
         pod,
         owner,
-        // Whether it is bound first, or collected with its owner, is a race.
+        // A pod with both would race between being bound and being collected with its owner.
         claim: claim.filter(|_| owner.is_none()),
         huge,
         held,

@@ -1,4 +1,4 @@
-//! A test binary that goes on in a cluster of its own, where it runs its cases one after the other.
+//! Re-executes the test binary inside a dedicated cluster, where it runs its cases sequentially.
 
 use super::Cluster;
 use crate::control_plane::{skip, workspace};
@@ -11,17 +11,18 @@ use std::{
 };
 use tokio::runtime::Runtime;
 
-/// One case.
+/// A test case.
 pub type Case = for<'a> fn(&'a Cluster) -> LocalBoxFuture<'a, ()>;
 
-/// Set once it runs in its cluster.
+/// Environment variable that is set once the binary runs inside the cluster.
 const INSIDE: &str = "EVENKEEL_NODE";
 
-/// Runs the cases that the command line asks for, and ends the process. `on_demand` are those that only `--ignored` runs, and
-/// `prepare` comes before the cluster, where any is run: it says what is to be in the environment there.
+/// Runs the cases selected on the command line, and exits the process. The `on_demand` cases run
+/// only with `--ignored`. If any case will run, `prepare` is called before the cluster starts, and
+/// returns the environment variables to set inside it.
 ///
 /// # Panics
-/// In CI, where what the nodes are made of is missing.
+/// Panics in CI if the node binaries are missing.
 pub fn run(
     test: &str,
     cases: &[(&'static str, Case)],
@@ -29,7 +30,7 @@ pub fn run(
     prepare: fn() -> Vec<(&'static str, OsString)>,
 ) -> ! {
     let mut arguments = Arguments::from_args();
-    // They share a machine, and some of them look at the time.
+    // The cases share a machine, and some are timing-sensitive.
     arguments.test_threads = Some(1);
     let inside = std::env::var_os(INSIDE).is_some();
     let matches_a_case = |name: &&str| {
@@ -67,9 +68,9 @@ pub fn run(
     libtest_mimic::run(&arguments, trials.collect()).exit()
 }
 
-/// Whether this machine has no such cluster: says so where it is.
+/// Returns whether this machine cannot run such a cluster, and prints the reason if so.
 fn should_skip(test: &str) -> bool {
-    /// The exit code for what can be built or installed.
+    /// Exit code of `up.sh --check` for a prerequisite that can be built or installed.
     const MISSING: i32 = 4;
     let check = Command::new(workspace().join("tests/node/up.sh"))
         .arg("--check")

@@ -1,4 +1,4 @@
-//! Plays a pod's life on a real node, and writes down what a watch shows.
+//! Runs a pod's script on a real node and records what a watch reports.
 
 use super::{Cluster, TIMEOUT};
 use evenkeel_conformance::traces::{Placeholders, PodTrace, RecordedEvent, Step, normalize};
@@ -10,7 +10,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// Where lives are played.
+/// The namespace and node in which pod traces are recorded.
 #[derive(Clone, Debug)]
 pub struct Location {
     /// The namespace.
@@ -19,10 +19,11 @@ pub struct Location {
     pub node: String,
 }
 
-/// Nothing more comes of a life that was quiet for so long.
+/// A trace is complete once the pod has not changed for this long.
 const QUIET: Duration = Duration::from_secs(3);
 
-/// The pod as a watch showed it, one after the other; with true once it is gone.
+/// The successive versions of the pod from the watch, each with a flag that is true once the pod is
+/// deleted.
 type Seen = Arc<Mutex<Vec<(bool, Value)>>>;
 
 struct Recorder<'a> {
@@ -32,10 +33,10 @@ struct Recorder<'a> {
     seen: Seen,
 }
 
-/// The life of that name as it comes out now, with everything that was recorded replaced.
+/// Runs the script of `trace`, and returns the trace with newly recorded steps and events.
 ///
 /// # Panics
-/// It does not go as its script says.
+/// Panics if the pod does not behave as the script expects.
 pub async fn record(
     cluster: &Cluster,
     location: &Location,
@@ -97,7 +98,8 @@ fn step(first: &Value, gone: bool, pod: &Value, names: &Placeholders) -> Step {
     let meta = &pod["metadata"];
     let node = pod["spec"]["nodeName"].as_str();
     let mut status = normalize(&pod["status"], names);
-    // What the whole pod may use: as good as all, where only its containers have limits.
+    // Drop the pod-level resources, which are close to the node's total when only the containers
+    // have limits.
     status
         .as_object_mut()
         .map(|status| status.remove("resources"));
@@ -127,7 +129,7 @@ impl Recorder<'_> {
         seen.clone()
     }
 
-    /// Begins to watch the pod, before it is there.
+    /// Starts watching the pod before it is created.
     async fn watch(&self) -> tokio::task::JoinHandle<()> {
         let (namespace, name) = (&self.location.namespace, self.name);
         let path = format!(
@@ -169,7 +171,8 @@ impl Recorder<'_> {
         created.unwrap_or_else(|error| panic!("{}: {error:?}", self.name));
     }
 
-    /// Waits until the pod is so, from that step on; which step that is.
+    /// Waits until the pod is in `state`, searching from step `from`, and returns the index of the
+    /// matching step.
     async fn wait_for_state(&self, state: &str, from: usize) -> usize {
         let deadline = Instant::now() + TIMEOUT;
         loop {
@@ -191,7 +194,7 @@ impl Recorder<'_> {
         }
     }
 
-    /// Waits until nothing more comes.
+    /// Waits until the pod stops changing.
     async fn wait_until_quiet(&self) {
         let deadline = Instant::now() + TIMEOUT;
         let mut last = (0, Instant::now());
@@ -207,9 +210,9 @@ impl Recorder<'_> {
         }
     }
 
-    /// What the cluster told of the pod, each thing once, in the order in which it came first.
+    /// Returns the pod's Kubernetes Events without duplicates, in order of first occurrence.
     async fn events(&self, names: &Placeholders) -> Vec<RecordedEvent> {
-        // They are written a moment after what they tell of.
+        // Events are written shortly after the change that they describe.
         tokio::time::sleep(Duration::from_secs(1)).await;
         let (namespace, name) = (&self.location.namespace, self.name);
         let path = format!(
@@ -218,7 +221,7 @@ impl Recorder<'_> {
         let list = self.cluster.admin.get(&path).await.expect("a list");
         let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
         let mut events = list["items"].as_array().cloned().unwrap_or_default();
-        // An event's name ends with its moment.
+        // An Event's name ends with its timestamp.
         events.sort_by_key(|event| text(&event["metadata"]["name"]));
         let mut all: Vec<RecordedEvent> = Vec::new();
         for event in events {
@@ -235,7 +238,7 @@ impl Recorder<'_> {
 
     async fn clean_up(&self) {
         let path = self.path();
-        // It may be gone by now.
+        // The pod may already be deleted.
         let _ = self
             .cluster
             .admin
@@ -249,7 +252,8 @@ impl Recorder<'_> {
     }
 }
 
-/// Whether a pod is so: `gone`, `deleting`, `ready`, `ended`, or any word that its status has.
+/// Returns whether the pod is in `state`: `gone`, `deleting`, `ready`, `ended`, or any string value
+/// in its status.
 fn is_in_state(state: &str, gone: bool, pod: &Value) -> bool {
     let status = &pod["status"];
     match state {

@@ -1,4 +1,4 @@
-//! What has a say in the pods of one group fails: that group waits, and no other.
+//! An admission webhook fails for one group's pods: only that group is blocked.
 
 use evenkeel_tests::end_to_end::{Child, Line, TestEnv, created, duplicates, lost, wait_until};
 use rustix::process::Signal;
@@ -10,11 +10,11 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 const CONFIGURATIONS: &str =
     "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations";
 
-/// So many in the group that the webhook is asked about, and in the other.
+/// Targets of the group that the webhook applies to, and of the other group.
 const WEBHOOK_TARGET: usize = 20;
 const PLAIN_TARGET: usize = 60;
 
-/// A webhook takes each question and answers none.
+/// A webhook accepts connections but never responds.
 pub async fn webhook_of_one_group(env: &mut TestEnv) {
     let silent = TcpListener::bind("127.0.0.1:0").await.expect("a port");
     let port = silent.local_addr().expect("an address").port();
@@ -33,7 +33,7 @@ pub async fn webhook_of_one_group(env: &mut TestEnv) {
     });
     let result = env.admin.post(CONFIGURATIONS, &webhook).await;
     result.expect("made");
-    // The server's own view of its webhooks lags a little.
+    // The server's webhook cache lags slightly.
     wait_until("it is asked", TIMEOUT, async || {
         let probe = json!({"metadata": {"name": "probe", "labels": {"evenkeel.dev/group": "asked"}},
             "spec": {"containers": [{"name": "main", "image": "i"}]}});
@@ -61,7 +61,7 @@ pub async fn webhook_of_one_group(env: &mut TestEnv) {
         .wait_for_line(what, Duration::from_secs(20), plain_at_target)
         .await;
 
-    // While the one is tried again and again, the other is kept.
+    // While the blocked group keeps retrying, the other group is still maintained.
     for _ in 0..3 {
         let pods = fleet.pods().await;
         let path = format!("{}/{}", fleet.pods_path(), pods[0]);

@@ -1,4 +1,4 @@
-//! The cluster refuses, or takes executors away.
+//! The cluster rejects requests or removes executors.
 
 use crate::{TARGET, config};
 use evenkeel::port::{Cluster, ListWish};
@@ -6,10 +6,10 @@ use evenkeel_tests::end_to_end::{ManagedFleet, TestEnv, permissions, wait_until}
 use serde_json::json;
 use std::{collections::BTreeSet, time::Duration};
 
-/// How long the cluster's controllers may take: PodGC needs a minute to miss a node.
+/// Timeout for the cluster's controllers. PodGC takes a minute to notice a missing node.
 const TIMEOUT: Duration = Duration::from_secs(150);
 
-/// A quota comes in the middle of a ramp, and is raised.
+/// A quota is added during a scale-up, and later raised.
 pub async fn quota_in_a_ramp(env: &mut TestEnv) {
     let fleet = env.fleet("quota").await;
     let path = format!("/api/v1/namespaces/{}/resourcequotas", fleet.name);
@@ -34,7 +34,7 @@ pub async fn quota_in_a_ramp(env: &mut TestEnv) {
     managed.assert_recovers(env, &BTreeSet::new()).await;
 }
 
-/// All rights are taken away in the middle of a ramp, and given back.
+/// All permissions are revoked during a scale-up, and later restored.
 pub async fn permissions_revoked(env: &mut TestEnv) {
     const USER: &str = "nobody-much";
     let kubeconfig = env.user(USER, permissions()).await;
@@ -54,7 +54,7 @@ pub async fn permissions_revoked(env: &mut TestEnv) {
     managed.assert_recovers(env, &BTreeSet::new()).await;
 }
 
-/// `kubectl delete pods --all`.
+/// Another client runs `kubectl delete pods --all`.
 pub async fn all_deleted(env: &mut TestEnv) {
     let fleet = env.fleet("deleted").await;
     let mut managed = ManagedFleet::start(fleet, TARGET, config(), env.kubeconfig());
@@ -69,7 +69,7 @@ pub async fn all_deleted(env: &mut TestEnv) {
     managed.assert_recovers(env, &killed).await;
 }
 
-/// A node is deleted, and the cluster collects its pods after a minute.
+/// A node is deleted, and the cluster garbage collects its pods after a minute.
 pub async fn node_deleted(env: &mut TestEnv) {
     let fleet = env.fleet("node").await;
     let mut managed = ManagedFleet::start(fleet, TARGET, config(), env.kubeconfig());

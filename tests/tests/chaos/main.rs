@@ -1,5 +1,8 @@
-//! Real faults on a real control plane: after each, soon all is as if it had not been, but for those that it killed.
-//! `cargo test -p evenkeel-tests --test chaos [-- CASE]`; `CHAOS_ROUNDS=20` plays each case so many times in a row.
+//! Injects real faults on a real control plane. After each fault the fleet must recover quickly,
+//! losing only the executors that the fault killed.
+//!
+//! Run with `cargo test -p evenkeel-tests --test chaos [-- CASE]`. `CHAOS_ROUNDS=20` repeats each
+//! case 20 times.
 
 mod admission;
 mod cluster;
@@ -23,19 +26,20 @@ const CASES: &[(&str, Case)] = cases! {
     time: clock_jumps, wall_clock_steps;
 };
 
-/// How many executors there are to be.
+/// The fleet's target number of executors.
 const TARGET: usize = 60;
 
 fn main() {
     let rounds = std::env::var("CHAOS_ROUNDS").ok();
     let rounds = rounds.map(|text| text.parse().expect("CHAOS_ROUNDS is a number"));
     run("chaos", rounds.unwrap_or(1), CASES, || {
-        // Built before the clock runs.
+        // Build the binary before any timing starts.
         let _ = binary();
     });
 }
 
-/// A ramp that lasts some seconds, so that a fault can come in the middle, and waits that suit a test.
+/// Returns a config with short timeouts and a scale-up that takes several seconds, so that a fault
+/// can be injected during it.
 fn config() -> Value {
     json!({
         "ramp": {"fixed": {"size": 5, "every": "200ms"}},

@@ -1,4 +1,4 @@
-//! The network between the command and the API server fails.
+//! Network faults between the command and the API server.
 
 use crate::{TARGET, config};
 use evenkeel_tests::end_to_end::{Fault, ManagedFleet, TestEnv};
@@ -6,7 +6,7 @@ use serde_json::json;
 use std::{collections::BTreeSet, time::Duration};
 use tokio::time::sleep;
 
-/// The trouble comes in the middle of a ramp, and kills nobody.
+/// Injects `fault` during a scale-up, and checks that no executor is lost.
 async fn inject_during_ramp(env: &TestEnv, name: &str, fault: Fault, duration: Duration) {
     let (link, kubeconfig) = env.link().await;
     let managed = ManagedFleet::start(env.fleet(name).await, TARGET, config(), &kubeconfig);
@@ -17,23 +17,23 @@ async fn inject_during_ramp(env: &TestEnv, name: &str, fault: Fault, duration: D
     managed.assert_recovers(env, &BTreeSet::new()).await;
 }
 
-/// Nobody is reached.
+/// The server is unreachable.
 pub async fn cut(env: &mut TestEnv) {
     inject_during_ramp(env, "cut", Fault::Cut, Duration::from_secs(3)).await;
 }
 
-/// Each answer takes most of the time that a request has.
+/// Each response takes most of the request timeout.
 pub async fn slow(env: &mut TestEnv) {
     let delay = Duration::from_secs(1);
     inject_during_ramp(env, "slow", Fault::Slow(delay), Duration::from_secs(6)).await;
 }
 
-/// Each request arrives, and is told broken.
+/// Each request reaches the server, but the client sees a connection reset.
 pub async fn reset(env: &mut TestEnv) {
     inject_during_ramp(env, "reset", Fault::Reset, Duration::from_secs(3)).await;
 }
 
-/// Each request arrives, and is told nothing.
+/// Each request reaches the server, but the client gets no response.
 pub async fn dropped_responses(env: &mut TestEnv) {
     inject_during_ramp(
         env,
@@ -44,13 +44,13 @@ pub async fn dropped_responses(env: &mut TestEnv) {
     .await;
 }
 
-/// Requests that were given up, and sent again, arrive.
+/// Requests reach the server after the client has timed out and retried them.
 pub async fn late_requests(env: &mut TestEnv) {
     inject_during_ramp(env, "late", Fault::Held, Duration::from_secs(5)).await;
 }
 
-/// Connections go nowhere, and nobody says so: a watch that is silent for too long is replaced (SEE-4), and the many
-/// connections that a quick ramp left idle cost no request each.
+/// Connections silently drop all data. A watch that is silent for too long is replaced (SEE-4), and
+/// the many idle connections left by a fast scale-up do not each cause a failed request.
 pub async fn half_open(env: &mut TestEnv) {
     let (link, kubeconfig) = env.link().await;
     let fleet = env.fleet("half-open").await;

@@ -1,4 +1,4 @@
-//! The command itself is killed, cut off or stopped.
+//! The command itself is killed, partitioned or suspended.
 
 use crate::{TARGET, config};
 use evenkeel_tests::end_to_end::{
@@ -11,11 +11,12 @@ use tokio::time::sleep;
 
 const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Killed at each create of six and at each delete of four, which then lands; and again when they have been answered.
+/// Kills the command at each of six creates and four deletes, after the request was sent so that it
+/// still takes effect. Then repeats this, killing it after the response.
 pub async fn killed_at_every_write(env: &mut TestEnv) {
     let kills = killed_at(env, "sent", Moment::Sent).await;
     assert!(kills >= 10, "killed {kills} times");
-    // The next ones may be sent before it is dead.
+    // Further requests may be sent before the command dies.
     let kills = killed_at(env, "answered", Moment::Responded).await;
     assert!(kills >= 2, "killed {kills} times");
 }
@@ -70,7 +71,8 @@ fn is_leader(child: &Child) -> bool {
     child.wrote(|line| line.at_target())
 }
 
-/// Of two, the one that has the lease is cut off: the other takes over, and the first one does nothing more.
+/// The lease holder of two drivers is partitioned: the other one takes over, and the old holder
+/// stops acting.
 pub async fn leader_cut_off(env: &mut TestEnv) {
     let fleet = env.fleet("parted").await;
     let file = fleet.file(TARGET, "delete", config());
@@ -109,13 +111,13 @@ pub async fn leader_cut_off(env: &mut TestEnv) {
     let output = first.wait_with_output(TIMEOUT).await;
     assert_eq!(output.code(), Some(0), "{}", output.errors());
     fleet.observer.assert_total_created(TARGET + 5).await;
-    // Those that were deleted before it led were never its own.
+    // The second driver never owned the pods that were deleted before it took over.
     let managed = ManagedFleet::from_child(fleet, TARGET, second);
     managed.assert_recovers(env, &BTreeSet::new()).await;
 }
 
-/// Two containers of one host, which have its name and its boot, and processes of their own (a pod with `hostNetwork` is
-/// another): the first one keeps the fleet.
+/// Two drivers run in containers that share the host's name and boot ID but have separate PID
+/// namespaces, as pods with `hostNetwork` do. The first driver keeps the lease.
 pub async fn two_containers(env: &mut TestEnv) {
     let fleet = env.fleet("containers").await;
     let file = fleet.file(TARGET, "delete", config());
@@ -147,7 +149,7 @@ pub async fn two_containers(env: &mut TestEnv) {
     assert_eq!(fleet.leftovers().await, Vec::<String>::new());
 }
 
-/// As a machine that is suspended: the lease runs out meanwhile.
+/// Simulates a suspended machine, during which the lease expires.
 pub async fn stopped_for_a_minute(env: &mut TestEnv) {
     let fleet = env.fleet("stopped").await;
     let mut managed = ManagedFleet::start(fleet, TARGET, config(), env.kubeconfig());

@@ -1,11 +1,12 @@
-//! The control plane itself fails: its servers, its store, its credentials.
+//! Failures of the control plane itself: API servers, etcd and credentials.
 
 use crate::{TARGET, config};
 use evenkeel_tests::end_to_end::{Fault, Link, ManagedFleet, TestEnv, USER};
 use std::{collections::BTreeSet, time::Duration};
 use tokio::time::sleep;
 
-/// Five pods vanish from the store while the server is down: no watch ever tells of that.
+/// Five pods vanish from etcd while the API server is down, so no watch ever reports their
+/// deletion.
 pub async fn api_server_killed(env: &mut TestEnv) {
     let fleet = env.fleet("standing").await;
     let mut managed = ManagedFleet::start(fleet, TARGET, config(), env.kubeconfig());
@@ -29,8 +30,8 @@ pub async fn api_server_killed(env: &mut TestEnv) {
     managed.assert_recovers(env, &killed).await;
 }
 
-/// A server that has just started refuses all but administrators until it has read its roles (kubernetes#121635): that
-/// is no failure of an executor (FAIL-3).
+/// A freshly started API server rejects all non-administrators until it has loaded its roles
+/// (kubernetes#121635). That must not count as an executor failure (FAIL-3).
 pub async fn api_server_killed_in_a_ramp(env: &mut TestEnv) {
     let fleet = env.fleet("rising").await;
     let managed = ManagedFleet::start(fleet, TARGET, config(), env.kubeconfig());
@@ -42,7 +43,7 @@ pub async fn api_server_killed_in_a_ramp(env: &mut TestEnv) {
     managed.assert_recovers(env, &BTreeSet::new()).await;
 }
 
-/// The server is there, and has nothing to read from or write to; then its store forgets, and is tidied up.
+/// The API server stays up while etcd is down. Afterwards, etcd is compacted and defragmented.
 pub async fn etcd_stopped(env: &mut TestEnv) {
     let fleet = env.fleet("etcd").await;
     let managed = ManagedFleet::start(fleet, TARGET, config(), env.kubeconfig());
@@ -57,7 +58,7 @@ pub async fn etcd_stopped(env: &mut TestEnv) {
     managed.assert_recovers(env, &BTreeSet::new()).await;
 }
 
-/// The store is put back to a backup: pods that are gone are there again, and others never were (SEE-2).
+/// etcd is restored from a backup: deleted pods reappear, and newer pods never existed (SEE-2).
 pub async fn store_restored(env: &mut TestEnv) {
     let fleet = env.fleet("restored").await;
     let mut managed = ManagedFleet::start(fleet, TARGET, config(), env.kubeconfig());
@@ -75,7 +76,8 @@ pub async fn store_restored(env: &mut TestEnv) {
     managed.assert_recovers(env, &killed).await;
 }
 
-/// Two servers share a store, and one of them hears nothing more of it: the command is led to that one, and back.
+/// One of two API servers loses its connection to etcd. The command is redirected to that stale
+/// server, and then back.
 pub async fn frozen_replica(env: &mut TestEnv) {
     let store = Link::to(env.plane.etcd_port()).await;
     let replica = env.plane.replica(store.port()).await;
@@ -93,7 +95,7 @@ pub async fn frozen_replica(env: &mut TestEnv) {
     managed.assert_recovers(env, &killed).await;
 }
 
-/// The server has another certificate, and takes another token than the one that the command has read.
+/// The server's certificate is rotated, and the token that the command has loaded becomes invalid.
 pub async fn credentials_changed(env: &mut TestEnv) {
     let fleet = env.fleet("credentials").await;
     let mut managed = ManagedFleet::start(fleet, TARGET, config(), env.kubeconfig());

@@ -1,4 +1,4 @@
-//! Clocks jump.
+//! Jumps of the monotonic clock and the wall clock.
 
 use crate::{TARGET, config};
 use evenkeel::{
@@ -15,7 +15,8 @@ use std::{collections::BTreeSet, path::PathBuf, time::Duration};
 
 const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// The shell's own clock jumps by an hour: each deadline is over at once, the lease's too.
+/// The shell's monotonic clock jumps by an hour, so all deadlines expire at once, including the
+/// lease's.
 pub async fn clock_jumps(env: &mut TestEnv) {
     let fleet = env.fleet("jumps").await;
     let cluster = fleet.cluster(env.kubeconfig()).await;
@@ -29,7 +30,7 @@ pub async fn clock_jumps(env: &mut TestEnv) {
         TARGET as u64,
         template,
     );
-    // Only a runtime of one thread lets its clock be set.
+    // Only a current-thread runtime supports pausing and advancing its clock.
     let thread = std::thread::spawn(move || {
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_all()
@@ -55,14 +56,15 @@ pub async fn clock_jumps(env: &mut TestEnv) {
     assert_eq!(fleet.leftovers().await, Vec::<String>::new());
 }
 
-/// The library of Debian's package `faketime`.
+/// Finds the library of Debian's `faketime` package.
 fn faketime() -> Option<PathBuf> {
     let dirs = std::fs::read_dir("/usr/lib").ok()?.flatten();
     let mut libraries = dirs.map(|dir| dir.path().join("faketime/libfaketime.so.1"));
     libraries.find(|library| library.exists())
 }
 
-/// The machine's date is set a day forth and two back: nothing but the dates in the lease may notice.
+/// The system date is set one day forward and then two days back. Only the timestamps in the lease
+/// may be affected.
 pub async fn wall_clock_steps(env: &mut TestEnv) {
     let Some(library) = faketime() else {
         assert!(

@@ -1,11 +1,12 @@
-//! A configuration that leads nowhere: one line that says so, and a status that says whose fault it is.
+//! A broken cluster configuration produces a one-line error, and an exit code that distinguishes
+//! usage errors from cluster errors.
 
 use evenkeel_tests::end_to_end::{Command, Fleet, Line, TestEnv};
 use rustix::process::Signal;
 use serde_json::{Value, json};
 use std::{net::TcpListener, path::Path, time::Duration};
 
-/// How soon it is to be said.
+/// Maximum time until the error is reported.
 const ERROR_TIMEOUT: Duration = Duration::from_secs(10);
 
 async fn assert_fails_with(fleet: &Fleet, kubeconfig: &Path, code: i32, fragments: &[&str]) {
@@ -16,7 +17,7 @@ async fn assert_fails_with(fleet: &Fleet, kubeconfig: &Path, code: i32, fragment
         .await;
     let errors = output.errors();
     assert_eq!(output.code(), Some(code), "{errors}");
-    // A server that takes its time is waited for with a word.
+    // If the server is slow to respond, a waiting message precedes the error.
     let waiting_message = "waiting for the cluster to answer; Ctrl-C ends this";
     let errors = errors.trim_start_matches(waiting_message).trim_start();
     assert_eq!(errors.trim_end().lines().count(), 1, "one line: {errors}");
@@ -61,7 +62,7 @@ pub async fn bad_kubeconfigs(env: &mut TestEnv) {
     )
     .await;
 
-    // Another authority than the server's.
+    // A CA that did not sign the server's certificate.
     let other =
         rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).expect("a certificate");
     let other = fleet.write("other.crt", &other.cert.pem());

@@ -1,4 +1,4 @@
-//! Two commands of one fleet, started at once.
+//! Two drivers for the same fleet, started at the same time.
 
 use crate::TIMEOUT;
 use evenkeel_tests::end_to_end::{
@@ -38,7 +38,7 @@ pub async fn two_drivers(env: &mut TestEnv) {
         "{}",
         second.tail()
     );
-    // And in words.
+    // The text output also mentions the lease.
     let third = fleet.run(&file).args(["--for", "2s"]).run(TIMEOUT).await;
     assert_eq!(third.code(), Some(1), "{}", third.errors());
     assert!(third.text().contains("lease"), "{}", third.text());
@@ -58,7 +58,7 @@ pub async fn two_drivers(env: &mut TestEnv) {
         .await;
     fleet.observer.assert_live_and_peak(TARGET).await;
     let audit = env.plane.audit();
-    // None: its look was under way, and all that came after is a write.
+    // `None` means that the read was already in flight, so only a write followed.
     let reads = reads_until_leased(&audit, "two", killed);
     assert!(reads <= Some(1), "it waited for a dead one: {reads:?}");
     let successful = created(&audit, "two");

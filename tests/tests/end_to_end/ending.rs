@@ -1,4 +1,4 @@
-//! Each way to end a fleet leaves nothing of it, and says how far it is.
+//! Every way of shutting down a fleet removes all of its objects and reports progress.
 
 use crate::TIMEOUT;
 use evenkeel_tests::end_to_end::{Child, Fleet, Line, Output, TestEnv};
@@ -12,7 +12,7 @@ async fn assert_nothing_left(fleet: &Fleet) {
     assert_eq!(fleet.leftovers().await, Vec::<String>::new());
 }
 
-/// How many executors the last status counts, of all classes.
+/// Returns the total number of executors in a status line, across all classes.
 fn total_executors(line: &Line) -> u64 {
     let classes = line.json["groups"]["workers"]["by_class"].as_object();
     classes.map_or(0, |classes| {
@@ -30,7 +30,8 @@ async fn run_to_target(fleet: &Fleet, file: &std::path::Path) -> Child {
     child
 }
 
-/// It said that it stops, then how many are still there, down to none.
+/// Asserts that the command reported that it is stopping, followed by executor counts that fall to
+/// zero.
 fn assert_progress_reported(output: &Output) {
     let stopping = output.out.iter().position(|line| line.is("stopping"));
     let after = &output.out[stopping.expect("it says that it stops")..];
@@ -47,7 +48,7 @@ fn assert_progress_reported(output: &Output) {
     assert_eq!(counts.last(), Some(&0), "{counts:?}");
 }
 
-/// Left standing by one run, taken down to 0 by the next.
+/// One run leaves the fleet running, and the next scales it to 0.
 pub async fn nothing_left_at_target_0(env: &mut TestEnv) {
     let fleet = env.fleet("to-zero").await;
     let file = fleet.file(TARGET, "leave", json!({}));
@@ -91,10 +92,12 @@ pub async fn nothing_left_after_sigterm(env: &mut TestEnv) {
     assert_nothing_left(&fleet).await;
 }
 
-/// Once with an engine, for which the command stands in, and once without; and as people read it.
+/// Drains once with an engine, which the command simulates, once without, and once with text
+/// output.
 pub async fn nothing_left_after_a_drain(env: &mut TestEnv) {
     for engine in ["registering", "none"] {
-        // A fleet each: names begin anew with the next run, and this kubelet deletes by name, whichever pod has it by then.
+        // Use a separate fleet each time: the next run reuses pod names, and KWOK deletes by name,
+        // whichever pod has it by then.
         let fleet = env.fleet(&format!("drain-{engine}")).await;
         let file = fleet.file(TARGET, "drain", json!({"engine": engine}));
         let child = run_to_target(&fleet, &file).await;
@@ -129,7 +132,8 @@ pub async fn nothing_left_after_a_drain(env: &mut TestEnv) {
     assert_nothing_left(&fleet).await;
 }
 
-/// The pods can't go, so the first one does not come to an end; the second one ends it and leaves all as it is.
+/// A finalizer blocks the pods, so the shutdown from the first Ctrl-C never completes. The second
+/// Ctrl-C exits and leaves everything in place.
 pub async fn a_second_ctrl_c(env: &mut TestEnv) {
     let fleet = env.fleet("ctrl-c").await;
     let group = json!({"target": 5, "template": {
@@ -155,7 +159,7 @@ pub async fn a_second_ctrl_c(env: &mut TestEnv) {
         let patch = json!({"metadata": {"finalizers": null}});
         env.admin.merge(&path, &patch).await.expect("patched");
     }
-    // The next run takes the dead one's lease, and finds nothing to do but to end.
+    // The next run takes over the dead driver's lease, and only has to shut down.
     let file = fleet.file(0, "delete", json!({}));
     let output = fleet.run(&file).arg("--until-converged").run(TIMEOUT).await;
     assert_eq!(

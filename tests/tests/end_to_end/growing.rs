@@ -1,4 +1,4 @@
-//! A ramp, and what makes good a loss.
+//! Scaling up, and replacing lost executors.
 
 use crate::TIMEOUT;
 use evenkeel_tests::{
@@ -10,7 +10,7 @@ use rustix::process::Signal;
 use serde_json::json;
 use std::{collections::BTreeMap, process::Command};
 
-/// The example of the README, as it is but for its number.
+/// Runs the README's example, changing only its target.
 pub async fn ramp(env: &mut TestEnv) {
     let target: usize = std::env::var("EVENKEEL_E2E_EXECUTORS")
         .map_or(200, |number| number.parse().expect("a number"));
@@ -71,7 +71,8 @@ pub async fn ramp(env: &mut TestEnv) {
     );
 }
 
-/// Somebody deletes 50 of 100: each is made good within 2 seconds, and never is one too many.
+/// Another client deletes 50 of 100 pods. Each is replaced within 2 seconds, and the target is
+/// never exceeded.
 pub async fn deleted_by_kubectl(env: &mut TestEnv) {
     const TARGET: usize = 100;
     let fleet = env.fleet("deleted").await;
@@ -118,7 +119,7 @@ pub async fn deleted_by_kubectl(env: &mut TestEnv) {
         .await;
 
     let audit = env.plane.audit();
-    // KWOK deletes each again when it has ended.
+    // KWOK deletes each pod a second time once it has stopped, so use the first delete.
     let mut first: BTreeMap<&str, Timestamp> = BTreeMap::new();
     let deletes = audit
         .iter()
@@ -134,10 +135,11 @@ pub async fn deleted_by_kubectl(env: &mut TestEnv) {
     let mut posts = successful[TARGET..].iter().map(|post| post.requested);
     let mut slowest = SignedDuration::ZERO;
     for deletion in &deletions {
-        // The first that no earlier deletion has claimed.
+        // Match the deletion with the first create that no earlier deletion was matched with.
         let post = posts.next().expect("a create for each deletion");
         let took = post.duration_since(*deletion);
-        // The server answers a delete after its watchers know: a create may come a moment before the answer is logged.
+        // The server notifies watchers before it responds to a delete, so a create may arrive just
+        // before the response is logged.
         assert!(
             took > SignedDuration::from_millis(-100),
             "a create before its deletion: {took}"

@@ -1,4 +1,5 @@
-//! The command is killed at a create, started again, and killed again: the fleet comes out as if nothing had been.
+//! The command is repeatedly killed during a create and restarted. The fleet must end up as if it
+//! had never been killed.
 
 use crate::{TIMEOUT, is_env_set};
 use evenkeel_tests::end_to_end::{
@@ -12,7 +13,8 @@ const TARGET: usize = 200;
 const FULL: [u64; 10] = [1, 20, 40, 60, 80, 100, 120, 140, 160, 180];
 const SHORT: [u64; 4] = [1, 60, 120, 180];
 
-/// At ten moments of a ramp up to 200, half of them with the create sent and half with it answered.
+/// Kills the command at up to ten points of a scale-up to 200, alternately after a create was sent
+/// and after its response.
 pub async fn killed_at_every_create(env: &mut TestEnv) {
     let fleet = env.fleet("killed").await;
     let proxy = env.proxy().await;
@@ -53,7 +55,7 @@ pub async fn killed_at_every_create(env: &mut TestEnv) {
         output.errors()
     );
 
-    // A late create would be here by now.
+    // Wait long enough for any late create to take effect.
     tokio::time::sleep(Duration::from_secs(3)).await;
     wait_until("the watch is there too", TIMEOUT, async || {
         fleet.observer.pods() == TARGET
@@ -71,7 +73,8 @@ pub async fn killed_at_every_create(env: &mut TestEnv) {
         let reads = reads_until_leased(&audit, "killed", *start);
         assert_eq!(reads, Some(1), "it takes a dead one's lease at first sight");
     }
-    // A create that was held until its sender was dead may land when the next one has counted: one too many, for a while.
+    // A create that was held until its sender died may take effect after the next driver has listed
+    // the pods, which briefly exceeds the target by one.
     let late = kill_points.len().div_ceil(2);
     assert!(
         successful.len() <= TARGET + late,

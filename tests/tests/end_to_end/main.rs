@@ -1,8 +1,9 @@
-//! The built `evenkeel` command on a real control plane, case by case.
-//! `cargo test -p evenkeel-tests --test end_to_end [-- CASE]`.
+//! End-to-end tests of the built `evenkeel` binary on a real control plane. Run with `cargo test -p
+//! evenkeel-tests --test end_to_end [-- CASE]`.
 //!
-//! `EVENKEEL_E2E_EXECUTORS=500` ramps up to 500 executors (200), `EVENKEEL_E2E_FULL=1` kills at ten moments (four), and
-//! `EVENKEEL_E2E_QUIET=600` looks at a quiet fleet for ten minutes (20 seconds).
+//! `EVENKEEL_E2E_EXECUTORS=500` scales up to 500 executors (default 200), `EVENKEEL_E2E_FULL=1`
+//! kills the command at ten points (default four), and `EVENKEEL_E2E_QUIET=600` observes an idle
+//! fleet for ten minutes (default 20 seconds).
 
 mod bad_config;
 mod concurrent;
@@ -30,17 +31,17 @@ const CASES: &[(&str, Case)] = cases! {
     concurrent: two_drivers;
 };
 
-/// Whatever takes longer than this on a machine of two busy cores hangs.
+/// Anything that takes longer than this is hanging, even on a busy two-core machine.
 const TIMEOUT: Duration = Duration::from_secs(120);
 
 fn main() {
     run("end_to_end", 1, CASES, || {
-        // Built before the clock runs.
+        // Build the binary before any timing starts.
         let _ = binary();
     });
 }
 
-/// Whether an environment variable is set, and to something.
+/// Returns whether an environment variable is set to a value other than empty or `0`.
 fn is_env_set(name: &str) -> bool {
     std::env::var(name).is_ok_and(|value| !["", "0"].contains(&value.as_str()))
 }

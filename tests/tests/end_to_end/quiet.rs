@@ -1,4 +1,4 @@
-//! A fleet at its target asks the API server for next to nothing.
+//! A fleet at its target sends almost no requests to the API server.
 
 use crate::TIMEOUT;
 use evenkeel_tests::{
@@ -10,14 +10,16 @@ use rustix::process::Signal;
 use serde_json::json;
 use std::{collections::BTreeMap, time::Duration};
 
-/// The lease is renewed every third of its 15 s, and a little sooner, so that it does not run out meanwhile.
+/// Bounds of the renewal interval in seconds. The 15 s lease is renewed after slightly less than a
+/// third of its duration, so that it cannot expire during a renewal.
 const RENEW_INTERVAL: [u64; 2] = [4, 5];
-/// SEE-4.
+/// The relist interval in seconds (SEE-4).
 const RELIST_INTERVAL: u64 = 300;
-/// A watch has the server end it after this at the soonest.
+/// The shortest server-side timeout that a watch requests, in seconds.
 const MIN_WATCH_TIMEOUT: u64 = 270;
 
-/// The lease's renewals; a watch where the server has ended the last; two listings in ten minutes; and nothing else.
+/// An idle fleet only renews its lease, reopens watches that the server has closed, and lists twice
+/// in ten minutes.
 pub async fn quiet(env: &mut TestEnv) {
     let seconds: u64 = std::env::var("EVENKEEL_E2E_QUIET")
         .map_or(20, |seconds| seconds.parse().expect("a number of seconds"));
@@ -29,7 +31,7 @@ pub async fn quiet(env: &mut TestEnv) {
             line.at_target()
         })
         .await;
-    // What the ramp has begun is over.
+    // Let the remaining requests of the scale-up finish.
     tokio::time::sleep(Duration::from_secs(1)).await;
     let from = Timestamp::now();
     tokio::time::sleep(Duration::from_secs(seconds)).await;
@@ -39,7 +41,8 @@ pub async fn quiet(env: &mut TestEnv) {
     let fleet_requests = audit
         .iter()
         .filter(|event| event.user() == USER && event.namespace() == "quiet");
-    // A watch is told when it begins and when it ends, all others when they end.
+    // A watch is logged when it starts and when it ends. All other requests are logged only when
+    // they end.
     let counts_once =
         |event: &&AuditEvent| (event.verb == "watch") == (event.stage == "ResponseStarted");
     for event in fleet_requests
@@ -62,7 +65,8 @@ pub async fn quiet(env: &mut TestEnv) {
         assert!(times <= number, "{times} times {call:?} in {seconds} s");
     };
     at_most(("list", "pods"), seconds / RELIST_INTERVAL);
-    // One more: on a busy machine the server ends a watch that it finds too slow.
+    // Allow one extra watch: on a busy machine, the server closes a watch that it considers too
+    // slow.
     at_most(("watch", "pods"), seconds / MIN_WATCH_TIMEOUT + 1);
     assert_eq!(calls, BTreeMap::new());
 

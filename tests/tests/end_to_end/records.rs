@@ -1,4 +1,4 @@
-//! A run's flight record, played again: as it is, with one thing altered, and broken off.
+//! Replays a run's flight record: unchanged, with one value altered, and truncated.
 
 use crate::TIMEOUT;
 use evenkeel_tests::end_to_end::{Command, Fleet, Output, TestEnv};
@@ -9,7 +9,8 @@ async fn replay(fleet: &Fleet, lines: &[String]) -> Output {
     Command::new().arg("replay").arg(path).run(TIMEOUT).await
 }
 
-/// Alters the first line that `alter` changes, and finds that the replay names one, and which it is.
+/// Applies `alter` to the first line that it changes, and asserts that the replay fails at that
+/// line or a later one.
 async fn assert_alteration_detected(
     fleet: &Fleet,
     lines: &[String],
@@ -99,7 +100,7 @@ pub async fn flight(env: &mut TestEnv) {
     })
     .await;
 
-    // As SIGKILL leaves it.
+    // Truncate the last line, as SIGKILL would.
     let mut broken = lines.clone();
     let last = broken.last_mut().expect("lines");
     last.truncate(last.len() / 2);
@@ -110,7 +111,7 @@ pub async fn flight(env: &mut TestEnv) {
         "{}",
         output.errors()
     );
-    // In the middle that is no break-off.
+    // A truncated line in the middle of the record is an error.
     let mut broken = lines.clone();
     broken[3].truncate(20);
     let output = replay(&fleet, &broken).await;

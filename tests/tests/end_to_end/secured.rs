@@ -1,11 +1,11 @@
-//! Where only restricted pods may run, and every line is read by somebody.
+//! Runs under the `restricted` Pod Security level, with full logging.
 
 use crate::TIMEOUT;
 use evenkeel_tests::end_to_end::TestEnv;
 use serde_json::json;
 
-/// The namespace takes no pod that is not `restricted` (Pod Security), and the log has all that there is: the fleet gets to
-/// its target, and the token that it came by is in no output.
+/// In a namespace that enforces `restricted` Pod Security and with trace logging enabled, the fleet
+/// reaches its target and its token appears in no output.
 pub async fn restricted_and_logged(env: &mut TestEnv) {
     let fleet = env.fleet("restricted").await;
     let namespace = format!("/api/v1/namespaces/{}", fleet.name);

@@ -1,4 +1,4 @@
-//! Fleets from plain fleet files, on a real kubelet.
+//! Runs fleets from ordinary fleet files on a real kubelet.
 
 use evenkeel_tests::{
     end_to_end::{Command, wait_until},
@@ -6,10 +6,11 @@ use evenkeel_tests::{
 };
 use serde_json::{Value, json};
 
-/// What ca86509 left of a fleet `before` of three, made from [`BUSYBOX`] and `run_as_root: true`: its pods as it posted them, and its Lease.
+/// The objects that commit ca86509 left for a three-executor fleet `before`, configured with
+/// [`BUSYBOX`] and `run_as_root: true`: its pods as posted, and its Lease.
 const PREVIOUS_RELEASE_OBJECTS: &str = include_str!("left-by-0.1.json");
 
-/// What a user writes first; what the group is made of comes behind it.
+/// The start of a minimal fleet file. The group's template is appended to it.
 const FILE: &str = "
 cluster: kube
 shutdown: leave
@@ -25,7 +26,7 @@ const BUSYBOX: &str = "
     command: [sleep, \"3600\"]
 ";
 
-/// Runs a fleet of that name, made of that, in that namespace, until it is at its target.
+/// Runs `fleet` with the given group template in `namespace` until it reaches its target.
 async fn converge(namespace: &str, fleet: &str, template: &str) -> String {
     let file = std::env::temp_dir().join(format!("{namespace}-{}.yaml", std::process::id()));
     std::fs::write(&file, format!("fleet: {fleet}\n{FILE}{template}")).expect("written");
@@ -54,7 +55,7 @@ async fn converge(namespace: &str, fleet: &str, template: &str) -> String {
     output.text()
 }
 
-/// The pods, each with its UID and phase.
+/// Returns the name, UID and phase of each pod.
 async fn pods(cluster: &Cluster, fleet: &str) -> Vec<(Value, Value, Value)> {
     let pods = cluster.pods(fleet).await.into_iter();
     let describe = |pod: Value| {
@@ -68,7 +69,7 @@ async fn pods(cluster: &Cluster, fleet: &str) -> Vec<(Value, Value, Value)> {
     pods.map(describe).collect()
 }
 
-/// Three executors of a public image run as they are.
+/// Three executors run from an unmodified public image.
 pub async fn three_run(cluster: &Cluster) {
     cluster.create_namespace("plain").await;
     converge("plain", "plain", BUSYBOX).await;
@@ -80,12 +81,13 @@ pub async fn three_run(cluster: &Cluster) {
     );
 }
 
-/// What the release before made from the same file is adopted, and nobody is replaced.
+/// Pods that the previous release created from the same file are adopted, and none is replaced.
 pub async fn adopted(cluster: &Cluster) {
     let previous: Value = serde_json::from_str(PREVIOUS_RELEASE_OBJECTS).expect("JSON");
     let as_root = format!("{BUSYBOX}    run_as_root: true\n");
     assert_adopted(cluster, "as-root", &previous, &as_root).await;
-    // Without that key it made pods that may not run as root, as this image does not.
+    // Without that key, the previous release created pods that must not run as root, so use an
+    // image that does not.
     let mut previous = previous;
     for pod in previous["pods"].as_array_mut().expect("pods") {
         pod["metadata"]["labels"]["evenkeel.dev/template"] = json!("cefd4c374b7eb61a");
@@ -98,7 +100,8 @@ pub async fn adopted(cluster: &Cluster) {
     assert_adopted(cluster, "by-default", &previous, pause).await;
 }
 
-/// A fleet is tended by its name, and what a pod's main container writes is read, until it ends.
+/// A fleet is managed by name, and the log of a pod's main container is followed until the pod
+/// exits.
 pub async fn logs_are_read(cluster: &Cluster) {
     let namespace = "logs";
     cluster.create_namespace(namespace).await;
@@ -169,7 +172,8 @@ pub async fn logs_are_read(cluster: &Cluster) {
     assert_eq!(run.wait_with_output(TIMEOUT).await.code(), Some(0));
 }
 
-/// Puts there what was left, runs the fleet, and finds the same pods as before.
+/// Creates the objects left by the previous release, runs the fleet, and asserts that the same pods
+/// remain.
 async fn assert_adopted(cluster: &Cluster, namespace: &str, previous: &Value, template: &str) {
     cluster.create_namespace(namespace).await;
     let lease = format!("/apis/coordination.k8s.io/v1/namespaces/{namespace}/leases");

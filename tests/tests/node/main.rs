@@ -1,6 +1,8 @@
-//! Fleets and pods on a real node: kubelet and containerd. `cargo test -p evenkeel-tests --test node [-- CASE]`.
+//! Tests fleets and pods on a real node with kubelet and containerd: `cargo test -p evenkeel-tests
+//! --test node [-- CASE]`.
 //!
-//! Needs root, namespaces, cgroup v1, and what `tests/node/README.md` says is to be built.
+//! Requires root, Linux namespaces, cgroup v1, and the binaries that `tests/node/README.md`
+//! describes.
 
 mod fleets;
 mod traces;
@@ -26,7 +28,7 @@ const CASES: &[(&str, Case)] = &[
 const ON_DEMAND: &[(&str, Case)] = &[("record", |cluster| Box::pin(traces::record(cluster)))];
 
 fn main() {
-    // Built outside: cargo may look for something there.
+    // Build outside the cluster, because cargo may need network access.
     run("node", CASES, ON_DEMAND, || {
         vec![
             ("EVENKEEL_BIN", binary().into()),

@@ -1,6 +1,7 @@
-//! The lives of single pods (tests/lives): recorded anew, and held against what was recorded.
+//! Records the pod traces in tests/lives, and checks a real node against them.
 //!
-//! `cargo test -p evenkeel-tests --test node -- --ignored record` records all; `LIVES=oom,node-lost` only those whose names have one of these.
+//! `cargo test -p evenkeel-tests --test node -- --ignored record` records all traces. With
+//! `LIVES=oom,node-lost`, it records only those whose name contains one of these strings.
 
 use evenkeel_conformance::traces::{self, PodTrace};
 use evenkeel_tests::node::{Cluster, Location, record as play};
@@ -8,15 +9,16 @@ use futures::{FutureExt, StreamExt, stream};
 use serde_json::Value;
 use std::panic::AssertUnwindSafe;
 
-/// The namespace of all.
+/// The namespace for all traces.
 const NAMESPACE: &str = "lives";
-/// The node that most are on.
+/// The node for traces that don't need a dedicated one.
 const SHARED: &str = "node1";
 
-/// What came of a life: how it was now, or why it did not go as its script says.
+/// A trace's name, its stored recording, and either the new recording or the reason why its script
+/// failed.
 type RunResult = (String, PodTrace, Result<PodTrace, String>);
 
-/// Plays those lives, so many at a time.
+/// Runs the given traces, `concurrency` at a time.
 async fn run_all(
     cluster: &Cluster,
     namespace: &str,
@@ -62,7 +64,7 @@ async fn run_at(cluster: &Cluster, location: &Location, name: &str, trace: &PodT
     result
 }
 
-/// Records all lives anew.
+/// Records all traces again.
 pub async fn record(cluster: &Cluster) {
     cluster.create_namespace(NAMESPACE).await;
     let filter = std::env::var("LIVES").unwrap_or_default();
@@ -70,7 +72,7 @@ pub async fn record(cluster: &Cluster) {
     all.retain(|(name, _)| filter.split(',').any(|part| name.contains(part)));
     let (own, shared): (Vec<_>, Vec<_>) = all.into_iter().partition(|(_, trace)| trace.own_node);
     let mut failed = Vec::new();
-    // What says how many nodes there are comes before there are more.
+    // Run the shared-node traces first, because some of their messages include the number of nodes.
     for (batch, concurrency) in [(shared, 12), (own, 3)] {
         for (name, _, result) in run_all(cluster, NAMESPACE, batch, concurrency).await {
             match result {
@@ -82,20 +84,22 @@ pub async fn record(cluster: &Cluster) {
     assert!(failed.is_empty(), "{}", failed.join("\n"));
 }
 
-/// What a pod came to: its phase, its reason, and what its main container waits for or ended with. Nothing else, since a
-/// kubelet on a busy machine may have lost sight of a container by the time that it tells of its end.
+/// Returns a pod's outcome: its phase, its reason, and its main container's waiting reason and exit
+/// code. Nothing else is compared, because a kubelet on a busy machine may have lost track of a
+/// container by the time it reports the termination.
 fn outcome(status: &Value) -> [&Value; 4] {
     let main = &status["containerStatuses"][0]["state"];
     let (waiting, ended) = (&main["waiting"]["reason"], &main["terminated"]["exitCode"]);
     [&status["phase"], &status["reason"], waiting, ended]
 }
 
-/// Whether that is how it was recorded. One that its node ended for a reason of its own may have lost its exit code on the way.
+/// Returns whether an outcome matches the recorded one. A pod that its node terminated with a
+/// reason may lack its exit code.
 fn matches_recorded(now: [&Value; 4], recorded: [&Value; 4]) -> bool {
     now == recorded || (now[..3] == recorded[..3] && now[3].is_null() && !now[1].is_null())
 }
 
-/// Plays those lives, and gives what came out otherwise than it was recorded.
+/// Runs the given traces, and returns those whose outcome differs from the recording.
 async fn find_mismatches(
     cluster: &Cluster,
     namespace: &str,
@@ -107,7 +111,8 @@ async fn find_mismatches(
     for (name, recorded, result) in run_all(cluster, namespace, all, concurrency).await {
         let last = outcome(&recorded.steps.last().expect("it was recorded").status);
         let reason = match result {
-            // One that does not end may be on its way to the next try.
+            // A pod that never finishes may already be in its next retry, so accept a match at any
+            // step.
             Ok(item)
                 if item
                     .steps
@@ -127,8 +132,8 @@ async fn find_mismatches(
     mismatches
 }
 
-/// The lives that need no node of their own come to what they were last when they were recorded. What came out otherwise among
-/// many, on a machine that has much to do, is played once more by itself.
+/// Checks that the traces that need no dedicated node reach their recorded final state. A trace
+/// that differs when run concurrently on a busy machine is run once more alone.
 pub async fn match_recordings(cluster: &Cluster) {
     let mut all = traces::all();
     all.retain(|(_, trace)| !trace.own_node);

@@ -1,4 +1,5 @@
-//! The engine of examples/wordcount as its Job says, with its workers killed in all ways: the counts come out right.
+//! Runs examples/wordcount from its Job manifest, kills its workers in several ways, and checks
+//! that the counts are correct.
 
 use evenkeel_tests::{
     control_plane::workspace,
@@ -11,16 +12,17 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// What names the engine's program, in the environment.
+/// Environment variable that holds the path of the wordcount binary.
 pub const PROGRAM: &str = "EVENKEEL_WORDCOUNT";
 /// The namespace of the example.
 const NAMESPACE: &str = "engines";
-/// How often the text is counted.
+/// How many times the text is counted.
 const TIMES: u64 = 60;
-/// What becomes of three workers at once, and then of three others.
+/// The ways in which three workers are killed at once, in each of two rounds.
 const FAULTS: [&str; 3] = ["killed", "out of memory", "evicted"];
 
-/// Builds the engine with the features that the workspace has, so that what `cargo test` built is used.
+/// Builds wordcount with the workspace's features, so that the artifacts of `cargo test` are
+/// reused.
 pub fn build() -> PathBuf {
     if let Some(named) = std::env::var_os(PROGRAM) {
         return named.into();
@@ -34,7 +36,7 @@ pub fn build() -> PathBuf {
     built.path().to_owned()
 }
 
-/// The project's own source and documentation.
+/// Returns the project's own source and documentation as input text.
 fn text() -> String {
     fn add(dir: &Path, text: &mut String) {
         let mut entries: Vec<_> = std::fs::read_dir(dir)
@@ -69,7 +71,7 @@ fn text() -> String {
     text
 }
 
-/// Six workers end in three ways while the words are counted.
+/// Six workers are killed in three ways while the words are counted.
 pub async fn counts(cluster: &Cluster) {
     let text = text();
     let mut expected: BTreeMap<&str, u64> = BTreeMap::new();
@@ -80,7 +82,8 @@ pub async fn counts(cluster: &Cluster) {
     build_image(cluster, &text).await;
     let apply_rbac = "kubectl apply -f examples/kubernetes/driver-rights.yaml";
     cluster.shell(NAMESPACE, apply_rbac).await;
-    // Workers get a part of a processor each, so that the work lasts until all are struck.
+    // Limit each worker to a fraction of a CPU, so that the job lasts until all faults are
+    // injected.
     let limits = json!({"apiVersion": "v1", "kind": "LimitRange", "metadata": {"name": "slow"},
         "spec": {"limits": [{"type": "Container", "default": {"cpu": "300m"}, "defaultRequest": {"cpu": "10m"}}]}});
     let path = format!("/api/v1/namespaces/{NAMESPACE}/limitranges");
@@ -115,10 +118,11 @@ pub async fn counts(cluster: &Cluster) {
         let id = worker.trim_start_matches("wordcount-exec-");
         let lost = format!("lost {id}: ");
         let cause = messages.iter().find_map(|line| line.strip_prefix(&*lost));
-        // The work may be done before the cluster tells of the last ones.
+        // The job may finish before the cluster reports the last losses.
         let Some(cause) = cause else { continue };
         causes += 1;
-        // The engine may notice before the cluster that a worker of its own is dead, and gives it up then.
+        // The engine may notice a dead worker before the cluster does, and then reports it as
+        // unhealthy.
         let expected_causes: &[&str] = match *fault {
             "evicted" => &["evicted", "unhealthy"],
             "out of memory" => &["oom_killed", "unhealthy"],
@@ -138,13 +142,13 @@ pub async fn counts(cluster: &Cluster) {
     assert_eq!(counts.len(), expected.len());
 }
 
-/// A line of the counts: the word, and how often it was there.
+/// Parses an output line into a word and its count.
 fn parse_count(line: &str) -> Option<(&str, u64)> {
     let (count, word) = line.trim_start().split_once(' ')?;
     Some((word, count.parse().ok()?))
 }
 
-/// The image that the example's Dockerfile makes.
+/// Builds the equivalent of the image from the example's Dockerfile.
 async fn build_image(cluster: &Cluster, text: &str) {
     let dir = tempfile::tempdir().expect("a folder");
     std::fs::write(dir.path().join("text"), text).expect("written");
@@ -154,7 +158,7 @@ async fn build_image(cluster: &Cluster, text: &str) {
     cluster.shell(NAMESPACE, &line).await;
 }
 
-/// The example's Job, which counts the same text many times.
+/// Returns the example's Job, modified to count the same text many times.
 fn job() -> Value {
     let path = workspace().join("examples/wordcount/job.yaml");
     let text = std::fs::read_to_string(path).expect("the example");
@@ -167,7 +171,7 @@ fn job() -> Value {
     job
 }
 
-/// Three workers that run, and were not struck.
+/// Waits for three running workers that have not been killed yet.
 async fn next_workers(cluster: &Cluster, killed: &[(String, &str)]) -> Vec<String> {
     let mut found = Vec::new();
     wait_until("there are three workers", TIMEOUT, async || {
@@ -188,7 +192,7 @@ async fn next_workers(cluster: &Cluster, killed: &[(String, &str)]) -> Vec<Strin
     found
 }
 
-/// The command line that does that to a worker.
+/// Returns the shell command that injects `fault` into a worker.
 fn fault_command(fault: &str, worker: &str) -> String {
     let process = format!("$(processes {worker} worker -n $NAMESPACE)");
     match fault {
@@ -198,7 +202,7 @@ fn fault_command(fault: &str, worker: &str) -> String {
             let path = format!("/api/v1/namespaces/$NAMESPACE/pods/{worker}/eviction");
             format!("kubectl create --raw {path} -f - <<< '{eviction}'")
         }
-        // It has less from now on than it needs for the next part.
+        // Lower the worker's memory limit below what it needs for the next part.
         _ => format!(
             "process={process}
             group=/sys/fs/cgroup/memory$(sed -n 's/.*:memory://p' /proc/$process/cgroup)

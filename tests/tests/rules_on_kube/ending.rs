@@ -1,4 +1,4 @@
-//! END-1, END-4, SEE-4: executors that end by what others do, and are replaced.
+//! END-1, END-4, SEE-4: executors that are terminated by others are replaced.
 
 use crate::{TIMEOUT, config, fleet_builder, pod, pod_name, template};
 use evenkeel::{
@@ -17,7 +17,7 @@ use evenkeel_tests::{
 use serde_json::{Value, json};
 use std::time::Duration;
 
-/// Evicted through the API: no failure, and replaced.
+/// An executor evicted through the API is replaced, and does not count as a failure.
 pub async fn evicted(env: &mut TestEnv) {
     let fleet = env.fleet("evicted").await;
     let builder = fleet_builder(&fleet, config()).group("workers", 3, template(pod()));
@@ -37,7 +37,8 @@ pub async fn evicted(env: &mut TestEnv) {
     engine.shutdown(Shutdown::Delete, TIMEOUT).await;
 }
 
-/// A pod that loses our label was not deleted: it is a finding, ends as deleted by another, and is deleted by us.
+/// A pod that loses the fleet label raises a finding, is reported as deleted by another client, and
+/// is then deleted by the fleet.
 pub async fn lost_label(env: &mut TestEnv) {
     let fleet = env.fleet("strayed").await;
     let builder = fleet_builder(&fleet, config()).group("workers", 3, template(pod()));
@@ -69,7 +70,7 @@ pub async fn lost_label(env: &mut TestEnv) {
     assert_eq!(fleet.leftovers().await, Vec::<String>::new());
 }
 
-/// A node that is deleted takes its executors with it: the cluster says so after a minute.
+/// Deleting a node loses its executors, which the cluster reports after a minute.
 pub async fn node_deleted(env: &mut TestEnv) {
     env.plane.add_nodes(1).await;
     let node = "kwok-4";
@@ -119,8 +120,8 @@ pub async fn node_deleted(env: &mut TestEnv) {
     engine.shutdown(Shutdown::Delete, TIMEOUT).await;
 }
 
-/// LIVE-3: a StatefulSet lets go of pods that it did not make, where they name it as their controller, as a Job does. Those that
-/// an earlier version had made so are given it back.
+/// LIVE-3: like a Job, a StatefulSet releases pods that name it as their controller but that it did
+/// not create. Pods that an earlier version created that way get their owner reference back.
 pub async fn owned_by_a_set(env: &mut TestEnv) {
     let fleet = env.fleet("of-a-set").await;
     let sets = format!("/apis/apps/v1/namespaces/{}/statefulsets", fleet.name);
@@ -131,7 +132,8 @@ pub async fn owned_by_a_set(env: &mut TestEnv) {
         "spec": {"replicas": 0, "serviceName": "engine", "selector": {"matchLabels": labels},
             "template": set_template}});
     env.admin.post(&sets, &set).await.expect("made");
-    // The driver need not be allowed to look at it: its owner is named once.
+    // The driver needs no permission to read the StatefulSet, because the owner is resolved once up
+    // front.
     let cluster = fleet.cluster(&env.plane.kubeconfig()).await;
     let owner = Owner::Object {
         api_version: None,
@@ -161,7 +163,8 @@ pub async fn owned_by_a_set(env: &mut TestEnv) {
     assert_eq!(owned().await, 3, "none was let go");
     first.shutdown(Shutdown::Leave, TIMEOUT).await;
 
-    // As version 0.1 left them: one was let go, and one will be.
+    // Recreate the state that version 0.1 left: one pod has been released, and another is about to
+    // be.
     let path = |sequence| format!("{}/{}", fleet.pods_path(), pod_name(&fleet, sequence));
     let none = json!({"metadata": {"ownerReferences": null}});
     env.admin.merge(&path(1), &none).await.expect("let go");
@@ -176,7 +179,8 @@ pub async fn owned_by_a_set(env: &mut TestEnv) {
     second.shutdown(Shutdown::Delete, TIMEOUT).await;
 }
 
-/// LIVE-4: what is left of a pod that will never run is for whoever holds it.
+/// LIVE-4: shutdown does not wait for a pod that will never run and that only another client's
+/// finalizer keeps.
 pub async fn held_by_a_finalizer(env: &mut TestEnv) {
     let fleet = env.fleet("held").await;
     let mut config = config();

@@ -1,4 +1,4 @@
-//! Kubernetes Events say why a fleet is not well; one that is well has none.
+//! Kubernetes Events explain why a fleet is unhealthy. A healthy fleet emits none.
 
 use crate::{TIMEOUT, config, fleet_builder, pod, template};
 use evenkeel::{core::input::Shutdown, kube::Pace};
@@ -11,13 +11,13 @@ use std::{path::Path, time::Duration};
 
 const USER: &str = "nobody-much";
 
-/// So that a test sees what takes minutes.
+/// Short Event delays, so that a test sees in seconds what normally takes minutes.
 const FAST_PACE: Pace = Pace {
     lasts: Duration::from_millis(500),
     again: Duration::from_secs(2),
 };
 
-/// The fleet's Events, without those of its pods.
+/// Returns the fleet's Events, excluding those of its pods.
 async fn fleet_events(env: &TestEnv, fleet: &Fleet) -> Vec<Value> {
     let path = format!("/apis/events.k8s.io/v1/namespaces/{}/events", fleet.name);
     let all = env.admin.get(&path).await.expect("a list");
@@ -26,7 +26,7 @@ async fn fleet_events(env: &TestEnv, fleet: &Fleet) -> Vec<Value> {
     all.into_iter().filter(is_fleet_event).collect()
 }
 
-/// Lets no pod in, or as many as there may be.
+/// Creates or updates the namespace's pod quota, and waits until it takes effect.
 async fn set_quota(env: &TestEnv, fleet: &Fleet, pods: &str) {
     let path = format!("/api/v1/namespaces/{}/resourcequotas", fleet.name);
     let quota = json!({"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "few"},
@@ -47,7 +47,8 @@ async fn start(fleet: &Fleet, kubeconfig: &Path) -> Engine {
     Engine::start_with_events(builder, fleet.cluster(kubeconfig).await, FAST_PACE)
 }
 
-/// A full quota is one Event about the fleet's Lease, which counts on while it is full; then it is said that it is over.
+/// A full quota produces one Event on the fleet's Lease, whose count grows while the quota is full,
+/// followed by a recovery Event.
 pub async fn events_of_a_full_quota(env: &mut TestEnv) {
     let fleet = env.fleet("events").await;
     set_quota(env, &fleet, "0").await;
@@ -69,7 +70,7 @@ pub async fn events_of_a_full_quota(env: &mut TestEnv) {
         note.starts_with("group workers: a resource quota is full."),
         "{note}"
     );
-    // By its UID `kubectl describe` finds it.
+    // `kubectl describe` finds the Event by the Lease's UID.
     assert_eq!(event["regarding"]["kind"], "Lease");
     assert_eq!(event["regarding"]["uid"], lease["metadata"]["uid"]);
 
@@ -86,15 +87,16 @@ pub async fn events_of_a_full_quota(env: &mut TestEnv) {
     engine.shutdown(Shutdown::Delete, TIMEOUT).await;
 }
 
-/// Without the right to write them, to count on, or to read those of pods that hang, that is said once, and the fleet is kept as
-/// ever.
+/// Without permission to create Events, update them, or list those of stuck pods, the fleet warns
+/// once and keeps working.
 pub async fn events_forbidden(env: &mut TestEnv) {
     check_list_forbidden(env).await;
     check_write_forbidden(env, "create").await;
     check_write_forbidden(env, "patch").await;
 }
 
-/// That the pods can't be watched is no finding, and the fleet goes on by listings: it is told all the same.
+/// A failing pod watch is not a finding, and the fleet continues by relisting, but an Event still
+/// reports it.
 pub async fn events_of_a_lost_watch(env: &mut TestEnv) {
     let fleet = env.fleet("no-watch").await;
     let kubeconfig = env.user(USER, permissions_without("pods", "watch")).await;
@@ -117,7 +119,7 @@ pub async fn events_of_a_lost_watch(env: &mut TestEnv) {
     engine.shutdown(Shutdown::Delete, TIMEOUT).await;
 }
 
-/// All rights but that one.
+/// Returns all permissions except `verb` on `resource`.
 fn permissions_without(resource: &str, verb: &str) -> Value {
     let mut reduced = permissions();
     let rules = reduced.as_array_mut().expect("rules").iter_mut();
@@ -128,7 +130,8 @@ fn permissions_without(resource: &str, verb: &str) -> Value {
     reduced
 }
 
-/// Nothing says anything of these pods: there is no such scheduler.
+/// These pods name a scheduler that does not exist, so their status explains nothing and the fleet
+/// tries to read their Events.
 async fn check_list_forbidden(env: &TestEnv) {
     let fleet = env.fleet("events-unread").await;
     let kubeconfig = env.user(USER, permissions_without("events", "list")).await;

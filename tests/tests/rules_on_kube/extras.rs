@@ -1,4 +1,5 @@
-//! CLAIM with volumes that a real controller binds, and SIZE with a kubelet that the test plays.
+//! The CLAIM rules with volumes that a real controller binds, and the SIZE rules with the test
+//! acting as the kubelet.
 
 use crate::{
     TIMEOUT, config, fleet_builder, manually_scheduled_pod, pod, pod_name,
@@ -20,7 +21,7 @@ use evenkeel_tests::{
 use serde_json::{Value, json};
 use std::{collections::BTreeMap, path::PathBuf};
 
-/// One who may look at the owner too.
+/// Returns a kubeconfig for a user that may also read the owner.
 async fn owner_reader_kubeconfig(env: &TestEnv) -> PathBuf {
     let mut rules = permissions();
     let owners = json!({"apiGroups": [""], "resources": ["configmaps"], "verbs": ["get"]});
@@ -28,7 +29,7 @@ async fn owner_reader_kubeconfig(env: &TestEnv) -> PathBuf {
     env.user("nobody-much", rules).await
 }
 
-/// Makes volumes of that class for a controller to bind.
+/// Creates `count` volumes of storage class `class` for the controller to bind.
 pub(crate) async fn create_volumes(admin: &Admin, class: &str, count: usize) {
     for number in 1..=count {
         let volume = json!({
@@ -51,14 +52,14 @@ pub(crate) fn with_claims(class: &str) -> GroupConfig {
             bytes: 1 << 30,
             class: Some(class.into()),
             reuse: true,
-            // There are no more volumes: the claim of one that is on its way out is waited for.
+            // There are no spare volumes, so wait for the claim of a terminating executor.
             wait: true,
         }),
         ..evenkeel::defaults::group()
     }
 }
 
-/// The claim that each pod uses.
+/// Returns the claim that each pod mounts.
 async fn claims_by_pod(env: &TestEnv, fleet: &Fleet) -> BTreeMap<String, String> {
     let pods = env.admin.get(&fleet.pods_path()).await.expect("a list");
     let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
@@ -74,7 +75,7 @@ async fn claims_by_pod(env: &TestEnv, fleet: &Fleet) -> BTreeMap<String, String>
     pods.iter().filter_map(claim).collect()
 }
 
-/// Somebody deletes all of the fleet's pods.
+/// Deletes all of the fleet's pods as another client.
 async fn delete_all_pods(env: &TestEnv, fleet: &Fleet) {
     for name in fleet.pods().await {
         let path = format!("{}/{name}", fleet.pods_path());
@@ -83,8 +84,8 @@ async fn delete_all_pods(env: &TestEnv, fleet: &Fleet) {
     }
 }
 
-/// Each executor has a claim, and its successors find it: over three generations, the last one under a new controller.
-/// None is left at the end.
+/// Each executor's claim is reused by its replacements over three generations, the last of them
+/// under a new controller. No claim is left after shutdown.
 pub async fn claims_are_reused(env: &mut TestEnv) {
     create_volumes(&env.admin, "again", 3).await;
     let fleet = env.fleet("again").await;
@@ -137,7 +138,8 @@ pub async fn claims_are_reused(env: &mut TestEnv) {
     .await;
 }
 
-/// Claims are owned as pods are: what is left running goes with its owner.
+/// Claims have the same owner as pods, so a fleet that is left running is garbage collected with
+/// its owner.
 pub async fn claims_of_an_owner(env: &mut TestEnv) {
     create_volumes(&env.admin, "owned", 2).await;
     let fleet = env.fleet("owned").await;
@@ -175,7 +177,7 @@ pub async fn claims_of_an_owner(env: &mut TestEnv) {
     .await;
 }
 
-/// How often the server was asked to resize a pod of that namespace, and how it answered.
+/// Returns the response codes of all resize requests in `namespace`.
 fn resizes(env: &TestEnv, namespace: &str) -> Vec<u16> {
     let audit = env.plane.audit();
     let requests = audit.iter().filter(|event| {
@@ -186,7 +188,7 @@ fn resizes(env: &TestEnv, namespace: &str) -> Vec<u16> {
     requests.map(|event| event.code()).collect()
 }
 
-/// One that runs short of memory is given more where it runs, as often as it takes; and as much as `max`.
+/// An executor that runs low on memory is resized in place as often as needed, up to `max`.
 pub async fn memory_grown(env: &mut TestEnv) {
     create_manual_node(env, "hand-memory").await;
     let fleet = env.fleet("memory").await;
@@ -214,7 +216,7 @@ pub async fn memory_grown(env: &mut TestEnv) {
     bound.expect("bound");
     admin.set_running(&fleet.name, &pod).await.expect("runs");
     engine.wait_for_target(TIMEOUT).await;
-    // It requests 16Mi, and may have 64Mi.
+    // The pod starts with a request of 16Mi and a limit of 64Mi.
     for (current, limit, request) in [(64u64, "96Mi", "48Mi"), (96, "144Mi", "96Mi")] {
         let updated = admin
             .set_memory(&fleet.name, &pod, current << 20, None)
@@ -257,7 +259,7 @@ pub async fn memory_grown(env: &mut TestEnv) {
     engine.shutdown(Shutdown::Delete, TIMEOUT).await;
 }
 
-/// One whose node does not resize is left alone, and lives.
+/// An executor on a node without resize support keeps running unchanged.
 pub async fn memory_not_grown(env: &mut TestEnv) {
     let fleet = env.fleet("not-grown").await;
     let user = owner_reader_kubeconfig(env).await;
@@ -286,7 +288,7 @@ pub async fn memory_not_grown(env: &mut TestEnv) {
         .await;
         tokio::time::sleep(std::time::Duration::from_secs(1)).await;
     }
-    // KWOK's pods do not say what they have.
+    // KWOK does not report a pod's actual resources, so the server rejects the resize.
     assert_eq!(resizes(env, "not-grown"), [422]);
     assert_eq!(engine.lost(), []);
     assert!(engine.status().at_target);

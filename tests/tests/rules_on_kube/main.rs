@@ -1,5 +1,6 @@
-//! The decision rules on a real control plane, case by case: fleets kept in this process, judged by what the server has.
-//! `cargo test -p evenkeel-tests --test rules_on_kube [-- CASE]`.
+//! Tests the decision rules on a real control plane. Fleets run in this process and are checked
+//! against the server's state. Run with `cargo test -p evenkeel-tests --test rules_on_kube [--
+//! CASE]`.
 
 mod ending;
 mod events;
@@ -30,20 +31,21 @@ const CASES: &[(&str, Case)] = cases! {
     extras: claims_are_reused, claims_of_an_owner, memory_grown, memory_not_grown;
 };
 
-/// Whatever takes longer than this on a machine of two busy cores hangs.
+/// Anything that takes longer than this is hanging, even on a busy two-core machine.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
 fn main() {
     run("rules_on_kube", 1, CASES, || {});
 }
 
-/// A pod of one container, as its template's JSON.
+/// Returns the JSON template of a single-container pod.
 fn pod() -> Value {
     let resources = json!({"requests": {"cpu": "10m", "memory": "16Mi"}, "limits": {"cpu": "100m", "memory": "64Mi"}});
     json!({"spec": {"containers": [{"name": "main", "image": "registry.example/worker:1", "resources": resources}]}})
 }
 
-/// The same, left alone by the scheduler: the test binds it, and plays its kubelet.
+/// Returns a pod template that the scheduler ignores. The test binds the pod and acts as its
+/// kubelet.
 fn manually_scheduled_pod() -> Value {
     let mut pod = pod();
     pod["spec"]["schedulerName"] = json!("by-hand");
@@ -54,7 +56,7 @@ fn template(pod: Value) -> PodTemplate {
     PodTemplate::from_value(pod).expect("a good template")
 }
 
-/// Waits that suit a test.
+/// Returns a config with short retry and backoff delays.
 fn config() -> Config {
     let mut config = evenkeel::defaults::config();
     config.failing.quota_retry = Span::seconds(1);
@@ -65,12 +67,12 @@ fn config() -> Config {
     config
 }
 
-/// A fleet of that name and these knobs.
+/// Returns a builder for `fleet` with the given config.
 fn fleet_builder(fleet_builder: &end_to_end::Fleet, config: Config) -> FleetBuilder {
     Fleet::builder(fleet_builder.name.as_str()).config(config)
 }
 
-/// The name of the pod `1-SEQUENCE`.
+/// Returns the pod name of executor `1-SEQUENCE`.
 fn pod_name(fleet: &end_to_end::Fleet, sequence: u32) -> String {
     let id = evenkeel::core::ExecutorId::new(1, sequence);
     id.pod_name(&fleet.name).to_string()

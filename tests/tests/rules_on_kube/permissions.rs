@@ -1,5 +1,5 @@
-//! Each right in examples/kubernetes/driver-rights.yaml is needed: without it, a fleet says what it may not do, and goes on
-//! when it may.
+//! Checks that each permission in examples/kubernetes/driver-rights.yaml is needed: without it, a
+//! fleet reports what is forbidden, and continues once it is granted.
 
 use crate::{TIMEOUT, config, extras, fleet_builder, pod, template};
 use evenkeel::{
@@ -21,11 +21,11 @@ use serde_json::{Value, json};
 
 const USER: &str = "nobody-much";
 
-/// How a fleet comes to need a right.
+/// The operation that makes a fleet need a permission.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Trigger {
     Starting,
-    /// A stranger has the name of its first pod, or claim.
+    /// A foreign object has the name of the fleet's first pod or claim.
     NameTaken,
     Killing,
     /// A finished pod is kept (END-2).
@@ -34,7 +34,7 @@ enum Trigger {
     ShuttingDown,
 }
 
-/// What a fleet says then.
+/// How the fleet reports the missing permission.
 enum Report {
     Finding(&'static str),
     Warning(&'static str),
@@ -133,7 +133,8 @@ const PERMISSIONS: &[(&str, &str, Trigger, Report)] = &[
     ),
 ];
 
-/// Rights with a story of their own: [`log_forbidden`], [`owner_forbidden`], and `events_forbidden` in `telling`.
+/// Permissions with their own test cases: [`log_forbidden`], [`owner_forbidden`], and
+/// `events_forbidden` in `events`.
 const TESTED_ELSEWHERE: [(&str, &str); 5] = [
     ("pods/log", "get"),
     ("deployments", "get"),
@@ -142,7 +143,7 @@ const TESTED_ELSEWHERE: [(&str, &str); 5] = [
     ("events", "list"),
 ];
 
-/// All rights, and what each is for.
+/// Revokes each permission in turn, and checks that the fleet needs it.
 pub async fn each_permission_needed(env: &mut TestEnv) {
     let all = permissions();
     let rules = all.as_array().expect("rules");
@@ -177,7 +178,7 @@ pub async fn each_permission_needed(env: &mut TestEnv) {
     }
 }
 
-/// Executors are owned by a Deployment only where the driver may read it.
+/// A Deployment can own the executors only if the driver may read it.
 pub async fn owner_forbidden(env: &mut TestEnv) {
     let fleet = env.fleet("owner-forbidden").await;
     let mut driver = json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "driver"},
@@ -205,7 +206,7 @@ pub async fn owner_forbidden(env: &mut TestEnv) {
     );
 }
 
-/// What an executor writes is read only where the driver may.
+/// Reading an executor's log requires the `pods/log` permission.
 pub async fn log_forbidden(env: &mut TestEnv) {
     let fleet = env.fleet("log-forbidden").await;
     let mut logging_pod = pod();

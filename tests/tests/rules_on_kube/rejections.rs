@@ -1,4 +1,4 @@
-//! FAIL-3: what the server refuses, and what follows.
+//! FAIL-3: how the fleet reacts when the server rejects its requests.
 
 use crate::{TIMEOUT, config, fleet_builder, pod, pod_name, template};
 use evenkeel::core::{
@@ -14,7 +14,8 @@ use evenkeel_tests::{
 use serde_json::json;
 use std::time::Duration;
 
-/// A quota holds its group, keeps the ids, and is no failure; freed, the same ids come.
+/// A full quota puts its group on hold without counting a failure or using up IDs. Once it is
+/// raised, the same IDs are created.
 pub async fn quota_full_and_freed(env: &mut TestEnv) {
     let fleet = env.fleet("quota").await;
     let path = "/api/v1/namespaces/quota/resourcequotas";
@@ -47,7 +48,7 @@ pub async fn quota_full_and_freed(env: &mut TestEnv) {
             .is_some_and(|(first, last)| last.requested > first.requested + Duration::from_secs(6))
     })
     .await;
-    // Held for 1, 2, 2, 2 s: at most two tries each.
+    // The holds last 1, 2, 2 and 2 s, with at most two attempts after each.
     let attempts = refused();
     let end = attempts[0].requested + Duration::from_secs(6);
     let early = attempts.iter().filter(|item| item.requested <= end).count();
@@ -68,7 +69,8 @@ pub async fn quota_full_and_freed(env: &mut TestEnv) {
     assert_eq!(fleet.leftovers().await, Vec::<String>::new());
 }
 
-/// What no waiting mends is a failure with the server's words; its group backs off, and no other is held up.
+/// A rejection that retrying cannot fix is a failure with the server's message. Its group backs
+/// off, and other groups are unaffected.
 pub async fn limit_range(env: &mut TestEnv) {
     let fleet = env.fleet("limits").await;
     let path = "/api/v1/namespaces/limits/limitranges";
@@ -77,7 +79,7 @@ pub async fn limit_range(env: &mut TestEnv) {
     env.admin.post(path, &range).await.expect("made");
     let mut large = pod();
     large["spec"]["containers"][0]["resources"] = json!({"requests": {"cpu": "2", "memory": "16Mi"}, "limits": {"cpu": "2", "memory": "16Mi"}});
-    // The server's own view of its limits lags a little.
+    // The server's LimitRange cache lags slightly.
     wait_until("it is enforced", TIMEOUT, async || {
         let mut probe = large.clone();
         probe["metadata"] = json!({"name": "probe"});
@@ -139,7 +141,7 @@ pub async fn limit_range(env: &mut TestEnv) {
     engine.shutdown(Shutdown::Delete, TIMEOUT).await;
 }
 
-/// Without the right to create, a fleet waits, says so, and charges nobody.
+/// Without permission to create pods, a fleet waits, reports the reason, and counts no failure.
 pub async fn create_forbidden(env: &mut TestEnv) {
     let fleet = env.fleet("no-create").await;
     let mut rules = permissions();
@@ -168,7 +170,8 @@ pub async fn create_forbidden(env: &mut TestEnv) {
     engine.shutdown(Shutdown::Delete, TIMEOUT).await;
 }
 
-/// Without the right to delete, what is to go stays, is replaced all the same, and goes when the right comes.
+/// Without permission to delete pods, a killed executor is still replaced, and its pod is deleted
+/// once the permission is granted.
 pub async fn delete_forbidden(env: &mut TestEnv) {
     let fleet = env.fleet("no-delete").await;
     let mut rules = permissions();
@@ -203,7 +206,8 @@ pub async fn delete_forbidden(env: &mut TestEnv) {
     engine.shutdown(Shutdown::Delete, TIMEOUT).await;
 }
 
-/// Pods that carry the fleet's label and make no sense are found, left alone, and cost nobody his place (SEE-1).
+/// Malformed pods with the fleet's label raise findings, are left alone, and don't count toward the
+/// target (SEE-1).
 pub async fn malformed_pods(env: &mut TestEnv) {
     let fleet = env.fleet("nonsense").await;
     let labelled = |name: &str, executor: &str, group: &str| {

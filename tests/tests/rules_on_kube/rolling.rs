@@ -1,4 +1,4 @@
-//! ROLL: executors are replaced while they serve.
+//! ROLL: executors are replaced without loss of capacity.
 
 use crate::{TIMEOUT, config, fleet_builder, pod, template};
 use evenkeel::{
@@ -17,7 +17,7 @@ use std::collections::BTreeMap;
 
 const TARGET: u64 = 10;
 
-/// A new template replaces all ten, and never are there fewer than ten that run.
+/// A new template replaces all ten executors, and at least ten are running at all times.
 pub async fn new_template(env: &mut TestEnv) {
     let fleet = env.fleet("rolled").await;
     let mut newer = pod();
@@ -40,7 +40,7 @@ pub async fn new_template(env: &mut TestEnv) {
         .wish(first);
     let engine = Engine::start(builder, fleet.cluster(env.kubeconfig()).await);
     engine.wait_for_target(TIMEOUT).await;
-    // The watch by which they are counted may be behind.
+    // The watch that counts the pods may lag.
     let all_run = async || {
         wait_until("ten run, and no others are there", TIMEOUT, async || {
             (fleet.observer.running(), fleet.observer.pods()) == (10, 10)

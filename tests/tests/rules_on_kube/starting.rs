@@ -1,4 +1,4 @@
-//! GROW-6 and SEE-1 with a kubelet that the test plays.
+//! GROW-6 and SEE-1, with the test acting as the kubelet.
 
 use crate::{TIMEOUT, config, fleet_builder, manually_scheduled_pod, pod_name, template};
 use evenkeel::core::{
@@ -13,7 +13,8 @@ use evenkeel_tests::{
 };
 use serde_json::{Value, json};
 
-/// A node that nobody keeps but the test, and that gets no pods but those that the test binds to it.
+/// Creates a cordoned node that only the test manages, and that gets only the pods that the test
+/// binds to it.
 pub(crate) async fn create_manual_node(env: &TestEnv, name: &str) {
     env.admin.create_node(name, json!({})).await;
     let cordoned = json!({"spec": {"unschedulable": true}});
@@ -34,18 +35,19 @@ async fn bind_when_created(env: &TestEnv, fleet: &Fleet, pod: &str, node: &str) 
     env.admin.bind(&fleet.name, pod, node).await.expect("bound");
 }
 
-/// Waits until the server is asked to delete the pod, and lets it go as its node would.
+/// Waits until the pod is terminating, then removes it as its kubelet would.
 async fn finish_deletion(env: &TestEnv, fleet: &Fleet, pod: &str) {
     wait_until("it is being deleted", TIMEOUT, async || {
         let current = get_pod(env, fleet, pod).await;
         current.is_none_or(|pod| pod["metadata"]["deletionTimestamp"].is_string())
     })
     .await;
-    // It may have gone by itself: one on no node does.
+    // The pod may already be gone: an unscheduled pod is removed immediately.
     let _ = env.admin.force_delete(&fleet.name, pod).await;
 }
 
-/// An image that never comes is waited for as long as `image_pull_patience` says, and told with the kubelet's reason.
+/// A failing image pull is tolerated for `image_pull_patience`, and then reported with the
+/// kubelet's reason.
 pub async fn image_never_pulls(env: &mut TestEnv) {
     create_manual_node(env, "hand-image").await;
     let fleet = env.fleet("image").await;
@@ -56,7 +58,8 @@ pub async fn image_never_pulls(env: &mut TestEnv) {
     let builder =
         fleet_builder(&fleet, config).group("workers", 1, template(manually_scheduled_pod()));
     let engine = Engine::start(builder, fleet.cluster(env.kubeconfig()).await);
-    // The third was asked for with the second's deletion: a failure counts when that is answered.
+    // The third pod is requested along with the second one's deletion, and a failure only counts
+    // once that delete has a response.
     for sequence in [1, 2, 3] {
         let pod = pod_name(&fleet, sequence);
         bind_when_created(env, &fleet, &pod, "hand-image").await;
@@ -83,7 +86,8 @@ pub async fn image_never_pulls(env: &mut TestEnv) {
     engine.shutdown(Shutdown::Delete, TIMEOUT).await;
 }
 
-/// With `check_all_containers` a sidecar that fails is its executor's end, though the main container runs on.
+/// With `check_all_containers`, a failed sidecar terminates its executor even though the main
+/// container keeps running.
 pub async fn sidecar_failed(env: &mut TestEnv) {
     create_manual_node(env, "hand-sidecar").await;
     let fleet = env.fleet("sidecar").await;

@@ -1,4 +1,4 @@
-//! The link that has troubles when a test says so.
+//! Tests the fault-injecting link.
 
 use evenkeel_tests::end_to_end::{Fault, Link, wait_until};
 use std::{
@@ -18,7 +18,7 @@ use tokio::{
 const SHORT_DELAY: Duration = Duration::from_millis(300);
 const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// A server that sends back what it gets, and counts it.
+/// Starts an echo server that counts the bytes it receives.
 async fn echo() -> (u16, Arc<AtomicUsize>) {
     let listener = TcpListener::bind(("127.0.0.1", 0)).await.expect("a port");
     let port = listener.local_addr().expect("its address").port();
@@ -39,7 +39,7 @@ async fn echo() -> (u16, Arc<AtomicUsize>) {
     (port, arrived)
 }
 
-/// Says something, and waits for the answer.
+/// Sends a message and waits for the response.
 async fn round_trip(client: &mut TcpStream) -> std::io::Result<usize> {
     client.write_all(b"hello").await?;
     let mut buffer = [0; 16];
@@ -47,7 +47,7 @@ async fn round_trip(client: &mut TcpStream) -> std::io::Result<usize> {
     response.expect("an answer")
 }
 
-/// Waits until so many bytes have arrived, and a little for more.
+/// Waits until `bytes` bytes have arrived, and returns whether no more arrive shortly afterwards.
 async fn have_arrived(arrived: &AtomicUsize, bytes: usize) -> bool {
     let count = || arrived.load(Ordering::SeqCst);
     wait_until("they arrive", TIMEOUT, async || count() >= bytes).await;

@@ -1,4 +1,4 @@
-//! The tools of these tests do what they say.
+//! Tests of the test utilities.
 
 mod link;
 #[cfg(target_os = "linux")]

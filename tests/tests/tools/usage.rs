@@ -1,4 +1,4 @@
-//! What a process uses.
+//! Tests the measurement of process resource usage.
 
 use evenkeel_tests::usage::Usage;
 use std::hint::black_box;
@@ -17,7 +17,7 @@ fn usage_of_own_process_is_measured() {
     );
     let file = std::fs::File::open("/proc/self/stat").expect("we run");
     assert!(Usage::of(pid).expect("we run").files > 3, "{file:?} is one");
-    // Ends only if the time is counted.
+    // This loop only ends if CPU time is counted.
     while Usage::of(pid).expect("we run").cpu < filled.cpu + 0.05 {
         black_box(
             block[..1 << 20]

@@ -1,6 +1,7 @@
 //! Executors come for a query and go after it, and the rows are right, whoever is killed meanwhile.
 //!
-//! `cargo test` has them as processes. As pods, once that is built: `../../tests/node/up.sh -n 2 cargo test -- --ignored`.
+//! `cargo test` has them as processes. As pods, once that is built: `../../tests/node/up.sh -n 2
+//! cargo test -- --ignored`.
 
 mod pods;
 mod processes;

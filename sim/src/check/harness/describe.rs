@@ -1,4 +1,4 @@
-//! What a controller was told, in short.
+//! One-line descriptions of controller inputs for the scenario trace.
 
 use evenkeel::core::{
     Input,
@@ -6,7 +6,7 @@ use evenkeel::core::{
 };
 use serde::Serialize;
 
-/// The snake-case word of a finding or an unmet reason, without its subject.
+/// Returns the snake_case variant name of a finding or an unmet reason, without its payload.
 pub fn variant_name(value: &impl Serialize) -> String {
     match serde_json::to_value(value) {
         Ok(serde_json::Value::String(text)) => text,
@@ -15,7 +15,7 @@ pub fn variant_name(value: &impl Serialize) -> String {
     }
 }
 
-/// What the controller was told, in short.
+/// Returns a one-line description of a controller input.
 pub(super) fn describe_input(input: &Input) -> String {
     match input {
         Input::Wake => "time has passed".to_owned(),

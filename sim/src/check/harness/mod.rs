@@ -1,4 +1,5 @@
-//! The controller of a story, and what stands in for its shell: every output is taken.
+//! The harness that runs a scenario's controller. It stands in for the shell and handles every
+//! output.
 
 mod describe;
 mod server;
@@ -20,32 +21,33 @@ use evenkeel::core::{
 use serde::Serialize;
 use std::collections::{BTreeMap, VecDeque};
 
-/// More outputs than any story can lead to without time passing.
+/// Maximum number of iterations without time advancing. A controller that exceeds it is considered
+/// livelocked.
 const MAX_ITERATIONS: u32 = 3_000;
-/// More executors than a story can have.
+/// Maximum number of executors that a scenario supports.
 const MAX_EXECUTORS: u32 = 20_000;
-/// When the story begins by the cluster's clock: what it shows may be older.
+/// Start time on the cluster's clock. It is far from zero so that pods can predate the scenario.
 const START_TIME: Time = Time(1 << 48);
-/// When it begins by the controller's own.
+/// Start time on the controller's own clock.
 const LOCAL_START_TIME: Time = Time(1 << 40);
 
-/// A line of a story as it went.
+/// One input or output in the trace of a scenario run.
 #[derive(Clone, Debug, Serialize)]
 pub struct TraceEntry {
-    /// When, in milliseconds of the story.
+    /// Milliseconds since the start of the scenario.
     pub at_ms: u64,
-    /// The step, counted from 1; 0 before the first.
+    /// The 1-based step number, or 0 before the first step.
     pub step: usize,
-    /// `in` for what the controller was told, `out` for what it did.
+    /// `in` for an input to the controller, `out` for an output.
     pub direction: &'static str,
-    /// What.
+    /// A description of the input or output.
     pub what: String,
-    /// The rule behind it, where the controller says so.
+    /// The rule that caused the output, if known.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub rule: Option<String>,
 }
 
-/// A story under way.
+/// The state of a running scenario.
 pub struct Harness {
     pub config: Config,
     pub controller: Controller,
@@ -53,24 +55,24 @@ pub struct Harness {
     pub replies: Replies,
     pub observed: Observed,
     pub trace: Vec<TraceEntry>,
-    /// The story's clock.
+    /// The current time on the cluster's clock.
     pub now: Time,
     pub step: usize,
-    /// When this controller began.
+    /// Start time of the current controller, on the cluster's clock.
     started: Time,
-    /// Answers that are due.
+    /// Responses queued for delivery to the controller.
     responses: VecDeque<Input>,
-    /// Effects that wait for an `answer` step.
+    /// Actions whose response is withheld until an `answer` step.
     pub withheld: BTreeMap<ActionId, Action>,
     pending_list: Option<PendingList>,
     watch: Option<RequestId>,
-    /// The watch is open, and says nothing more.
+    /// Whether the watch is open but delivers no more events.
     silent: bool,
-    /// What happened while no watch was open.
+    /// Events that occurred while no watch was open.
     missed: Vec<WatchEvent>,
-    /// The next listing asked for is the file's own doing.
+    /// Whether the next list request was triggered by a `list` step, and so is not counted.
     list_is_forced: bool,
-    /// A wish for the lease, where another one has it.
+    /// The latest lease request made while another controller holds the lease.
     lease_request: Option<LeaseWish>,
     lease_lost: bool,
     pub finished: bool,
@@ -85,7 +87,7 @@ struct PendingList {
     claims: bool,
 }
 
-/// The story goes on for ever without time passing.
+/// Error for a controller that keeps producing work without time advancing.
 #[derive(Debug)]
 pub struct Livelock;
 
@@ -121,17 +123,19 @@ impl Harness {
         }
     }
 
-    /// The incarnation that runs.
+    /// Returns the current incarnation.
     pub fn incarnation(&self) -> u32 {
         self.controller.snapshot().incarnation()
     }
 
-    /// The controller's own clock. It does not begin at 0, so that a story may speak of listings asked for before that.
+    /// Returns the time on the controller's own clock. It does not start at 0, so that a scenario
+    /// can refer to lists that were requested before the start.
     pub fn local_time(&self) -> Time {
         LOCAL_START_TIME.after(self.now.since(self.started))
     }
 
-    /// A pod that nobody asked for, or that was asked for before it was shown.
+    /// Returns the record of a pod, or a default record if the pod has been neither created nor
+    /// observed yet.
     pub fn pod_record(&self, id: ExecutorId, group: &Group) -> PodRecord {
         self.cluster
             .pods
@@ -149,7 +153,7 @@ impl Harness {
             })
     }
 
-    /// Takes the lease and makes the first listing, as every controller does first.
+    /// Performs the controller's startup: acquires the lease and delivers the first list.
     pub fn start(
         &mut self,
         incarnation: u32,
@@ -165,14 +169,15 @@ impl Harness {
         }));
         self.settle()?;
         self.deliver_list(first, None, None)?;
-        // The first ones of a controller are not counted.
+        // The initial list and watch do not count toward expectations.
         (self.observed.list, self.observed.watch) = (lists, watches);
         Ok(())
     }
 
-    /// The controller dies with all it knew; another one starts. What is to become of the lease's memory is the caller's.
+    /// Replaces the controller with a new one, discarding all in-memory state. Returns the state
+    /// stored in the lease, which the caller may pass to `start`.
     pub fn crash(&mut self) -> Memory {
-        // What is remembered is as old as it is by now.
+        // Advance the controller's clock so that the ages in the stored state are current.
         self.send(Input::Wake);
         let memory = self.controller.memory();
         self.responses.clear();
@@ -189,7 +194,7 @@ impl Harness {
         memory
     }
 
-    /// Tells the controller something.
+    /// Sends an input to the controller and records it in the trace.
     pub fn send(&mut self, input: Input) {
         let at = self.local_time();
         let description = describe_input(&input);
@@ -209,26 +214,26 @@ impl Harness {
         }
     }
 
-    /// Its settings are these from now on, and those of the next one.
+    /// Replaces the config of the current controller and of any later ones.
     pub fn reconfigure(&mut self, config: Config) -> Result<(), Livelock> {
-        // The time until now has passed under the earlier ones.
+        // Process the time elapsed so far under the old config.
         self.send_and_settle(Input::Wake)?;
         self.controller.reconfigure(config);
         self.config = self.controller.config().clone();
         self.send_and_settle(Input::Wake)
     }
 
-    /// Tells it, and lets it come to rest.
+    /// Sends an input and runs the controller until it is idle.
     pub fn send_and_settle(&mut self, input: Input) -> Result<(), Livelock> {
         self.send(input);
         self.settle()
     }
 
-    /// Takes every output and gives every answer that is due, until there is nothing more.
+    /// Handles outputs and delivers queued responses until none remain.
     pub fn settle(&mut self) -> Result<(), Livelock> {
         let specs = self.controller.desired().groups.values();
         let total_target = specs.map(|spec| spec.target).fold(0, u64::saturating_add);
-        // Each executor that is wanted has its answers.
+        // Allow extra iterations for the responses that each desired executor causes.
         let max_iterations = MAX_ITERATIONS
             + u32::try_from(total_target)
                 .unwrap_or(u32::MAX)
@@ -246,7 +251,7 @@ impl Harness {
         Err(Livelock)
     }
 
-    /// Virtual time passes: every wake-up is delivered at its own moment.
+    /// Advances virtual time, delivering each wake-up at its scheduled time.
     pub fn advance(&mut self, span: Span) -> Result<(), Livelock> {
         let end = self.now.after(span);
         let mut iterations = 0;
@@ -268,7 +273,8 @@ impl Harness {
         Err(Livelock)
     }
 
-    /// A watch event of that pod. Where no watch is open it comes with the next one, as a server would have it.
+    /// Delivers a watch event. If no watch is open, the event is delivered when the next one opens,
+    /// as a real server would do.
     pub fn deliver_event(&mut self, deliver_event: WatchEvent) -> Result<(), Livelock> {
         match self.watch {
             Some(request) => self.send_and_settle(Input::Watched {
@@ -287,7 +293,7 @@ impl Harness {
         }
     }
 
-    /// The watch ends.
+    /// Ends the watch, if one is open.
     pub fn end_watch(&mut self, end: evenkeel::core::input::WatchEnd) -> Result<(), Livelock> {
         match self.watch.take() {
             Some(request) => {
@@ -298,13 +304,13 @@ impl Harness {
         }
     }
 
-    /// The watch says nothing more.
+    /// Stops delivering events without closing the watch.
     pub fn silence_watch(&mut self) {
         self.watch = None;
         self.silent = true;
     }
 
-    /// A whole listing, whether one was asked for or not.
+    /// Delivers a complete list. Triggers a relist first if no list request is pending.
     pub fn deliver_list(
         &mut self,
         pods: Vec<PodView>,
@@ -338,13 +344,13 @@ impl Harness {
         })
     }
 
-    /// Another one takes the lease.
+    /// Simulates another controller taking over the lease.
     pub fn lose_lease(&mut self) -> Result<(), Livelock> {
         self.lease_lost = true;
         self.send_and_settle(Input::Lease(LeaseNews::Lost))
     }
 
-    /// The lease is ours again, as a new incarnation.
+    /// Gives the lease back to the controller as a new incarnation.
     pub fn win_lease(&mut self) -> Result<(), Livelock> {
         self.lease_lost = false;
         self.lease_request = None;
@@ -524,7 +530,7 @@ impl Harness {
         }
     }
 
-    /// Writes down what was asked for.
+    /// Records an action for comparison with the next expectation.
     fn record_action(&mut self, action: &Action) {
         let observed = &mut self.observed;
         match action {

@@ -1,4 +1,4 @@
-//! The API server of a story: every action is answered as the file says.
+//! The scenario's API server, which responds to each action as the file's `replies` steps specify.
 
 use super::{Harness, START_TIME};
 use crate::check::{
@@ -11,7 +11,7 @@ use evenkeel::core::{
     output::Action,
 };
 
-/// Which requests are answered how.
+/// The current response for each request type.
 #[derive(Clone, Copy, Debug)]
 pub struct Replies {
     pub create: Reply,
@@ -53,7 +53,7 @@ impl Harness {
         self.respond(id, &action, reply);
     }
 
-    /// Answers an effect.
+    /// Queues the response to an action.
     pub fn respond(&mut self, id: ActionId, action: &Action, reply: Reply) {
         let outcome = self.outcome(action, reply);
         self.responses.push_back(Input::Answered {
@@ -112,7 +112,8 @@ impl Harness {
         }
     }
 
-    /// What the server answers where nothing goes wrong.
+    /// Applies an action to the cluster and returns the response that the server gives when no
+    /// fault is injected.
     fn apply_action(&mut self, action: &Action) -> Outcome {
         match action {
             Action::Create {
@@ -203,7 +204,7 @@ impl Harness {
         }
     }
 
-    /// AlreadyExists, and our own pod.
+    /// Returns an AlreadyExists response that contains the executor's own pod.
     fn already_exists(&mut self, action: &Action) -> Outcome {
         let Action::Create { executor, .. } = action else {
             return Outcome::Exists(None);
@@ -241,7 +242,8 @@ impl Harness {
     }
 }
 
-/// The pod as it was last shown, or as it is when it has just been made.
+/// Returns the pod's latest observed view, or the view of a newly created pod if it has not been
+/// observed.
 fn current_pod_view(cluster: &Cluster, id: ExecutorId, action: &Action) -> PodView {
     let Some(record) = cluster.pods.get(&id) else {
         let group = match action {
@@ -266,7 +268,7 @@ fn current_pod_view(cluster: &Cluster, id: ExecutorId, action: &Action) -> PodVi
         .unwrap_or_else(|| cluster.new_pod_view(id, record))
 }
 
-/// The reply to the next request; one that is for so many times only is used up.
+/// Returns the reply for the next request and decrements its remaining count, if it has one.
 fn consume_reply(reply: &mut Reply) -> Reply {
     let current = *reply;
     match &mut reply.times {

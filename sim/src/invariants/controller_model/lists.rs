@@ -1,5 +1,6 @@
-//! What one controller was shown by listings, and what those leave in doubt: from outside it can't be told for sure which
-//! of them it keeps aside (SHRINK-5), or takes for a cluster that has gone back (SEE-2).
+//! Applies lists to the model of a controller. From the outside, it is not always clear whether the
+//! controller sets a list aside (SHRINK-5) or treats it as a cluster rollback (SEE-2), so the model
+//! tracks that uncertainty.
 
 use super::{ControllerModel, ObservedVia};
 use crate::invariants::ground_truth::End;
@@ -9,7 +10,7 @@ use evenkeel::core::{
 };
 use std::collections::BTreeSet;
 
-/// Whether a listing is kept aside, as far as can be told from outside.
+/// Whether the controller sets a list aside, as far as an outside observer can tell.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Suspicion {
     None,
@@ -18,7 +19,8 @@ enum Suspicion {
 }
 
 impl ControllerModel {
-    /// Whether the last listing, which was suspicious, was kept aside: it says so at once, or never.
+    /// Confirms or reverts the changes from a suspicious list. The controller reports a list as set
+    /// aside immediately or not at all.
     pub(super) fn resolve_suspect_list(&mut self, set_aside: bool) {
         self.last_list_set_aside |= set_aside;
         if !std::mem::take(&mut self.has_unconfirmed_list) {
@@ -42,7 +44,8 @@ impl ControllerModel {
         }
     }
 
-    /// It is given a listing; `answered`: how many effects had been answered when it was asked for.
+    /// Applies a list. `responses_at_request` is the number of action responses that had arrived
+    /// when the list was requested.
     pub(super) fn on_list(&mut self, now: Time, responses_at_request: u64, listing: &Listing) {
         let is_older = self.is_older_than_known(listing);
         let is_stale = self.should_ignore_list(now, listing);
@@ -65,7 +68,7 @@ impl ControllerModel {
             return;
         }
         if is_older {
-            // Revisions from before count for nothing any more.
+            // After a rollback, earlier revisions can no longer be compared with new ones.
             for record in self.executors.values_mut() {
                 record.trusted_revision = None;
             }
@@ -85,7 +88,8 @@ impl ControllerModel {
             let Some(record) = executors.get_mut(id) else {
                 return false;
             };
-            // Shown later than that, though not taken in then: it is there, whatever the listing says of it (SEE-2).
+            // A pod that was observed at a newer revision exists regardless of this list (SEE-2),
+            // so adopt it if that has not happened yet.
             record.adopted |= id.incarnation < incarnation
                 && record
                     .observed_revision
@@ -98,9 +102,10 @@ impl ControllerModel {
                 .is_none_or(|revision| revision <= listing.revision);
             let absent = !present.contains(id) && record.uid.is_some();
             if older && absent {
-                // Whatever was written to it since: it was gone by then, or the listing lies.
+                // Close any open write: either the pod was gone by then, or the list is wrong.
                 record.awaited_revision = None;
-                // One that it was not told lost may be none of its own: a second listing says no more.
+                // An executor that was not reported lost may not belong to this controller, and a
+                // second list does not confirm anything more.
                 record.gone_by_list =
                     record.lost.is_none() && (record.gone_by_list || record.end.is_none());
                 record.gone_unconfirmed = maybe_set_aside && !record.gone && record.end.is_none();
@@ -122,19 +127,22 @@ impl ControllerModel {
         });
     }
 
-    /// Whether a listing is older than what it was shown before it asked.
+    /// Returns whether the list is older than what the controller had observed before requesting
+    /// it.
     fn is_older_than_known(&self, listing: &Listing) -> bool {
         let floor = self.listed.max(self.floor);
         floor.is_some_and(|floor| listing.revision < floor)
     }
 
-    /// Whether a listing is to change nothing, for being older than what it was shown before it asked.
+    /// Returns whether the controller must ignore the list, because it is stale and does not yet
+    /// indicate a rollback.
     pub(in crate::invariants) fn should_ignore_list(&self, now: Time, listing: &Listing) -> bool {
         self.is_older_than_known(listing) && !self.stale_lists.may_accept(now, listing)
     }
 
-    /// How many of those that run a listing is to show, and how many it lacks: of all, and of those that are its own
-    /// for sure.
+    /// Returns how many counted executors the list should contain and how many it omits. The first
+    /// pair covers all of them, and the second only those that definitely belong to this
+    /// controller.
     fn count_omitted(&self, listed_pods: &[PodView]) -> [(usize, usize); 2] {
         let listed_uids: BTreeSet<&Uid> = listed_pods.iter().map(|view| &view.uid).collect();
         let counted = self.unsettled().filter(|record| {
@@ -155,7 +163,8 @@ impl ControllerModel {
         counts
     }
 
-    /// SHRINK-5: whether a listing lacks far more of those that run than may be lost at once, or may at least be taken to.
+    /// SHRINK-5: estimates whether the controller sets the list aside for omitting too many running
+    /// executors at once.
     fn suspicion(&self, listed_pods: &[PodView]) -> Suspicion {
         let Some(percent) = self.suspicious_loss.filter(|_| self.listed.is_some()) else {
             return Suspicion::None;
@@ -167,7 +176,7 @@ impl ControllerModel {
         let possible = |(expected, omitted): (usize, usize)| {
             omitted > 0 && omitted * 200 >= expected * percent
         };
-        // Those of a later incarnation count only once they were taken in (SEE-3).
+        // Executors of a later incarnation only count once they are adopted (SEE-3).
         let counts = self.count_omitted(listed_pods);
         if counts.into_iter().all(certain) {
             Suspicion::Certain

@@ -1,13 +1,14 @@
-//! SEE-2: listings below what was known, and when two of them may be taken to say that the cluster itself has gone back.
+//! SEE-2: tracks lists that are older than the known state, and decides when two of them indicate
+//! that the cluster was rolled back.
 
 use evenkeel::core::{Revision, Span, Time, Uid, input::Listing};
 use serde::Serialize;
 use std::collections::BTreeSet;
 
-/// The listings below what was known, since the last one that was not.
+/// The current streak of lists that were older than the known state.
 #[derive(Clone, Debug, Default, Serialize)]
 pub(super) struct StaleLists {
-    /// How long that has to go on.
+    /// How long the streak must last before a rollback is assumed.
     #[serde(rename = "silence")]
     min_duration: Span,
     last: Option<StaleList>,
@@ -26,12 +27,12 @@ impl StaleLists {
         Self { min_duration, last }
     }
 
-    /// A listing is not below what was known.
+    /// Ends the streak, because up-to-date data arrived.
     pub(super) fn reset(&mut self) {
         self.last = None;
     }
 
-    /// A listing is below what was known.
+    /// Records a list that is older than the known state.
     pub(super) fn record(&mut self, now: Time, listing: &Listing) {
         let since = self.last.as_ref().map_or(now, |last| last.since);
         self.last = Some(StaleList {
@@ -41,7 +42,8 @@ impl StaleLists {
         });
     }
 
-    /// Whether one that is below may be believed all the same: it agrees with the one before, and it has been so for long.
+    /// Returns whether the controller may accept a stale list anyway, because it agrees with the
+    /// previous one and the streak is long enough.
     pub(super) fn may_accept(&self, now: Time, listing: &Listing) -> bool {
         self.last.as_ref().is_some_and(|last| {
             now.since(last.since) >= self.min_duration

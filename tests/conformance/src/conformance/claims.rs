@@ -1,4 +1,5 @@
-//! Persistent volume claims (CLAIM): made once, listed where that is wished for, gone when nobody uses them.
+//! Persistent volume claims (CLAIM): each is created once, listed on request, and removed once no
+//! pod uses it.
 
 use super::{FLEET, Stage, helpers::*};
 use evenkeel::{
@@ -10,7 +11,7 @@ use futures::{StreamExt, stream};
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
-/// The claim of that number, as a fleet makes it.
+/// Returns the manifest of claim `number`, as `fleet` would create it.
 fn claim(number: u32, fleet: &str) -> Value {
     json!({
         "apiVersion": "v1", "kind": "PersistentVolumeClaim",
@@ -37,7 +38,8 @@ async fn create_claim(stage: &dyn Stage, manifest: &Value) -> Outcome {
     stage.cluster().execute(request).await
 }
 
-/// Again where a slow server did not show the claim in time, as the core does it: nothing was written then.
+/// Deletes a claim. Like the core, this retries if a slow server did not return the claim in time,
+/// in which case nothing was written.
 async fn delete_claim(stage: &dyn Stage, number: u32) -> Outcome {
     for _ in 0..60 {
         let name = claim_name(number).into();
@@ -93,7 +95,7 @@ pub(super) async fn only_own_claims_are_listed(stage: &dyn Stage) {
     let mut unlabelled = claim(3, FLEET);
     unlabelled["metadata"]["labels"] = json!({});
     stage.create_claim(&unlabelled.to_string()).await;
-    // One that says nothing of its group is nobody's.
+    // A claim without a group label belongs to no group, and is reported as undecodable.
     let mut groupless = claim(4, FLEET);
     groupless["metadata"]["labels"] = json!({labels::FLEET: FLEET});
     stage.create_claim(&groupless.to_string()).await;
@@ -187,7 +189,7 @@ pub(super) async fn pod_reports_its_assigned_claim(stage: &dyn Stage) {
     let volume = |name: &str, claim: &str| json!({"name": name, "persistentVolumeClaim": {"claimName": claim}});
     pod["spec"]["volumes"] = json!([
         volume("evenkeel-claim", &claim_name(1)),
-        // What the template brings along is its own affair.
+        // Claims that come from the pod template are not managed by the fleet.
         volume("shared", "data-set"),
         {"name": "scratch", "emptyDir": {}},
     ]);

@@ -1,4 +1,4 @@
-//! Creates: what each answer says of the effect (GROW-3, FAIL-3).
+//! Pod creates: what each response reveals about the outcome of the request (GROW-3, FAIL-3).
 
 use super::{Stage, helpers::*};
 use evenkeel::core::{input::Outcome, input::Refusal};

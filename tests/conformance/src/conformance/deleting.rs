@@ -1,4 +1,4 @@
-//! Deletes: their steps, their revisions and their preconditions (SEE-5, SHRINK-1, END-2).
+//! Pod deletes: their steps, revisions and preconditions (SEE-5, SHRINK-1, END-2).
 
 use super::{Stage, helpers::*};
 use evenkeel::core::input::{Outcome, Phase};
@@ -76,7 +76,7 @@ pub(super) async fn pod_can_be_removed_while_still_running(stage: &dyn Stage) {
     let mut watch = Watch::from_now(stage).await;
     stage.let_go(&name(1)).await;
     let removed = loop {
-        // The kubelet's own delete may show first.
+        // The update from the kubelet's own delete may arrive first.
         match watch.next().await {
             evenkeel::core::input::WatchEvent::Left(view) => break view,
             evenkeel::core::input::WatchEvent::Seen(view) => assert!(view.deleting.is_some()),

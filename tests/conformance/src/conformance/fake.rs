@@ -1,5 +1,5 @@
-//! Stages with the fake's API server: the fake itself, and the processes of this machine. Nobody schedules or runs pods there,
-//! since the cases do.
+//! Stages backed by the fake API server, for the fake adapter and the process adapter. The
+//! scheduler and kubelets are disabled, because the cases act in their place.
 
 use super::{FLEET, Stage};
 use async_trait::async_trait;
@@ -17,18 +17,18 @@ use std::{collections::BTreeMap, path::Path, sync::Arc, time::Duration};
 
 type ClusterFactory = dyn Fn(&str) -> Arc<dyn Cluster> + Send + Sync;
 
-/// A world of its own. Its time is tokio's, best paused.
+/// A stage with its own fake cluster. It uses tokio's clock, which should be paused.
 pub struct FakeStage {
     cluster: FakeCluster,
-    /// How a fleet sees it.
+    /// Returns the adapter for a given fleet.
     cluster_for: Box<ClusterFactory>,
 }
 
 impl FakeStage {
-    /// As the process adapter sees it, which keeps its state in that folder.
+    /// Returns a stage for the process adapter, which keeps its state in the directory `state`.
     ///
     /// # Panics
-    /// The folder can't be used.
+    /// Panics if the directory is unusable.
     #[must_use]
     pub fn of_processes(state: &Path) -> Self {
         let machine = ProcessCluster::cordoned(state, FLEET).expect("a folder");
@@ -218,7 +218,7 @@ impl Stage for FakeStage {
     }
 
     async fn let_claim_go(&self, _: &str) {
-        // Its controllers run.
+        // The fake's controllers are running and remove the claim themselves.
         tokio::time::sleep(Duration::from_secs(1)).await;
     }
 

@@ -1,4 +1,4 @@
-//! What the cases share: manifests, and short ways to say what must come.
+//! Helpers shared by the cases: manifests, requests and assertions.
 
 use super::{EVENT_TIMEOUT, FLEET, Stage};
 use evenkeel::{
@@ -15,12 +15,12 @@ use serde_json::{Value, json};
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// The name of executor `1-sequence`'s pod.
+/// Returns the pod name of executor `1-sequence`.
 pub(super) fn name(sequence: u32) -> String {
     ExecutorId::new(1, sequence).pod_name(FLEET).to_string()
 }
 
-/// A pod as the fleet makes it.
+/// Returns a pod manifest as the fleet would create it.
 pub(super) fn fleet_pod(sequence: u32) -> Value {
     let mut pod = foreign_pod(&name(sequence));
     pod["metadata"]["labels"] = json!({
@@ -30,7 +30,7 @@ pub(super) fn fleet_pod(sequence: u32) -> Value {
     pod
 }
 
-/// A pod without labels.
+/// Returns a pod manifest without labels.
 pub(super) fn foreign_pod(name: &str) -> Value {
     json!({
         "apiVersion": "v1", "kind": "Pod", "metadata": {"name": name},
@@ -41,7 +41,7 @@ pub(super) fn foreign_pod(name: &str) -> Value {
     })
 }
 
-/// Asks for executor `1-sequence`, and gives whatever comes.
+/// Sends a create request for `manifest`, and returns the outcome.
 pub(super) async fn try_create(stage: &dyn Stage, manifest: &Value) -> Outcome {
     let name = manifest["metadata"]["name"]
         .as_str()
@@ -54,12 +54,12 @@ pub(super) async fn try_create(stage: &dyn Stage, manifest: &Value) -> Outcome {
         .await
 }
 
-/// Makes executor `1-sequence`.
+/// Creates executor `1-sequence`, and panics unless that succeeds.
 pub(super) async fn create_pod(stage: &dyn Stage, sequence: u32) -> (Uid, Revision) {
     expect_done(&try_create(stage, &fleet_pod(sequence)).await)
 }
 
-/// The UID and the revision that a `Done` gives.
+/// Returns the UID and revision of a `Done` outcome, and panics on any other outcome.
 #[track_caller]
 pub(super) fn expect_done(outcome: &Outcome) -> (Uid, Revision) {
     match outcome {
@@ -111,7 +111,7 @@ pub(super) fn names(listing: &Listing) -> Vec<String> {
     names
 }
 
-/// A UID that no object has.
+/// Returns a UID that no object has.
 pub(super) fn unknown_uid() -> Uid {
     Uid::from("00000000-0000-4000-8000-000000000000")
 }
@@ -120,7 +120,7 @@ pub(super) fn unknown_uid() -> Uid {
 pub(super) struct Watch(BoxStream<'static, WatchEvent>);
 
 impl Watch {
-    /// From what a listing shows now.
+    /// Starts a watch from the revision of a fresh list.
     pub(super) async fn from_now(stage: &dyn Stage) -> Self {
         Self::from(stage, list(stage).await.revision).await
     }
@@ -129,7 +129,7 @@ impl Watch {
         Self(stage.cluster().watch(revision).await.expect("a watch"))
     }
 
-    /// The next event, within this time.
+    /// Returns the next event, or `None` if none arrives in time.
     pub(super) async fn next_within(&mut self, within: Duration) -> Option<WatchEvent> {
         match tokio::time::timeout(within, self.0.next()).await {
             Ok(event) => Some(event.expect("the last event is Ended")),
@@ -137,7 +137,7 @@ impl Watch {
         }
     }
 
-    /// The next event that is no bookmark.
+    /// Returns the next event that is not a bookmark.
     pub(super) async fn next(&mut self) -> WatchEvent {
         loop {
             match self.next_within(EVENT_TIMEOUT).await.expect("an event") {
@@ -169,23 +169,25 @@ impl Watch {
         }
     }
 
-    /// Nothing but bookmarks is to come: proved by the next thing that does, a new pod of that sequence.
+    /// Asserts that only bookmarks are pending, by creating pod `sequence` and checking that it is
+    /// the next event.
     pub(super) async fn assert_no_events(&mut self, stage: &dyn Stage, sequence: u32) {
         let (_, revision) = create_pod(stage, sequence).await;
         let view = self.expect_seen().await;
         assert_eq!((&*view.name, view.revision), (&*name(sequence), revision));
     }
 
-    /// The stream is over after its end.
+    /// Returns whether the stream has finished after its `Ended` event.
     pub(super) async fn is_finished(&mut self) -> bool {
         self.0.next().await.is_none()
     }
 }
 
-/// What was made after `began` is shown with an age of at least so many seconds, and no older than it can be.
+/// Asserts that an object created after `start` has an age of at least `min_seconds`, and is no
+/// older than is possible.
 #[track_caller]
 pub(super) fn assert_age(age_ms: u64, min_seconds: u64, start: Instant) {
-    // Both ends of an age are in whole seconds.
+    // Both timestamps that determine an age are rounded to whole seconds.
     let ages = Duration::from_secs(min_seconds)..=start.elapsed() + Duration::from_secs(2);
     assert!(ages.contains(&Duration::from_millis(age_ms)), "{age_ms} ms");
 }

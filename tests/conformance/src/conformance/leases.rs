@@ -1,4 +1,4 @@
-//! The fleet's Lease: compare and swap (LIVE-1).
+//! Compare-and-swap semantics of the fleet's Lease (LIVE-1).
 
 use super::{Stage, helpers::unknown_uid};
 use evenkeel::port::{Lease, LeaseError, LeaseRequest, LeaseSpec};
@@ -122,7 +122,7 @@ pub(super) async fn a_delete_needs_the_newest_revision(stage: &dyn Stage) {
         Err(LeaseError::Absent)
     );
     assert_eq!(delete(stage, &second).await, Err(LeaseError::Absent));
-    // A PUT that names a UID is answered 409 where there is none.
+    // A PUT with a UID gets a 409 response if the object does not exist.
     let replaced = replace(stage, &second, spec(3)).await;
     assert!(
         matches!(replaced, Err(LeaseError::Absent | LeaseError::Conflict)),

@@ -1,4 +1,4 @@
-//! Listings: consistent, whole, and only of the fleet.
+//! Lists: consistent, complete, and limited to the fleet's own pods.
 
 use super::{FLEET, Stage, helpers::*};
 use evenkeel::api::labels;
@@ -72,7 +72,8 @@ pub(super) async fn paginated_list_is_a_consistent_snapshot(stage: &dyn Stage) {
         .map(|sequence| create_pod(stage, sequence))
         .buffer_unordered(32);
     let revisions: Vec<_> = created.map(|(_, revision)| revision).collect().await;
-    // Pods come and go while the pages are read: the listing is that of one moment all the same.
+    // Pods are created and deleted while the pages are read, but the list must still be a
+    // consistent snapshot.
     let changes = stream::iter(1..=20).for_each(async |n| {
         create_pod(stage, PODS + n).await;
         stage.delete(&name(n), None).await;
@@ -95,7 +96,7 @@ pub(super) async fn paginated_list_is_a_consistent_snapshot(stage: &dyn Stage) {
         .filter(|name| listed.binary_search(name).is_ok())
         .count();
     assert_eq!(untouched, (PODS - 20) as usize);
-    // Each step made one and removed one, in that order.
+    // Each iteration created one pod and then deleted one.
     assert!(
         (PODS..=PODS + 1).contains(&u32::try_from(listed.len()).expect("few")),
         "{}",

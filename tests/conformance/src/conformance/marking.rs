@@ -1,4 +1,4 @@
-//! The label `evenkeel.dev/finished` (END-2).
+//! Marking pods with the label `evenkeel.dev/finished` (END-2).
 
 use super::{Stage, helpers::*};
 use evenkeel::core::input::Outcome;

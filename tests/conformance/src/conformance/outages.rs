@@ -1,4 +1,4 @@
-//! A server that is not there: what is known of what was asked (FAIL-3).
+//! An unreachable server: what the adapter reports about the outcome of its requests (FAIL-3).
 
 use super::{Stage, helpers::*};
 use evenkeel::{
@@ -13,7 +13,8 @@ pub(super) async fn requests_to_unreachable_server_are_not_sent(stage: &dyn Stag
     stage.reachable(false).await;
     let cluster = stage.cluster();
     let not_sent = || Outcome::Refused(Refusal::NotSent(Failure::Unreachable));
-    // A connection from before may be found broken only when it is used; the second try is certain.
+    // A pooled connection may turn out to be broken only when it is used. The second attempt has a
+    // definite outcome.
     let first = try_create(stage, &fleet_pod(2)).await;
     assert!(
         first == not_sent() || first == Outcome::Unclear(Failure::Unreachable),

@@ -1,4 +1,4 @@
-//! More memory for a pod where it runs (SIZE).
+//! In-place memory resizes of running pods (SIZE).
 
 use super::{Stage, helpers::*};
 use evenkeel::{
@@ -12,19 +12,19 @@ use serde_json::{Value, json};
 
 const GI: u64 = 1 << 30;
 
-/// What a pod of [`sized`] asks for.
+/// Returns the default resources of the pods in these cases.
 fn default_resources() -> Value {
     json!({"requests": {"cpu": "100m", "memory": "1Gi"}, "limits": {"memory": "1Gi"}})
 }
 
-/// Makes executor `1-sequence` with these resources.
+/// Creates executor `1-sequence` with the given resources.
 async fn create_with_resources(stage: &dyn Stage, sequence: u32, resources: Value) -> Uid {
     let mut pod = fleet_pod(sequence);
     pod["spec"]["containers"][0]["resources"] = resources;
     expect_done(&try_create(stage, &pod).await).0
 }
 
-/// Makes executor 1-1, which runs on a node that is there, and says what it has.
+/// Creates executor 1-1, runs it on an existing node, and reports its memory.
 async fn create_running(stage: &dyn Stage) -> Uid {
     let uid = create_with_resources(stage, 1, default_resources()).await;
     let node = stage.node().await;
@@ -32,7 +32,7 @@ async fn create_running(stage: &dyn Stage) -> Uid {
     uid
 }
 
-/// Runs executor 1-1.
+/// Runs executor 1-1 on `node`.
 async fn run_on(stage: &dyn Stage, node: &str) {
     stage.bind(&name(1), node).await;
     stage.run(&name(1)).await;
@@ -114,7 +114,7 @@ pub(super) async fn node_without_resize_support_is_invalid(stage: &dyn Stage) {
 pub(super) async fn memory_is_not_reported_without_a_limit(stage: &dyn Stage) {
     create_with_resources(stage, 1, json!({})).await;
     create_with_resources(stage, 2, json!({"requests": {"memory": "1Gi"}})).await;
-    // The server makes the request as large.
+    // The server defaults the request to the limit.
     create_with_resources(stage, 3, json!({"limits": {"memory": "1Gi"}})).await;
     let mut pods = list(stage).await.pods;
     pods.sort_by(|one, other| one.name.cmp(&other.name));

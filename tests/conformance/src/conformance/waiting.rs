@@ -1,4 +1,4 @@
-//! Pods that wait: for a node, a gate, a volume or an image (GROW-6, CLAIM).
+//! Pending pods that wait for a node, a scheduling gate, a volume or an image (GROW-6, CLAIM).
 
 use super::{Stage, helpers::*};
 use evenkeel::core::input::PodView;
@@ -6,7 +6,8 @@ use serde_json::json;
 
 const GATED: &str = "queued behind a scheduling gate";
 
-/// What keeps executor `1-1` from running, in the cluster's words. They are at hand once its pod was shown.
+/// Returns whether executor `1-1` is unscheduled, and the cluster's message on why it is pending.
+/// The message is available once the pod has been listed.
 async fn pending_reason(stage: &dyn Stage) -> (bool, String) {
     list(stage).await;
     let pending = stage.cluster().waits_for(&name(1)).expect("it waits");

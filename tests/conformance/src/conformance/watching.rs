@@ -1,4 +1,4 @@
-//! Watches: complete, in order, resumable, and honest about their end (SEE-2, SEE-4).
+//! Watches: complete, ordered, resumable, and explicit about why they end (SEE-2, SEE-4).
 
 use super::{Stage, helpers::*};
 use evenkeel::{
@@ -13,7 +13,7 @@ use std::{collections::BTreeMap, time::Duration};
 pub(super) async fn watch_from_list_revision_misses_nothing(stage: &dyn Stage) {
     create_pod(stage, 1).await;
     let listing = list(stage).await;
-    // What happens between the listing and the watch is shown by the watch.
+    // The watch reports changes made between the list and the start of the watch.
     let (_, second) = create_pod(stage, 2).await;
     expect_done(&delete(stage, 1, None, None).await);
     let mut watch = Watch::from(stage, listing.revision).await;
@@ -165,7 +165,7 @@ pub(super) async fn eviction_is_reported_before_deletion(stage: &dyn Stage) {
 pub(super) async fn idle_watch_gets_resumable_bookmarks(stage: &dyn Stage) {
     let (_, created) = create_pod(stage, 1).await;
     let mut watch = Watch::from_now(stage).await;
-    // One a minute, give or take a second.
+    // Bookmarks arrive once a minute, give or take a second.
     let bookmark = match watch.next_within(Duration::from_secs(65)).await {
         Some(WatchEvent::Bookmark(revision)) => revision,
         other => panic!("{other:?}"),
@@ -177,7 +177,7 @@ pub(super) async fn idle_watch_gets_resumable_bookmarks(stage: &dyn Stage) {
 
 pub(super) async fn watch_from_future_revision_is_silent(stage: &dyn Stage) {
     let (_, now) = create_pod(stage, 1).await;
-    // Far enough that what else happens in the cluster does not reach it.
+    // Far enough ahead that other activity in the cluster does not reach it.
     let future = Revision::new(now.get() + 1_000_000).expect("not 0");
     let mut watch = Watch::from(stage, future).await;
     create_pod(stage, 2).await;
@@ -200,7 +200,7 @@ pub(super) async fn restart_expires_old_revisions(stage: &dyn Stage) {
         }
     };
     assert_eq!(end, WatchEnd::Expired);
-    // A new listing helps.
+    // A relist recovers from the expired watch.
     let mut watch = Watch::from_now(stage).await;
     watch.assert_no_events(stage, 3).await;
 }

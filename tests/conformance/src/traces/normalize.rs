@@ -1,9 +1,10 @@
-//! What differs from one recording to the next, taken out of it: moments, ids, addresses, amounts.
+//! Normalizes a recording by removing what differs between runs: timestamps, IDs, addresses and
+//! amounts.
 
 use super::TIMESTAMP;
 use serde_json::Value;
 
-/// Fields of a status that say nothing of a life.
+/// Status fields that are irrelevant to a trace.
 const OMITTED_FIELDS: [&str; 14] = [
     "allocatedResources",
     "containerID",
@@ -21,22 +22,22 @@ const OMITTED_FIELDS: [&str; 14] = [
     "volumeMounts",
 ];
 
-/// Words that are others in each recording, and what stands for them.
+/// Strings that differ in each recording, with their placeholders.
 #[derive(Clone, Debug, Default)]
 pub struct Placeholders(Vec<(String, String)>);
 
 impl Placeholders {
-    /// From now on, that word stands for this one.
+    /// Registers `placeholder` as the replacement for `word`.
     pub fn add(&mut self, word: &str, placeholder: &str) {
         if !word.is_empty() && !self.0.iter().any(|(existing, _)| existing == word) {
             self.0.push((word.to_owned(), placeholder.to_owned()));
-            // One may be part of another.
+            // Replace longer strings first, because one may contain another.
             self.0
                 .sort_by_key(|(word, _)| std::cmp::Reverse(word.len()));
         }
     }
 
-    /// What a pod's own object says of it.
+    /// Registers the UID, addresses, token volume name and container IDs of `pod`.
     pub fn add_pod(&mut self, pod: &Value) {
         let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
         self.add(&text(&pod["metadata"]["uid"]), "UID");
@@ -57,7 +58,7 @@ impl Placeholders {
         }
     }
 
-    /// That text with the words that stand for others.
+    /// Returns `text` with all registered strings replaced by their placeholders.
     #[must_use]
     pub fn replace(&self, text: &str) -> String {
         let all = self.0.iter();
@@ -66,14 +67,14 @@ impl Placeholders {
         })
     }
 
-    /// The same of a message, which may also say how much of something there was.
+    /// Like `replace`, but also masks the measured amounts in a message.
     #[must_use]
     pub fn normalize_message(&self, message: &str) -> String {
         mask_amounts(&self.replace(message))
     }
 }
 
-/// That value without what differs.
+/// Returns `value` without the parts that differ between recordings.
 #[must_use]
 pub fn normalize(value: &Value, placeholders: &Placeholders) -> Value {
     match value {
@@ -103,7 +104,7 @@ pub fn normalize(value: &Value, placeholders: &Placeholders) -> Value {
     }
 }
 
-/// N in place of how much of something was used or is there, and of how long something took.
+/// Replaces measured resource amounts and durations with `N`.
 fn mask_amounts(text: &str) -> String {
     let mut all = String::new();
     let mut rest = text;

@@ -1,4 +1,5 @@
-//! JSON for people: what fits on a line stands on one, and what says most comes first.
+//! A readable JSON formatter: values that fit on one line stay on one line, and the most
+//! informative fields come first.
 
 use serde_json::{Map, Value};
 
@@ -10,7 +11,7 @@ const FIRST: [&str; 18] = [
     "type", "name", "phase", "status", "ready", "state", "reason", "message",
 ];
 
-/// The text of that value.
+/// Formats `value` as JSON.
 #[must_use]
 pub fn text(value: &Value) -> String {
     let mut text = String::new();
@@ -43,7 +44,8 @@ fn single_line(value: &Value) -> String {
     }
 }
 
-/// Writes a value behind `before` characters of a line that is indented by `depth`.
+/// Writes `value` on a line that is indented by `depth` levels and already has `before` characters
+/// after the indentation.
 fn write(text: &mut String, value: &Value, depth: usize, before: usize) {
     let line = single_line(value);
     let fits = depth > 0 && 2 * depth + before + line.len() <= WIDTH;

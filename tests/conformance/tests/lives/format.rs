@@ -1,4 +1,4 @@
-//! How recorded lives are written.
+//! Tests the normalization and formatting of recorded traces.
 
 use evenkeel_conformance::traces::{Placeholders, TIMESTAMP, normalize, text};
 use serde_json::{Value, json};

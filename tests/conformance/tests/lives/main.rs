@@ -1,4 +1,5 @@
-//! The lives of real pods: what the library makes of them, and whether the fake and processes give the same.
+//! Tests with recorded pod traces: how the library interprets them, and whether the fake and
+//! process adapters reproduce them.
 
 mod format;
 mod on_fake;

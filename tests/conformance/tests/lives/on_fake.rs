@@ -1,4 +1,5 @@
-//! The fake's kubelets give the lives of pods as real ones do: the same phases, reasons and exit codes, in the same order.
+//! Checks that the fake's kubelets reproduce the recorded pod traces: the same phases, reasons and
+//! exit codes, in the same order.
 
 use evenkeel::{
     api::pod::{ContainerState, Pod},
@@ -11,27 +12,28 @@ use evenkeel::{
 use evenkeel_conformance::traces::{self, PodTrace};
 use serde_json::json;
 
-/// What is done to the pod of that name, which was just made.
+/// A script that acts on the newly created pod with the given name.
 type Script = fn(&mut World, &str);
 
-/// Those that the fake can't give, by reason.
+/// Traces that the fake cannot reproduce, grouped by reason.
 const UNSUPPORTED: [&str; 9] = [
-    // It has no init containers, and no sidecars made of them.
+    // The fake has no init containers, and therefore no native sidecars.
     "init-fails",
     "init-image-missing",
     "init-loops",
     "init-sidecar",
     "init-sidecar-loops",
     "init-works",
-    // To a fleet it looks as any other reason to wait.
+    // A fleet treats this like any other waiting reason.
     "image-never-pulled",
-    // It has no resizes of CPUs.
+    // The fake does not support CPU resizes.
     "resize-infeasible",
-    // It says `Infeasible`, as nodes did before Kubernetes 1.36; those of 1.36 defer it.
+    // The fake reports `Infeasible`, as nodes did before Kubernetes 1.36. Nodes of 1.36 defer the
+    // resize.
     "resize-too-large",
 ];
 
-/// The others.
+/// The scripts for all other traces.
 const SCRIPTS: &[(&str, Script)] = &[
     ("active-deadline", |world, pod| {
         run_then_terminate_as(world, pod, "deadline", 0);
@@ -295,13 +297,14 @@ fn advance(world: &mut World, seconds: u64) {
     world.advance(now.after(Span::seconds(seconds)));
 }
 
-/// It runs, and after a while a container ends.
+/// Lets the pod run for a while, then exits a container.
 fn run_then_exit(world: &mut World, pod: &str, exit: Exit) {
     advance(world, 20);
     world.end_container(pod, &exit).expect("it is there");
 }
 
-/// It runs, and after a while ends as the nth example of that end.
+/// Lets the pod run for a while, then terminates it like the `nth` example of the termination kind
+/// `end`.
 fn run_then_terminate_as(world: &mut World, pod: &str, end: &str, nth: usize) {
     advance(world, 20);
     let row = TABLE.iter().find(|row| row.name == end);
@@ -309,7 +312,7 @@ fn run_then_terminate_as(world: &mut World, pod: &str, end: &str, nth: usize) {
     world.end_as(pod, example).expect("it is there");
 }
 
-/// It ends so while its containers are made.
+/// Terminates the pod with the termination kind `end` while its containers are being created.
 fn fail_start_as(world: &mut World, pod: &str, end: &str) {
     let has_containers = |world: &World| {
         let pod = world.pod(pod).expect("it is there");
@@ -360,7 +363,7 @@ fn resize(world: &mut World, pod: &str, memory: u64) {
     world.api("test").resize(pod, &resize).expect("it is there");
 }
 
-/// The exit code that the life's containers have once they are asked to end.
+/// Returns the exit code with which the trace's containers exit when they are stopped.
 fn stop_exit_code(trace: &PodTrace) -> i32 {
     let last = trace.steps.last().expect("steps");
     let statuses = last.status["containerStatuses"].as_array();
@@ -372,7 +375,7 @@ fn stop_exit_code(trace: &PodTrace) -> i32 {
     i32::try_from(code).expect("a code")
 }
 
-/// A pod at one moment, as far as it is compared.
+/// Describes the compared fields of a pod's state.
 fn describe(pod: &Pod, gone: bool) -> String {
     let status = &pod.status;
     let mut all = vec![status.phase.clone()];
@@ -405,7 +408,7 @@ fn describe(pod: &Pod, gone: bool) -> String {
     all.join(" ")
 }
 
-/// What a pod goes through, each thing once in a row.
+/// Collects a pod's states, without consecutive duplicates.
 fn dedup_states(steps: impl Iterator<Item = String>) -> Vec<String> {
     let mut all: Vec<String> = steps.collect();
     all.dedup();
@@ -445,7 +448,7 @@ fn fake_reproduces_the_recorded_traces() {
         let mut pod = trace.pod.clone();
         pod["metadata"]["name"] = (*name).into();
         let spec = pod["spec"].as_object_mut().expect("a spec");
-        // Its node's name is another one here, and nodes have no labels of their own.
+        // The fake's node has a different name, and its nodes have no custom labels.
         spec.remove("nodeName");
         if spec.get("nodeSelector") == Some(&json!({"example.com/kind": "one"})) {
             spec.remove("nodeSelector");
@@ -461,7 +464,7 @@ fn fake_reproduces_the_recorded_traces() {
             .iter()
             .any(|phase| real[real.len() - 1].starts_with(phase))
         {
-            // It goes on, and was looked at for a while.
+            // The real pod never finished, and was only observed for a limited time.
             fake.truncate(real.len());
         }
         if fake != real {

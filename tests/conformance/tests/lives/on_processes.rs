@@ -1,8 +1,9 @@
-//! A node of processes treats a program as a kubelet treats a container: what was done to the pods of the recorded lives is done to
-//! processes, and the library sees and tells the same of them.
+//! Checks that the process adapter treats a program as a kubelet treats a container. The scripts of
+//! the recorded pod traces are run on processes, and the library must observe and report the same
+//! results.
 //!
-//! A process can live those whose pod has nothing that a process lacks, and in which nothing is done to its node but to end the
-//! kubelet: that is its driver.
+//! A trace applies to processes if its pod uses no feature that processes lack, and its script does
+//! nothing to the node except stop the kubelet. The driver plays the kubelet's role.
 
 use super::outcomes::{FLEET, id, outcome};
 use evenkeel::{
@@ -22,25 +23,26 @@ use std::{
 };
 use tokio::runtime::Runtime;
 
-/// Lives that are others for a process: what is seen after `pending`, and told.
+/// Traces with a different result for processes: the states after `pending`, and the reported loss.
 const EXCEPTIONS: [(&str, &str); 3] = [
-    // Its name may be given again at once: it has a second, so that its process is gone by then.
+    // The name could be reused immediately, so the process gets one second to exit first.
     (
         "delete-without-grace",
         "running → terminating → failed: Error 137 → gone | deleted_by_other | deleted",
     ),
-    // All of an executor's processes are killed together, so none of them goes on or has a last word.
+    // All of an executor's processes are killed together, so none of them survives or sets the exit
+    // code.
     ("oom-child-and-fails", OUT_OF_MEMORY),
     ("oom-child-and-succeeds", OUT_OF_MEMORY),
 ];
 const OUT_OF_MEMORY: &str =
     "running → failed: OOMKilled 137 | oom_killed (OOMKilled, exit 137) | out_of_memory";
 
-/// What is done in these lives.
+/// A command in a trace's script.
 enum ScriptCommand<'a> {
     Create,
     Until(&'a str),
-    /// For so many seconds; here a tenth of that is enough.
+    /// Sleeps for a number of seconds. For processes, a tenth of that is enough.
     Sleep(u64),
     Delete,
     Kill,
@@ -48,7 +50,7 @@ enum ScriptCommand<'a> {
     StartDriver,
 }
 
-/// None: that can't be done to a process.
+/// Parses a script line. Returns `None` if the command does not apply to processes.
 fn parse_command(line: &str) -> Option<ScriptCommand<'_>> {
     Some(match line {
         "create" => ScriptCommand::Create,
@@ -66,16 +68,17 @@ fn parse_command(line: &str) -> Option<ScriptCommand<'_>> {
 
 const WITHOUT_GRACE: &str = "kubectl delete pod $POD --grace-period=0 --force --wait=false";
 
-/// The pod as it is asked for; None: no process can be all of that.
+/// Returns the pod manifest adapted for a process, or `None` if it uses features that processes
+/// lack.
 fn pod(trace: &PodTrace) -> Option<Value> {
     let mut pod = trace.pod.clone();
     if trace.script.iter().any(|line| line == WITHOUT_GRACE) {
-        // Executors are deleted with the grace of their pods.
+        // Executors are deleted with their pod's own grace period.
         pod["spec"]["terminationGracePeriodSeconds"] = 0.into();
     }
     let argv = pod["spec"]["containers"][0]["command"].as_array_mut()?;
     for arg in argv.iter_mut() {
-        // One that takes all the memory of the machine would take that of other tests.
+        // Bound the memory hog, so that it does not starve other tests.
         let bounded = "{ head -c 100000000 /dev/zero; sleep 1000; } | tail";
         let text = arg.as_str()?.replace("exec tail", "tail");
         let text = text.replace("tail /dev/zero", bounded);
@@ -85,7 +88,7 @@ fn pod(trace: &PodTrace) -> Option<Value> {
         *arg = shortened.into();
     }
     if argv[0] == "sleep" {
-        // The first process of a container hears no signal that it does nothing about.
+        // PID 1 in a container ignores signals for which it has no handler.
         let ignore_term = json!(["sh", "-c", "trap '' TERM; exec \"$0\" \"$@\""]);
         let ignore_term = ignore_term.as_array().into_iter().flatten();
         argv.splice(0..0, ignore_term.cloned());
@@ -98,7 +101,7 @@ fn pod(trace: &PodTrace) -> Option<Value> {
     (fully_supported && runnable).then_some(pod)
 }
 
-/// Waits until something is there.
+/// Polls until `poll` returns a value.
 fn wait_until<T>(what: &str, mut poll: impl FnMut() -> Option<T>) -> T {
     let deadline = Instant::now() + Duration::from_secs(60);
     loop {
@@ -113,7 +116,8 @@ fn wait_until<T>(what: &str, mut poll: impl FnMut() -> Option<T>) -> T {
 struct Driver {
     runtime: Runtime,
     cluster: ProcessCluster,
-    /// The revision at which it began to look: what was before is seen as it is then.
+    /// The revision at which this driver started. Earlier changes are visible only as the state at
+    /// that revision.
     since: u64,
 }
 
@@ -122,7 +126,7 @@ impl Driver {
         let runtime = Runtime::new().expect("a runtime");
         let startup = async {
             let cluster = ProcessCluster::open(state, FLEET).expect("a folder");
-            // The last one may be about to go.
+            // The previous driver may still be shutting down.
             while cluster.kept_by().is_some() {
                 tokio::time::sleep(Duration::from_millis(10)).await;
             }
@@ -154,7 +158,7 @@ impl Driver {
         })
     }
 
-    /// Ends, and leaves its processes. What it saw of them.
+    /// Stops the driver, leaving its processes running, and returns the steps that it observed.
     fn stop(self) -> Vec<Step> {
         let steps = self.cluster.store().world(|world| {
             let all: Vec<_> = world.changes_after(0).collect();
@@ -178,7 +182,7 @@ impl Driver {
     }
 }
 
-/// The process of a pod's program, whose parent stands over it.
+/// Returns the PID of a pod's program, which is the child of its supervisor.
 fn program(state: &Path, pod: &str) -> Option<u32> {
     let process = fs::read_to_string(state.join("pods").join(pod).join("process")).ok()?;
     let process: Value = serde_json::from_str(&process).ok()?;
@@ -192,7 +196,8 @@ fn program(state: &Path, pod: &str) -> Option<u32> {
     })
 }
 
-/// Whether that process does something about SIGTERM, be it to ignore it: it is ready for its end.
+/// Returns `Some` once the process catches or ignores SIGTERM, and is therefore ready to be
+/// terminated.
 fn handles_sigterm(pid: u32) -> Option<()> {
     let status = fs::read_to_string(format!("/proc/{pid}/status")).ok()?;
     let mut masks = status.lines().filter_map(|line| {
@@ -204,7 +209,8 @@ fn handles_sigterm(pid: u32) -> Option<()> {
     masks.any(|mask| mask & (1 << 14) != 0).then_some(())
 }
 
-/// The life of a process to which the same is done; None: no process can have it.
+/// Runs the trace's script on a process and returns the resulting trace, or `None` if the script
+/// does not apply to processes.
 fn run_on_process(name: &str, trace: &PodTrace) -> Option<PodTrace> {
     let script: Option<Vec<_>> = trace
         .script
@@ -212,7 +218,7 @@ fn run_on_process(name: &str, trace: &PodTrace) -> Option<PodTrace> {
         .map(|line| parse_command(line))
         .collect();
     let (script, manifest) = (script?, pod(trace)?);
-    // Without a driver there is nobody to ask.
+    // A delete cannot be sent while no driver is running.
     let deletes_without_driver = |item: &[ScriptCommand<'_>]| {
         matches!(item, [ScriptCommand::StopDriver, ScriptCommand::Delete])
     };
@@ -264,8 +270,8 @@ fn run_on_process(name: &str, trace: &PodTrace) -> Option<PodTrace> {
     })
 }
 
-/// What is seen of a life and told. While a process is pending there is less to say: no image is fetched, and one that can't be
-/// started has failed at once.
+/// Returns the observed states and the reported loss of a trace. Pending states are omitted: a
+/// process pulls no image, and a program that cannot be started fails immediately.
 fn summarize(trace: &PodTrace) -> String {
     let (mut seen, reported) = outcome(trace);
     seen.retain(|item| !item.starts_with("pending"));

@@ -1,8 +1,10 @@
-//! What the library makes of the lives of real pods: `tests/lives/outcomes.md` has it as a table, which is held to here.
+//! Checks the library's interpretation of the recorded pod traces against the table in
+//! `tests/lives/outcomes.md`.
 //!
-//! So is what `evenkeel explain` says of those that don't get to run: `tests/lives/words.md`.
+//! Also checks what `evenkeel explain` prints for pods that never run against
+//! `tests/lives/words.md`.
 //!
-//! `cargo test -p evenkeel-conformance --test lives -- --ignored keep` writes the tables anew.
+//! `cargo test -p evenkeel-conformance --test lives -- --ignored keep` regenerates both tables.
 
 use evenkeel::{
     api::{
@@ -43,15 +45,16 @@ Each is the life of the one executor of a fleet, which registers as soon as it r
 | --- | --- | --- | --- | --- |
 ";
 
-/// A controller that adopts the executor by the life's first step, and sees it live on.
+/// A controller that adopts the executor at the first step of a trace and observes the remaining
+/// steps.
 struct Reader {
     controller: Controller,
     now: Time,
     list: Option<RequestId>,
     watch: Option<RequestId>,
-    /// What the engine heard of its loss.
+    /// The loss notices that the engine received.
     reported: Vec<String>,
-    /// The rows of the table of ends behind that.
+    /// The matching rows of the termination table.
     ends: Vec<&'static str>,
 }
 
@@ -111,7 +114,7 @@ impl Reader {
         }
     }
 
-    /// The next step of its life; what it is seen as.
+    /// Feeds the next step to the controller, and returns the executor's class.
     fn observe(&mut self, pod: PodView, gone: bool) -> Option<Class> {
         let started = self.now;
         let input = match (self.list.take(), self.watch) {
@@ -151,7 +154,7 @@ pub fn id() -> ExecutorId {
     ExecutorId::new(1, 1)
 }
 
-/// That step as the adapter reads it.
+/// Returns `step` as the adapter would decode it.
 fn pod_view(trace: &PodTrace, nth: usize, step: &Step) -> PodView {
     let mut pod = trace.pod_at(&id().pod_name(FLEET), step);
     pod.metadata.resource_version = (nth + 1).to_string();
@@ -166,7 +169,7 @@ fn pod_view(trace: &PodTrace, nth: usize, step: &Step) -> PodView {
     view(&pod, FLEET, TIMESTAMP.parse().expect("a moment")).expect("a view")
 }
 
-/// A row of the table.
+/// Returns the table row for a trace.
 fn row(name: &str, trace: &PodTrace) -> String {
     let (seen, reported) = outcome(trace);
     format!(
@@ -176,14 +179,15 @@ fn row(name: &str, trace: &PodTrace) -> String {
     )
 }
 
-/// What a life is seen as, step by step, and what the engine heard of its end.
+/// Returns the observed state at each step of a trace, and the loss that was reported to the
+/// engine.
 pub fn outcome(trace: &PodTrace) -> (Vec<String>, String) {
     let (seen, reader) = replay(trace);
     let (reported, ends) = (reader.reported.join("; "), reader.ends.join("; "));
     (seen, format!("{reported} | {ends}"))
 }
 
-/// What a life is seen as, step by step, and who saw it.
+/// Replays a trace, and returns the observed state at each step together with the reader.
 fn replay(trace: &PodTrace) -> (Vec<String>, Reader) {
     let mut reader = Reader::new();
     let mut all: Vec<String> = Vec::new();
@@ -228,7 +232,7 @@ const EXPLANATIONS_HEADER: &str = "\
 | --- | --- | --- |
 ";
 
-/// What Events of the type `Normal` tell; the records lack the type.
+/// Reasons of Events with type `Normal`. The recordings do not include the type.
 const NORMAL: [&str; 6] = [
     "Scheduled",
     "Pulling",
@@ -238,7 +242,8 @@ const NORMAL: [&str; 6] = [
     "Killing",
 ];
 
-/// What is said of an executor that does not run, if anything is: by its status, else by its Events, as the shell reads them.
+/// Returns the explanation for an executor that is not running, if there is one. Like the shell,
+/// this uses the pod's status first and its Events otherwise.
 fn explanation(trace: &PodTrace) -> Option<Said> {
     let name = id().pod_name(FLEET);
     let (mut known, mut pending, mut runs, mut failed) = (Known::default(), None, false, false);
@@ -281,7 +286,7 @@ fn explanations_table() -> String {
     EXPLANATIONS_HEADER.to_owned() + &rows.collect::<String>()
 }
 
-/// Each table, and its file.
+/// Returns each table's path and expected content.
 fn tables() -> [(PathBuf, String); 2] {
     let path = |name| traces::dir().join(name);
     [
@@ -307,7 +312,7 @@ fn tables_match_the_library() {
     }
 }
 
-/// docs/causes.md names the records of each end.
+/// docs/causes.md lists the traces for each termination kind.
 #[test]
 fn each_termination_kind_lists_its_traces() {
     let mut traces_by_end: BTreeMap<&str, Vec<String>> = BTreeMap::new();
