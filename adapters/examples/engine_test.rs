@@ -110,6 +110,6 @@ async fn main() -> Result<(), Box<dyn Error>> {
     engine.run_for(&mut fleet, Duration::from_secs(600)).await?;
     fleet.finished().await?;
     assert_eq!(cluster.world(|world| world.pods().count()), 0);
-    println!("{} lost in all, nothing left", engine.losses);
+    println!("{} executors lost in total, no pods remain", engine.losses);
     Ok(())
 }

@@ -83,7 +83,7 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
                     }
                 }
                 WatchEvent::Bookmark(revision) => from = revision,
-                WatchEvent::Undecodable(name) => println!("{name} made no sense"),
+                WatchEvent::Undecodable(name) => println!("{name} could not be decoded"),
                 WatchEvent::Ended(_) => {}
             }
         }
@@ -98,7 +98,7 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
 fn describe(outcome: &Outcome) -> String {
     match outcome {
         Outcome::Done { .. } => "done".to_owned(),
-        Outcome::Exists(Some(_)) => "it is there already".to_owned(),
+        Outcome::Exists(Some(_)) => "already exists".to_owned(),
         other => format!("{other:?}"),
     }
 }

@@ -86,7 +86,7 @@ pub(crate) fn variant_name(value: &impl Serialize) -> String {
 }
 
 fn to_json(value: &impl Serialize) -> Value {
-    serde_json::to_value(value).expect("names and numbers can be written")
+    serde_json::to_value(value).expect("the value should serialize to JSON")
 }
 
 /// Flattens an enum value into one object, with the variant's name under the key `name` and its
@@ -163,7 +163,11 @@ mod tests {
             (&lost["notice"], &lost["executor"], &lost["cause"]),
             (&json!("lost"), &json!("1-2"), &json!("oom_killed"))
         );
-        assert_eq!(lost["end"], Value::Null, "its cause says it all");
+        assert_eq!(
+            lost["end"],
+            Value::Null,
+            "the row adds nothing to the cause"
+        );
         let deadline = notice(&Notice::Lost {
             executor,
             cause: Cause::Completed,
@@ -172,7 +176,7 @@ mod tests {
                 ..Evidence::default()
             }),
         });
-        let description = "it lived for as long as activeDeadlineSeconds in its template lets it";
+        let description = "it reached the activeDeadlineSeconds of its template";
         let end = json!({"name": "deadline", "by": "template", "says": description});
         assert_eq!(deadline["end"], end);
         assert_eq!(notice(&Notice::Halted), json!({"notice": "halted"}));

@@ -31,35 +31,35 @@ pub const fn brief(unmet: Unmet) -> &'static str {
 const fn describe_reason(unmet: Unmet) -> [&'static str; 3] {
     match unmet {
         Unmet::NoDesired => [
-            "nothing asked for yet",
-            "the engine has not said what it wants",
-            "the engine makes its first, whole statement",
+            "no desired state yet",
+            "the engine has not sent its desired state",
+            "have the engine send its complete desired state",
         ],
         Unmet::NoLease => [
             "waiting for the lease, which another controller may hold",
-            "another controller holds the fleet's Lease, or it can't be reached",
-            "see who runs this fleet; wait for lease_duration",
+            "another controller holds the fleet's Lease, or the Lease can't be reached",
+            "check whether another driver runs this fleet; wait for lease_duration",
         ],
         Unmet::NotSynced => [
-            "waiting for the first listing",
-            "the pods are not listed yet",
-            "see in the log why listing them fails",
+            "waiting for the initial pod list",
+            "the pods have not been listed yet",
+            "check the log for why the list request fails",
         ],
-        Unmet::Suspended => ["suspended", "the fleet was suspended", "suspend: false"],
+        Unmet::Suspended => ["suspended", "the fleet was suspended", "set suspend: false"],
         Unmet::Halted => [
             "halted",
-            "the failure budget is spent (FAIL-1)",
+            "the failure budget is exhausted (FAIL-1)",
             "fix the cause, then resume",
         ],
         Unmet::NamespaceGone => [
             "no namespace",
-            "the namespace is missing or ending, or its service account is not there yet",
-            "create it, or wait",
+            "the namespace is missing or terminating, or its service account does not exist yet",
+            "create the namespace, or wait",
         ],
         Unmet::BackingOff => [
             "backing off",
-            "executors fail as they start, or end too soon (FAIL-2)",
-            "look at the last causes; a probe is under way or due",
+            "executors fail at startup or exit too soon (FAIL-2)",
+            "check the causes of the latest failures; a probe is running or scheduled",
         ],
         Unmet::Quota => [
             "quota full",
@@ -68,69 +68,73 @@ const fn describe_reason(unmet: Unmet) -> [&'static str; 3] {
         ],
         Unmet::NotPermitted => [
             "not permitted to create",
-            "RBAC forbids creating pods, the server isn't ready, a webhook fails, or their owner is gone",
-            "grant create on pods, fix the webhook, or make the owner again",
+            "RBAC forbids creating pods, the server isn't ready, a webhook fails, or the pods' \
+             owner is gone",
+            "grant create on pods, fix the webhook, or recreate the owner",
         ],
         Unmet::Throttled => [
             "throttled",
-            "the server asked for a pause, or fails",
-            "wait; lower max_concurrent_creates if it goes on",
+            "the server is throttling requests or returning errors",
+            "wait; lower max_concurrent_creates if it persists",
         ],
         Unmet::Unreachable => [
             "server unreachable",
             "the server can't be reached",
-            "look at the network, and at credentials",
+            "check the network and the credentials",
         ],
         Unmet::Ramp => [
             "ramping up",
-            "as many creates as allowed are under way",
+            "the limit on concurrent creates is reached",
             "wait",
         ],
         Unmet::PendingCap => [
             "group's max_pending",
-            "the group's max_pending",
-            "wait until pending ones run, or raise it",
+            "the group's max_pending is reached",
+            "wait for pending executors to start, or raise the limit",
         ],
         Unmet::FleetPendingCap => [
             "fleet's max_pending",
-            "the fleet's max_pending",
-            "wait until pending ones run, or raise it",
+            "the fleet's max_pending is reached",
+            "wait for pending executors to start, or raise the limit",
         ],
         Unmet::MaxExecutors => [
             "max_executors",
-            "the fleet's max_executors",
-            "raise it, or lower a target",
+            "the fleet's max_executors is reached",
+            "raise the limit, or lower a target",
         ],
         Unmet::WaitingForTermination => [
             "waiting for terminations",
-            "a leaving executor holds its place (replace: after_termination)",
+            "the replacement waits until the old executor has terminated (replace: \
+             after_termination)",
             "wait",
         ],
         Unmet::WaitingForClaim => [
             "waiting for claims",
-            "all claims are in use, or being made",
-            "wait; without wait more are made",
+            "all claims are in use or still being created",
+            "wait, or set claims.wait: false to create more claims",
         ],
-        Unmet::WaitingForAnswer => ["being created", "a create is under way", "wait"],
+        Unmet::WaitingForAnswer => ["being created", "a create request is in flight", "wait"],
         Unmet::WaitingForSchedule => [
             "waiting for a node",
-            "created, and not on a node",
-            "see what the scheduler says: a queue, a rule that no node meets, or too little room",
+            "the pod was created, but is not scheduled yet",
+            "check the scheduler's message: the pod may be queued, match no node, or exceed the \
+             free capacity",
         ],
         Unmet::Starting => [
             "starting",
-            "on a node, and not running",
-            "images are pulled, volumes mounted",
+            "the pod is scheduled, but not running yet",
+            "wait for images to be pulled and volumes to be mounted",
         ],
         Unmet::WaitingForRegistration => [
-            "not yet well",
-            "running, and not registered (with engine: none: not yet for healthy_after)",
-            "see that executors reach the engine; with engine: none, wait",
+            "not yet healthy",
+            "the executor is running, but has not registered (with engine: none, has not run for \
+             healthy_after yet)",
+            "check that executors can reach the engine; with engine: none, wait",
         ],
         Unmet::Excess => [
             "too many",
-            "more than desired, and none may be removed",
-            "the engine releases some, or scale_down: idle",
+            "there are more executors than desired, and none can be removed",
+            "have the engine release some, or set scale_down: idle",
         ],
     }
 }
@@ -139,13 +143,13 @@ const fn describe_reason(unmet: Unmet) -> [&'static str; 3] {
 #[must_use]
 pub fn fallback(in_use: &InUse) -> String {
     let reason = match in_use.why {
-        Lack::NoNode => "those of the template before it had no node",
-        Lack::TakenBack => "those of the template before it were taken back again and again",
-        Lack::Earlier => "an earlier controller had passed over the template before it",
-        _ => "the template before it finds no place",
+        Lack::NoNode => "pods of the previous template could not be scheduled",
+        Lack::TakenBack => "pods of the previous template were repeatedly preempted or evicted",
+        Lack::Earlier => "an earlier controller had skipped the previous template",
+        _ => "the previous template is unavailable",
     };
     let position = in_use.fallback;
-    format!("new executors are made from fallback {position}, since {reason} (fallbacks)")
+    format!("new executors are created from fallback {position}, because {reason} (fallbacks)")
 }
 
 /// Returns the explanation and the suggested remedy for a finding.
@@ -153,61 +157,67 @@ pub fn fallback(in_use: &InUse) -> String {
 pub const fn finding(finding: &Finding) -> (&'static str, &'static str) {
     match finding {
         Finding::MalformedPod(_) => (
-            "a pod with malformed evenkeel.dev labels; it is never touched",
-            "find who made it, and delete it",
+            "a pod has malformed evenkeel.dev labels; it is ignored",
+            "find out what created the pod, and delete it",
         ),
         Finding::GhostPod(_) => (
-            "a late copy of an executor that has ended, or a second pod under its name; it is deleted",
-            "nothing",
+            "a pod appeared after its executor had terminated, or a second pod has the \
+             executor's name; it is deleted",
+            "no action needed",
         ),
         Finding::StrayedPod(_) => (
-            "an executor's pod that lost our label; it is deleted",
-            "ask who edits labels",
+            "an executor's pod lost the fleet's label; it is deleted",
+            "find out what modifies the pod labels",
         ),
         Finding::UnknownGroup(_) => (
-            "executors of a group that is not wanted; they are released",
-            "nothing, if the group was removed on purpose",
+            "executors belong to a group that is not in the desired state; they are released",
+            "no action needed if the group was removed on purpose",
         ),
         Finding::UnknownExecutor(_) => (
-            "an id that was never issued registered, or was named by the engine",
-            "look for executors of another fleet, or of an old life",
+            "an executor id that was never issued has registered or was used by the engine",
+            "look for executors of another fleet or of an earlier run",
         ),
         Finding::NameTaken(_) => (
-            "a stranger's pod has the name of ours",
+            "a foreign pod has the name that an executor needs",
             "rename one of the two fleets",
         ),
         Finding::IllegalState(_) => (
-            "a pod came back from its end",
-            "report it, with the flight record",
+            "a finished pod returned to an unfinished state",
+            "report a bug, and attach the flight record",
         ),
         Finding::TargetTooLarge(_) => (
-            "a target beyond 2^30, which ids can't number",
-            "the engine asks for less",
+            "a target exceeds 2^30, the range of executor ids",
+            "have the engine request a lower target",
         ),
         Finding::Stuck(_) => (
-            "a write that does not show for stuck_after, or a pod that outlives its grace",
-            "look at the pod: a finalizer, or a dead node",
+            "a write is not visible after stuck_after, or a pod is still terminating after its \
+             grace period",
+            "check the pod for a finalizer or a dead node",
         ),
         Finding::SuspiciousLoss => (
-            "a listing lacks half or more of the fleet; a second one decides",
-            "nothing, unless it stays",
+            "a pod list is missing half or more of the fleet; a second list will confirm or \
+             refute it",
+            "no action needed unless it persists",
         ),
         Finding::RevisionWentBack => (
-            "the cluster has gone back to an older state",
-            "expected after a restored backup",
+            "the cluster has reverted to an older state",
+            "this is expected after restoring a backup",
         ),
         Finding::Undecodable(_) => (
-            "an object that does not decode; it changes nothing",
-            "report it, with the object",
+            "an object can't be decoded; it is ignored",
+            "report a bug, and attach the object",
         ),
-        Finding::Refused { .. } => ("a verb was answered forbidden", "grant it"),
+        Finding::Refused { .. } => (
+            "the server denied a request as forbidden",
+            "grant the missing permission",
+        ),
         Finding::StrayAnswer => (
-            "an answer to an effect that has none open",
-            "an adapter of yours answers twice",
+            "response to an unknown request",
+            "check whether a custom adapter responds twice to one action",
         ),
         Finding::Superseded => (
-            "a later incarnation acts for this fleet",
-            "stop one of the two",
+            "a later incarnation is managing this fleet",
+            "stop one of the two drivers",
         ),
     }
 }
@@ -216,19 +226,19 @@ pub const fn finding(finding: &Finding) -> (&'static str, &'static str) {
 #[must_use]
 pub const fn rule(why: Why) -> &'static str {
     match why {
-        Why::Grow1 => "a shortfall is made up",
-        Why::Grow6 => "it did not start, or did not register, in time",
-        Why::Shrink1 => "an excess is taken from those not yet running",
-        Why::Shrink2 => "the engine asked",
-        Why::Shrink4 => "its group is gone, or the fleet is suspended",
-        Why::End1 => "its pod is seen terminating, and nobody had asked the engine to drain it",
+        Why::Grow1 => "the group is below its target",
+        Why::Grow6 => "it did not start or register in time",
+        Why::Shrink1 => "the group is above its target, and it is not running yet",
+        Why::Shrink2 => "the engine requested it",
+        Why::Shrink4 => "its group was removed, or the fleet is suspended",
+        Why::End1 => "its pod is terminating, and it has not been drained yet",
         Why::End2 => "its pod has finished",
-        Why::Live4 => "the fleet is shut down",
-        Why::See3 => "it belongs to no executor",
-        Why::Roll => "it is replaced by a newer one",
-        Why::Claim => "an executor needs a claim, or nobody does any more",
+        Why::Live4 => "the fleet is shutting down",
+        Why::See3 => "the pod does not belong to any executor",
+        Why::Roll => "it is being replaced by a newer executor",
+        Why::Claim => "an executor needs a claim, or a claim is no longer needed",
         Why::Size => "it needs more memory",
-        Why::Spot => "it will soon be lost",
+        Why::Spot => "it is about to be disrupted",
     }
 }
 
@@ -310,7 +320,7 @@ mod tests {
     #[test]
     fn runbook_documents_every_reason_and_finding() {
         let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/operating.md");
-        let page = std::fs::read_to_string(page).expect("the page");
+        let page = std::fs::read_to_string(page).expect("docs/operating.md should be readable");
         let sections = page.split("\n### `").skip(1);
         let names = sections
             .clone()

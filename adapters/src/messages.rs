@@ -61,12 +61,17 @@ pub fn notice(notice: &Notice) -> String {
             )
         }
         Notice::Raised(found) => format!("finding: {}", finding(found)),
-        Notice::Cleared(found) => format!("over: {}", finding(found)),
+        Notice::Cleared(found) => format!("resolved: {}", finding(found)),
         Notice::Backoff { group, until } => match until {
-            Some(at) => format!("group {group} backs off, next try at {}", span(Span(at.0))),
-            None => format!("group {group} backs off no more"),
+            Some(at) => format!(
+                "group {group} is backing off, next attempt at {}",
+                span(Span(at.0))
+            ),
+            None => format!("group {group} is no longer backing off"),
         },
-        Notice::Halted => "halted: the failure budget is spent, nothing more is created".to_owned(),
+        Notice::Halted => {
+            "halted: the failure budget is exhausted, no more executors are created".to_owned()
+        }
     }
 }
 
@@ -97,11 +102,11 @@ pub fn action(action: &Action) -> String {
         },
         Action::Delete { executor, uid, .. } => match uid {
             Some(_) => format!("delete {executor}"),
-            None => format!("delete {executor}, whatever pod has its name"),
+            None => format!("delete {executor} by name"),
         },
         Action::Resize {
             executor, memory, ..
-        } => format!("give {executor} {} MiB of memory", memory >> 20),
+        } => format!("resize {executor} to {} MiB of memory", memory >> 20),
         Action::CreateClaim { name, .. } => format!("create claim {name}"),
         Action::DeleteClaim { name } => format!("delete claim {name}"),
         Action::MarkFinished { executor, .. } => format!("label {executor} as finished"),
@@ -113,16 +118,16 @@ pub fn trouble(outcome: &Outcome) -> Option<String> {
     Some(match outcome {
         Outcome::Done { .. } | Outcome::Absent => return None,
         Outcome::Exists(_) => "the name is taken".to_owned(),
-        Outcome::Changed => "it has changed meanwhile".to_owned(),
+        Outcome::Changed => "the object was modified concurrently".to_owned(),
         Outcome::Refused(refusal) => format!("refused: {}", self::refusal(refusal)),
-        Outcome::Unclear(error) => format!("no clear answer: {}", failure(error)),
+        Outcome::Unclear(error) => format!("outcome unknown: {}", failure(error)),
     })
 }
 
 fn refusal(refusal: &Refusal) -> String {
     match refusal {
         Refusal::NotSent(error) => format!("not sent, {}", failure(error)),
-        Refusal::TooLate => "the lease had run out".to_owned(),
+        Refusal::TooLate => "the lease had expired".to_owned(),
         Refusal::Throttled {
             retry_after_ms: Some(millis),
         } => format!("throttled for {}", span(Span(*millis))),
@@ -131,9 +136,9 @@ fn refusal(refusal: &Refusal) -> String {
         | Refusal::NotPermitted(text)
         | Refusal::Forbidden(text)
         | Refusal::Invalid(text) => truncate_end(text),
-        Refusal::QuotaRace => "two servers settled a quota at once".to_owned(),
-        Refusal::NamespaceGone => "the namespace is ending or missing".to_owned(),
-        Refusal::Unauthorized => "the credentials are no longer good".to_owned(),
+        Refusal::QuotaRace => "conflict with a concurrent quota update".to_owned(),
+        Refusal::NamespaceGone => "the namespace is terminating or missing".to_owned(),
+        Refusal::Unauthorized => "the credentials are invalid or expired".to_owned(),
     }
 }
 
@@ -141,14 +146,14 @@ fn refusal(refusal: &Refusal) -> String {
 pub fn failure(failure: &Failure) -> String {
     match failure {
         Failure::Unreachable => "the server can't be reached".to_owned(),
-        Failure::TimedOut => "no answer in time".to_owned(),
-        Failure::Server(code) => format!("the server answered {code}"),
+        Failure::TimedOut => "the request timed out".to_owned(),
+        Failure::Server(code) => format!("the server returned {code}"),
         Failure::Forbidden => "forbidden".to_owned(),
-        Failure::Unauthorized => "the credentials are no longer good".to_owned(),
+        Failure::Unauthorized => "the credentials are invalid or expired".to_owned(),
         Failure::Throttled => "throttled".to_owned(),
-        Failure::Undecodable => "the answer made no sense, or was too long".to_owned(),
+        Failure::Undecodable => "the response was invalid or too long".to_owned(),
         Failure::RevisionTooNew => "the server is behind".to_owned(),
-        Failure::Expired => "too old to be continued".to_owned(),
+        Failure::Expired => "the revision is too old to resume from".to_owned(),
     }
 }
 
@@ -156,24 +161,28 @@ pub fn failure(failure: &Failure) -> String {
 pub fn finding(finding: &Finding) -> String {
     match finding {
         Finding::MalformedPod(name) => format!("pod {name} has malformed evenkeel.dev labels"),
-        Finding::GhostPod(name) => format!("pod {name} is a late copy of an executor that ended"),
-        Finding::StrayedPod(name) => format!("pod {name} lost our label"),
-        Finding::UnknownGroup(group) => {
-            format!("there are executors of {group}, which is no group here")
+        Finding::GhostPod(name) => {
+            format!("pod {name} is a stale duplicate of a terminated executor")
         }
-        Finding::UnknownExecutor(id) => format!("{id} was never issued"),
-        Finding::NameTaken(name) => format!("the name {name} is taken by a stranger's pod"),
-        Finding::IllegalState(name) => format!("pod {name} came back from its end"),
+        Finding::StrayedPod(name) => format!("pod {name} lost the fleet's label"),
+        Finding::UnknownGroup(group) => {
+            format!("found executors of unknown group {group}")
+        }
+        Finding::UnknownExecutor(id) => format!("executor id {id} was never issued"),
+        Finding::NameTaken(name) => format!("the name {name} is taken by a foreign pod"),
+        Finding::IllegalState(name) => {
+            format!("pod {name} became active again after it had finished")
+        }
         Finding::TargetTooLarge(group) => {
-            format!("the target of {group} is beyond what ids can number")
+            format!("the target of {group} exceeds the range of executor ids")
         }
         Finding::Stuck(id) => format!("{id} is stuck"),
         Finding::SuspiciousLoss => "too many executors are missing at once".to_owned(),
-        Finding::RevisionWentBack => "the cluster has gone back to an older state".to_owned(),
+        Finding::RevisionWentBack => "the cluster has reverted to an older state".to_owned(),
         Finding::Undecodable(name) => format!("{name} can't be decoded"),
         Finding::Refused { verb, why } => format!("{verb} is refused: {}", failure(why)),
-        Finding::StrayAnswer => "an answer came to an effect that has none open".to_owned(),
-        Finding::Superseded => "a later incarnation acts for this fleet".to_owned(),
+        Finding::StrayAnswer => "response to an unknown request".to_owned(),
+        Finding::Superseded => "a later incarnation is managing this fleet".to_owned(),
     }
 }
 
@@ -206,11 +215,11 @@ pub fn why(group: &GroupView, now: Option<Span>) -> String {
         parts.push(format!("{} being replaced", group.rolling));
     }
     if group.outdated > 0 {
-        parts.push(format!("{} of an older template", group.outdated));
+        parts.push(format!("{} outdated", group.outdated));
     }
     let terminating = group.by_class.get(&Class::Terminating).copied();
     if let (true, Some(count @ 1..)) = (parts.is_empty() && group.target == 0, terminating) {
-        parts.push(format!("{count} ending"));
+        parts.push(format!("{count} terminating"));
     }
     parts.join(", ")
 }
@@ -311,7 +320,7 @@ mod tests {
     #[test]
     fn runbook_quotes_each_finding_message() {
         let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/operating.md");
-        let page = std::fs::read_to_string(page).expect("the page");
+        let page = std::fs::read_to_string(page).expect("docs/operating.md should be readable");
         let (_, page) = page.split_once("\n## Findings\n").expect("the section");
         let (page, _) = page.split_once("\n## ").expect("the next section");
         let mut count = 0;
@@ -372,7 +381,7 @@ mod tests {
         (group.rolling, group.outdated) = (1, 4);
         assert_eq!(
             why(&group_view(&group, 0), Some(Span::seconds(12))),
-            "2 backing off (30s), 3 starting, 1 being replaced, 4 of an older template"
+            "2 backing off (30s), 3 starting, 1 being replaced, 4 outdated"
         );
         assert_eq!(why(&GroupView::default(), None), "");
         let unmet = BTreeMap::from([(Unmet::WaitingForSchedule, unfilled(5, None))]);
@@ -390,12 +399,12 @@ mod tests {
             by_class,
             ..GroupStatus::default()
         };
-        assert_eq!(why(&group_view(&group, 0), None), "2 ending");
+        assert_eq!(why(&group_view(&group, 0), None), "2 terminating");
         group.target = 1;
         assert_eq!(
             why(&group_view(&group, 0), None),
             "",
-            "they are replaced, and no news"
+            "terminating executors are not shown while the group has a target"
         );
     }
 

@@ -172,7 +172,7 @@ impl Pool {
             // Don't resend the arguments: the executor may already run client code, so it can't be
             // trusted with them.
             Some(State::Hired { .. }) => {
-                let reason = KillReason::Unhealthy("it did not get its arguments".into());
+                let reason = KillReason::Unhealthy("it did not receive its arguments".into());
                 self.steps.push(Step::Kill(executor, reason));
             }
             Some(State::Deleting) | None => {}

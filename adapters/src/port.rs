@@ -159,7 +159,7 @@ pub trait Cluster: Send + Sync + 'static {
     /// The log does not exist (yet), or the cluster cannot provide it.
     async fn log(&self, pod: &str, options: LogWish) -> Result<LogText, LogError> {
         let Some(text) = self.log_tail(pod).await else {
-            return Err(LogError::None("no output of it is at hand".to_owned()));
+            return Err(LogError::None("no output is available".to_owned()));
         };
         if options.follow {
             return Err(LogError::NotFollowed);
@@ -195,7 +195,7 @@ pub struct LogWish {
 #[non_exhaustive]
 pub enum LogError {
     /// The pod does not exist.
-    #[error("its pod is gone, and its log with it")]
+    #[error("its pod no longer exists, so its log is gone")]
     Gone,
     /// No log exists at the moment, for the given reason.
     #[error("{0}")]
@@ -353,10 +353,10 @@ pub struct LeaseSpec {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum LeaseError {
     /// The Lease already exists, or its revision has changed. The request had no effect.
-    #[error("the lease was changed by another")]
+    #[error("the lease was modified by another client")]
     Conflict,
     /// The Lease does not exist.
-    #[error("there is no such lease")]
+    #[error("the lease does not exist")]
     Absent,
     /// Any other error. The request may or may not have taken effect.
     #[error("the lease request failed: {0:?}")]

@@ -8,12 +8,12 @@ pub(crate) struct Stat {
     pub is_alive: bool,
     #[cfg_attr(
         not(feature = "process"),
-        allow(dead_code, reason = "only the node asks")
+        allow(dead_code, reason = "only the process cluster reads this field")
     )]
     pub parent: u32,
     #[cfg_attr(
         not(feature = "process"),
-        allow(dead_code, reason = "only the node asks")
+        allow(dead_code, reason = "only the process cluster reads this field")
     )]
     pub group: u32,
     /// The process's start time. Together with the PID, it identifies the process uniquely within

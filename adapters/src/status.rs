@@ -203,7 +203,10 @@ impl From<InUse> for FallbackView {
 
 impl From<Spent> for SpentView {
     fn from(spent: Spent) -> Self {
-        #[allow(clippy::cast_precision_loss, reason = "a price is no more precise")]
+        #[allow(
+            clippy::cast_precision_loss,
+            reason = "prices do not need more precision than f64 has"
+        )]
         let cost = spent.cost.map(|cost| cost as f64 / 1e6);
         Self {
             executor_seconds: spent.time.0 / 1000,

@@ -150,9 +150,17 @@ impl Engine {
         }
         while let Ok(executor) = self.connections.try_recv() {
             self.executors.insert(executor, Default::default());
-            self.fleet.handle.registered(executor).expect("runs");
+            self.fleet
+                .handle
+                .registered(executor)
+                .expect("the fleet is running");
         }
-        let leaving = self.fleet.handle.leaving().await.expect("runs");
+        let leaving = self
+            .fleet
+            .handle
+            .leaving()
+            .await
+            .expect("the fleet is running");
         let now = Instant::now();
         for (executor, (running, done)) in &mut self.executors {
             let before = running.len();
@@ -179,7 +187,7 @@ impl Engine {
         let followed = self
             .autoscaler
             .follow(&self.fleet.handle, "a", load, &needed);
-        followed.await.expect("runs");
+        followed.await.expect("the fleet is running");
     }
 
     fn is_done(&self) -> bool {
@@ -214,7 +222,11 @@ async fn executors_scale_up_for_tasks_and_down_when_unneeded() {
                     let _ = cluster.world(|world| world.kill_container(&name, 137, None));
                 }
                 steps += 1;
-                assert!(steps < 10_000, "seed {seed}: {} wait", engine.waiting);
+                assert!(
+                    steps < 10_000,
+                    "seed {seed}: {} tasks are still waiting",
+                    engine.waiting
+                );
             }
             // Some pauses are too short for any executor to be released.
             for _ in 0..rng.u32(0..60) {
@@ -231,5 +243,5 @@ async fn executors_scale_up_for_tasks_and_down_when_unneeded() {
         );
         killed += engine.killed;
     }
-    assert!(killed > 8, "only {killed} were killed at work");
+    assert!(killed > 8, "only {killed} executors were killed while busy");
 }

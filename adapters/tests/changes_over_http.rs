@@ -22,10 +22,10 @@ impl TestServer {
         let handle = &self.running.handle;
         match event {
             Event::Notice(Notice::Started { executor, .. }) => {
-                handle.registered(*executor).expect("runs");
+                handle.registered(*executor).expect("the fleet is running");
             }
             Event::Notice(Notice::Drain { executor, .. }) => {
-                handle.drained(*executor).expect("runs");
+                handle.drained(*executor).expect("the fleet is running");
             }
             Event::Notice(Notice::Lost {
                 executor, cause, ..
@@ -44,14 +44,14 @@ impl TestServer {
         loop {
             tokio::select! {
                 status = &mut reached => {
-                    status.expect("in time").expect("it gets there");
+                    status.expect("no timeout").expect("the fleet reaches its target");
                     // The events that led to this status were sent before it.
                     while let Some(event) = self.running.events.try_recv() {
                         self.on_event(&event, &mut lost);
                     }
                     return lost;
                 }
-                event = self.running.events.recv() => self.on_event(&event.expect("it runs"), &mut lost),
+                event = self.running.events.recv() => self.on_event(&event.expect("the fleet is running"), &mut lost),
             }
         }
     }
@@ -68,7 +68,7 @@ impl TestServer {
         };
         timeout(Duration::from_secs(30), all)
             .await
-            .expect("in time");
+            .expect("no timeout");
         lost
     }
 
@@ -97,7 +97,7 @@ async fn group_is_added_updated_and_removed_with_full_spec() {
     assert_eq!(
         put(&api, json!({"target": 2})).await.0,
         404,
-        "it is not there"
+        "the group does not exist"
     );
     let (code, detail) = put(
         &api,
@@ -119,7 +119,7 @@ async fn group_is_added_updated_and_removed_with_full_spec() {
     api.cluster.world(|world| {
         assert_eq!(world.claims().count(), 2);
         let pod = world.pod(&format!("demo-exec-{}", first.first().expect("one")));
-        let text = serde_json::to_string(&**pod.expect("it is there")).expect("JSON");
+        let text = serde_json::to_string(&**pod.expect("it exists")).expect("JSON");
         assert!(text.contains("cuda:1"), "{text}");
     });
     // The group's config applies: lowering the target removes the idle executor.
@@ -156,7 +156,7 @@ async fn group_is_added_updated_and_removed_with_full_spec() {
     };
     timeout(Duration::from_secs(30), renewed)
         .await
-        .expect("in time");
+        .expect("no timeout");
     api.settle().await;
     let second = api.members("gpu").await;
     assert_eq!(second.len(), 1);
@@ -170,7 +170,7 @@ async fn group_is_added_updated_and_removed_with_full_spec() {
     };
     timeout(Duration::from_secs(30), rolled)
         .await
-        .expect("in time");
+        .expect("no timeout");
     api.settle().await;
     let third = api.members("gpu").await;
     assert_eq!(put(&api, again).await.0, 204);
@@ -188,9 +188,9 @@ async fn group_is_added_updated_and_removed_with_full_spec() {
     let (_, _, record) = api.request("GET /v1/flight", "", "").await;
     assert!(
         record.contains("\n{\"knobs\":"),
-        "the groups' knobs are there"
+        "the groups' config is recorded"
     );
-    evenkeel::shell::replay(record.as_bytes()).expect("alike");
+    evenkeel::shell::replay(record.as_bytes()).expect("the replay matches");
     let past = api.get("/v1/past").await;
     let summary = past["verdict"]["says"].as_str().expect("a sentence");
     assert!(summary.contains("as it was recorded"), "{summary}");
@@ -230,12 +230,12 @@ async fn scale_down_and_release_are_atomic() {
     let lost = api.settle().await;
     let lost: BTreeSet<String> = lost.iter().map(|(id, _)| id.to_string()).collect();
     let named: BTreeSet<String> = to_release.into_iter().cloned().collect();
-    assert_eq!(lost, named, "nobody else goes");
+    assert_eq!(lost, named, "no other executor is removed");
     let remaining = api.members("small").await;
     assert_eq!(
         remaining,
         all.difference(&named).cloned().collect(),
-        "nobody is made"
+        "no executor is created"
     );
 
     // Without a new target, removed executors are replaced.
@@ -308,13 +308,16 @@ async fn executor_numbers_are_never_reused() {
                 .chain(after)
                 .map(|(number, id)| (number, id, fleets)),
         );
-        api.running.handle.shutdown(end).expect("runs");
+        api.running
+            .handle
+            .shutdown(end)
+            .expect("the fleet is running");
         while let Some(event) = api.running.events.recv().await {
             if let Event::Notice(Notice::Drain { executor, .. }) = event {
                 let _ = api.running.handle.drained(executor);
             }
         }
-        api.running.finished().await.expect("an orderly end");
+        api.running.finished().await.expect("a clean shutdown");
         fleets += u32::from(end != Shutdown::Leave);
     }
     let numbers: BTreeSet<u64> = issued.iter().map(|(number, ..)| *number).collect();
@@ -322,7 +325,7 @@ async fn executor_numbers_are_never_reused() {
     assert_eq!(
         numbers.last(),
         Some(&(numbers.len() as u64)),
-        "none is left out"
+        "no number is skipped"
     );
 }
 
@@ -369,7 +372,9 @@ async fn failed_executor_may_exit_within_grace_period() {
     }
     api.cluster.world(|world| {
         let pod = format!("demo-exec-{}", both[0]);
-        world.kill_container(&pod, 137, None).expect("it runs");
+        world
+            .kill_container(&pod, 137, None)
+            .expect("the container is running");
     });
     let lost = api.wait_for_losses(2).await;
     let cause = |id: &String| {
@@ -400,6 +405,6 @@ async fn a_fleet_without_groups_is_ready_until_it_ends() {
     assert_eq!(api.request("GET /readyz", "", "").await.0, 200);
     let end = json!({"executors": "delete"});
     api.send_ok("POST /v1/fleet/shutdown", &end).await;
-    api.running.finished().await.expect("it ends well");
+    api.running.finished().await.expect("a clean shutdown");
     assert_eq!(api.request("GET /readyz", "", "").await.0, 503);
 }

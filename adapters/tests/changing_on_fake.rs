@@ -36,13 +36,19 @@ async fn group_can_be_added_at_runtime() {
     let running = builder
         .group("a", 2, template("one"))
         .start(Arc::new(cluster.clone()))
-        .expect("starts");
+        .expect("the fleet starts");
     let handle = running.handle;
-    handle.wait_until_at_target().await.expect("gets there");
+    handle
+        .wait_until_at_target()
+        .await
+        .expect("the fleet reaches its target");
     handle
         .add_group("b", 3, |id: &ExecutorId| template(&format!("two:{id}")))
-        .expect("runs");
-    let status = handle.wait_until_at_target().await.expect("gets there");
+        .expect("the fleet is running");
+    let status = handle
+        .wait_until_at_target()
+        .await
+        .expect("the fleet reaches its target");
     assert_eq!(status.groups["b"].serving, 3);
     let of_b = images(&cluster);
     let of_b = of_b.iter().filter(|image| image.starts_with("two:1-"));
@@ -63,14 +69,21 @@ async fn amend_keeps_changes_made_in_the_meantime() {
         GroupSpec::new(template_of(json!({ "containers": containers })))
     };
     let (cluster, builder) = fleet();
-    let running = builder.start(Arc::new(cluster.clone())).expect("starts");
+    let running = builder
+        .start(Arc::new(cluster.clone()))
+        .expect("the fleet starts");
     let handle = running.handle;
     handle
         .set_group("a", spec("two", "a").target(3))
-        .expect("runs");
-    handle.wait_until_at_target().await.expect("gets there");
+        .expect("the fleet is running");
+    handle
+        .wait_until_at_target()
+        .await
+        .expect("the fleet reaches its target");
     let (before, after) = (spec("one", "a").target(1), spec("one", "b"));
-    handle.amend_group("a", &before, after).expect("runs");
+    handle
+        .amend_group("a", &before, after)
+        .expect("the fleet is running");
     tokio::time::sleep(std::time::Duration::from_secs(900)).await;
     let images = cluster.world(|world| {
         let pods = world.pods();
@@ -88,15 +101,18 @@ async fn roll_replaces_all_executors_without_losing_capacity() {
     let running = builder
         .group("a", 4, template("one"))
         .start(Arc::new(cluster))
-        .expect("starts");
+        .expect("the fleet starts");
     let handle = running.handle;
-    handle.wait_until_at_target().await.expect("gets there");
+    handle
+        .wait_until_at_target()
+        .await
+        .expect("the fleet reaches its target");
     let before = ids(&handle).await;
     assert_eq!(before.len(), 4);
 
-    handle.roll("a").expect("runs");
+    handle.roll("a").expect("the fleet is running");
     // Scaling up also uses the newest template.
-    handle.scale("a", 5).expect("runs");
+    handle.scale("a", 5).expect("the fleet is running");
     let mut fewest = u64::MAX;
     handle
         .wait_until(|status| {
@@ -105,8 +121,8 @@ async fn roll_replaces_all_executors_without_losing_capacity() {
             status.at_target && group.target == 5 && group.outdated == 0
         })
         .await
-        .expect("gets there");
-    assert!(fewest >= 4, "only {fewest} served");
+        .expect("the fleet reaches its target");
+    assert!(fewest >= 4, "only {fewest} executors were serving");
     let after = ids(&handle).await;
     assert_eq!(after.len(), 5);
     assert!(before.is_disjoint(&after), "{before:?} {after:?}");
@@ -121,12 +137,14 @@ async fn next_controller_continues_a_rollout() {
     let start_fleet = || {
         let builder = Fleet::builder("demo").config(no_engine());
         let builder = builder.group("a", 6, template("one"));
-        builder.start(Arc::new(cluster.clone())).expect("starts")
+        builder
+            .start(Arc::new(cluster.clone()))
+            .expect("the fleet starts")
     };
     let mut first = start_fleet();
     at_target(&first).await;
     let before = ids(&first.handle).await;
-    first.handle.roll("a").expect("runs");
+    first.handle.roll("a").expect("the fleet is running");
     let rolled = loop {
         tokio::time::sleep(std::time::Duration::from_secs(1)).await;
         let rolled = &ids(&first.handle).await - &before;
@@ -136,9 +154,15 @@ async fn next_controller_continues_a_rollout() {
     };
     shut_down(&mut first, Shutdown::Leave).await;
     // A client that has only read the fleet file classifies the pods the same way.
-    let lease = cluster.lease(LeaseRequest::Get).await.expect("answers");
-    let pods = cluster.list(ListWish::default()).await.expect("answers");
-    let pods = shell::as_said(&lease.expect("is there"), pods).pods;
+    let lease = cluster
+        .lease(LeaseRequest::Get)
+        .await
+        .expect("the request succeeds");
+    let pods = cluster
+        .list(ListWish::default())
+        .await
+        .expect("the request succeeds");
+    let pods = shell::as_said(&lease.expect("the object exists"), pods).pods;
     for labels in pods.iter().map(|pod| &pod.labels) {
         let id: ExecutorId = labels
             .executor
@@ -169,7 +193,7 @@ async fn next_controller_continues_a_rollout() {
 }
 
 async fn ids(handle: &evenkeel::Handle) -> BTreeSet<ExecutorId> {
-    let snapshot = handle.snapshot().await.expect("runs");
+    let snapshot = handle.snapshot().await.expect("the fleet is running");
     let live = snapshot.executors();
     live.filter(|(_, executor)| executor.counts())
         .map(|(id, _)| id)
@@ -184,13 +208,20 @@ async fn in_memory_record_keeps_newest_entries() {
             .group("a", 1, template("one"))
             .record_in_memory(max_bytes)
             .start(Arc::new(cluster))
-            .expect("starts");
+            .expect("the fleet starts");
         let handle = running.handle;
         for target in [40, 3, 50] {
-            handle.scale("a", target).expect("runs");
-            handle.wait_until_at_target().await.expect("gets there");
+            handle.scale("a", target).expect("the fleet is running");
+            handle
+                .wait_until_at_target()
+                .await
+                .expect("the fleet reaches its target");
         }
-        let flight = handle.flight().await.expect("runs").expect("it is kept");
+        let flight = handle
+            .flight()
+            .await
+            .expect("the fleet is running")
+            .expect("the record is enabled");
         let mut record = Vec::new();
         flight.write_to(&mut record).expect("memory");
         let is_complete = shell::open_record(&*record)
@@ -200,12 +231,19 @@ async fn in_memory_record_keeps_newest_entries() {
             .is_none();
         assert_eq!(is_complete, max_bytes == 64 << 20);
         // The record replays identically, wherever it starts.
-        let replayed = shell::replay(&*record).expect("alike");
+        let replayed = shell::replay(&*record).expect("the replay matches");
         assert!(replayed.steps > 10 && !replayed.truncated);
     }
     let (cluster, builder) = fleet();
-    let running = builder.start(Arc::new(cluster)).expect("starts");
-    assert!(running.handle.flight().await.expect("runs").is_none());
+    let running = builder.start(Arc::new(cluster)).expect("the fleet starts");
+    assert!(
+        running
+            .handle
+            .flight()
+            .await
+            .expect("the fleet is running")
+            .is_none()
+    );
 }
 
 /// NEXT: returns a group whose primary template is unschedulable, so all executors use its
@@ -238,39 +276,49 @@ async fn group_changes_apply_to_fallbacks() {
     };
     let settle = || tokio::time::sleep(std::time::Duration::from_secs(900));
     let (cluster, builder) = fleet();
-    let running = builder.start(Arc::new(cluster.clone())).expect("starts");
+    let running = builder
+        .start(Arc::new(cluster.clone()))
+        .expect("the fleet starts");
     let handle = running.handle;
     let initial = unschedulable_group("two", "a").1.target(2);
-    handle.set_group("a", initial).expect("runs");
+    handle
+        .set_group("a", initial)
+        .expect("the fleet is running");
     settle().await;
     assert_eq!(all_images(&cluster), ["two", "a", "two", "a"]);
     let (before, after) = (
         unschedulable_group("one", "a").1,
         unschedulable_group("one", "b").1,
     );
-    handle.amend_group("a", &before, after).expect("runs");
+    handle
+        .amend_group("a", &before, after)
+        .expect("the fleet is running");
     settle().await;
     assert_eq!(all_images(&cluster), ["two", "b", "two", "b"]);
     let (primary, spec) = unschedulable_group("three", "b");
-    handle.add_group("a", 2, primary).expect("runs");
+    handle
+        .add_group("a", 2, primary)
+        .expect("the fleet is running");
     settle().await;
     assert_eq!(all_images(&cluster), ["three", "b", "three", "b"]);
 
     // After a rollout, setting the same spec again must not replace executors, whatever else
     // changed in between.
     let before = ids(&handle).await;
-    handle.roll("a").expect("runs");
+    handle.roll("a").expect("the fleet is running");
     settle().await;
     let rolled = ids(&handle).await;
     assert!(before.is_disjoint(&rolled), "{before:?} {rolled:?}");
     let more = spec.clone().maximum(Some(9));
-    handle.amend_group("a", &spec, more.clone()).expect("runs");
-    handle.set_group("a", more).expect("runs");
+    handle
+        .amend_group("a", &spec, more.clone())
+        .expect("the fleet is running");
+    handle.set_group("a", more).expect("the fleet is running");
     settle().await;
     assert_eq!(ids(&handle).await, rolled);
     let mut config = no_engine();
     config.growing.max_in_flight = 7;
-    handle.configure(config).expect("runs");
+    handle.configure(config).expect("the fleet is running");
     settle().await;
     assert_eq!(ids(&handle).await, rolled);
 }

@@ -33,18 +33,20 @@ fn start_with_more_memory(cluster: &FakeCluster) -> Running {
     };
     let builder = Fleet::builder("demo").config(no_engine());
     let builder = builder.group("a", 2, template()).group_config("a", group);
-    builder.start(Arc::new(cluster.clone())).expect("starts")
+    builder
+        .start(Arc::new(cluster.clone()))
+        .expect("the fleet starts")
 }
 
 async fn wait_for_replacement(running: &Running) {
     let gone = running.handle.wait_until(|status| !status.at_target);
-    gone.await.expect("it shows");
+    gone.await.expect("the status changes");
     at_target(running).await;
 }
 
 fn memory(cluster: &FakeCluster, name: &str) -> [String; 2] {
     cluster.world(|world| {
-        let pod = world.pod(name).expect("there");
+        let pod = world.pod(name).expect("the object exists");
         let resources = &pod.spec.containers[0].resources;
         [&resources.requests, &resources.limits].map(|side| side["memory"].clone())
     })
@@ -57,15 +59,19 @@ async fn oom_replacement_gets_more_memory_across_controller_restarts() {
     at_target(&running).await;
     cluster
         .world(|world| world.end_container("demo-exec-1-1", &Exit::out_of_memory()))
-        .expect("it runs");
+        .expect("the container is running");
     wait_for_replacement(&running).await;
     assert_eq!(memory(&cluster, "demo-exec-1-3"), ["6Gi", "6Gi"]);
     assert_eq!(memory(&cluster, "demo-exec-1-2"), ["4Gi", "4Gi"]);
     let warned = std::iter::from_fn(|| running.events.try_recv()).any(|event| {
         matches!(event, Event::Trouble(warning) if warning.to_string().contains("get 6Gi of memory"))
     });
-    assert!(warned, "the engine hears of it");
-    let snapshot = running.handle.snapshot().await.expect("runs");
+    assert!(warned, "the engine is notified");
+    let snapshot = running
+        .handle
+        .snapshot()
+        .await
+        .expect("the fleet is running");
     let state = snapshot.executor("1-3".parse().expect("an id"));
     assert_eq!(state.and_then(|state| state.memory()), Some(6 << 30));
     tokio::time::sleep(Duration::from_secs(10)).await;
@@ -74,7 +80,7 @@ async fn oom_replacement_gets_more_memory_across_controller_restarts() {
     at_target(&running).await;
     cluster
         .world(|world| world.kill_container("demo-exec-1-2", 1, None))
-        .expect("it runs");
+        .expect("the container is running");
     wait_for_replacement(&running).await;
     assert_eq!(memory(&cluster, "demo-exec-2-1"), ["6Gi", "6Gi"]);
 }
@@ -92,14 +98,20 @@ async fn disk_is_not_increased_beyond_maximum() {
     };
     let builder = Fleet::builder("demo").config(no_engine());
     let builder = builder.group("a", 1, template).group_config("a", group);
-    let mut running = builder.start(Arc::new(cluster.clone())).expect("starts");
+    let mut running = builder
+        .start(Arc::new(cluster.clone()))
+        .expect("the fleet starts");
     at_target(&running).await;
     let ends = examples().find(|(_, it)| it.message.is_some_and(|it| it.contains("\"scratch\"")));
     let (_, example) = ends.expect("an end");
     let ended = cluster.world(|world| world.end_as("demo-exec-1-1", example));
-    ended.expect("it runs");
+    ended.expect("the container is running");
     wait_for_replacement(&running).await;
-    let snapshot = running.handle.snapshot().await.expect("runs");
+    let snapshot = running
+        .handle
+        .snapshot()
+        .await
+        .expect("the fleet is running");
     let state = snapshot.executor("1-2".parse().expect("an id"));
     assert_eq!(state.map(|state| state.grant().disk), Some(None));
     shut_down(&mut running, Shutdown::Delete).await;
@@ -116,13 +128,22 @@ async fn run_engine_until(running: &mut Running, executors: u64) {
         if count == executors && ready {
             return;
         }
-        match running.events.recv().await.expect("it runs") {
+        match running.events.recv().await.expect("the fleet is running") {
             Event::Notice(Notice::Started { executor, .. }) => {
-                running.handle.registered(executor).expect("runs");
-                running.handle.idle(executor, 0).expect("runs");
+                running
+                    .handle
+                    .registered(executor)
+                    .expect("the fleet is running");
+                running
+                    .handle
+                    .idle(executor, 0)
+                    .expect("the fleet is running");
             }
             Event::Notice(Notice::Drain { executor, .. }) => {
-                running.handle.drained(executor).expect("runs");
+                running
+                    .handle
+                    .drained(executor)
+                    .expect("the fleet is running");
             }
             _ => {}
         }
@@ -141,14 +162,20 @@ async fn idle_fleet_suspends_until_scaled_and_reports_cost() {
     };
     let builder = Fleet::builder("demo").config(config);
     let builder = builder.group("a", 2, template()).group_config("a", group);
-    let mut running = builder.start(Arc::new(cluster.clone())).expect("starts");
+    let mut running = builder
+        .start(Arc::new(cluster.clone()))
+        .expect("the fleet starts");
     run_engine_until(&mut running, 2).await;
     run_engine_until(&mut running, 0).await;
     assert_eq!(cluster.world(|world| world.pods().count()), 0);
-    let reasons = running.handle.reasons().await.expect("runs");
+    let reasons = running
+        .handle
+        .reasons()
+        .await
+        .expect("the fleet is running");
     let message = &reasons["a"][&Unmet::Suspended][0].says;
     assert!(message.contains("max_idle"), "{message}");
-    let (spent, _, until_then) = running.handle.spent().await.expect("runs");
+    let (spent, _, until_then) = running.handle.spent().await.expect("the fleet is running");
     let (seconds, cost) = (spent["a"].time.0 / 1000, spent["a"].cost);
     assert!((3600..3700).contains(&seconds), "{seconds}");
     assert!(
@@ -156,6 +183,6 @@ async fn idle_fleet_suspends_until_scaled_and_reports_cost() {
         "{cost:?}"
     );
     assert_eq!(until_then, None);
-    running.handle.scale("a", 3).expect("runs");
+    running.handle.scale("a", 3).expect("the fleet is running");
     run_engine_until(&mut running, 3).await;
 }

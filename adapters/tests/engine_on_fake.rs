@@ -26,11 +26,17 @@ async fn until_lost(fleet: &mut Running) -> (Vec<(ExecutorId, Duration)>, Execut
     loop {
         match fleet.events.recv().await {
             Some(Event::Notice(Notice::Started { executor, .. })) => {
-                fleet.handle.registered(executor).expect("runs");
+                fleet
+                    .handle
+                    .registered(executor)
+                    .expect("the fleet is running");
             }
             Some(Event::Notice(Notice::Drain { executor, .. })) => {
                 drains.push((executor, began.elapsed()));
-                fleet.handle.drained(executor).expect("runs");
+                fleet
+                    .handle
+                    .drained(executor)
+                    .expect("the fleet is running");
             }
             Some(Event::Notice(Notice::Lost {
                 executor, cause, ..
@@ -45,13 +51,13 @@ async fn at_target(fleet: &mut Running) {
     let handle = fleet.handle.clone();
     let reached = async {
         tokio::select! {
-            reached = handle.wait_until_at_target() => reached.map(|_| ()).expect("runs"),
+            reached = handle.wait_until_at_target() => reached.map(|_| ()).expect("the fleet is running"),
             lost = until_lost(fleet) => panic!("{lost:?}"),
         }
     };
     timeout(Duration::from_secs(300), reached)
         .await
-        .expect("gets there");
+        .expect("the fleet reaches its target");
 }
 
 #[tokio::test(start_paused = true)]
@@ -63,7 +69,7 @@ async fn disrupted_executor_drains_immediately_with_reported_cause() {
     fleet
         .handle
         .disrupted(warned, Disruption::Preempted, within)
-        .expect("runs");
+        .expect("the fleet is running");
     let (drains, lost, cause) = until_lost(&mut fleet).await;
     assert_eq!((lost, cause), (warned, Cause::Preempted));
     let drained: Vec<_> = drains.iter().map(|(executor, _)| *executor).collect();
@@ -85,7 +91,7 @@ async fn the_executor_with_the_highest_metric_is_rolled() {
         fleet
             .handle
             .metric(executor, "gc_seconds", seconds)
-            .expect("runs");
+            .expect("the fleet is running");
     }
     let (drains, lost, cause) = until_lost(&mut fleet).await;
     assert_eq!((lost, cause), (ExecutorId::new(1, 2), Cause::Rolled));
@@ -101,18 +107,23 @@ async fn failed_executor_may_exit_or_reregister_within_grace_period() {
     let [dies, returns, hangs] = [1, 2, 3].map(|sequence| ExecutorId::new(1, sequence));
     for executor in [dies, returns, hangs] {
         let failed = fleet.handle.failed(executor, "its connection broke");
-        failed.expect("runs");
+        failed.expect("the fleet is running");
     }
     cluster
         .world(|world| world.kill_container("demo-exec-1-1", 137, Some("OOMKilled")))
-        .expect("it runs");
+        .expect("the container is running");
     let (_, lost, cause) = until_lost(&mut fleet).await;
     assert_eq!((lost, cause), (dies, Cause::OomKilled));
-    fleet.handle.registered(returns).expect("runs");
+    fleet
+        .handle
+        .registered(returns)
+        .expect("the fleet is running");
     let (_, lost, cause) = until_lost(&mut fleet).await;
     let reason = "its connection broke".into();
     assert_eq!((lost, cause), (hangs, Cause::Unhealthy { reason }));
     at_target(&mut fleet).await;
     let minute = timeout(Duration::from_secs(60), until_lost(&mut fleet));
-    minute.await.expect_err("who has called in again stays");
+    minute
+        .await
+        .expect_err("an executor that registered again is kept");
 }

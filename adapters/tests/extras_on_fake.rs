@@ -48,7 +48,9 @@ fn fleet(target: u64) -> FleetBuilder {
 /// Starts a fleet of `target` executors with claims.
 fn start_with_claims(cluster: &FakeCluster, target: u64) -> Running {
     let builder = fleet(target).group_config("a", with_claims());
-    builder.start(Arc::new(cluster.clone())).expect("starts")
+    builder
+        .start(Arc::new(cluster.clone()))
+        .expect("the fleet starts")
 }
 
 /// Returns the claim that each pod mounts, in pod order.
@@ -81,10 +83,10 @@ async fn claims_outlive_executors_and_are_deleted_with_fleet() {
     for name in ["demo-exec-1-2", "demo-exec-1-4"] {
         cluster
             .world(|world| world.kill_container(name, 1, None))
-            .expect("it runs");
+            .expect("the container is running");
     }
     let grown = running.handle.wait_until(|status| !status.at_target);
-    grown.await.expect("it shows");
+    grown.await.expect("the status changes");
     at_target(&running).await;
     assert_eq!(
         mounted_claims(&cluster)
@@ -109,7 +111,7 @@ async fn next_controller_reuses_existing_claims() {
     cluster.world(|world| {
         for sequence in 1..=3 {
             let name = format!("demo-exec-1-{sequence}");
-            world.delete_as_stranger(&name).expect("there");
+            world.delete_as_stranger(&name).expect("the object exists");
         }
     });
     tokio::time::sleep(Duration::from_secs(60)).await;
@@ -133,7 +135,7 @@ async fn foreign_claim_is_left_alone() {
     });
     cluster
         .world(|world| world.api("somebody").create_claim(&foreign.to_string()))
-        .expect("made");
+        .expect("created");
     let mut running = start_with_claims(&cluster, 2);
     at_target(&running).await;
     let expected = ["demo-claim-1-2", "demo-claim-1-3"].map(str::to_owned);
@@ -151,7 +153,9 @@ async fn fleet_without_claims_makes_no_claim_requests() {
             world.deny(Kind::Claims, verb);
         }
     });
-    let mut running = fleet(3).start(Arc::new(cluster.clone())).expect("starts");
+    let mut running = fleet(3)
+        .start(Arc::new(cluster.clone()))
+        .expect("the fleet starts");
     at_target(&running).await;
     shut_down(&mut running, Shutdown::Delete).await;
     let requested_claims = cluster.world(|world| {
@@ -180,7 +184,9 @@ async fn claim_quota_holds_group_until_raised() {
         group.is_some_and(|group| group.serving == 1 && group.unmet.contains_key(&Unmet::Quota))
     });
     let held_up = timeout(Duration::from_secs(600), held_up).await;
-    held_up.expect("soon").expect("it is held");
+    held_up
+        .expect("no timeout")
+        .expect("the group is held by the quota");
     quota(3);
     at_target(&running).await;
     assert_eq!(claims(&cluster).len(), 3);
@@ -239,15 +245,18 @@ fn start_resizable_with_request(cluster: &FakeCluster, request: &str) -> Running
         .group("a", 2, template(json!({"resources": resources})))
         .group_config("a", group)
         .start(Arc::new(cluster.clone()))
-        .expect("starts")
+        .expect("the fleet starts")
 }
 
 async fn register_both(running: &mut Running) {
     for _ in 0..2 {
         loop {
-            let event = running.events.recv().await.expect("it runs");
+            let event = running.events.recv().await.expect("the fleet is running");
             if let Event::Notice(Notice::Started { executor, .. }) = event {
-                running.handle.registered(executor).expect("runs");
+                running
+                    .handle
+                    .registered(executor)
+                    .expect("the fleet is running");
                 break;
             }
         }
@@ -261,16 +270,16 @@ async fn report_memory(running: &Running, bytes: u64) {
     let result = running
         .handle
         .metric(ExecutorId::new(1, 1), "memory", bytes);
-    result.expect("runs");
+    result.expect("the fleet is running");
     tokio::time::sleep(Duration::from_secs(60)).await;
 }
 
 fn limit(cluster: &FakeCluster, sequence: u32) -> String {
     let name = format!("demo-exec-1-{sequence}");
     cluster.world(|world| {
-        let pod = world.pod(&name).expect("there");
+        let pod = world.pod(&name).expect("the object exists");
         let resources = pod.status.container_statuses[0].resources.as_ref();
-        resources.expect("it says").limits["memory"].clone()
+        resources.expect("the status has resources").limits["memory"].clone()
     })
 }
 
@@ -293,7 +302,7 @@ async fn executor_low_on_memory_is_resized_in_place() {
     assert_eq!(limit(&cluster, 2), "4Gi");
     assert_eq!(running.handle.calls()["patch"], 2);
     let restarts = cluster.world(|world| world.pods().count());
-    assert_eq!(restarts, 2, "nobody was replaced");
+    assert_eq!(restarts, 2, "no executor was replaced");
 }
 
 /// The API server rejects a resize that changes a pod's QoS class.
@@ -344,7 +353,7 @@ async fn removing_group_deletes_its_claims() {
     let running = builder
         .group("b", 2, template(json!({})))
         .start(Arc::new(cluster.clone()))
-        .expect("starts");
+        .expect("the fleet starts");
     at_target(&running).await;
     assert_eq!(claims(&cluster).len(), 2);
     // Scaling down keeps the claims for future executors.
@@ -353,14 +362,17 @@ async fn removing_group_deletes_its_claims() {
         maximum: None,
         template: template_hash,
     };
-    let change = |change| running.handle.update(change).expect("runs");
+    let change = |change| running.handle.update(change).expect("the fleet is running");
     change(DesiredChange {
         groups: [("b".into(), fewer)].into(),
         ..DesiredChange::default()
     });
     tokio::time::sleep(Duration::from_secs(120)).await;
     assert_eq!(claims(&cluster).len(), 2);
-    running.handle.remove_group("b").expect("runs");
+    running
+        .handle
+        .remove_group("b")
+        .expect("the fleet is running");
     tokio::time::sleep(Duration::from_secs(120)).await;
     assert!(claims(&cluster).is_empty());
 }

@@ -20,28 +20,37 @@ async fn a_webhook_that_fails_for_an_hour_holds_one_group() {
         plain.is_some_and(|plain| plain.serving == 100)
     });
     let soon = timeout(Duration::from_secs(20), grown);
-    soon.await.expect("in time").expect("it runs");
+    soon.await
+        .expect("no timeout")
+        .expect("the fleet is running");
     sleep(Duration::from_secs(3600)).await;
 
     let status = fleet.handle.status().borrow().clone();
     let gpu = &status.groups["gpu"];
     assert_eq!(gpu.short_for(Unmet::NotPermitted), 20, "{gpu:?}");
     assert_eq!((gpu.failures, status.findings.len()), (0, 0));
-    let reasons = fleet.handle.reasons().await.expect("it runs");
+    let reasons = fleet.handle.reasons().await.expect("the fleet is running");
     let message = &reasons["gpu"][&Unmet::NotPermitted][0].says;
     assert!(message.contains("failed calling webhook"), "{message}");
     let name = cluster.world(|world| {
         let name = world.pods().next().expect("one").metadata.name.clone();
-        world.delete_as_stranger(&name).expect("it is there");
+        world.delete_as_stranger(&name).expect("it exists");
         name
     });
     sleep(Duration::from_secs(35)).await;
     let observed = cluster.world(|world| (world.pod(&name).is_some(), world.pods().count()));
-    assert_eq!(observed, (false, 100), "it is made good meanwhile");
+    assert_eq!(
+        observed,
+        (false, 100),
+        "the other group's pod is replaced in the meantime"
+    );
 
     cluster.world(|world| world.set_group_fault("gpu", None));
     let observed = fleet.handle.wait_until_at_target().await;
-    assert_eq!(observed.expect("it runs").groups["gpu"].serving, 20);
+    assert_eq!(
+        observed.expect("the fleet is running").groups["gpu"].serving,
+        20
+    );
 }
 
 #[tokio::test(start_paused = true)]
@@ -67,9 +76,12 @@ async fn fleet_without_namespace_can_shut_down() {
             group.is_some_and(|group| group.short_for(Unmet::NamespaceGone) == 3)
         });
         let blocked = timeout(Duration::from_secs(60), blocked).await;
-        blocked.expect("in time").expect("it runs");
-        fleet.handle.shutdown(Shutdown::Delete).expect("it runs");
+        blocked.expect("no timeout").expect("the fleet is running");
+        fleet
+            .handle
+            .shutdown(Shutdown::Delete)
+            .expect("the fleet is running");
         let ended = timeout(Duration::from_secs(5), fleet.finished()).await;
-        ended.expect("in time").expect("an orderly end");
+        ended.expect("no timeout").expect("a clean shutdown");
     }
 }

@@ -34,7 +34,10 @@ async fn finished_can_be_awaited_repeatedly() {
     let cluster = healthy_cluster();
     let mut fleet = start(&cluster, no_engine(), &[("a", 1)]);
     shut_down(&mut fleet, Shutdown::Delete).await;
-    fleet.finished().await.expect("the same");
+    fleet
+        .finished()
+        .await
+        .expect("the same result is returned again");
 }
 
 #[tokio::test(start_paused = true)]
@@ -47,9 +50,14 @@ async fn events_can_be_received_in_a_separate_task() {
         }
         all
     });
-    handle.wait_until_at_target().await.expect("gets there");
-    handle.shutdown(Shutdown::Delete).expect("runs");
-    ended.await.expect("an orderly end");
+    handle
+        .wait_until_at_target()
+        .await
+        .expect("the fleet reaches its target");
+    handle
+        .shutdown(Shutdown::Delete)
+        .expect("the fleet is running");
+    ended.await.expect("a clean shutdown");
     assert!(!received.await.expect("no panic").is_empty());
 }
 
@@ -59,21 +67,30 @@ async fn shutdown_completes_even_if_lease_is_deleted() {
     let mut fleet = start(&cluster, evenkeel::defaults::config(), &[("a", 3)]);
     let mut executors = Vec::new();
     while executors.len() < 3 {
-        let event = fleet.events.recv().await.expect("it runs");
+        let event = fleet.events.recv().await.expect("the fleet is running");
         if let Event::Notice(Notice::Started { executor, .. }) = event {
-            fleet.handle.registered(executor).expect("runs");
+            fleet
+                .handle
+                .registered(executor)
+                .expect("the fleet is running");
             executors.push(executor);
         }
     }
-    fleet.handle.shutdown(Shutdown::Drain).expect("runs");
+    fleet
+        .handle
+        .shutdown(Shutdown::Drain)
+        .expect("the fleet is running");
     let removed = cluster.world(|world| world.remove_lease("evenkeel-demo"));
-    removed.expect("it is held");
+    removed.expect("the lease exists");
     // A lease renewal is due within this time.
     tokio::time::sleep(Duration::from_secs(20)).await;
     for executor in executors {
-        fleet.handle.drained(executor).expect("runs");
+        fleet
+            .handle
+            .drained(executor)
+            .expect("the fleet is running");
     }
-    fleet.finished().await.expect("an orderly end");
+    fleet.finished().await.expect("a clean shutdown");
     assert_eq!(pod_count(&cluster), 0);
 }
 
@@ -89,7 +106,7 @@ async fn externally_deleted_executor_is_lost_once_and_replaced() {
             .map(|pod| pod.metadata.name.clone())
             .collect();
         for name in &names {
-            world.delete_as_stranger(name).expect("is there");
+            world.delete_as_stranger(name).expect("the object exists");
         }
         names
     });
@@ -97,7 +114,7 @@ async fn externally_deleted_executor_is_lost_once_and_replaced() {
         .handle
         .wait_until(|status| !status.at_target)
         .await
-        .expect("it shows");
+        .expect("the status changes");
     at_target(&fleet).await;
     let mut lost = BTreeMap::<String, u32>::new();
     while let Some(event) = fleet.events.try_recv() {
@@ -126,7 +143,7 @@ async fn engine_registers_and_drains_executors() {
             if let Event::Notice(Notice::Started { executor, node, .. }) = event {
                 assert!(node.is_some());
                 started += 1;
-                handle.registered(executor).expect("runs");
+                handle.registered(executor).expect("the fleet is running");
                 if started == 12 {
                     return (handle, fleet);
                 }
@@ -135,14 +152,19 @@ async fn engine_registers_and_drains_executors() {
         panic!("the fleet ended");
     });
     let (handle, mut fleet) = engine.await.expect("no panic");
-    handle.wait_until_at_target().await.expect("gets there");
-    handle.shutdown(Shutdown::Drain).expect("runs");
+    handle
+        .wait_until_at_target()
+        .await
+        .expect("the fleet reaches its target");
+    handle
+        .shutdown(Shutdown::Drain)
+        .expect("the fleet is running");
     let mut drains = 0;
     let drained = async {
         while let Some(event) = fleet.events.recv().await {
             if let Event::Notice(Notice::Drain { executor, .. }) = event {
                 drains += 1;
-                handle.drained(executor).expect("runs");
+                handle.drained(executor).expect("the fleet is running");
             }
         }
     };
@@ -191,9 +213,9 @@ async fn a_dropped_handle_leaves_the_executors() {
     let lease = cluster
         .lease(LeaseRequest::Get)
         .await
-        .expect("answers")
-        .expect("is there");
-    assert_eq!(lease.spec.holder, None, "given up");
+        .expect("the request succeeds")
+        .expect("the object exists");
+    assert_eq!(lease.spec.holder, None, "the lease was released");
 }
 
 #[tokio::test(start_paused = true)]
@@ -201,7 +223,7 @@ async fn scaling_to_zero_deletes_all_pods() {
     let cluster = healthy_cluster();
     let fleet = start(&cluster, no_engine(), &[("a", 20)]);
     at_target(&fleet).await;
-    fleet.handle.scale("a", 0).expect("runs");
+    fleet.handle.scale("a", 0).expect("the fleet is running");
     assert_eq!(
         fleet.handle.scale("b", 1),
         Err(ScaleError::NoSuchGroup("b".to_owned()))
@@ -216,7 +238,7 @@ async fn fleet_reaches_target_after_random_faults() {
         "seed": 11, "crash_rate": "4/min", "node_loss": "6/h", "api_errors": 5, "watch_drops": "2/min",
         "expiries": "1/min", "api_latency": "20ms",
     }))
-    .expect("good weather keys");
+    .expect("a valid fault profile");
     let world = World::new(WorldConfig {
         weather,
         ..WorldConfig::default()
@@ -241,7 +263,11 @@ async fn fleet_reaches_target_after_random_faults() {
             *lost.entry(executor).or_default() += 1;
         }
     }
-    assert!(lost.len() > 100, "the weather was bad: {}", lost.len());
+    assert!(
+        lost.len() > 100,
+        "too few executors were lost to faults: {}",
+        lost.len()
+    );
     assert!(lost.values().all(|times| *times == 1));
 }
 
@@ -257,7 +283,7 @@ async fn a_template_that_panics_fails_that_executor_alone() {
         .config(no_engine())
         .group("a", 3, bad)
         .start(Arc::new(cluster.clone()))
-        .expect("starts");
+        .expect("the fleet starts");
     at_target(&fleet).await;
     let lost = std::iter::from_fn(|| fleet.events.try_recv()).find_map(|event| match event {
         Event::Notice(Notice::Lost {

@@ -42,7 +42,7 @@ fn start(cluster: &FakeCluster, name: &str) -> Running {
     let builder = Fleet::builder(name).config(config);
     let builder = builder.group("a", 6, template()).group_config("a", group);
     let cluster = cluster.for_fleet(name);
-    builder.start(Arc::new(cluster)).expect("starts")
+    builder.start(Arc::new(cluster)).expect("the fleet starts")
 }
 
 /// Waits for all six executors, does the work, and shuts down. While waiting, restarts the driver
@@ -60,7 +60,10 @@ async fn work(cluster: &FakeCluster, name: &str, driver_lifetime: Duration) -> (
         if reached.is_ok() {
             break;
         }
-        assert!(began.elapsed() < Duration::from_secs(7200), "{name} waits");
+        assert!(
+            began.elapsed() < Duration::from_secs(7200),
+            "{name} never got all its executors"
+        );
         shut_down(&mut fleet, Shutdown::Leave).await;
         fleet = start(cluster, name);
     }

@@ -42,14 +42,15 @@ pub async fn serve_through(
     options: Options,
 ) -> TestServer {
     let pod = json!({"spec": {"containers": [{"name": "worker", "image": "worker:1"}]}});
-    let template = PodTemplate::from_value(pod).expect("a good template");
+    let template = PodTemplate::from_value(pod).expect("a valid template");
     let running = Fleet::builder("demo")
         .group("small", 2, template)
         .record_in_memory(1 << 20);
-    let running = running.start(seen).expect("it starts");
+    let running = running.start(seen).expect("the fleet starts");
     let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
     let address = listener.local_addr().expect("an address");
-    let server = Server::start(listener, running.handle.clone(), options).expect("it serves");
+    let server =
+        Server::start(listener, running.handle.clone(), options).expect("the server is listening");
     TestServer {
         running,
         server,
@@ -63,7 +64,12 @@ impl TestServer {
     pub async fn started(&mut self) -> Vec<ExecutorId> {
         let mut started = Vec::new();
         while started.len() < 2 {
-            let event = self.running.events.recv().await.expect("it runs");
+            let event = self
+                .running
+                .events
+                .recv()
+                .await
+                .expect("the fleet is running");
             if let Event::Notice(Notice::Started { executor, .. }) = &event {
                 started.push(*executor);
             }
@@ -91,7 +97,7 @@ impl TestServer {
         stream
             .read_to_string(&mut response)
             .await
-            .expect("answered");
+            .expect("a response");
         let (head, body) = response.split_once("\r\n\r\n").expect("a head and a body");
         let code = head[9..12].parse().expect("a status");
         (code, head.to_ascii_lowercase(), body.to_owned())
@@ -129,13 +135,13 @@ impl TestServer {
 /// Returns the sequence number and data of the next event.
 pub async fn next(stream: &mut Lines<BufReader<TcpStream>>) -> (u64, Value) {
     let event = timeout(Duration::from_secs(20), event(stream));
-    event.await.expect("in time")
+    event.await.expect("no timeout")
 }
 
 async fn event(stream: &mut Lines<BufReader<TcpStream>>) -> (u64, Value) {
     let (mut id, mut data) = (None, None);
     loop {
-        let line = stream.next_line().await.expect("it goes on");
+        let line = stream.next_line().await.expect("the stream is open");
         let line = line.expect("a line");
         if let Some(text) = line.strip_prefix("id: ") {
             id = text
@@ -158,7 +164,7 @@ async fn engine_reports_and_receives_notices_over_http() {
     let (first, notice) = next(&mut notices).await;
     assert_eq!((first, &notice["notice"]), (1, &json!("started")));
     assert_eq!(notice["executor"], json!(started[0]));
-    let timestamp = notice["at"].as_u64().expect("its moment");
+    let timestamp = notice["at"].as_u64().expect("a timestamp");
     assert!(timestamp <= api.running.handle.now().0);
     assert_eq!(next(&mut notices).await.0, 2);
 
@@ -175,7 +181,10 @@ async fn engine_reports_and_receives_notices_over_http() {
         api.send_ok(&registered, &json!(null)).await;
     }
     let handle = api.running.handle.clone();
-    handle.wait_until_at_target().await.expect("it gets there");
+    handle
+        .wait_until_at_target()
+        .await
+        .expect("the fleet reaches its target");
     let (code, _, fleet) = api.request("GET /v1/fleet", "", "").await;
     let fleet: Value = serde_json::from_str(&fleet).expect("JSON");
     assert_eq!((code, &fleet["at_target"]), (200, &json!(true)));
@@ -184,7 +193,7 @@ async fn engine_reports_and_receives_notices_over_http() {
     assert_eq!(
         fleet["groups"],
         evenkeel::json::status(&status)["groups"],
-        "as the command writes it"
+        "the JSON matches the CLI's output"
     );
     assert_eq!(api.request("GET /readyz", "", "").await.0, 200);
 
@@ -193,7 +202,12 @@ async fn engine_reports_and_receives_notices_over_http() {
     let idle = format!("POST /v1/executors/{}/release", started[0]);
     api.send_ok(&idle, &json!(null)).await;
     loop {
-        let event = api.running.events.recv().await.expect("it runs");
+        let event = api
+            .running
+            .events
+            .recv()
+            .await
+            .expect("the fleet is running");
         api.server.tell(&event);
         let (_, notice) = next(&mut notices).await;
         if notice["notice"] == "drain" {
@@ -208,7 +222,7 @@ async fn engine_reports_and_receives_notices_over_http() {
     while let Some(event) = api.running.events.recv().await {
         api.server.tell(&event);
     }
-    api.running.finished().await.expect("it ends well");
+    api.running.finished().await.expect("a clean shutdown");
     assert_eq!(
         api.send_json("POST /v1/fleet/shutdown", &shutdown).await,
         410
@@ -218,7 +232,7 @@ async fn engine_reports_and_receives_notices_over_http() {
     while let Ok(Some(line)) = notices.next_line().await {
         last = line.strip_prefix("data: ").map(str::to_owned).or(last);
     }
-    assert!(last.expect("more came").contains("lost"));
+    assert!(last.expect("more events arrived").contains("lost"));
 }
 
 #[tokio::test]
@@ -226,9 +240,9 @@ async fn client_can_resume_before_receiving_any_notice() {
     let mut api = serve(Options::default()).await;
     let mut joined = api.listen("").await;
     let resume_header = loop {
-        let line = joined.next_line().await.expect("it goes on");
+        let line = joined.next_line().await.expect("the stream is open");
         let line = line.expect("a line");
-        assert_ne!(line, "", "the head says where this begins");
+        assert_ne!(line, "", "the response has a Last-Event-ID header");
         if let Some(id) = line.strip_prefix("last-event-id: ") {
             break format!("Last-Event-ID: {id}\r\n");
         }
@@ -243,7 +257,7 @@ async fn client_can_resume_before_receiving_any_notice() {
 /// the error detail.
 const INVALID_REQUESTS: &str = r#"
 GET /v2/fleet |  |  | 404 | /openapi.json
-POST /v1/fleet |  |  | 405 | other methods
+POST /v1/fleet |  |  | 405 | method not allowed
 PUT /v1/groups/none | Content-Type: application/json | {"target": 1} | 404 | no group
 PUT /v1/groups/small | Content-Type: application/json | {"target": -1} | 422 | target
 PUT /v1/groups/small | Content-Type: application/json | {"traget": 1} | 422 | traget
@@ -258,8 +272,8 @@ PUT /v1/groups/small | Content-Type: application/json | {"target": 1, "maximum":
 PUT /v1/groups/small |  | {"target": 1} | 415 | application/json
 POST /v1/executors/seven/busy |  |  | 404 | 1-17
 GET /v1/notices | Last-Event-ID: ä |  | 400 | Last-Event-ID
-GET /metrics |  |  | 404 | no metrics
-GET /v1/fleet | Origin: https://example.com |  | 403 | this machine
+GET /metrics |  |  | 404 | metrics are not enabled
+GET /v1/fleet | Origin: https://example.com |  | 403 | only accepts local requests
 "#;
 
 #[tokio::test]
@@ -345,7 +359,7 @@ async fn openapi_document_matches_routes() {
             let request = format!("{} {path}", method.to_uppercase());
             let (code, _, body) = api.request(&request, "", "").await;
             assert_ne!(code, 405, "{request}");
-            assert!(!body.contains("there is nothing here"), "{request}");
+            assert!(!body.contains("unknown path"), "{request}");
         }
     }
 }
@@ -387,9 +401,12 @@ async fn executors_and_their_history_are_served() {
     let started = api.started().await;
     let handle = api.running.handle.clone();
     for executor in &started {
-        handle.registered(*executor).expect("it runs");
+        handle.registered(*executor).expect("the fleet is running");
     }
-    handle.wait_until_at_target().await.expect("it gets there");
+    handle
+        .wait_until_at_target()
+        .await
+        .expect("the fleet reaches its target");
     let mut listed = api.get("/v1/executors").await;
     for executor in listed["executors"].as_array_mut().expect("a list") {
         assert!(executor["age_ms"].take().is_u64());
@@ -411,13 +428,18 @@ async fn executors_and_their_history_are_served() {
     );
     let path = format!("GET /v1/executors/{}", started[0]);
     let details = loop {
-        let event = api.running.events.recv().await.expect("it runs");
+        let event = api
+            .running
+            .events
+            .recv()
+            .await
+            .expect("the fleet is running");
         match event {
             Event::Notice(Notice::Started { executor, .. }) => {
-                handle.registered(executor).expect("it runs");
+                handle.registered(executor).expect("the fleet is running");
             }
             Event::Notice(Notice::Drain { executor, .. }) => {
-                handle.drained(executor).expect("it runs");
+                handle.drained(executor).expect("the fleet is running");
             }
             Event::Notice(Notice::Lost { executor, .. }) if executor == started[0] => {
                 // The history page is cached for a second.
@@ -467,8 +489,12 @@ async fn pending_reasons_quote_the_cluster() {
         }
     };
     let reasons = timeout(Duration::from_secs(30), both).await;
-    let reasons = reasons.expect("both wait for the same");
-    assert_eq!(reasons.as_array().map(Vec::len), Some(1), "it is said once");
+    let reasons = reasons.expect("both executors are pending for the same reason");
+    assert_eq!(
+        reasons.as_array().map(Vec::len),
+        Some(1),
+        "identical reasons are merged"
+    );
     let message = reasons[0]["says"].as_str().expect("a sentence");
     assert!(
         message.starts_with("image `worker:1` can't be pulled"),
@@ -489,7 +515,7 @@ async fn pending_reasons_quote_the_cluster() {
 fn causes() -> Vec<Vec<String>> {
     let rules = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/rules.md");
     let rules = std::fs::read_to_string(rules).expect("the page");
-    let (_, table) = rules.split_once("\n## Causes\n").expect("it is there");
+    let (_, table) = rules.split_once("\n## Causes\n").expect("it exists");
     let rows = table.lines();
     let rows = rows.filter_map(|line| line.strip_prefix("| `")?.strip_suffix('|'));
     let plain = |cell: &str| cell.trim().replace('`', "");

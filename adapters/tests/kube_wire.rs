@@ -89,7 +89,7 @@ async fn connect_with_config(path: &Path, port: u16, user: &str) -> KubeCluster 
         ..KubeOptions::default()
     };
     let connected = KubeCluster::connect(&options, "demo").await;
-    connected.expect("a good kubeconfig")
+    connected.expect("a valid kubeconfig")
 }
 
 fn http_response(status: &str, headers: &str, body: &str) -> String {
@@ -271,7 +271,7 @@ async fn list_with_mixed_revisions_is_expired() {
         Err(Failure::Expired)
     );
     let (cluster, _) = server(&[&page(8631, "more"), &page(8631, "")]).await;
-    let listing = cluster.list(ListWish::default()).await.expect("a listing");
+    let listing = cluster.list(ListWish::default()).await.expect("a list");
     let ages: Vec<_> = listing.pods.iter().map(|pod| pod.age_ms / 1000).collect();
     assert_eq!((listing.revision, ages), (revision(8631), vec![2, 2]));
     // The continue token has expired. The fresh token in the response belongs to a different
@@ -324,7 +324,7 @@ fn plugin(runs: &Path, delay: f32) -> String {
 /// The runtime is single-threaded, as in the CLI.
 #[tokio::test]
 async fn exec_plugin_does_not_block_the_runtime() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let runs = dir.path().join("runs");
     let gone = absent();
     let (port, _) = slow_server(&[&*gone; 40], Duration::ZERO);
@@ -346,7 +346,9 @@ async fn exec_plugin_does_not_block_the_runtime() {
         );
         tokio::time::sleep(Duration::from_millis(200)).await;
     }
-    let ran = std::fs::read_to_string(&runs).expect("it ran").len();
+    let ran = std::fs::read_to_string(&runs)
+        .expect("the plugin ran")
+        .len();
     assert!((2..6).contains(&ran), "{ran} runs");
     let max_stall = max_stall.await.expect("counted");
     assert!(max_stall < Duration::from_millis(700), "{max_stall:?}");
@@ -354,7 +356,7 @@ async fn exec_plugin_does_not_block_the_runtime() {
 
 #[tokio::test]
 async fn canceled_request_does_not_cancel_exec_plugin() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let (path, runs) = (dir.path().join("kubeconfig"), dir.path().join("runs"));
     let unauthorized = http_response("401 Unauthorized", "", "{}");
     let (port, _) = slow_server(&[&unauthorized, &absent()], Duration::ZERO);
@@ -376,7 +378,7 @@ async fn canceled_request_does_not_cancel_exec_plugin() {
 
 #[tokio::test]
 async fn a_cluster_that_has_moved_is_found_again() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let path = dir.path().join("kubeconfig");
     let closed_port =
         TcpListener::bind(("127.0.0.1", 0)).and_then(|listener| listener.local_addr());
@@ -399,14 +401,14 @@ async fn a_cluster_that_has_moved_is_found_again() {
 /// The kubeconfig is also reloaded if its context has been renamed.
 #[tokio::test]
 async fn a_context_may_be_renamed() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let path = dir.path().join("kubeconfig");
     let refused = http_response("401 Unauthorized", "", "{}");
     let (port, _) = slow_server(&[&refused, &absent()], Duration::ZERO);
     let cluster = connect_with_config(&path, port, "{}").await;
     let unauthorized = Err(LeaseError::Failed(Failure::Unauthorized));
     assert_eq!(cluster.lease(LeaseRequest::Get).await, unauthorized);
-    let config = std::fs::read_to_string(&path).expect("it is there");
+    let config = std::fs::read_to_string(&path).expect("the path exists");
     let config = config.replace("current-context: c", "current-context: d");
     let config = config.replace("contexts: [{name: c", "contexts: [{name: d");
     std::fs::write(&path, config).expect("written");
@@ -418,7 +420,7 @@ async fn a_context_may_be_renamed() {
 /// cluster.
 #[tokio::test]
 async fn switching_context_does_not_switch_cluster() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let path = dir.path().join("kubeconfig");
     let refused = http_response("401 Unauthorized", "", "{}");
     let (port, requests) = slow_server(&[&refused, &absent()], Duration::ZERO);
@@ -427,7 +429,7 @@ async fn switching_context_does_not_switch_cluster() {
     let unauthorized = Err(LeaseError::Failed(Failure::Unauthorized));
     assert_eq!(cluster.lease(LeaseRequest::Get).await, unauthorized);
 
-    let config = std::fs::read_to_string(&path).expect("it is there");
+    let config = std::fs::read_to_string(&path).expect("the path exists");
     let config = config.replace("current-context: c", "current-context: d");
     let config = config.replace(
         "clusters: [",
@@ -452,7 +454,7 @@ async fn undecodable_pod_does_not_affect_others() {
         r#"{{"metadata":{{"resourceVersion":"9"}},"items":[{{"metadata":{{"name":"odd"}},"spec":7}},{POD}]}}"#
     );
     let (cluster, _) = server(&[&http_response("200 OK", "", &body)]).await;
-    let listing = cluster.list(ListWish::default()).await.expect("a listing");
+    let listing = cluster.list(ListWish::default()).await.expect("a list");
     assert_eq!(listing.undecodable, ["odd".into()]);
     assert_eq!(listing.pods.len(), 1);
 }
@@ -471,7 +473,7 @@ async fn huge_pod_does_not_break_list() {
     );
     let body = format!(r#"{{"metadata":{{"resourceVersion":"9"}},"items":[{giant},{POD}]}}"#);
     let (cluster, _) = server(&[&http_response("200 OK", "", &body)]).await;
-    let listing = cluster.list(ListWish::default()).await.expect("a listing");
+    let listing = cluster.list(ListWish::default()).await.expect("a list");
     // A pod that cannot be decoded is reported by name, and never hides the other pod.
     let names = listing.pods.iter().map(|pod| &pod.name);
     let all: Vec<_> = names.chain(&listing.undecodable).collect();

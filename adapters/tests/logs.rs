@@ -43,7 +43,9 @@ async fn server(
             }
             let head = String::from_utf8(head).expect("text");
             let path = head.split(' ').nth(1).expect("a path");
-            paths_tx.send(path.to_owned()).expect("heard");
+            paths_tx
+                .send(path.to_owned())
+                .expect("the test is receiving");
             sleep(after).await;
             let length = body.len();
             let response = format!(
@@ -66,7 +68,7 @@ async fn server(
         ..KubeOptions::default()
     };
     let cluster = KubeCluster::connect(&options, "demo").await;
-    (cluster.expect("a good kubeconfig"), paths)
+    (cluster.expect("a valid kubeconfig"), paths)
 }
 
 async fn text(cluster: &KubeCluster, options: LogWish) -> Result<String, LogError> {
@@ -130,7 +132,7 @@ async fn log_errors_explain_the_reason() {
     let log_error = async || {
         text(&cluster, LogWish::default())
             .await
-            .expect_err("there is none")
+            .expect_err("there is no log")
     };
     assert_eq!(log_error().await, LogError::Gone);
     assert!(
@@ -158,7 +160,7 @@ async fn pod_lookup_times_out() {
         sleep(Duration::from_millis(10)).await;
     }
     tokio::time::pause();
-    let error = log.await.expect("no panic").expect_err("there is none");
+    let error = log.await.expect("no panic").expect_err("there is no log");
     assert!(
         matches!(&error, LogError::Failed(reason) if reason.contains("no answer")),
         "{error}"
@@ -182,7 +184,7 @@ async fn http_log_is_plain_text_with_note_if_missing() {
         assert!(head.contains(line), "{head}");
     }
     for (path, status, expected) in [
-        ("7-7/log", 404, "nothing is known of 7-7"),
+        ("7-7/log", 404, "executor 7-7 not found"),
         (&*format!("{id}/log?tail=all"), 400, "tail=NUMBER"),
     ] {
         let (code, _, body) = api
@@ -226,7 +228,7 @@ async fn follow(written: &str) -> (TestServer, String, UnixStream) {
     let cluster = Arc::new(ClusterWithLogs(fake.clone(), written.to_owned()));
     let mut api = serve_through(cluster, fake, Options::default()).await;
     let id = api.started().await[0].to_string();
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let path = dir.path().join("demo.sock");
     let listener = UnixListener::bind(&path).expect("bound");
     api.server.add_local(listener);
@@ -255,17 +257,22 @@ async fn log_of_lost_executor_ends() {
     let mut response = Vec::new();
     let hour = Duration::from_secs(3600);
     let all = timeout(hour, stream.read_to_end(&mut response)).await;
-    assert!(all.is_err(), "it may go on");
+    assert!(all.is_err(), "the log of a running executor stays open");
     // The executor never registers, so it is eventually lost.
     let is_lost = |event: &Event| matches!(event, Event::Notice(Notice::Lost { executor, .. }) if executor.to_string() == id);
     loop {
-        let event = api.running.events.recv().await.expect("it runs");
+        let event = api
+            .running
+            .events
+            .recv()
+            .await
+            .expect("the fleet is running");
         api.server.tell(&event);
         if is_lost(&event) {
             break;
         }
     }
     let end = timeout(hour, stream.read_to_end(&mut response)).await;
-    end.expect("it has an end").expect("text");
+    end.expect("the log ends").expect("text");
     assert!(String::from_utf8_lossy(&response).contains(ENDLESS));
 }

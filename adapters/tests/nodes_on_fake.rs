@@ -38,7 +38,7 @@ async fn node_with_repeated_failures_is_excluded() {
                 }) if *node == *BAD => {
                     let pod = executor.pod_name("demo");
                     let killed = cluster.world(|world| world.kill_container(&pod, 1, None));
-                    killed.expect("it runs");
+                    killed.expect("the container is running");
                 }
                 Event::Trouble(diagnostic) if diagnostic.to_string().contains(BAD) => {
                     warning = Some(diagnostic.to_string());
@@ -48,13 +48,17 @@ async fn node_with_repeated_failures_is_excluded() {
         }
     };
     tokio::select! {
-        reached = handle.wait_until_at_target() => drop(reached.expect("all run, on other nodes")),
+        reached = handle.wait_until_at_target() => drop(reached.expect("all executors run on other nodes")),
         () = events => panic!("the fleet ended"),
-        () = sleep(Duration::from_secs(600)) => panic!("some never run"),
+        () = sleep(Duration::from_secs(600)) => panic!("some executors never started"),
     }
-    let warning = warning.expect("it is told");
+    let warning = warning.expect("a warning is emitted");
     assert!(warning.contains("gets no new executors"), "{warning}");
-    let excluded = fleet.handle.nodes_left_out().await.expect("runs");
+    let excluded = fleet
+        .handle
+        .nodes_left_out()
+        .await
+        .expect("the fleet is running");
     assert_eq!(excluded.keys().collect::<Vec<_>>(), [&BAD.into()]);
     cluster.world(|world| {
         let node_of = |pod: &evenkeel::api::pod::Pod| pod.spec.node_name.clone();
@@ -68,9 +72,16 @@ async fn node_with_repeated_failures_is_excluded() {
     assert_eq!(fleet.handle.status().borrow().groups["a"].outdated, 0);
     let mut config = no_engine();
     config.growing.avoid_nodes = None;
-    fleet.handle.configure(config).expect("runs");
-    let excluded = fleet.handle.nodes_left_out().await.expect("runs");
-    assert!(excluded.is_empty(), "by that config there are none");
+    fleet
+        .handle
+        .configure(config)
+        .expect("the fleet is running");
+    let excluded = fleet
+        .handle
+        .nodes_left_out()
+        .await
+        .expect("the fleet is running");
+    assert!(excluded.is_empty(), "node avoidance is disabled");
 }
 
 #[tokio::test(start_paused = true)]
@@ -82,14 +93,17 @@ async fn only_busy_executors_have_autoscaler_annotations() {
     let mut all = Vec::new();
     while all.len() < 2 {
         if let Some(Event::Notice(Notice::Started { executor, .. })) = fleet.events.recv().await {
-            fleet.handle.registered(executor).expect("runs");
+            fleet
+                .handle
+                .registered(executor)
+                .expect("the fleet is running");
             all.push(executor);
         }
     }
     let protected = || {
         cluster.world(|world| {
             let protected = all.iter().map(|id| {
-                let pod = world.pod(&id.pod_name("demo")).expect("there");
+                let pod = world.pod(&id.pod_name("demo")).expect("the object exists");
                 let annotations = &pod.metadata.annotations;
                 let safe = annotations.get("cluster-autoscaler.kubernetes.io/safe-to-evict");
                 let hold = annotations.get("karpenter.sh/do-not-disrupt");
@@ -101,10 +115,10 @@ async fn only_busy_executors_have_autoscaler_annotations() {
         })
     };
     assert_eq!(protected(), [true, true]);
-    fleet.handle.idle(all[0], 0).expect("runs");
+    fleet.handle.idle(all[0], 0).expect("the fleet is running");
     sleep(Duration::from_secs(15)).await;
     assert_eq!(protected(), [false, true]);
-    fleet.handle.busy(all[0]).expect("runs");
+    fleet.handle.busy(all[0]).expect("the fleet is running");
     sleep(Duration::from_secs(15)).await;
     assert_eq!(protected(), [true, true]);
 }
@@ -143,18 +157,26 @@ async fn annotations_are_updated_after_a_patch_hangs() {
     config.shrinking.protect_busy = true;
     let builder = Fleet::builder("demo").config(config);
     let builder = builder.group("a", 1, template_of(worker()));
-    let mut fleet = builder.start(cluster.clone()).expect("starts");
+    let mut fleet = builder.start(cluster.clone()).expect("the fleet starts");
     let executor = loop {
-        let event = fleet.events.recv().await.expect("it runs");
+        let event = fleet.events.recv().await.expect("the fleet is running");
         if let Event::Notice(Notice::Started { executor, .. }) = event {
             break executor;
         }
     };
-    fleet.handle.registered(executor).expect("runs");
-    fleet.handle.idle(executor, 0).expect("runs");
+    fleet
+        .handle
+        .registered(executor)
+        .expect("the fleet is running");
+    fleet
+        .handle
+        .idle(executor, 0)
+        .expect("the fleet is running");
     sleep(Duration::from_secs(60)).await;
     let protected = cluster.fake.world(|world| {
-        let pod = world.pod(&executor.pod_name("demo")).expect("there");
+        let pod = world
+            .pod(&executor.pod_name("demo"))
+            .expect("the object exists");
         let annotations = &pod.metadata.annotations;
         annotations.contains_key("karpenter.sh/do-not-disrupt")
     });
@@ -175,9 +197,11 @@ async fn a_group_that_is_spread_over_zones_stays_even_as_it_shrinks() {
     spec["topologySpreadConstraints"] = spread;
     let builder = Fleet::builder("demo").config(no_engine());
     let builder = builder.group("a", 10, template_of(spec));
-    let fleet = builder.start(Arc::new(cluster.clone())).expect("starts");
+    let fleet = builder
+        .start(Arc::new(cluster.clone()))
+        .expect("the fleet starts");
     at_target(&fleet).await;
-    fleet.handle.scale("a", 4).expect("runs");
+    fleet.handle.scale("a", 4).expect("the fleet is running");
     sleep(Duration::from_secs(60)).await;
     let east = cluster.world(|world| {
         assert_eq!(world.pods().count(), 4);

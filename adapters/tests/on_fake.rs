@@ -19,7 +19,7 @@ pub fn worker() -> Value {
 }
 
 pub fn template_of(spec: Value) -> PodTemplate {
-    PodTemplate::from_value(json!({ "spec": spec })).expect("a good template")
+    PodTemplate::from_value(json!({ "spec": spec })).expect("a valid template")
 }
 
 pub fn template() -> PodTemplate {
@@ -40,18 +40,22 @@ pub fn start(cluster: &FakeCluster, config: Config, targets: &[(&str, u64)]) -> 
     for (group, target) in targets {
         builder = builder.group(*group, *target, template());
     }
-    builder.start(Arc::new(cluster.clone())).expect("starts")
+    builder
+        .start(Arc::new(cluster.clone()))
+        .expect("the fleet starts")
 }
 
 pub async fn at_target(fleet: &Running) -> Arc<Status> {
     let reached = fleet.handle.wait_until_at_target();
     let reached = tokio::time::timeout(Duration::from_secs(600), reached).await;
-    reached.expect("soon").expect("gets there")
+    reached
+        .expect("no timeout")
+        .expect("the fleet reaches its target")
 }
 
 pub async fn shut_down(fleet: &mut Running, mode: Shutdown) {
-    fleet.handle.shutdown(mode).expect("runs");
-    fleet.finished().await.expect("an orderly end");
+    fleet.handle.shutdown(mode).expect("the fleet is running");
+    fleet.finished().await.expect("a clean shutdown");
 }
 
 /// Implements `Cluster` for a type by delegating to the fake cluster in the field `$fake`. The

@@ -13,6 +13,6 @@ fn openapi_json_is_up_to_date() {
     let command = "EVENKEEL_WRITE=1 cargo test -p evenkeel --features openapi --test openapi";
     assert!(
         generated == fs::read_to_string(file).expect("the document"),
-        "openapi.json is stale; this makes it anew: {command}"
+        "openapi.json is out of date; regenerate it with: {command}"
     );
 }

@@ -65,7 +65,7 @@ async fn start() -> (Arc<Owned>, Running) {
     let builder = Fleet::builder("demo").config(no_engine());
     let builder = builder.owner(Some(app("first")));
     let fleet = builder.group("a", 3, template()).start(cluster.clone());
-    let fleet = fleet.expect("starts");
+    let fleet = fleet.expect("the fleet starts");
     at_target(&fleet).await;
     (cluster, fleet)
 }

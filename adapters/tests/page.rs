@@ -53,7 +53,7 @@ impl Recording {
                 Output::List { request, .. } => Some(*request),
                 _ => None,
             })
-            .expect("it lists");
+            .expect("a list request");
         recording.feed(
             20,
             Input::Listed {
@@ -106,7 +106,7 @@ impl Recording {
                 _ => None,
             })
             .max()
-            .expect("an effect");
+            .expect("an action");
         self.feed(at, Input::Answered { action, outcome });
     }
 
@@ -118,7 +118,7 @@ impl Recording {
                 Output::Watch { request, .. } => Some(*request),
                 _ => None,
             })
-            .expect("it watches");
+            .expect("a watch request");
         let labels = Labels {
             executor: Some("1-1".into()),
             group: Some(self.group.into()),
@@ -202,7 +202,7 @@ fn lane_shows_executor_history_and_marks_show_rules() {
     assert_eq!(classes, [(20, 0), (30, 1), (40, 2), (50, 3), (70, 6)]);
     let registered = lane.changes.iter().find(|change| change.state.0 & 16 != 0);
     assert_eq!(registered.map(|change| change.at), Some(Time(60)));
-    let end = lane.end.as_ref().expect("it ended");
+    let end = lane.end.as_ref().expect("the executor has terminated");
     assert_eq!(
         (end.at, end.cause.as_str(), end.failure),
         (Time(70), "app_failed, exit code 3", true)
@@ -244,7 +244,7 @@ fn lane_shows_executor_history_and_marks_show_rules() {
         .filter(|request| request.until.is_none());
     assert!(
         open.count() >= 2,
-        "the watch and the delete are under way at the end"
+        "the watch and the delete are still in flight at the end"
     );
 }
 
@@ -258,7 +258,7 @@ fn record_text_is_escaped() {
     assert_eq!(
         html.matches("</script>").count(),
         2,
-        "those of the page itself"
+        "only the page's own script tags"
     );
     assert_eq!(html.matches("<script").count(), 2);
     assert!(!html.contains("<img") && !html.contains("<!--<"));
@@ -274,7 +274,7 @@ fn record_text_is_escaped() {
     );
     assert!(
         html.contains("default-src 'none'"),
-        "it may ask for nothing"
+        "the page must not load anything"
     );
 }
 
@@ -367,13 +367,16 @@ fn truncated_record_is_shown_and_divergence_is_reported() {
 
 #[test]
 fn only_report_pages_are_overwritten() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let path = dir.path().join("page.html");
     let page = Recording::started("a", 1).page("flight");
     page.write(&path).expect("a new file");
     page.write(&path).expect("a page");
     std::fs::write(&path, "something dear to somebody").expect("written");
-    let error = page.write(&path).expect_err("no page").to_string();
+    let error = page
+        .write(&path)
+        .expect_err("the file is not a report page")
+        .to_string();
     assert_eq!(error, "it is there, and is no such page; name another file");
     assert_eq!(
         std::fs::read_to_string(&path).expect("text"),

@@ -25,7 +25,7 @@ impl StreamingResponse {
     async fn next(&mut self) -> Value {
         loop {
             let line = timeout(Duration::from_secs(120), self.1.next_line()).await;
-            match line.expect("in time").expect("read") {
+            match line.expect("no timeout").expect("read") {
                 Some(line) if line.starts_with('{') => return line.parse().expect("JSON"),
                 Some(_) => {}
                 None => return Value::Null,
@@ -43,7 +43,7 @@ async fn post(address: SocketAddr, token: &str, path: &str, body: &Value) -> Str
         format!("POST /v1/{path} HTTP/1.0\r\n{head}\r\nContent-Length: {length}\r\n\r\n{body}");
     stream.write_all(text.as_bytes()).await.expect("sent");
     let mut lines = BufReader::new(stream).lines();
-    let first = lines.next_line().await.expect("read").expect("answered");
+    let first = lines.next_line().await.expect("read").expect("a response");
     StreamingResponse(first[9..12].parse().expect("a status"), lines)
 }
 
@@ -66,7 +66,9 @@ async fn pool(size: u64) -> (SocketAddr, Vec<StreamingResponse>) {
     };
     let (address, handle) = (api.address, api.running.handle.clone());
     let spec = GroupSpec::new(template()).config(config).target(size);
-    handle.set_group("warm", spec).expect("it runs");
+    handle
+        .set_group("warm", spec)
+        .expect("the fleet is running");
     tokio::spawn(async move {
         while let Some(event) = api.running.events.recv().await {
             api.server.tell(&event);
@@ -78,14 +80,14 @@ async fn pool(size: u64) -> (SocketAddr, Vec<StreamingResponse>) {
             .get("warm")
             .is_some_and(|state| state.counting == size)
     });
-    created.await.expect("it runs");
+    created.await.expect("the fleet is running");
     let mut waiting = Vec::new();
     for number in 3..3 + size {
         let path = format!("executors/1-{number}/standby");
         waiting.push(post(address, "all", &path, &Value::Null).await);
     }
     let ready = handle.wait_until(|status| status.groups["warm"].serving == size);
-    ready.await.expect("it runs");
+    ready.await.expect("the fleet is running");
     (address, waiting)
 }
 
@@ -127,16 +129,52 @@ async fn user_token_only_covers_that_users_executors() {
     let receipt = ada.next().await["receipt"].clone();
     let stolen = receipt.as_str().expect("text");
     for (token, path, body, status, expected) in [
-        ("b", "executors/1-3/kill", json!({}), 403, "token of bob"),
-        ("a", "executors/1-4/kill", json!({}), 403, "token of ada"),
-        ("a", "executors/1-3/standby", json!({}), 403, "token of ada"),
-        ("a", "fleet/resume", json!({}), 403, "token of ada"),
-        ("b", "hires", json!({"keep": [receipt]}), 403, "no receipt"),
-        ("b", "hires", json!({"keep": ["1-3"]}), 403, "no receipt"),
+        (
+            "b",
+            "executors/1-3/kill",
+            json!({}),
+            403,
+            "token of user bob",
+        ),
+        (
+            "a",
+            "executors/1-4/kill",
+            json!({}),
+            403,
+            "token of user ada",
+        ),
+        (
+            "a",
+            "executors/1-3/standby",
+            json!({}),
+            403,
+            "token of user ada",
+        ),
+        ("a", "fleet/resume", json!({}), 403, "token of user ada"),
+        (
+            "b",
+            "hires",
+            json!({"keep": [receipt]}),
+            403,
+            "receipt is invalid",
+        ),
+        (
+            "b",
+            "hires",
+            json!({"keep": ["1-3"]}),
+            403,
+            "receipt is invalid",
+        ),
         (stolen, "executors/1-3/busy", json!({}), 401, "Bearer"),
-        ("a", "hires", json!({"group": "small"}), 409, "but warm"),
-        ("a", "hires", json!({"env": {"A=": ""}}), 422, "without ="),
-        ("all", "executors/1-1/standby", json!({}), 409, "is no pool"),
+        ("a", "hires", json!({"group": "small"}), 409, "pools: warm"),
+        ("a", "hires", json!({"env": {"A=": ""}}), 422, "contain ="),
+        (
+            "all",
+            "executors/1-1/standby",
+            json!({}),
+            409,
+            "is not a pool",
+        ),
         ("all", "executors/1-9/standby", json!({}), 404, "1-9"),
     ] {
         let mut response = post(address, token, path, &body).await;

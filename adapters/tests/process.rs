@@ -53,7 +53,7 @@ fn start_with_container(
     grace: u64,
     container: Value,
 ) -> (ProcessCluster, Running) {
-    let cluster = ProcessCluster::open(&state.join("state"), "demo").expect("a folder");
+    let cluster = ProcessCluster::open(&state.join("state"), "demo").expect("a directory");
     let running = start_on(&cluster, state, target, script, grace, container);
     (cluster, running)
 }
@@ -85,25 +85,30 @@ fn start_on(
         container[key] = value;
     }
     let pod = json!({"spec": {"containers": [container], "terminationGracePeriodSeconds": grace}});
-    let template = PodTemplate::from_value(pod).expect("a good template");
+    let template = PodTemplate::from_value(pod).expect("a valid template");
     let builder = Fleet::builder(cluster.fleet()).config(config);
     let builder = builder.group("a", target, template);
-    builder.start(Arc::new(cluster.clone())).expect("starts")
+    builder
+        .start(Arc::new(cluster.clone()))
+        .expect("the fleet starts")
 }
 
 fn temp_dir() -> TempDir {
-    tempfile::tempdir().expect("a folder")
+    tempfile::tempdir().expect("a directory")
 }
 
 async fn at_target(fleet: &Running) {
     let reached = tokio::time::timeout(TIMEOUT, fleet.handle.wait_until_at_target());
-    reached.await.expect("in time").expect("gets there");
+    reached
+        .await
+        .expect("no timeout")
+        .expect("the fleet reaches its target");
 }
 
 async fn shut_down(mut fleet: Running, mode: Shutdown) {
-    fleet.handle.shutdown(mode).expect("runs");
+    fleet.handle.shutdown(mode).expect("the fleet is running");
     let ended = tokio::time::timeout(TIMEOUT, fleet.finished()).await;
-    ended.expect("in time").expect("an orderly end");
+    ended.expect("no timeout").expect("a clean shutdown");
 }
 
 /// Waits for the two PIDs that an executor writes to its file.
@@ -118,7 +123,7 @@ async fn processes(dir: &Path, executor: &str) -> Vec<Pid> {
         if pids.len() == 2 {
             return pids;
         }
-        assert!(Instant::now() < deadline, "{executor} does not run");
+        assert!(Instant::now() < deadline, "{executor} did not start");
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
 }
@@ -133,7 +138,7 @@ fn is_alive(pid: &Pid) -> bool {
 async fn wait_for_exit(processes: &[Pid]) {
     let deadline = Instant::now() + TIMEOUT;
     while processes.iter().any(is_alive) {
-        assert!(Instant::now() < deadline, "{processes:?} live on");
+        assert!(Instant::now() < deadline, "{processes:?} are still running");
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
 }
@@ -147,7 +152,7 @@ async fn next_lost(fleet: &mut Running) -> (ExecutorId, Cause, Option<String>) {
                 cause,
                 evidence,
                 ..
-            }) = fleet.events.recv().await.expect("it runs")
+            }) = fleet.events.recv().await.expect("the fleet is running")
             {
                 return (
                     executor,
@@ -157,7 +162,9 @@ async fn next_lost(fleet: &mut Running) -> (ExecutorId, Cause, Option<String>) {
             }
         }
     };
-    tokio::time::timeout(TIMEOUT, next).await.expect("in time")
+    tokio::time::timeout(TIMEOUT, next)
+        .await
+        .expect("no timeout")
 }
 
 #[tokio::test]
@@ -172,7 +179,7 @@ async fn executor_is_terminated_with_its_children() {
     assert!(all.iter().all(is_alive));
     shut_down(fleet, Shutdown::Delete).await;
     wait_for_exit(&all).await;
-    let remaining = fs::read_dir(dir.path().join("state/pods")).expect("a folder");
+    let remaining = fs::read_dir(dir.path().join("state/pods")).expect("a directory");
     assert_eq!(remaining.count(), 0);
 }
 
@@ -226,7 +233,7 @@ async fn executor_ignoring_sigterm_is_killed_after_grace_period() {
     wait_for_exit(&all).await;
     assert!(
         requested_at.elapsed() >= Duration::from_secs(1),
-        "its grace"
+        "the grace period was honored"
     );
 }
 
@@ -246,7 +253,10 @@ async fn child_of_script_may_finish_its_job() {
         at_target(&fleet).await;
         let all = processes(&path, "1-1").await;
         processes(&path, "1-2").await;
-        fleet.handle.kill([ExecutorId::new(1, 1)]).expect("runs");
+        fleet
+            .handle
+            .kill([ExecutorId::new(1, 1)])
+            .expect("the fleet is running");
         let ended = path.join("state/pods/demo-exec-1-1/ended");
         while fs::read_to_string(&ended).is_ok_and(|code| code.trim().is_empty()) {
             tokio::time::sleep(Duration::from_millis(10)).await;
@@ -265,11 +275,14 @@ async fn child_of_script_may_finish_its_job() {
     shut_down(fleet, Shutdown::Delete).await;
     assert!(
         requested_at.elapsed() < Duration::from_secs(20),
-        "nobody is left to wait for"
+        "shutdown does not wait out the grace period once all processes have exited"
     );
     for executor in ["1-1", "1-2"] {
         let job = dir.path().join(format!("done-{executor}"));
-        assert!(job.exists(), "{executor} was killed in its job");
+        assert!(
+            job.exists(),
+            "{executor} was killed before it finished its job"
+        );
     }
 }
 
@@ -285,12 +298,12 @@ async fn children_of_sigterm_handler_are_not_signaled() {
     let all = processes(dir.path(), "1-1").await;
     let requested_at = Instant::now();
     shut_down(fleet, Shutdown::Delete).await;
-    assert!(dir.path().join("done").exists(), "its task was killed");
+    assert!(dir.path().join("done").exists(), "the task was killed");
     wait_for_exit(&all).await;
     let took = requested_at.elapsed();
     assert!(
         took.as_secs() < 20,
-        "who was not asked has no grace: {took:?}"
+        "processes that were not signaled get no grace period: {took:?}"
     );
 }
 
@@ -348,7 +361,10 @@ async fn deletion_continues_under_next_driver() {
         let terminating = processes(&path, "1-1").await;
         let stays = processes(&path, "1-2").await;
         let requested_at = Instant::now();
-        fleet.handle.kill([ExecutorId::new(1, 1)]).expect("runs");
+        fleet
+            .handle
+            .kill([ExecutorId::new(1, 1)])
+            .expect("the fleet is running");
         while !path.join("state/pods/demo-exec-1-1/ends-by").exists() {
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
@@ -372,7 +388,7 @@ async fn deletion_continues_under_next_driver() {
 #[tokio::test]
 async fn lease_renewal_survives_write_failure() {
     let dir = temp_dir();
-    let cluster = ProcessCluster::open(dir.path(), "demo").expect("a folder");
+    let cluster = ProcessCluster::open(dir.path(), "demo").expect("a directory");
     let mut spec = LeaseSpec {
         holder: Some("me".to_owned()),
         transitions: 1,
@@ -382,7 +398,7 @@ async fn lease_renewal_survives_write_failure() {
         annotations: BTreeMap::new(),
     };
     let taken = cluster.lease(LeaseRequest::Create(spec.clone())).await;
-    let taken = taken.expect("taken").expect("there");
+    let taken = taken.expect("taken").expect("the path exists");
     fs::create_dir(dir.path().join("lease-demo.new")).expect("in the way");
     spec.renewed = Some(Timestamp::UNIX_EPOCH);
     let replace = |lease: &Lease, spec: &LeaseSpec| LeaseRequest::Replace {
@@ -391,7 +407,7 @@ async fn lease_renewal_survives_write_failure() {
         spec: spec.clone(),
     };
     let renewed = cluster.lease(replace(&taken, &spec)).await;
-    let renewed = renewed.expect("renewed").expect("there");
+    let renewed = renewed.expect("renewed").expect("the path exists");
     assert_eq!(renewed.spec, spec);
     // A new transition count must be persisted for the next driver, so this write has to fail.
     spec.transitions = 2;
@@ -412,7 +428,7 @@ async fn next_driver_adopts_running_processes() {
     at_target(&fleet).await;
     assert!(first.iter().chain(&second).all(is_alive));
     // The new driver observes their exits, although they are not its children.
-    kill_process(first[0], Signal::KILL).expect("ours");
+    kill_process(first[0], Signal::KILL).expect("the test owns the process");
     let (executor, cause, _) = next_lost(&mut fleet).await;
     assert_eq!(executor.to_string(), "1-1");
     let exit_code = Some(137);
@@ -428,13 +444,13 @@ async fn next_driver_adopts_running_processes() {
 async fn running_executor_is_adopted_even_if_it_could_not_restart() {
     let dir = temp_dir();
     let work_dir = dir.path().join("work");
-    fs::create_dir(&work_dir).expect("made");
+    fs::create_dir(&work_dir).expect("created");
     let start = || start_with_container(dir.path(), 1, WORKER, 1, json!({"workingDir": work_dir}));
     let (_, fleet) = start();
     at_target(&fleet).await;
     let pids = processes(dir.path(), "1-1").await;
     shut_down(fleet, Shutdown::Leave).await;
-    fs::remove_dir(&work_dir).expect("it is there");
+    fs::remove_dir(&work_dir).expect("the path exists");
     let (_, fleet) = start();
     at_target(&fleet).await;
     shut_down(fleet, Shutdown::Delete).await;
@@ -456,10 +472,14 @@ async fn missing_working_directory_keeps_executors_pending() {
     });
     let waiting = tokio::time::timeout(TIMEOUT, waiting).await;
     assert_eq!(
-        waiting.expect("in time").expect("it runs").groups["a"].failures,
+        waiting
+            .expect("no timeout")
+            .expect("the fleet is running")
+            .groups["a"]
+            .failures,
         0
     );
-    fs::create_dir(&work_dir).expect("made");
+    fs::create_dir(&work_dir).expect("created");
     at_target(&fleet).await;
     while let Some(event) = fleet.events.try_recv() {
         let next_lost = matches!(event, Event::Notice(Notice::Lost { .. }));
@@ -478,7 +498,7 @@ async fn removing_state_directory_loses_no_executor() {
     at_target(&fleet).await;
     let first = processes(dir.path(), "1-1").await;
     let second = processes(dir.path(), "1-2").await;
-    fs::remove_dir_all(&state).expect("there");
+    fs::remove_dir_all(&state).expect("the path exists");
     let (_, other) = start(dir.path(), 2, WORKER);
     tokio::time::sleep(Duration::from_secs(3)).await;
     let status = other.handle.status().borrow().clone();
@@ -488,8 +508,8 @@ async fn removing_state_directory_loses_no_executor() {
     shut_down(other, Shutdown::Leave).await;
     shut_down(fleet, Shutdown::Leave).await;
 
-    fs::remove_dir_all(&state).expect("there");
-    kill_process(second[0], Signal::KILL).expect("ours");
+    fs::remove_dir_all(&state).expect("the path exists");
+    kill_process(second[0], Signal::KILL).expect("the test owns the process");
     wait_for_exit(&second).await;
     let (_, fleet) = start(dir.path(), 2, WORKER);
     at_target(&fleet).await;
@@ -506,12 +526,14 @@ async fn state_directory_of_another_user_is_rejected() {
     let dir = temp_dir();
     let state = dir.path().join("state");
     let open = || ProcessCluster::open(&state, "demo");
-    drop(open().expect("it is ours"));
+    drop(open().expect("the directory belongs to this user"));
     for path in [state.join("pods"), state.clone()] {
         if std::os::unix::fs::chown(&path, Some(65_534), None).is_err() {
-            return eprintln!("SKIPPED: only root can give a folder away");
+            return eprintln!("SKIPPED: only root can change the owner of a directory");
         }
-        let error = open().expect_err("another's").to_string();
+        let error = open()
+            .expect_err("the directory belongs to another user")
+            .to_string();
         assert!(error.contains("belongs to another account"), "{error}");
     }
 }
@@ -531,8 +553,8 @@ end_others
 
 /// Starts `script` as version 0.1 did, for the pod whose state directory is `pod`.
 fn start_as_0_1(pod: &Path, dir: &Path, script: &str) -> std::process::Child {
-    fs::create_dir_all(pod).expect("made");
-    let log = fs::File::create(pod.join("log")).expect("made");
+    fs::create_dir_all(pod).expect("created");
+    let log = fs::File::create(pod.join("log")).expect("created");
     let mut supervisor = std::process::Command::new("/bin/sh")
         .args(["-c", SUPERVISOR_0_1, "evenkeel"])
         .arg(pod.join("ended"))
@@ -543,7 +565,7 @@ fn start_as_0_1(pod: &Path, dir: &Path, script: &str) -> std::process::Child {
         .stdout(log.try_clone().expect("a log"))
         .stderr(log)
         .spawn()
-        .expect("it starts");
+        .expect("the process starts");
     let begin = supervisor.stdin.take();
     drop(begin.map(|mut begin| std::io::Write::write_all(&mut begin, b"\n")));
     supervisor
@@ -560,13 +582,16 @@ async fn version_0_1_process_is_not_duplicated_after_state_loss() {
     while !dir.path().join("begun").exists() {
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
-    fs::remove_dir_all(dir.path().join("state")).expect("there");
+    fs::remove_dir_all(dir.path().join("state")).expect("the path exists");
     let (_, fleet) = start(dir.path(), 1, WORKER);
     at_target(&fleet).await;
     let pid = i32::try_from(supervisor.id()).ok().and_then(Pid::from_raw);
     wait_for_exit(&[pid.expect("a process")]).await;
     drop(supervisor.wait());
-    assert!(dir.path().join("done").exists(), "it was not asked");
+    assert!(
+        dir.path().join("done").exists(),
+        "the process did not get SIGTERM"
+    );
     shut_down(fleet, Shutdown::Delete).await;
 }
 
@@ -585,7 +610,8 @@ async fn version_0_1_process_is_adopted() {
 
     let mut supervisor = start_as_0_1(&pod, dir.path(), script);
     fs::write(pod.join("pod.json"), manifest).expect("written");
-    let stat = fs::read_to_string(format!("/proc/{}/stat", supervisor.id())).expect("it runs");
+    let stat =
+        fs::read_to_string(format!("/proc/{}/stat", supervisor.id())).expect("the process runs");
     let mut process: Value = serde_json::from_str(&process).expect("JSON");
     process["pid"] = supervisor.id().into();
     process["start"] = stat.split(' ').nth(21).into();
@@ -596,7 +622,7 @@ async fn version_0_1_process_is_adopted() {
     let (cluster, mut fleet) = start(dir.path(), 1, script);
     at_target(&fleet).await;
     let pods = cluster.store().world(|world| world.pods().count());
-    assert_eq!(pods, 1, "it is not doubled");
+    assert_eq!(pods, 1, "the executor is not duplicated");
     let log = cluster.log_tail("demo-exec-1-1").await;
     assert_eq!(log.as_deref(), Some("of old"));
     fs::write(dir.path().join("end"), "").expect("written");
@@ -632,12 +658,12 @@ async fn executor_is_killed_when_its_supervisor_dies() {
     let second = processes(dir.path(), "1-2").await;
     shut_down(fleet, Shutdown::Leave).await;
     // Kill one supervisor while no driver runs, and the other after adoption.
-    kill_process(supervisor("1-1"), Signal::KILL).expect("ours");
+    kill_process(supervisor("1-1"), Signal::KILL).expect("the test owns the process");
     wait_for_exit(&[supervisor("1-1")]).await;
     let (_, mut fleet) = start(dir.path(), 2, WORKER);
     wait_for_exit(&first).await;
     at_target(&fleet).await;
-    kill_process(supervisor("1-2"), Signal::KILL).expect("ours");
+    kill_process(supervisor("1-2"), Signal::KILL).expect("the test owns the process");
     while next_lost(&mut fleet).await.0.to_string() != "1-2" {}
     wait_for_exit(&second).await;
     shut_down(fleet, Shutdown::Delete).await;
@@ -657,9 +683,9 @@ async fn pid_from_another_boot_is_not_adopted() {
         .process_group(0)
         .stdout(std::process::Stdio::piped())
         .spawn()
-        .expect("it starts");
+        .expect("the process starts");
     let leader = unrelated.id();
-    let output = unrelated.wait_with_output().expect("it ends");
+    let output = unrelated.wait_with_output().expect("the process exits");
     let text = String::from_utf8_lossy(&output.stdout);
     let member = Pid::from_raw(text.trim().parse().expect("a number")).expect("a process");
 
@@ -672,11 +698,11 @@ async fn pid_from_another_boot_is_not_adopted() {
     let (_, fleet) = start(dir.path(), 1, WORKER);
     at_target(&fleet).await;
     processes(dir.path(), "2-1").await;
-    assert!(is_alive(&member), "a stranger's");
+    assert!(is_alive(&member), "the unrelated process was not killed");
     shut_down(fleet, Shutdown::Delete).await;
-    kill_process(member, Signal::KILL).expect("ours");
+    kill_process(member, Signal::KILL).expect("the test owns the process");
     // Killing the worker also terminates its children.
-    kill_process(pids[0], Signal::KILL).expect("ours");
+    kill_process(pids[0], Signal::KILL).expect("the test owns the process");
     wait_for_exit(&pids).await;
 }
 
@@ -718,7 +744,7 @@ async fn a_second_driver_waits_for_the_first() {
     );
     shut_down(first, Shutdown::Leave).await;
     at_target(&second).await;
-    let remaining = fs::read_dir(dir.path().join("state/pods")).expect("a folder");
+    let remaining = fs::read_dir(dir.path().join("state/pods")).expect("a directory");
     assert_eq!(remaining.count(), 1);
     shut_down(second, Shutdown::Delete).await;
 }
@@ -728,7 +754,7 @@ async fn a_second_driver_waits_for_the_first() {
 #[tokio::test]
 async fn fleets_sharing_a_directory_never_reuse_ids() {
     let dir = temp_dir();
-    let open = || ProcessCluster::open(&dir.path().join("state"), "demo").expect("a folder");
+    let open = || ProcessCluster::open(&dir.path().join("state"), "demo").expect("a directory");
     let (first, second) = (open(), open());
     for (nth, cluster) in (1..).zip([&first, &second, &first]) {
         let clusters = [cluster.clone(), cluster.for_fleet("other")];
@@ -759,18 +785,20 @@ async fn waiting_for_state_directory_emits_warning() {
     let (_, first) = start(dir.path(), 1, WORKER);
     at_target(&first).await;
     let state = dir.path().join("state");
-    let other = ProcessCluster::open(&state, "other").expect("a folder");
+    let other = ProcessCluster::open(&state, "other").expect("a directory");
     let mut second = start_on(&other, dir.path(), 1, WORKER, 1, json!({}));
     let warning = async {
         loop {
-            if let Event::Trouble(warning) = second.events.recv().await.expect("it runs") {
+            if let Event::Trouble(warning) =
+                second.events.recv().await.expect("the fleet is running")
+            {
                 return warning.to_string();
             }
         }
     };
     let warning = tokio::time::timeout(TIMEOUT, warning)
         .await
-        .expect("in time");
+        .expect("no timeout");
     assert!(warning.contains(&*state.to_string_lossy()), "{warning}");
     shut_down(first, Shutdown::Delete).await;
     at_target(&second).await;
@@ -783,7 +811,7 @@ async fn executor_terminated_during_startup_exits() {
         let dir = temp_dir();
         let (_, mut fleet) = start_with_grace(dir.path(), 16, "exec sleep 1000", 300);
         while !matches!(
-            fleet.events.recv().await.expect("it runs"),
+            fleet.events.recv().await.expect("the fleet is running"),
             Event::Notice(Notice::Started { .. })
         ) {}
         shut_down(fleet, Shutdown::Delete).await;

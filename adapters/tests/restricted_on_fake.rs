@@ -69,7 +69,7 @@ fn start_within(
         .effects(true)
         .group("a", target, template)
         .start(cluster.clone());
-    (fleet.expect("starts"), cluster)
+    (fleet.expect("the fleet starts"), cluster)
 }
 
 fn ordinary() -> PodTemplate {
@@ -77,7 +77,7 @@ fn ordinary() -> PodTemplate {
         image: "worker:1".to_owned(),
         ..ShortTemplate::default()
     };
-    short.ordinary().expect("a good template")
+    short.ordinary().expect("a valid template")
 }
 
 /// Drains the events. Returns the number of results for each create, and the warnings.
@@ -105,10 +105,10 @@ fn drain_events(fleet: &mut Running) -> (Vec<usize>, Vec<String>) {
 async fn generated_pods_are_restricted_automatically() {
     let (mut fleet, cluster) = start(Duration::from_millis(10), 40, ordinary());
     let reached = fleet.handle.wait_until_at_target().await;
-    let status = reached.expect("gets there");
+    let status = reached.expect("the fleet reaches its target");
     assert_eq!(status.groups["a"].failures, 0);
     let (results, warnings) = drain_events(&mut fleet);
-    assert_eq!(results, [1; 40], "each create has its one answer");
+    assert_eq!(results, [1; 40], "each create has exactly one result");
     assert_eq!(warnings.len(), 1, "{warnings:?}");
     assert!(warnings[0].contains("restricted: true"), "{warnings:?}");
     // Only the creates in flight at the first rejection (GROW-4) are rejected.
@@ -120,7 +120,7 @@ async fn first_outcome(latency: Duration, request_timeout: Span) -> (Outcome, Du
     let (mut fleet, _) = start_within(request_timeout, latency, 1, ordinary());
     let mut began = Instant::now();
     loop {
-        match fleet.events.recv().await.expect("it runs") {
+        match fleet.events.recv().await.expect("the fleet is running") {
             Event::Action { .. } => began = Instant::now(),
             Event::Answer { outcome, .. } => return (outcome, began.elapsed()),
             _ => {}
@@ -143,7 +143,7 @@ async fn both_attempts_share_one_request_timeout() {
 async fn user_template_is_rejected_without_adjustment() {
     let (mut fleet, cluster) = start(Duration::from_millis(10), 1, template());
     loop {
-        let event = fleet.events.recv().await.expect("it runs");
+        let event = fleet.events.recv().await.expect("the fleet is running");
         if let Event::Notice(Notice::Lost { cause, .. }) = event {
             assert_eq!(cause.name(), "create_rejected");
             break;

@@ -31,13 +31,13 @@ async fn at_target(fleet: &mut Running) -> usize {
     loop {
         tokio::select! {
             status = &mut reached => {
-                status.expect("gets there");
+                status.expect("the fleet reaches its target");
                 return adopted;
             }
             event = fleet.events.recv() => {
                 if let Some(Event::Notice(Notice::Started { executor, adopted: is_adopted, .. })) = event {
                     adopted += usize::from(is_adopted);
-                    handle.registered(executor).expect("runs");
+                    handle.registered(executor).expect("the fleet is running");
                 }
             }
         }
@@ -51,7 +51,10 @@ fn stored_state(cluster: &FakeCluster) -> Value {
             .pods()
             .map(|pod| (pod.metadata.name.clone(), json!(pod.metadata.labels)))
             .collect();
-        let lease = world.api("test").get_lease(LEASE).expect("there is one");
+        let lease = world
+            .api("test")
+            .get_lease(LEASE)
+            .expect("the lease exists");
         let mut annotations = lease.spec.annotations;
         // Version 0.1 ignores annotations that it does not know.
         let numbers = annotations.remove("evenkeel.dev/numbers");
@@ -80,7 +83,7 @@ async fn stored_state_matches_version_0_1() {
     fleet
         .handle
         .failed(failed, "lost heartbeats")
-        .expect("runs");
+        .expect("the fleet is running");
     tokio::time::sleep(Duration::from_secs(10)).await;
     at_target(&mut fleet).await;
     // The lease is written every five seconds.
@@ -99,7 +102,7 @@ async fn state_of_version_0_1_is_adopted() {
         for (name, labels) in expected["pods"].as_object().expect("pods") {
             let pod = json!({"metadata": {"name": name, "labels": labels},
                 "spec": {"restartPolicy": "Never", "containers": [{"name": "main", "image": "worker:1"}]}});
-            api.create(&pod.to_string()).expect("made");
+            api.create(&pod.to_string()).expect("created");
         }
         let annotations = expected["annotations"].to_string();
         let just_now = annotations.replace(WRITTEN, &Timestamp::now().to_string());
@@ -110,14 +113,17 @@ async fn state_of_version_0_1_is_adopted() {
             duration_s: 15,
             acquired: None,
             renewed: None,
-            annotations: annotations.expect("text by name"),
+            annotations: annotations.expect("a map of strings"),
         };
-        api.create_lease(LEASE, &spec).expect("made");
+        api.create_lease(LEASE, &spec).expect("created");
     });
     let mut fleet = start(&cluster, 3);
     assert_eq!(at_target(&mut fleet).await, 2, "adopted");
     let status = fleet.handle.status().borrow().clone();
-    assert_eq!(status.groups["a"].failures, 1, "it remembers the failure");
+    assert_eq!(
+        status.groups["a"].failures, 1,
+        "the failure count is restored"
+    );
     assert_eq!(status.groups["a"].outdated, 0, "the template is the same");
     let names: Vec<_> =
         cluster.world(|world| world.pods().map(|pod| pod.metadata.name.clone()).collect());

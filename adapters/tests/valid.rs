@@ -28,17 +28,17 @@ pub fn validation_errors(document: &Value) -> Vec<String> {
     let mut names = BTreeSet::new();
     for (path, item) in map(&document["paths"]) {
         if !path.starts_with('/') {
-            found.push(format!("{path}: no slash at its beginning"));
+            found.push(format!("{path}: does not start with a slash"));
         }
         for (method, operation) in map(item) {
             let location = format!("{method} {path}");
             if !METHODS.contains(&method.as_str()) {
-                found.push(format!("{location}: no method"));
+                found.push(format!("{location}: invalid method"));
             }
             let name = operation["operationId"].as_str().unwrap_or_default();
             if !names.insert(name) {
                 found.push(format!(
-                    "{location}: operationId {name:?} is there twice, or missing"
+                    "{location}: operationId {name:?} is duplicated or missing"
                 ));
             }
             check_parameters(path, operation, &location, &mut found);
@@ -53,7 +53,7 @@ pub fn validation_errors(document: &Value) -> Vec<String> {
     for name in map(&document["components"]["schemas"]).map(|(name, _)| name) {
         let is_allowed = |c: char| c.is_ascii_alphanumeric() || "._-".contains(c);
         if !name.chars().all(is_allowed) {
-            found.push(format!("schema {name}: no name for a component"));
+            found.push(format!("schema {name}: invalid component name"));
         }
     }
     check_references(document, document, &mut found);
@@ -75,12 +75,12 @@ fn check_parameters(path: &str, operation: &Value, location: &str, found: &mut V
         let (name, kind) = (parameter["name"].as_str(), parameter["in"].as_str());
         if !given.insert((kind, name)) || name.is_none() {
             found.push(format!(
-                "{location}: parameter {name:?} is there twice, or has no name"
+                "{location}: parameter {name:?} is duplicated or has no name"
             ));
         }
         if parameter["schema"].is_null() == parameter["content"].is_null() {
             found.push(format!(
-                "{location}: parameter {name:?} is to have a schema or a content"
+                "{location}: parameter {name:?} must have exactly one of schema and content"
             ));
         }
         if kind == Some("path") && parameter["required"] != true {
@@ -109,7 +109,7 @@ fn check_responses(operation: &Value, location: &str, found: &mut Vec<String>) {
     for (code, response) in map(&operation["responses"]) {
         let is_code = code.len() == 3 && ('1'..='5').any(|first| code.starts_with(first));
         if code != "default" && !is_code {
-            found.push(format!("{location}: {code} is no status"));
+            found.push(format!("{location}: {code} is not a valid status code"));
         }
         if response["description"].as_str().is_none_or(str::is_empty) {
             found.push(format!("{location}: {code} has no description"));
@@ -124,7 +124,7 @@ fn check_references(within: &Value, document: &Value, found: &mut Vec<String>) {
             .and_then(|to| document.pointer(to))
             .is_none()
     {
-        found.push(format!("{to} leads nowhere"));
+        found.push(format!("unresolved reference {to}"));
     }
     for (_, child) in map(within) {
         check_references(child, document, found);
@@ -198,7 +198,7 @@ fn check_schema(
             Some(schema) => {
                 check_schema(document, schema, value, &format!("{location}/{key}"), found)
             }
-            None => found.push(format!("{location}/{key} is not told")),
+            None => found.push(format!("{location}/{key} is not documented")),
         }
     }
     let missing = list(&schema["required"]).filter_map(Value::as_str);
@@ -243,11 +243,11 @@ fn invalid_document_is_detected() {
             "other".into(),
             "its parameters are",
         ),
-        ("/components/schemas", Value::Null, "leads nowhere"),
+        ("/components/schemas", Value::Null, "unresolved reference"),
         ("/components/securitySchemes", Value::Null, "no such scheme"),
     ] {
         let mut document = good.clone();
-        *document.pointer_mut(location).expect("it is there") = wrong;
+        *document.pointer_mut(location).expect("it exists") = wrong;
         let found = validation_errors(&document);
         assert!(
             found.iter().any(|error| error.contains(expected)),
@@ -256,5 +256,5 @@ fn invalid_document_is_detected() {
     }
     let mut twice = good.clone();
     twice["paths"]["/b"] = serde_json::json!({"put": {"operationId": "a", "responses": {"204": {"description": "Done"}}}});
-    assert!(validation_errors(&twice)[0].contains("is there twice"));
+    assert!(validation_errors(&twice)[0].contains("is duplicated"));
 }

@@ -17,7 +17,9 @@ use tokio::time::{sleep, timeout};
 fn start(cluster: &FakeCluster, spec: Value) -> Running {
     let builder = Fleet::builder("demo").config(no_engine());
     let builder = builder.group("a", 3, template_of(spec));
-    builder.start(Arc::new(cluster.clone())).expect("starts")
+    builder
+        .start(Arc::new(cluster.clone()))
+        .expect("the fleet starts")
 }
 
 /// Asserts that all three executors are pending with the message `expected`, and that none has
@@ -31,7 +33,7 @@ async fn assert_pending(fleet: &mut Running, cluster: &FakeCluster, expected: &s
         let mut names = world.pods().map(|pod| pod.metadata.name.as_str());
         assert!(names.all(|name| ["1", "2", "3"].contains(&&name[name.len() - 1..])));
     });
-    let reasons = fleet.handle.reasons().await.expect("runs");
+    let reasons = fleet.handle.reasons().await.expect("the fleet is running");
     let reported = &reasons["a"][&Unmet::WaitingForSchedule];
     assert_eq!(reported.len(), 1, "{reported:?}");
     assert_eq!((reported[0].executors, &*reported[0].says), (3, expected));
@@ -40,7 +42,7 @@ async fn assert_pending(fleet: &mut Running, cluster: &FakeCluster, expected: &s
 async fn reaches_target(fleet: &Running) {
     let reached = fleet.handle.wait_until_at_target();
     let reached = timeout(Duration::from_secs(60), reached).await;
-    reached.expect("in time").expect("runs");
+    reached.expect("no timeout").expect("the fleet is running");
 }
 
 #[tokio::test(start_paused = true)]
@@ -89,17 +91,17 @@ async fn queue_admits_pods_within_its_quota() {
     // queue.
     cluster.world(|world| world.set_queue(Some(1)));
     assert_counts(1, 2).await;
-    fleet.handle.scale("a", 1).expect("it runs");
+    fleet.handle.scale("a", 1).expect("the fleet is running");
     assert_counts(1, 0).await;
     cluster.world(|world| {
         assert_eq!(
             world.pods().count(),
             1,
-            "the queue has let go of the others"
+            "the queue has released the other pods"
         );
         world.set_queue(None);
     });
-    fleet.handle.scale("a", 3).expect("it runs");
+    fleet.handle.scale("a", 3).expect("the fleet is running");
     reaches_target(&fleet).await;
 }
 
@@ -143,10 +145,13 @@ async fn short_lived_workers_are_recreated_with_backoff() {
     };
     // Without backoff, 270 executors would have exited by then.
     let ended = timeout(Duration::from_secs(1800), ends).await;
-    assert!(ended.is_err(), "30 have ended in half an hour");
+    assert!(
+        ended.is_err(),
+        "30 executors exited within half an hour, so there was no backoff"
+    );
     let status = fleet.handle.status().borrow().clone();
     assert_eq!(status.groups["a"].failures, 0);
-    let reasons = fleet.handle.reasons().await.expect("runs");
+    let reasons = fleet.handle.reasons().await.expect("the fleet is running");
     let reported = &reasons["a"][&Unmet::BackingOff][0].says;
     assert_eq!(reported, "ended with exit code 0 within 60s (short_life)");
 }

@@ -15,7 +15,7 @@ use std::{
 #[derive(Clone, Debug, PartialEq, Hash, Serialize, Deserialize)]
 #[allow(
     clippy::large_enum_variant,
-    reason = "most inputs are the large one, a pod seen: boxing it would cost each an allocation"
+    reason = "most inputs are the large variant, a pod event; boxing it would add an allocation to each"
 )]
 pub enum Input {
     /// Time has passed. Spurious wakeups are harmless.
@@ -333,7 +333,7 @@ pub struct Grant {
 
 #[allow(
     clippy::trivially_copy_pass_by_ref,
-    reason = "serde passes what it may skip so"
+    reason = "serde's skip_serializing_if passes a reference"
 )]
 fn is_zero(number: &u64) -> bool {
     *number == 0

@@ -216,7 +216,10 @@ impl fmt::Display for ExecutorId {
 
 /// The error returned when a string is not a valid executor id.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{0:?} is no executor id: an id is incarnation-sequence, both from 1 to 2^30, as in 2-17")]
+#[error(
+    "{0:?} is not a valid executor id: expected incarnation-sequence, both from 1 to 2^30, such \
+     as 2-17"
+)]
 pub struct NoExecutorId(String);
 
 impl FromStr for ExecutorId {

@@ -72,7 +72,8 @@ fn reported_loss(example: &Example) -> (Cause, Arc<Evidence>) {
         }) => Some((cause.clone(), evidence.clone())),
         _ => None,
     });
-    lost.next().expect("it is told lost")
+    lost.next()
+        .expect("the executor should be reported as lost")
 }
 
 #[test]
@@ -117,7 +118,7 @@ fn pod_rejected_while_running_is_evicted() {
         ..pod(FIRST_EXECUTOR, 13, Phase::Running)
     };
     harness.observe(taken_back.clone());
-    assert_eq!(harness.lost(), [], "it may go on");
+    assert_eq!(harness.lost(), [], "the executor may still continue");
     let reason = "Error".into();
     let exit_code = 137;
     harness.observe(PodView {
@@ -145,23 +146,23 @@ fn cause_name(cause: Told) -> &'static str {
 }
 
 const HEAD: &str = "\
-# How ends are judged
+# How terminations are classified
 
-An end is judged by what the pod shows (END-1): the first row that fits counts. *Told as* is the cause, which programs match;
-[causes](rules.md#causes) has what to do about each. The first column is the finer meaning. Notices in JSON have it as `end`, with who
-did it and the words of the last column, where it says more than the cause. In Rust, `evenkeel::core::ends::of` finds it.
+A termination is classified by the pod's status (END-1): the first matching row wins. *Reported as* is the cause that programs match on;
+[causes](rules.md#causes) has the remedy for each. The first column is more specific. If it adds to the cause, JSON notices have it as
+`end`, with the responsible party and the text of the last column. In Rust, `evenkeel::core::ends::of` returns the row.
 
-A pod *goes* when it has a deletion timestamp, or is not there any more. Its *reason* and *message* are those of its status; where it
-goes, they count only beside a condition. *Ended* is said of its main container. `completed` becomes the cause of a drain where there was
-one, and `start_failed`, a failure, where the executor had not started well (FAIL-2).
+A pod is *deleted* when it has a deletion timestamp or no longer exists. *Reason* and *message* come from its status; for a deleted pod,
+they count only with a disruption condition. *Exited* refers to the main container. `completed` becomes the drain's cause if there was
+one, and `start_failed`, a failure, if the executor had not started successfully (FAIL-2).
 
-| end | what the pod shows | who did it | told as | failure | meaning |
+| end | pod status | caused by | reported as | failure | meaning |
 | --- | --- | --- | --- | --- | --- |
 ";
 
 const SOURCES: &str = "
-## Where that comes from
-Paths are of Kubernetes 1.36.3, containerd 2.2.0 and Kueue 0.17.0. Recorded ends are what a real kubelet wrote, in
+## Sources
+Paths refer to Kubernetes 1.36.3, containerd 2.2.0 and Kueue 0.17.0. The recorded traces come from a real kubelet, and are in
 [tests/lives](../tests/lives).
 
 | end | written by | recorded |
@@ -191,11 +192,11 @@ fn describe_pattern(shows: &Shows) -> String {
     };
     part(condition, shows.disruption);
     part("reason", shows.reason);
-    part("message with", shows.message);
-    part("ended with reason", shows.container);
+    part("message containing", shows.message);
+    part("exited with reason", shows.container);
     let exit = match shows.exit {
         Exit::Any => None,
-        Exit::Zero => Some("ended with exit code 0"),
+        Exit::Zero => Some("exited with code 0"),
         Exit::Other => Some("exit code not 0"),
         Exit::Killed => Some("exit code 137 or 143"),
         Exit::Signal => Some("exit code 129 to 192"),
@@ -205,9 +206,12 @@ fn describe_pattern(shows: &Shows) -> String {
         (shows.ready == Some(false), "not ready"),
         (shows.ran == Some(false), "never seen running"),
         (shows.ran == Some(true), "it ran"),
-        (shows.starting, "not started well"),
-        (shows.taken_back, "its node had taken back its status"),
-        (shows.goes_on, "its main container runs"),
+        (shows.starting, "not yet started successfully"),
+        (
+            shows.taken_back,
+            "its node had withdrawn its container status",
+        ),
+        (shows.goes_on, "its main container is running"),
         (
             shows.other_failed,
             "another container failed, with `check_all_containers`",
@@ -225,9 +229,9 @@ fn render_page() -> String {
     let mut page = HEAD.to_owned();
     for end in TABLE {
         let when = match end.when {
-            When::Decided => "goes, after our own delete",
-            When::Reported => "the engine, or an adapter, had said that it would be lost",
-            When::Going => "goes",
+            When::Decided => "deleted by Evenkeel",
+            When::Reported => "the engine or an adapter had reported a disruption",
+            When::Going => "deleted",
             When::Finished | When::Either => "",
         };
         let shows: Vec<String> = end.shows.iter().map(describe_pattern).collect();
@@ -272,17 +276,19 @@ fn causes_page_is_up_to_date() {
     let file = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/causes.md");
     let generated = render_page();
     if std::env::var_os("EVENKEEL_WRITE").is_some() {
-        return std::fs::write(file, generated).expect("a file that can be written");
+        return std::fs::write(file, generated).expect("docs/causes.md should be writable");
     }
-    let command = "EVENKEEL_WRITE=1 cargo test -p evenkeel-core --test outside the_page_is_what";
+    let command =
+        "EVENKEEL_WRITE=1 cargo test -p evenkeel-core --test outside causes_page_is_up_to_date";
     assert!(
         std::fs::read_to_string(file).expect("docs/causes.md") == generated,
-        "docs/causes.md is stale; this makes it anew: {command}"
+        "docs/causes.md is out of date; regenerate it with: {command}"
     );
 }
 
 #[test]
 fn responsible_party_serializes_as_snake_case() {
-    let names = serde_json::to_value([By::Node, By::Template, By::Other]).expect("words");
+    let names = serde_json::to_value([By::Node, By::Template, By::Other])
+        .expect("the variants should serialize");
     assert_eq!(names, serde_json::json!(["node", "template", "other"]));
 }

@@ -36,7 +36,7 @@ fn config() -> Config {
         "other_groups": {"replace": "at_once", "shrink": "asked", "before_loss": true,
             "roll": {"at_once": 1, "policy": "oldest", "min_tasks": 0, "on_change": true}}
     }"#;
-    serde_json::from_str(json).expect("all that there have to be")
+    serde_json::from_str(json).expect("the config should have all required fields")
 }
 
 /// Gives each executor a claim, and enables the reuse of free claims (CLAIM).
@@ -109,7 +109,7 @@ impl Harness {
         self.controller
             .snapshot()
             .check_indices(self.controller.config())
-            .expect("indices hold");
+            .expect("the snapshot's indices should be consistent");
     }
 
     /// Applies `change` to the running controller's config.
@@ -139,7 +139,7 @@ impl Harness {
 
     pub fn list_with(&mut self, revision: u64, pods: Vec<PodView>, claims: Vec<ClaimView>) {
         self.respond_to_list(Ok(Listing {
-            revision: Revision::new(revision).expect("not 0"),
+            revision: Revision::new(revision).expect("the revision should be non-zero"),
             pods,
             claims,
             undecodable: Vec::new(),
@@ -152,7 +152,7 @@ impl Harness {
             _ => None,
         });
         self.send(Input::Listed {
-            request: request_id.expect("a listing was asked for"),
+            request: request_id.expect("a list should have been requested"),
             started: self.now,
             outcome,
         });
@@ -171,7 +171,7 @@ impl Harness {
             _ => None,
         });
         self.send(Input::Answered {
-            action: latest.expect("an effect is under way"),
+            action: latest.expect("an action should be in flight"),
             outcome,
         });
     }
@@ -202,7 +202,7 @@ impl Harness {
             } => Some(*id),
             _ => None,
         });
-        self.respond_to(latest.expect("a create is under way").0, outcome);
+        self.respond_to(latest.expect("a create should be in flight").0, outcome);
     }
 
     /// Sets the group's target, as the engine would.
@@ -261,7 +261,7 @@ pub fn pod(id: ExecutorId, revision: u64, phase: Phase) -> PodView {
         finished: false,
         template: Some(7),
     };
-    let revision = Revision::new(revision).expect("not 0");
+    let revision = Revision::new(revision).expect("the revision should be non-zero");
     PodView {
         phase,
         node: Some("node-1".into()),

@@ -14,7 +14,9 @@ const MANY: u32 = 10_000;
 /// Returns the shortest of 30 measurements.
 fn shortest(mut time: impl FnMut() -> Duration) -> Duration {
     let times = (0..30).map(|_| time());
-    times.min().expect("there are several")
+    times
+        .min()
+        .expect("there should be at least one measurement")
 }
 
 /// Measures how long the controller takes to handle `input`, and then applies it. Returns the time
@@ -121,7 +123,7 @@ fn fleet_with_claims(count: u32) -> Harness {
     harness.send(Input::Relist);
     let claims = (1..=count).map(|sequence| ClaimView {
         name: format!("demo-claim-1-{sequence}").into(),
-        revision: Revision::new(20).expect("not 0"),
+        revision: Revision::new(20).expect("the revision should be non-zero"),
         group: "a".into(),
         class: None,
         bytes: 10,
@@ -153,14 +155,14 @@ fn assert_wake_is_constant_time(state: &str, setup: fn(u32) -> Harness) {
     let scales_with_size = many > few * 3;
     assert!(
         !scales_with_size,
-        "one that {state}: {few:?} with {FEW}, {many:?} with {MANY}"
+        "fleet that is {state}: {few:?} with {FEW}, {many:?} with {MANY}"
     );
 }
 
 #[test]
 fn blocked_work_is_not_rescanned() {
-    assert_wake_is_constant_time("ends", draining_fleet);
-    assert_wake_is_constant_time("is idle", idle_fleet);
-    assert_wake_is_constant_time("grows", growing_fleet);
-    assert_wake_is_constant_time("clears", claim_deleting_fleet);
+    assert_wake_is_constant_time("shutting down", draining_fleet);
+    assert_wake_is_constant_time("idle", idle_fleet);
+    assert_wake_is_constant_time("scaling up", growing_fleet);
+    assert_wake_is_constant_time("deleting claims", claim_deleting_fleet);
 }

@@ -21,16 +21,20 @@ const fn ban(word: &'static str, example: &'static str, instead: &'static str) -
     }
 }
 
-const CLOCK: &str = "the `Time` that every input brings";
+const CLOCK: &str = "the `Time` passed with every input";
 const ORDERED: &str = "BTreeMap and BTreeSet, or im's OrdMap and OrdSet";
-const INTEGERS: &str = "whole numbers: milliseconds, per cent";
+const INTEGERS: &str = "integers, such as milliseconds or percent";
 const REPORT: &str = "a notice, a finding or the status";
-const SHELL: &str = "an output that the shell carries out";
+const SHELL: &str = "an output that the shell executes";
 
 const BANS: [Ban; 25] = [
     ban("Instant", "use std::time::Instant;", CLOCK),
     ban("SystemTime", "let t = std::time::SystemTime::now();", CLOCK),
-    ban("rand", "use rand::Rng;", "a draw from `Config::seed`"),
+    ban(
+        "rand",
+        "use rand::Rng;",
+        "a value derived from `Config::seed`",
+    ),
     ban("HashMap", "let m: HashMap<u8, u8>;", ORDERED),
     ban("HashSet", "use std::collections::{HashSet};", ORDERED),
     ban("f32", "let x = 1 as f32;", INTEGERS),
@@ -42,7 +46,7 @@ const BANS: [Ban; 25] = [
     ban("dbg", "dbg!(x);", REPORT),
     ban("fs", "std::fs::read(path);", SHELL),
     ban("net", "use std::net::TcpStream;", SHELL),
-    ban("env", "use std::{env, fmt};", "a knob in `Config`"),
+    ban("env", "use std::{env, fmt};", "a setting in `Config`"),
     ban(
         "thread",
         "std::thread::sleep(d);",
@@ -91,7 +95,9 @@ fn strip_non_code(line: &str) -> String {
 fn violations(name: &str, text: &str) -> Vec<String> {
     let mut violations = Vec::new();
     if !text.starts_with("//! ") {
-        violations.push(format!("{name}: says in no `//!` line what it is for"));
+        violations.push(format!(
+            "{name}: missing a `//!` line that describes the file's purpose"
+        ));
     }
     for (number, line) in text.lines().enumerate() {
         let code = strip_non_code(line);
@@ -121,7 +127,7 @@ fn manifest_violations(text: &str) -> Vec<String> {
             let adds = table.ends_with("dependencies") || table.contains("dependencies.");
             if adds && table != "dependencies" && table != "dev-dependencies" {
                 violations.push(format!(
-                    "Cargo.toml: table [{table}] is not for the core; use [dependencies]"
+                    "Cargo.toml: table [{table}] is not allowed in the core; use [dependencies]"
                 ));
             }
         } else if table == "dependencies" && !line.is_empty() && !line.starts_with('#') {
@@ -138,7 +144,7 @@ fn manifest_violations(text: &str) -> Vec<String> {
 }
 
 fn collect_sources(dir: &Path, found: &mut Vec<PathBuf>) {
-    for entry in fs::read_dir(dir).expect("a readable folder") {
+    for entry in fs::read_dir(dir).expect("the directory should be readable") {
         let path = entry.expect("a readable entry").path();
         if path.is_dir() {
             collect_sources(&path, found);

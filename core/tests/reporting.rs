@@ -84,7 +84,7 @@ fn uid_is_learned_from_response_or_first_event() {
         let mut all = harness.controller.snapshot().executors();
         let (_, state) = all
             .find(|(id, _)| *id == FIRST_EXECUTOR)
-            .expect("it is known");
+            .expect("the executor should be in the snapshot");
         state.uid().cloned()
     };
     assert_eq!(uid(&harness), None);
@@ -138,7 +138,10 @@ fn retry_delays_are_jittered_by_seed() {
                 request: harness.watch,
                 event: WatchEvent::Ended(WatchEnd::Closed),
             });
-            let (at, _) = harness.controller.wake_at().expect("it is resumed");
+            let (at, _) = harness
+                .controller
+                .wake_at()
+                .expect("the watch should be scheduled to resume");
             at.since(harness.now).0
         })
         .collect();
@@ -171,7 +174,10 @@ fn with_expiring_lease() -> Harness {
 #[test]
 fn lease_is_renewed_every_third_of_its_duration() {
     let mut harness = with_expiring_lease();
-    let (at, _) = harness.controller.wake_at().expect("a renewal");
+    let (at, _) = harness
+        .controller
+        .wake_at()
+        .expect("a renewal should be scheduled");
     assert_eq!(at, Time(5_000));
     harness.advance(4_999);
     assert_eq!(take_renewals(&mut harness), 0);
@@ -182,7 +188,10 @@ fn lease_is_renewed_every_third_of_its_duration() {
     assert_eq!(take_renewals(&mut harness), 0);
     harness.send(Input::Lease(LeaseNews::HeldByOther));
     harness.take_outputs();
-    let (at, _) = harness.controller.wake_at().expect("another try");
+    let (at, _) = harness
+        .controller
+        .wake_at()
+        .expect("another attempt should be scheduled");
     assert_eq!(at.since(harness.now), Span::seconds(3));
 }
 
@@ -196,7 +205,11 @@ fn slow_renewal_response_does_not_let_lease_expire() {
     harness.take_outputs();
     let until = Time(20_000);
     harness.send(Input::Lease(LeaseNews::Renewed { until }));
-    assert_eq!(take_renewals(&mut harness), 1, "at once");
+    assert_eq!(
+        take_renewals(&mut harness),
+        1,
+        "the next renewal should be sent immediately"
+    );
 }
 
 /// LIVE-1: no action starts within two seconds of the lease's expiry.
@@ -210,7 +223,7 @@ fn no_action_starts_within_lease_expiry_margin() {
     assert_eq!(
         count_creates(&harness.take_outputs()),
         1,
-        "at the margin exactly, it may"
+        "a create exactly at the margin is allowed"
     );
     let mut harness = with_expiring_lease();
     harness.advance(5_000);
@@ -238,7 +251,10 @@ fn missing_lease_is_reported_for_any_target() {
         assert!(!has_unmet(&harness, Unmet::NoLease));
         harness.send(Input::Lease(LeaseNews::Lost));
         harness.set_target(target);
-        assert!(has_unmet(&harness, Unmet::NoLease), "{target} of 1 wanted");
+        assert!(
+            has_unmet(&harness, Unmet::NoLease),
+            "target {target}, with 1 executor running"
+        );
         let short = target.saturating_sub(1);
         assert_eq!(unmet(&harness, Unmet::NoLease), short);
     }
@@ -262,7 +278,11 @@ fn back_off_policy_recovers_without_resume() {
     assert!(!has_unmet(&harness, Unmet::Halted));
     harness.take_outputs();
     harness.advance(30_000);
-    assert_eq!(count_creates(&harness.take_outputs()), 1, "a probe");
+    assert_eq!(
+        count_creates(&harness.take_outputs()),
+        1,
+        "one probe should be created"
+    );
 
     // A halt that an earlier incarnation saved under a different config is ignored.
     let mut harness = Harness::before_lease(back_off, 2);
@@ -293,7 +313,9 @@ fn startup_failures_are_checkpointed_on_change() {
             Output::Lease(LeaseWish::Renew { memory, .. }) => Some(memory.clone()),
             _ => None,
         });
-    let memory: Memory = written.flatten().expect("it is written down");
+    let memory: Memory = written
+        .flatten()
+        .expect("the renewal should carry a checkpoint");
     assert_eq!(memory.startup_failures.len(), 1);
     assert_eq!(memory.failures.len(), 1);
 }
@@ -360,7 +382,7 @@ fn ghost_pod_clears_after_cluster_rollback() {
         }
         harness.advance_until_list();
     }
-    panic!("it is a finding for ever");
+    panic!("the ghost pod finding never cleared");
 }
 
 /// Kills an executor whose delete returns 404, relists `delay_ms` later, and then delivers an event
@@ -400,13 +422,17 @@ fn buffered_pod_view_is_applied_on_adoption() {
     harness.observe(pod(UNISSUED, 15, Phase::Running));
     harness.observe(pod(UNISSUED, 12, Phase::Pending));
     let is_buffered = |harness: &Harness| {
-        let snapshot = serde_json::to_value(harness.controller.snapshot()).expect("it is data");
+        let snapshot = serde_json::to_value(harness.controller.snapshot())
+            .expect("the snapshot should serialize");
         snapshot["removed"].to_string().contains("\"phase\"")
     };
     assert!(is_buffered(&harness));
     harness.list(14, vec![pod(UNISSUED, 13, Phase::Pending)]);
     let started = |output: &Output| matches!(output, Output::Notice(Notice::Started { executor, .. }) if *executor == UNISSUED);
-    assert!(harness.outputs.iter().any(started), "it runs");
+    assert!(
+        harness.outputs.iter().any(started),
+        "the executor should be reported as started"
+    );
     assert!(!is_buffered(&harness));
 }
 
@@ -414,7 +440,8 @@ fn buffered_pod_view_is_applied_on_adoption() {
 #[test]
 fn snapshot_keeps_original_serialized_field_names() {
     let harness = Harness::start(1, Vec::new());
-    let snapshot = serde_json::to_string(harness.controller.snapshot()).expect("it is data");
+    let snapshot = serde_json::to_string(harness.controller.snapshot())
+        .expect("the snapshot should serialize");
     let names = "strays removed stray sort stray_write stray_again stray_stuck stray_claims";
     for name in names.split(' ') {
         assert!(snapshot.contains(&format!("\"{name}\":")), "{name}");
@@ -458,7 +485,7 @@ fn another_template_makes_executors_outdated() {
     assert_eq!(
         count_creates(&harness.take_outputs()),
         0,
-        "the same template"
+        "an unchanged template should replace nothing"
     );
     let spec = GroupWish {
         target: 1,
@@ -492,7 +519,7 @@ fn requested_probe_is_checkpointed() {
             Output::Lease(LeaseWish::Renew { memory, .. }) => Some(memory.clone()),
             _ => None,
         });
-        let memory = memory.expect("it is renewed every 5 s");
+        let memory = memory.expect("the lease should be renewed every 5 s");
         written.push(memory.map(|memory| memory.backoffs["a"].probes));
         harness.send(Input::Lease(LeaseNews::Renewed { until }));
     }

@@ -77,7 +77,7 @@ const OLD: ExecutorId = ExecutorId::new(1, 1);
 fn claim(name: &str, bytes: u64, deleting: bool) -> ClaimView {
     ClaimView {
         name: name.into(),
-        revision: Revision::new(20).expect("not 0"),
+        revision: Revision::new(20).expect("the revision should be non-zero"),
         group: "a".into(),
         class: None,
         bytes,
@@ -180,7 +180,7 @@ fn lost_claim_is_deleted_and_not_reused() {
     assert_eq!(
         claim_actions(&harness.outputs)[0],
         ["demo-claim-2-1"],
-        "a new one"
+        "a new claim should be created"
     );
 }
 
@@ -199,7 +199,7 @@ fn response_newer_than_watch_is_applied() {
     assert_eq!(
         count_creates(&harness.take_outputs()),
         1,
-        "another takes its place"
+        "a replacement should be created"
     );
     harness.observe(pod(FIRST_EXECUTOR, 13, Phase::Running));
     assert!(
@@ -218,7 +218,11 @@ fn config_change_applies_to_existing_executors() {
     let mut harness =
         Harness::with_config(with_register_timeout, 1, vec![pod(OLD, 5, Phase::Running)]);
     harness.advance(60_000);
-    assert_eq!(harness.deletes(), [], "it has 90 seconds to register");
+    assert_eq!(
+        harness.deletes(),
+        [],
+        "the executor has 90 seconds to register"
+    );
     let before = harness.controller.config().clone();
     harness.reconfigure(|config| {
         config.growing.register_timeout = Some(Span::seconds(61));
@@ -305,7 +309,8 @@ fn removed_group_retains_only_its_name() {
     };
     assert!(harness.outputs.contains(&Output::Notice(backoff_ended)));
     assert_eq!(harness.controller.memory(), Memory::default());
-    let snapshot = serde_json::to_value(harness.controller.snapshot()).expect("it is data");
+    let snapshot =
+        serde_json::to_value(harness.controller.snapshot()).expect("the snapshot should serialize");
     assert_eq!(snapshot["groups"], serde_json::json!({}));
     harness.observe(pod(ExecutorId::new(1, 9), 20, Phase::Running));
     assert!(harness.controller.status().findings.is_empty());
@@ -329,7 +334,7 @@ fn claim_in_use_is_not_reassigned() {
     assert_eq!(
         claim_actions(&harness.outputs)[0],
         ["demo-claim-2-1"],
-        "a new one"
+        "a new claim should be created"
     );
 }
 
@@ -355,7 +360,7 @@ fn unscheduled_outdated_executor_is_replaced_and_ends_its_probe() {
         while harness.deletes().is_empty() {
             harness.advance(1000);
             waited += 1;
-            assert!(waited <= 120, "{last} waits for ever");
+            assert!(waited <= 120, "executor {last} is never replaced");
         }
         harness.respond(done(revision + 1, None));
         harness.send(Input::Watched {
@@ -363,7 +368,10 @@ fn unscheduled_outdated_executor_is_replaced_and_ends_its_probe() {
             event: WatchEvent::Left(unscheduled_pod(last, 7, revision + 2)),
         });
         assert_eq!(created_templates(&harness), [template], "after {last}");
-        last = ExecutorId::new(2, u32::try_from(round).expect("few"));
+        last = ExecutorId::new(
+            2,
+            u32::try_from(round).expect("the round number should fit in u32"),
+        );
         harness.respond_to_latest_create(done(revision + 5, Some("u-1")));
         harness.observe(unscheduled_pod(last, template, revision + 5));
     }
@@ -423,7 +431,10 @@ fn reacquiring_lease_restores_latest_checkpoint() {
         ..own.clone()
     };
     let used = |memory: &mut Memory, used| {
-        let group = memory.groups.get_mut("a").expect("it has counted");
+        let group = memory
+            .groups
+            .get_mut("a")
+            .expect("the group's usage should be recorded");
         group.usage.used = used;
     };
     used(&mut other_checkpoint, 500_000);

@@ -35,9 +35,9 @@ fn invalid_executor_ids_are_rejected() {
 #[test]
 fn out_of_range_ids_round_trip_through_serde() {
     for id in [ExecutorId::new(0, 5), ExecutorId::new(u32::MAX, u32::MAX)] {
-        let text = serde_json::to_string(&id).expect("is text");
+        let text = serde_json::to_string(&id).expect("the id should serialize");
         assert_eq!(
-            serde_json::from_str::<ExecutorId>(&text).expect("is an id"),
+            serde_json::from_str::<ExecutorId>(&text).expect("the id should deserialize"),
             id
         );
     }

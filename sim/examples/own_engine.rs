@@ -195,6 +195,6 @@ fn main() -> ExitCode {
         println!("seed {seed}: {failure}\n{}", case.write(None, &[]));
         return ExitCode::FAILURE;
     }
-    println!("{runs} lives, and no job is lost");
+    println!("{runs} test cases passed, no job was lost");
     ExitCode::SUCCESS
 }

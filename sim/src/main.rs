@@ -15,7 +15,9 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 #[derive(Parser)]
 #[command(
     version,
-    after_help = "EXIT CODES\n  0  run: at target at the end, or finished; check: all passed\n  1  run: not at target; check: one failed\n  2  usage, or a file that can't be read"
+    after_help = "EXIT CODES\n  0  run: the fleet reached its target or shut down; check: all scenarios \
+         passed\n  1  run: the fleet is not at its target; check: a scenario failed\n  2  usage \
+         error or unreadable file"
 )]
 struct Args {
     #[command(subcommand)]

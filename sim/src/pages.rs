@@ -73,7 +73,7 @@ pub fn builder(name: &str, case: &TestCase, recorder: &Recorder) -> Builder {
 fn describe_event(event: &Event) -> String {
     match event.kind() {
         Some(kind) => format!("{}: {}", kind.name(), kind.says()),
-        None => "engine: it wants or says something, as engines do".to_owned(),
+        None => "engine: a routine request or report".to_owned(),
     }
 }
 
@@ -83,14 +83,15 @@ fn verdict(expected: Option<&ExpectedViolation>, result: &RunResult) -> page::Ve
         found.is_some_and(|found| found.invariant == expected.invariant && found.at == expected.at)
     });
     let message = match found {
-        Some(found) => format!("{} is broken: {}", found.invariant, found.what),
-        None => "no invariant is broken".to_owned(),
+        Some(found) => format!("{} violated: {}", found.invariant, found.what),
+        None => "no invariant was violated".to_owned(),
     };
     let (outcome, message) = match (expected.filter(|_| !same), found) {
         (Some(expected), _) => (
             Standing::Differs,
             format!(
-                "{message}. The story says that {} is broken at {} ms: this version plays it differently",
+                "{message}. The test case expects a violation of {} at {} ms, but this version \
+                 does not reproduce it",
                 expected.invariant, expected.at.0
             ),
         ),

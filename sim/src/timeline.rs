@@ -12,9 +12,9 @@ use evenkeel::core::{
 pub fn lines(recorder: &Recorder, max_lines: usize) -> Vec<String> {
     let mut entries: Vec<(Time, String)> = Vec::new();
     for (process, started, died) in &recorder.processes {
-        entries.push((*started, format!("process {process} begins")));
+        entries.push((*started, format!("process {process} started")));
         if let Some(died) = died {
-            entries.push((*died, format!("process {process} dies")));
+            entries.push((*died, format!("process {process} died")));
         }
     }
     for (at, event) in &recorder.struck {
@@ -22,7 +22,7 @@ pub fn lines(recorder: &Recorder, max_lines: usize) -> Vec<String> {
         entries.push((*at, format!("FAULT {event}")));
     }
     if let Some(healed_at) = recorder.calm {
-        entries.push((healed_at, "all is made well".to_owned()));
+        entries.push((healed_at, "all faults healed".to_owned()));
     }
     for step in &recorder.steps {
         let process = step.process;
@@ -65,7 +65,7 @@ fn input(input: &Input) -> Option<String> {
     Some(match input {
         Input::Wake | Input::Lease(_) | Input::Relist => return None,
         Input::Desired(change) => format!(
-            "wanted: {}",
+            "desired: {}",
             serde_json::to_string(change).unwrap_or_default()
         ),
         Input::Engine(report) => match report {
@@ -79,15 +79,19 @@ fn input(input: &Input) -> Option<String> {
                     let deleting = if claim.deleting { " deleting" } else { "" };
                     format!("{}{deleting}", claim.name)
                 }));
-                format!("listing at {}: {}", listing.revision, entries.join("; "))
+                format!(
+                    "list at revision {}: {}",
+                    listing.revision,
+                    entries.join("; ")
+                )
             }
-            Err(failure) => format!("listing failed: {failure:?}"),
+            Err(failure) => format!("list failed: {failure:?}"),
         },
         Input::Watched { event, .. } => match event {
             WatchEvent::Seen(view) => format!("seen {}", describe_pod(view)),
-            WatchEvent::Left(view) => format!("left {}", describe_pod(view)),
+            WatchEvent::Left(view) => format!("removed from watch {}", describe_pod(view)),
             WatchEvent::Bookmark(_) => return None,
-            WatchEvent::Undecodable(name) => format!("{name} does not decode"),
+            WatchEvent::Undecodable(name) => format!("cannot decode {name}"),
             WatchEvent::Ended(end) => format!("watch ended: {end:?}"),
         },
         Input::Answered { action, outcome } => match outcome {
@@ -130,7 +134,7 @@ fn describe_pod(view: &PodView) -> String {
         text += &format!(" exit {exit_code}");
     }
     if view.labels.executor.is_none() {
-        text += " unlabelled";
+        text += " unlabeled";
     }
     text
 }

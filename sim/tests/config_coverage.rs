@@ -40,8 +40,8 @@ fn generated_cases_vary_every_config_option() {
     let mut sections = BTreeMap::<String, Section>::new();
     for seed in 0..300 {
         let case = generate::test_case(seed, Some(Size::Small), &Mix::Swarm);
-        let config = serde_json::to_value(&case.config).expect("plain data");
-        for (name, options) in config.as_object().expect("families") {
+        let config = serde_json::to_value(&case.config).expect("config should serialize");
+        for (name, options) in config.as_object().expect("config should be a JSON object") {
             let Some(options) = options.as_object() else {
                 continue;
             };
@@ -55,7 +55,7 @@ fn generated_cases_vary_every_config_option() {
         }
     }
     let total: usize = sections.values().map(|section| section.options.len()).sum();
-    assert!(total > 30, "{total} knobs");
+    assert!(total > 30, "only {total} config options found");
     let unvaried = sections.iter().flat_map(|(name, section)| {
         let options = section.never_varied();
         options.map(move |option| format!("{name}.{option}"))
@@ -65,6 +65,6 @@ fn generated_cases_vary_every_config_option() {
         .collect();
     assert!(
         unvaried.is_empty(),
-        "no story sets {unvaried:?}: draw them in sim/src/generate/config.rs"
+        "no test case varies {unvaried:?}; generate values for them in sim/src/generate/config.rs"
     );
 }

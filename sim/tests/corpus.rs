@@ -10,15 +10,15 @@ use std::path::{Path, PathBuf};
 
 fn assert_no_violations(dir: &str) {
     let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join(dir);
-    let entries = std::fs::read_dir(dir).expect("the corpus is there");
+    let entries = std::fs::read_dir(dir).expect("corpus directory should exist");
     let mut paths: Vec<PathBuf> = entries
-        .map(|entry| entry.expect("readable").path())
+        .map(|entry| entry.expect("directory entry should be readable").path())
         .filter(|path| path.is_file())
         .collect();
     paths.sort();
     assert!(paths.len() >= 3, "{paths:?}");
     for path in paths {
-        let (case, _) = TestCase::read(&path).expect("a story");
+        let (case, _) = TestCase::read(&path).expect("test case should be valid");
         let result = play(&case);
         assert_eq!(result.violation, None, "{}", path.display());
     }
@@ -30,7 +30,7 @@ fn corpus_cases_violate_no_invariant() {
 }
 
 #[test]
-#[ignore = "these few take twice as long as all others, so .ci/run has them"]
+#[ignore = "these cases take twice as long as all others together; run by .ci/run"]
 fn long_corpus_cases_violate_no_invariant() {
     assert_no_violations("../tests/corpus/long");
 }
@@ -48,7 +48,7 @@ fn test_case_round_trips_through_yaml() {
     for seed in 0..20 {
         let case = generate::test_case(seed, Some(Size::Small), &Mix::Swarm);
         let text = case.write(None, &["1 something".to_owned()]);
-        let (read, verdict) = TestCase::parse(&text).expect("what was written can be read");
+        let (read, verdict) = TestCase::parse(&text).expect("serialized test case should parse");
         assert_eq!((read, verdict), (case, None), "{text}");
     }
 }
@@ -69,7 +69,7 @@ fn invalid_test_case_is_rejected() {
         ("format: 1\nseed: many", "line 2"),
         ("{", "line 1"),
     ] {
-        let error = TestCase::parse(text).expect_err("no story");
+        let error = TestCase::parse(text).expect_err("invalid test case should be rejected");
         assert!(error.to_string().contains(expected), "{text:?}: {error}");
     }
 }

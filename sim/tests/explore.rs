@@ -43,13 +43,13 @@ fn invariants_hold_for_one_executor() {
 }
 
 #[test]
-#[ignore = "slow, so .ci/run has it"]
+#[ignore = "slow; run by .ci/run"]
 fn invariants_hold_when_target_changes() {
     assert!(assert_no_violation(&scope(&[1, 0], 1, 0)) > 100);
 }
 
 #[test]
-#[ignore = "slow, so .ci/run has it"]
+#[ignore = "slow; run by .ci/run"]
 fn invariants_hold_when_executors_register() {
     let registering = Scope {
         engine: EngineMode::Registering,
@@ -59,7 +59,7 @@ fn invariants_hold_when_executors_register() {
 }
 
 #[test]
-#[ignore = "slow, so .ci/run has it"]
+#[ignore = "slow; run by .ci/run"]
 fn invariants_hold_in_any_delivery_order() {
     let free = Scope {
         order: Order::Free,
@@ -121,7 +121,7 @@ fn assert_equivalent_states_have_same_successors(scope: Scope, sample_every: u12
 }
 
 #[test]
-#[ignore = "slow, so .ci/run has it"]
+#[ignore = "slow; run by .ci/run"]
 fn equivalent_states_have_same_successors() {
     let registering = Scope {
         engine: EngineMode::Registering,
@@ -138,7 +138,7 @@ fn equivalent_states_have_same_successors() {
 }
 
 #[test]
-#[ignore = "the same in larger worlds, for .ci/before-release"]
+#[ignore = "larger models; run by .ci/before-release"]
 fn equivalent_states_have_same_successors_in_larger_worlds() {
     let registering = Scope {
         engine: EngineMode::Registering,
@@ -155,7 +155,7 @@ fn equivalent_states_have_same_successors_in_larger_worlds() {
 
 #[test]
 fn path_round_trips_and_replay_skips_disabled_choices() {
-    let id = "1-1".parse().expect("an id");
+    let id = "1-1".parse().expect("executor ID should be valid");
     let path = Path {
         scope: scope(&[1], 1, 0),
         choices: vec![
@@ -175,7 +175,11 @@ fn path_round_trips_and_replay_skips_disabled_choices() {
         what: "nothing".to_owned(),
     };
     let text = path.write(&sample_violation, &["a line".to_owned()]);
-    assert_eq!(Path::parse(&text).expect("a path"), path, "{text}");
+    assert_eq!(
+        Path::parse(&text).expect("serialized path should parse"),
+        path,
+        "{text}"
+    );
 }
 
 #[test]
@@ -188,7 +192,7 @@ fn invalid_path_is_rejected() {
         (format!("{head}[99]}}\npath: []"), "targets: 99"),
         (format!("{head}[1]}}\npath: [jump]"), "jump"),
     ] {
-        let error = Path::parse(&text).expect_err("no path").to_string();
+        let error = Path::parse(&text).expect_err("invalid path should be rejected").to_string();
         assert!(error.contains(expected), "{text:?}: {error}");
     }
 }

@@ -40,7 +40,7 @@ fn template(nodes: &[String]) -> PodTemplate {
         "containers": [{"name": "main", "image": "worker:1"}],
         "affinity": {"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": required}},
     }});
-    PodTemplate::from_value(spec).expect("a good template")
+    PodTemplate::from_value(spec).expect("template should be valid")
 }
 
 fn setup() -> Setup {
@@ -102,7 +102,7 @@ fn run_and_assert_serving(sim: &mut Simulation, minutes: u64) {
         let status = sim
             .controller()
             .map(|controller| controller.status().clone());
-        let serving = status.expect("it lives").groups["a"].serving;
+        let serving = status.expect("controller should be running").groups["a"].serving;
         let now = sim.world().now().0 / 1000;
         assert!(serving >= TARGET * 95 / 100, "{serving} at {now} s");
     }
@@ -133,7 +133,7 @@ fn fleet_uses_on_demand_nodes_only_during_spot_outages() {
             .collect();
         for pod in pods {
             let result = sim.world().disrupt(&pod, Disruption::Preemption);
-            result.expect("it is there");
+            result.expect("pod should exist");
         }
         sim.run(Span::seconds(60));
         run_and_assert_serving(&mut sim, unavailable);

@@ -28,7 +28,8 @@ fn referenced_faults(text: &str) -> Vec<usize> {
 
 #[test]
 fn fault_list_is_complete_and_covered() {
-    let text = fs::read_to_string(root().join("tests/faults.md")).expect("the list");
+    let text = fs::read_to_string(root().join("tests/faults.md"))
+        .expect("tests/faults.md should be readable");
     let items = text.lines().filter_map(|line| line.split_once(". "));
     let faults: Vec<(usize, &str)> = items
         .filter_map(|(number, fault)| Some((number.parse().ok()?, fault)))
@@ -37,13 +38,13 @@ fn fault_list_is_complete_and_covered() {
     assert_eq!(
         numbers,
         (1..=100).collect::<Vec<_>>(),
-        "a hundred, in order"
+        "faults should be numbered 1 to 100 in order"
     );
     let scenarios: [PathBuf; 1] = [root().join("tests/scenarios")];
-    let scenarios = check::find_files(&scenarios).expect("the folder has scenarios");
+    let scenarios = check::find_files(&scenarios).expect("directory should contain scenarios");
     let scenarios = scenarios.iter().map(fs::read_to_string);
     let covered: BTreeSet<usize> = scenarios
-        .flat_map(|text| referenced_faults(&text.expect("it can be read")))
+        .flat_map(|text| referenced_faults(&text.expect("scenario should be readable")))
         .collect();
     assert!(
         covered.iter().all(|number| numbers.contains(number)),
@@ -52,11 +53,11 @@ fn fault_list_is_complete_and_covered() {
     for (number, fault) in faults {
         for kind in fault.split('`').skip(1).step_by(2) {
             let known = Kind::ALL.iter().any(|known| known.name() == kind);
-            assert!(known, "fault {number}: there is no kind {kind:?}");
+            assert!(known, "fault {number}: unknown fault kind {kind:?}");
         }
         assert!(
             covered.contains(&number) || text.contains(&format!("**{number}**")),
-            "fault {number}: no scenario names it, and no reason is given"
+            "fault {number}: no scenario covers it, and tests/faults.md does not explain why"
         );
     }
 }

@@ -40,7 +40,7 @@ fn check_distorted_inputs(seeds: Range<u64>) {
                 6 => at = Time::NEVER,
                 _ => {}
             }
-            let mut input = serde_json::to_value(&step.step.input).expect("plain data");
+            let mut input = serde_json::to_value(&step.step.input).expect("input should serialize");
             distort(&mut input, &mut rng);
             let input: Input = serde_json::from_value(input).unwrap_or(step.step.input);
             controller.handle(at, input.clone());
@@ -60,7 +60,7 @@ fn distorted_inputs_violate_no_core_invariant() {
 }
 
 #[test]
-#[ignore = "more of the same, for .ci/run"]
+#[ignore = "additional seeds; run by .ci/run"]
 fn distorted_inputs_violate_no_core_invariant_with_more_seeds() {
     check_distorted_inputs(3..12);
 }

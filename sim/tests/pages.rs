@@ -13,7 +13,7 @@ fn read_corpus_case(name: &str) -> TestCase {
     let path = Path::new(env!("CARGO_MANIFEST_DIR"))
         .join("../tests/corpus")
         .join(name);
-    TestCase::read(&path).expect("a story").0
+    TestCase::read(&path).expect("test case should be valid").0
 }
 
 fn page(case: &TestCase, expected: Option<&ExpectedViolation>) -> Page {
@@ -50,7 +50,10 @@ fn report_shows_executors_faults_and_heal_time() {
         .marks
         .iter()
         .any(|mark| mark.kind == Kind::Answer && mark.says.contains("no clear answer"));
-    assert!(unclear, "the answer that it is about");
+    assert!(
+        unclear,
+        "report should show the unclear response that this case is about"
+    );
     assert_eq!(page.calm.map(|calm| calm.0), Some(case.lasts.0));
     assert_eq!(page.processes.len(), 1);
     assert_eq!(page.processes[0].led.len(), 1);
@@ -146,15 +149,15 @@ fn report_command_errors_name_the_file_and_the_fix() {
             .arg("report")
             .args(args)
             .output()
-            .expect("it starts");
-        let text = |bytes: Vec<u8>| String::from_utf8(bytes).expect("text");
+            .expect("evenkeel-sim should start");
+        let text = |bytes: Vec<u8>| String::from_utf8(bytes).expect("output should be UTF-8");
         (
             output.status.code(),
             text(output.stdout),
             text(output.stderr),
         )
     };
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("temporary directory should be created");
     let file = |name: &str| dir.path().join(name).display().to_string();
     let (status, _, err) = report(&["no/story.yaml"]);
     assert_eq!(status, Some(2));
@@ -162,7 +165,7 @@ fn report_command_errors_name_the_file_and_the_fix() {
         err.contains("no/story.yaml: can't be read") && err.contains("name a story file"),
         "{err}"
     );
-    std::fs::write(file("nonsense"), "hello").expect("written");
+    std::fs::write(file("nonsense"), "hello").expect("file should be writable");
     let (status, _, err) = report(&[&file("nonsense")]);
     assert_eq!(status, Some(2));
     assert!(

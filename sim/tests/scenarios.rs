@@ -20,9 +20,9 @@ fn scenarios_dir() -> PathBuf {
 
 #[test]
 fn all_scenarios_pass() {
-    let files = check::find_files(&[scenarios_dir()]).expect("the folder has scenarios");
+    let files = check::find_files(&[scenarios_dir()]).expect("directory should contain scenarios");
     let (next, failures) = (AtomicUsize::new(0), Mutex::new(Vec::new()));
-    let lock_failures = || failures.lock().expect("no panic");
+    let lock_failures = || failures.lock().expect("mutex should not be poisoned");
     let run_worker = || {
         while lock_failures().len() < MAX_REPORTED_FAILURES
             && let Some(file) = files.get(next.fetch_add(1, Ordering::Relaxed))
@@ -56,7 +56,8 @@ fn documented_example_passes() {
     let page = include_str!("../../docs/testing.md");
     let example = page.split("```yaml\n").nth(1);
     let example = example.and_then(|rest| rest.split("```").next());
-    let example = example.expect("the page has an example");
-    let result = check::run_text(example, "docs/testing.md").expect("it is a scenario");
+    let example = example.expect("docs/testing.md should contain a YAML example");
+    let result =
+        check::run_text(example, "docs/testing.md").expect("example should be a valid scenario");
     assert!(result.failed.is_none());
 }

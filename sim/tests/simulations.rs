@@ -21,9 +21,9 @@ fn setup(seed: u64, engine: EngineMode, targets: &[(&str, u64)]) -> Setup {
         "seed": seed, "crash_rate": "6/min", "node_loss": "12/h", "evictions": "30/h", "slow_start": 10,
         "api_errors": 6, "api_latency": "15ms", "watch_drops": "3/min", "expiries": "1/min",
     }))
-    .expect("good weather keys");
+    .expect("fault settings should be valid");
     let spec = serde_json::json!({"spec": {"containers": [{"name": "main", "image": "worker:1"}]}});
-    let template = PodTemplate::from_value(spec).expect("a good template");
+    let template = PodTemplate::from_value(spec).expect("template should be valid");
     let mut templates = Templates::new();
     let mut group_specs = BTreeMap::new();
     for (group, target) in targets {
@@ -162,7 +162,7 @@ fn claims_are_neither_lost_nor_leaked_under_faults() {
 }
 
 #[test]
-#[ignore = "more of the same, for .ci/run"]
+#[ignore = "additional seeds; run by .ci/run"]
 fn fleet_converges_after_faults_with_more_seeds() {
     for seed in 1..3 {
         run_with_faults(seed, REGISTERING);

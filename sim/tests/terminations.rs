@@ -110,7 +110,11 @@ fn each_termination_table_row_is_produced_and_reported() {
                 assert_eq!(cause, Cause::Preempted);
             }
             When::Going | When::Finished | When::Either => {
-                assert!(!ways.is_empty(), "no story draws {}", end.name);
+                assert!(
+                    !ways.is_empty(),
+                    "no generated test case can produce {}",
+                    end.name
+                );
             }
         }
         for way in ways {

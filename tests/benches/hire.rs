@@ -28,7 +28,7 @@ const TOKEN: &str = "bench";
 async fn main() -> io::Result<ExitCode> {
     if !std::env::args().any(|arg| arg == "--bench") {
         // `cargo test --benches` only checks that the benchmark starts.
-        println!("measures only where cargo bench starts it");
+        println!("this benchmark only runs under cargo bench");
         return Ok(ExitCode::SUCCESS);
     }
     if assets().is_none() {

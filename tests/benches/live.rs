@@ -1,7 +1,8 @@
 //! Measures how many bytes a value keeps allocated, using a counting allocator.
 #![allow(
     unsafe_code,
-    reason = "an allocator is wrapped, the one that the simulator has; crates that do so cost what is measured beside more"
+    reason = "wraps the allocator that the simulator uses; existing crates for this add more overhead \
+         to the timings"
 )]
 
 use mimalloc::MiMalloc;

@@ -4,7 +4,7 @@
 //! Each line is `subject<TAB>figure<TAB>N<TAB>value<TAB>unit`, where the subject is `evenkeel`, or
 //! `floor` for the lower bound.
 
-#[allow(dead_code, reason = "each bench uses its part")]
+#[allow(dead_code, reason = "each benchmark uses only part of this module")]
 mod fleet;
 mod floor;
 mod live;
@@ -175,7 +175,7 @@ fn storm(n: u32, figures: &mut Figures) {
         fleet.register(ExecutorId::new(1, nth));
     }
     spent += time_controller(&mut fleet, failure_updates(n));
-    assert!(fleet.is_full(), "those that failed are replaced");
+    assert!(fleet.is_full(), "failed executors must be replaced");
     figures.add(n, "evenkeel", "storm", spent.as_secs_f64(), "s");
 
     let spent = time_floor(

@@ -1,7 +1,7 @@
 //! Measures the cost of one input, including all resulting decisions, with one or two cases for
 //! each family of rules.
 
-#[allow(dead_code, reason = "each bench uses its part")]
+#[allow(dead_code, reason = "each benchmark uses only part of this module")]
 mod fleet;
 
 use criterion::{BatchSize, Criterion};

@@ -65,7 +65,7 @@ impl BenchFleet {
     async fn grow(&mut self) {
         while self.started < self.target {
             let event = self.running.events.recv().await;
-            self.record(&event.expect("the fleet goes on"));
+            self.record(&event.expect("the fleet is running"));
         }
     }
 
@@ -147,11 +147,15 @@ async fn main() -> Result<(), Box<dyn Error>> {
         (verb, (count - before) as f64 / minutes)
     });
     println!(
-        "{minutes} min with one in a hundred lost each, a minute: {}",
+        "{minutes} min with 1% lost per minute; requests per minute: {}",
         format_calls(since)
     );
     for fleet in &fleets {
-        assert_eq!(fleet.current(), target, "all are made good");
+        assert_eq!(
+            fleet.current(),
+            target,
+            "all lost executors must be replaced"
+        );
     }
     let usage = Usage::of(std::process::id()).unwrap_or_default();
     println!(

@@ -165,7 +165,7 @@ impl ControlPlane {
         let dir = tempfile::Builder::new()
             .prefix("evenkeel-control-plane-")
             .tempdir();
-        let dir = dir.expect("a folder for the control plane");
+        let dir = dir.expect("failed to create the control plane's directory");
         let (etcd_port, port) = (free_port(), free_port());
         files::write(dir.path(), port);
         Self {
@@ -192,7 +192,11 @@ impl ControlPlane {
     /// # Panics
     /// Panics if the API server does not report a version.
     pub async fn minor_version(&self) -> u32 {
-        let version = self.admin().get("/version").await.expect("it answers");
+        let version = self
+            .admin()
+            .get("/version")
+            .await
+            .expect("the API server responds");
         let minor = version["minor"]
             .as_str()
             .and_then(|minor| minor.parse().ok());
@@ -516,7 +520,7 @@ impl ControlPlane {
             .env("HOME", self.dir.path())
             .env("NO_PROXY", "127.0.0.1")
             .output()
-            .expect("there is a shell");
+            .expect("failed to run sh");
         let [stdout, errors] = [output.stdout, output.stderr]
             .map(|bytes| String::from_utf8_lossy(&bytes).into_owned());
         let succeeded = output.status.success() && !errors.contains("Warning");
@@ -532,7 +536,7 @@ impl ControlPlane {
     async fn pause(&self, deadline: Instant, condition: &str) {
         assert!(
             Instant::now() < deadline,
-            "waited too long until {condition}\n{}",
+            "timed out waiting until {condition}\n{}",
             self.logs()
         );
         tokio::time::sleep(Duration::from_millis(50)).await;
@@ -570,14 +574,14 @@ impl Drop for ControlPlane {
 /// Copies a directory, replacing the destination if it exists.
 fn copy_dir(from: &Path, to: &Path) {
     if to.exists() {
-        std::fs::remove_dir_all(to).expect("our own folder");
+        std::fs::remove_dir_all(to).expect("failed to remove the destination directory");
     }
     let copied = std::process::Command::new("cp")
         .args(["-r".as_ref(), from, to])
         .status();
     assert!(
         copied.is_ok_and(|status| status.success()),
-        "{} is not copied",
+        "failed to copy {}",
         from.display()
     );
 }
@@ -585,5 +589,5 @@ fn copy_dir(from: &Path, to: &Path) {
 /// Returns a port that is currently unused.
 fn free_port() -> u16 {
     let listener = std::net::TcpListener::bind(("127.0.0.1", 0)).expect("a free port");
-    listener.local_addr().expect("its address").port()
+    listener.local_addr().expect("a local address").port()
 }

@@ -39,7 +39,7 @@ impl Engine {
     /// Panics if the fleet cannot be started.
     #[must_use]
     pub fn start(builder: FleetBuilder, cluster: impl Cluster) -> Self {
-        let running = builder.start(Arc::new(cluster)).expect("it starts");
+        let running = builder.start(Arc::new(cluster)).expect("the fleet starts");
         Self::spawn(running, None)
     }
 
@@ -50,7 +50,7 @@ impl Engine {
     #[must_use]
     pub fn start_with_events(builder: FleetBuilder, cluster: KubeCluster, pace: Pace) -> Self {
         let cluster = Arc::new(cluster);
-        let running = builder.start(cluster.clone()).expect("it starts");
+        let running = builder.start(cluster.clone()).expect("the fleet starts");
         let reporter = Reporter::start(cluster, None, &running.handle, pace);
         Self::spawn(running, Some(reporter))
     }
@@ -113,7 +113,7 @@ impl Engine {
         while !check(self) {
             assert!(
                 Instant::now() < deadline,
-                "waited {timeout:?} until {what}\n{:#?}\n{:#?}",
+                "timed out after {timeout:?} waiting until {what}\n{:#?}\n{:#?}",
                 self.status(),
                 self.lost()
             );
@@ -127,7 +127,7 @@ impl Engine {
     /// Panics on timeout.
     pub async fn wait_for_target(&self, timeout: Duration) {
         let at_target = |engine: &Self| engine.status().at_target;
-        self.wait_until("it is at its target", timeout, at_target)
+        self.wait_until("the fleet is at its target", timeout, at_target)
             .await;
     }
 
@@ -136,11 +136,11 @@ impl Engine {
     /// # Panics
     /// Panics on timeout.
     pub async fn shutdown(self, mode: Shutdown, timeout: Duration) {
-        self.handle.shutdown(mode).expect("it runs");
+        self.handle.shutdown(mode).expect("the fleet is running");
         let ended = tokio::time::timeout(timeout, self.task).await;
         ended
-            .unwrap_or_else(|_| panic!("waited {timeout:?} for its end"))
-            .expect("an orderly end");
+            .unwrap_or_else(|_| panic!("timed out after {timeout:?} waiting for shutdown"))
+            .expect("a clean shutdown");
     }
 }
 
@@ -172,7 +172,7 @@ async fn run(mut running: Running, mut reporter: Option<Reporter>, received: Arc
         };
         lock(&received).notices.push(notice);
     }
-    running.finished().await.expect("an orderly end");
+    running.finished().await.expect("a clean shutdown");
 }
 
 fn lock(received: &Mutex<Received>) -> std::sync::MutexGuard<'_, Received> {

@@ -56,7 +56,7 @@ use serde_json::Value;
 
 /// A concrete API request.
 #[derive(Clone, Debug)]
-#[allow(missing_docs, reason = "the requests are Kubernetes' own")]
+#[allow(missing_docs, reason = "the variants mirror Kubernetes requests")]
 pub enum Call {
     Create(Value),
     Get(String),

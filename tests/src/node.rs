@@ -30,7 +30,7 @@ impl Cluster {
         let kubeconfig = Kubeconfig::read_from(Self::kubeconfig()).expect("a kubeconfig");
         let config =
             Config::from_custom_kubeconfig(kubeconfig, &KubeConfigOptions::default()).await;
-        let mut config = config.expect("a usable one");
+        let mut config = config.expect("a valid kubeconfig");
         config.default_retry = false;
         config.read_timeout = None;
         let client = Client::try_from(config).expect("a client");
@@ -63,7 +63,7 @@ impl Cluster {
             .stdin(Stdio::null())
             .output()
             .await
-            .expect("there is a shell");
+            .expect("failed to run bash");
         let [stdout, errors] = [output.stdout, output.stderr]
             .map(|bytes| String::from_utf8_lossy(&bytes).into_owned());
         assert!(output.status.success(), "{line}: {stdout}{errors}");
@@ -77,7 +77,7 @@ impl Cluster {
     pub async fn create_namespace(&self, name: &str) {
         self.admin.create_namespace(name).await;
         let account = format!("/api/v1/namespaces/{name}/serviceaccounts/default");
-        crate::end_to_end::wait_until("it has a service account", TIMEOUT, async || {
+        crate::end_to_end::wait_until("the namespace has a service account", TIMEOUT, async || {
             self.admin.get(&account).await.is_ok()
         })
         .await;

@@ -141,7 +141,10 @@ impl Stage for KubeStage {
     async fn let_claim_go(&self, claim: &str) {
         let path = format!("{}/{claim}", self.claims());
         let patch = json!({"metadata": {"finalizers": []}});
-        self.admin.merge(&path, &patch).await.expect("let go");
+        self.admin
+            .merge(&path, &patch)
+            .await
+            .expect("finalizers removed");
     }
 
     async fn node(&self) -> String {

@@ -55,7 +55,7 @@ async fn serve(listener: TcpListener, tls: Arc<Mutex<TlsAcceptor>>) {
 #[tokio::test]
 async fn ca_file_is_reloaded_after_a_connection_failure() {
     let _ = rustls::crypto::ring::default_provider().install_default();
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a temporary directory");
     let authority = dir.path().join("ca.crt");
     let tls = Arc::new(Mutex::new(new_tls_acceptor(&authority)));
     let listener = TcpListener::bind(("127.0.0.1", 0)).await.expect("a port");
@@ -77,7 +77,7 @@ async fn ca_file_is_reloaded_after_a_connection_failure() {
         ..KubeOptions::default()
     };
     let cluster = KubeCluster::connect(&options, "demo").await;
-    let cluster = cluster.expect("a good kubeconfig");
+    let cluster = cluster.expect("a valid kubeconfig");
     assert_eq!(
         cluster.lease(LeaseRequest::Get).await,
         Err(LeaseError::Absent)

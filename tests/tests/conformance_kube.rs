@@ -31,7 +31,7 @@ fn main() {
     let trials = CASES.iter().enumerate().map(|(number, case)| {
         let (runtime, running, server) = (runtime.clone(), running.clone(), server.clone());
         let trial = Trial::test(format!("kube::{}", case.name), move || {
-            let plane = running.expect("not run where there is no control plane");
+            let plane = running.expect("cases are ignored without a control plane");
             let _shared;
             let _alone;
             if case.alone {
@@ -54,7 +54,7 @@ fn main() {
         let too_old = minor.is_some_and(|minor| minor < case.since);
         if too_old {
             eprintln!(
-                "SKIPPED kube::{}: Kubernetes has it since 1.{}",
+                "SKIPPED kube::{}: requires Kubernetes 1.{} or later",
                 case.name, case.since
             );
         }

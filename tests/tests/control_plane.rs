@@ -8,7 +8,10 @@ use std::time::{Duration, Instant};
 async fn wait_until(what: &str, mut check: impl AsyncFnMut() -> bool) {
     let deadline = Instant::now() + Duration::from_secs(60);
     while !check().await {
-        assert!(Instant::now() < deadline, "waited a minute until {what}");
+        assert!(
+            Instant::now() < deadline,
+            "timed out after a minute waiting until {what}"
+        );
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
 }
@@ -33,7 +36,7 @@ async fn pods_are_scheduled_run_and_collected_with_their_owner() {
         .await;
     let admin = plane.admin();
     let path = "/api/v1/namespaces/default/pods";
-    wait_until("the service account is there", async || {
+    wait_until("the service account exists", async || {
         admin
             .get("/api/v1/namespaces/default/serviceaccounts/default")
             .await
@@ -42,7 +45,7 @@ async fn pods_are_scheduled_run_and_collected_with_their_owner() {
     .await;
     let owner = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "owner"}});
     let owners = "/api/v1/namespaces/default/configmaps";
-    let owner = admin.post(owners, &owner).await.expect("made");
+    let owner = admin.post(owners, &owner).await.expect("created");
     for n in 0..20 {
         let pod = json!({
             "apiVersion": "v1", "kind": "Pod",
@@ -51,9 +54,9 @@ async fn pods_are_scheduled_run_and_collected_with_their_owner() {
             }]},
             "spec": {"containers": [{"name": "main", "image": "registry.example/worker:1"}]},
         });
-        admin.post(path, &pod).await.expect("made");
+        admin.post(path, &pod).await.expect("created");
     }
-    wait_until("all run", async || {
+    wait_until("all pods are running", async || {
         let pods = admin.get(path).await.expect("a list");
         phases(&pods) == ["Running"; 20]
     })
@@ -62,7 +65,7 @@ async fn pods_are_scheduled_run_and_collected_with_their_owner() {
         .delete(&format!("{owners}/owner"), &json!({}))
         .await
         .expect("deleted");
-    wait_until("all are collected", async || {
+    wait_until("all pods are garbage collected", async || {
         phases(&admin.get(path).await.expect("a list")).is_empty()
     })
     .await;

@@ -32,20 +32,20 @@ fn metadata() -> Metadata {
         .manifest_path(root)
         .other_options(offline)
         .exec()
-        .expect("cargo knows its packages")
+        .expect("cargo metadata succeeds")
 }
 
 /// Returns why a license expression is not acceptable, or `None` if it is.
 fn license_error(license: Option<&str>) -> Option<String> {
     let text = license.unwrap_or_default();
     let Ok(expression) = Expression::parse_mode(text, ParseMode::LAX) else {
-        return Some(format!("{text:?} is no licence expression"));
+        return Some(format!("{text:?} is not a valid license expression"));
     };
     let allowed = expression.evaluate(|requirement| {
         let id = requirement.license.id();
         id.is_some_and(|id| ALLOWED.contains(&id.name))
     });
-    (!allowed).then(|| format!("{text:?} is not among those allowed"))
+    (!allowed).then(|| format!("{text:?} is not an allowed license"))
 }
 
 #[test]
@@ -101,7 +101,7 @@ fn no_dependency_exceeds_the_minimum_rust_version() {
     let msrv = members[0]
         .rust_version
         .clone()
-        .expect("the workspace has one");
+        .expect("the workspace sets rust-version");
     for package in &members {
         assert_eq!(
             package.rust_version.as_ref(),
@@ -124,7 +124,10 @@ fn no_dependency_exceeds_the_minimum_rust_version() {
     for page in ["README.md", "docs/quick-start.md", "docs/compatibility.md"] {
         let path = format!("{}/../{page}", env!("CARGO_MANIFEST_DIR"));
         let text = std::fs::read_to_string(path).expect("the page");
-        assert!(text.contains(&expected), "{page} does not say {expected}");
+        assert!(
+            text.contains(&expected),
+            "{page} does not mention {expected}"
+        );
     }
 }
 
@@ -148,7 +151,7 @@ fn dependencies_point_inwards() {
             .packages
             .iter()
             .find(|package| package.name.as_str() == name);
-        workspace_dependencies(package.expect("is in the workspace"))
+        workspace_dependencies(package.expect("a workspace package"))
     };
     assert_eq!(dependencies_of("evenkeel-core"), Vec::<&str>::new());
     assert_eq!(dependencies_of("evenkeel-api"), ["evenkeel-core"]);

@@ -31,15 +31,15 @@ impl Pod {
     async fn prepare(plane: &ControlPlane, admin: &Admin) -> Self {
         let path = "/apis/apps/v1/namespaces/engines/deployments/driver";
         let spec = admin.get(path).await.expect("a Deployment")["spec"]["template"]["spec"].take();
-        let root = tempfile::tempdir().expect("a folder");
+        let root = tempfile::tempdir().expect("a temporary directory");
         for mount in list(&spec["containers"][0]["volumeMounts"]) {
             let volumes = list(&spec["volumes"]);
             let volume = volumes.iter().find(|item| item["name"] == mount["name"]);
-            let volume = volume.expect("what is mounted is there");
+            let volume = volume.expect("every mount has a volume");
             let dir = root
                 .path()
                 .join(text(&mount["mountPath"]).trim_start_matches('/'));
-            std::fs::create_dir_all(&dir).expect("a folder");
+            std::fs::create_dir_all(&dir).expect("a directory");
             for (name, content) in content(admin, volume).await {
                 std::fs::write(dir.join(name), content).expect("a file");
             }
@@ -136,7 +136,7 @@ fn list(value: &Value) -> &[Value] {
 fn text(value: &Value) -> &str {
     value
         .as_str()
-        .unwrap_or_else(|| panic!("{value} is no text"))
+        .unwrap_or_else(|| panic!("{value} is not a string"))
 }
 
 async fn names(admin: &Admin, path: &str) -> Vec<String> {
@@ -178,7 +178,7 @@ async fn driver_deployment_from_install_to_deletion() {
     let page = workspace().join("docs/kubernetes.md");
     let page = std::fs::read_to_string(page).expect("the page");
     let commands = page.split("```").find_map(|part| part.strip_prefix("sh\n"));
-    for command in commands.expect("commands to begin with").lines() {
+    for command in commands.expect("the page has a shell block").lines() {
         // There is no registry to push an image to.
         if !command.starts_with("docker ") {
             eprint!("{}", plane.shell(command));
@@ -209,7 +209,7 @@ async fn driver_deployment_from_install_to_deletion() {
     let token = pod.file("/etc/evenkeel-token/token");
     let explain = Command::new().args(["explain", &url, "--token-file", &token]);
     wait_until(
-        "who has the token is told that all is well",
+        "explain with the token reports the fleet at its target",
         TIMEOUT,
         async || {
             let output = explain.clone().run(TIMEOUT).await.text();
@@ -229,11 +229,11 @@ async fn driver_deployment_from_install_to_deletion() {
     );
     let mut driver = pod.start();
     driver
-        .wait_for_line("they are adopted", TIMEOUT, |line| {
+        .wait_for_line("the executors are adopted", TIMEOUT, |line| {
             line.text.contains("adopted 1-3 (workers)")
         })
         .await;
-    wait_until("it leads the fleet", TIMEOUT, async || {
+    wait_until("the new driver leads the fleet", TIMEOUT, async || {
         pod.probe_succeeds("readinessProbe").await
     })
     .await;
@@ -243,14 +243,14 @@ async fn driver_deployment_from_install_to_deletion() {
     let fleet_events = list(&events["items"])
         .iter()
         .filter(|item| item["reportingComponent"] == "evenkeel");
-    assert_eq!(fleet_events.count(), 0, "nothing was wrong");
+    assert_eq!(fleet_events.count(), 0, "a healthy fleet emits no Events");
 
     eprint!("{}", plane.shell("kubectl delete -k examples/kubernetes"));
     // Stop the driver as the kubelet would, since its pod is deleted with the Deployment. Any pods
     // that it still creates are garbage collected too.
     driver.signal(Signal::TERM);
     driver.wait_with_output(TIMEOUT).await;
-    wait_until("nothing runs any more", TIMEOUT, async || {
+    wait_until("no pods are left", TIMEOUT, async || {
         names(&admin, &format!("{CORE}/pods")).await.is_empty()
     })
     .await;

@@ -46,7 +46,7 @@ fn env_number(name: &str, default: u32) -> u32 {
     let value = std::env::var(name);
     let parse = |text: String| {
         text.parse()
-            .unwrap_or_else(|_| panic!("{name}={text} is no number"))
+            .unwrap_or_else(|_| panic!("{name}={text} is not a valid number"))
     };
     value.map_or(default, parse)
 }
@@ -55,7 +55,7 @@ fn env_number(name: &str, default: u32) -> u32 {
 fn difference(ops: &[Op], real: &[Value], fake: &[Value]) -> Option<String> {
     let nth = (0..ops.len()).find(|nth| real[*nth] != fake[*nth])?;
     Some(format!(
-        "request {nth}, {:?}\nis answered {:#}\nbut by the fake {:#}",
+        "request {nth}, {:?}\nreal response: {:#}\nfake response: {:#}",
         ops[nth], real[nth], fake[nth]
     ))
 }
@@ -71,7 +71,7 @@ struct Recording<T> {
 }
 
 fn load_recordings<T: DeserializeOwned>(path: &str) -> Vec<Recording<T>> {
-    let text = std::fs::read_to_string(path).expect("what was kept");
+    let text = std::fs::read_to_string(path).expect("the recordings");
     let lines = text.lines().map(serde_json::from_str);
     lines.collect::<Result<_, _>>().expect("JSON lines")
 }
@@ -132,14 +132,14 @@ async fn planted_bugs_are_detected() {
             let server = FakeServer::default();
             run(ops, &mut BuggyServer { server, bug }).await
         });
-        assert!(found.await, "{bug:?} changes nothing");
+        assert!(found.await, "planted bug {bug:?} was not detected");
     }
     for bug in SiteBug::ALL {
         let found = differs(&recorded_steps, async |steps| {
             let site = FakeSite::default();
             apply_steps(steps, &mut BuggySite { site, bug }).await
         });
-        assert!(found.await, "{bug:?} changes nothing");
+        assert!(found.await, "planted bug {bug:?} was not detected");
     }
     let cases = load_recordings::<HistoryCase>(HISTORY);
     for (past, mistaken) in history::PLANTED_BUGS {
@@ -157,7 +157,7 @@ async fn planted_bugs_are_detected() {
         });
         assert!(
             found.await,
-            "{past:?} taken for {mistaken:?} changes nothing"
+            "replacing {past:?} with {mistaken:?} was not detected"
         );
     }
 }
@@ -199,7 +199,7 @@ async fn history_matches_a_real_server() {
         let fake = history::run_on_fake(&inputs[0]).await;
         if let Some(nth) = (0..results.len()).find(|nth| results[*nth] != fake[*nth]) {
             different.push(format!(
-                "{inputs:?}\nrequest {nth} is answered {:#}\nbut by the fake {:#}",
+                "{inputs:?}\nrequest {nth}, real response: {:#}\nfake response: {:#}",
                 results[nth], fake[nth]
             ));
         }
@@ -210,7 +210,7 @@ async fn history_matches_a_real_server() {
 /// Regenerates the recordings, keeping only the random sequences for which a real control plane
 /// shows a new kind of result.
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "writes the files in tests/fidelity anew"]
+#[ignore = "regenerates the files in tests/fidelity"]
 async fn keep() {
     let plane = ControlPlane::builder().start().await;
     let mut runner = TestRunner::deterministic();
@@ -230,7 +230,7 @@ async fn keep() {
     let plane = full_control_plane().await;
     let mut new = NovelRecordings::default();
     for nth in 0..env_number("FIDELITY_SITES", 100) {
-        let inputs = steps().new_tree(&mut runner).expect("deeds").current();
+        let inputs = steps().new_tree(&mut runner).expect("steps").current();
         let mut real = KubeSite::new(&plane, &format!("f-{nth}")).await;
         let results = match compare_steps(&inputs, &mut real).await {
             Ok(results) => results,
@@ -245,7 +245,7 @@ async fn keep() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "writes tests/fidelity/history.jsonl anew"]
+#[ignore = "regenerates tests/fidelity/history.jsonl"]
 async fn keep_history() {
     let history = record_history().await;
     let lines = history
@@ -396,7 +396,7 @@ async fn compare_steps(steps: &[Step], real: &mut KubeSite) -> Result<Vec<Value>
         }
         if actual != expected {
             return Err(format!(
-                "deed {nth}, {step:?}\ncomes to {actual:#}\nbut on the fake {expected:#}"
+                "step {nth}, {step:?}\nreal state: {actual:#}\nfake state: {expected:#}"
             ));
         }
         all.push(actual);

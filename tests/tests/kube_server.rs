@@ -33,10 +33,10 @@ const CHECKS: &[(&str, Check)] = &[
     ("webhooks", |plane| Box::pin(webhooks(plane))),
     ("dry_run", |plane| Box::pin(dry_run(plane))),
     ("namespaces", |plane| Box::pin(namespaces(plane))),
-    ("rights", |plane| Box::pin(permissions(plane))),
+    ("permissions", |plane| Box::pin(permissions(plane))),
     ("version", |plane| Box::pin(version(plane))),
     ("too_large", |plane| Box::pin(too_large(plane))),
-    ("credentials_anew", |plane| {
+    ("credential_reload", |plane| {
         Box::pin(credential_reload(plane))
     }),
     ("probe", |plane| Box::pin(probe(plane))),
@@ -59,7 +59,7 @@ fn main() {
         .map(|(name, check)| {
             let (runtime, running) = (runtime.clone(), running.clone());
             Trial::test(*name, move || {
-                let plane = running.expect("not run where there is no control plane");
+                let plane = running.expect("checks are ignored without a control plane");
                 runtime.block_on(check(&plane));
                 Ok(())
             })
@@ -262,9 +262,9 @@ async fn dry_run(plane: &ControlPlane) {
         claim: None,
     };
     let executor = ExecutorId::new(1, 1);
-    let ordinary = short.ordinary().expect("good");
-    let restricted_variant = ordinary.where_restricted().expect("it has one");
-    let restricted = short.restricted().expect("good");
+    let ordinary = short.ordinary().expect("a valid template");
+    let restricted_variant = ordinary.where_restricted().expect("a restricted variant");
+    let restricted = short.restricted().expect("a valid template");
     for (name, mode) in [
         ("dry-enforced", "enforce"),
         ("dry-warned", "warn"),
@@ -280,7 +280,7 @@ async fn dry_run(plane: &ControlPlane) {
         let cluster = cluster(plane, name);
         let dry_run_result = async |template: &PodTemplate| {
             let result = cluster.dry_run(template.manifest(&context, executor)).await;
-            let result = result.expect("an answer");
+            let result = result.expect("a response");
             let refused = result.refused.map(|refused| refused.message);
             (refused, result.warnings)
         };
@@ -302,12 +302,15 @@ async fn dry_run(plane: &ControlPlane) {
             "{refusals:?} {warnings:?}"
         );
         assert_eq!((refusals.len(), warnings.len()), expected);
-        let listing = cluster.list(ListWish::default()).await.expect("a listing");
-        assert_eq!(listing.pods, [], "nothing was made");
+        let listing = cluster.list(ListWish::default()).await.expect("a list");
+        assert_eq!(listing.pods, [], "a dry run creates nothing");
     }
     let user = connect(plane.kubeconfig_for("nobody-much")).await;
     let result = user.dry_run(ordinary.manifest(&context, executor)).await;
-    let refused = result.expect("an answer").refused.expect("no right");
+    let refused = result
+        .expect("a response")
+        .refused
+        .expect("a permission error");
     assert!(refused.message.contains("cannot create resource"));
 }
 
@@ -330,9 +333,9 @@ async fn namespaces(plane: &ControlPlane) {
     });
     let lease = cluster(plane, "no-such").lease(lease).await;
     let missing = LeaseError::Failed(Failure::Server(404));
-    assert_eq!(lease, Err(missing), "there is no lease either");
+    assert_eq!(lease, Err(missing), "no lease can be created either");
     let listing = cluster(plane, "no-such").list(ListWish::default()).await;
-    assert!(listing.expect("an empty listing").pods.is_empty());
+    assert!(listing.expect("an empty list").pods.is_empty());
 }
 
 async fn connect(kubeconfig: PathBuf) -> KubeCluster {
@@ -346,7 +349,10 @@ async fn connect(kubeconfig: PathBuf) -> KubeCluster {
 
 async fn permissions(plane: &ControlPlane) {
     let cluster = connect(plane.kubeconfig_for("nobody-much")).await;
-    cluster.probe().await.expect("anybody may ask");
+    cluster
+        .probe()
+        .await
+        .expect("the probe needs no permissions");
     assert_refused(
         &create(&cluster, &pod("a")).await,
         Refusal::NotPermitted,
@@ -380,7 +386,7 @@ async fn permissions(plane: &ControlPlane) {
     // This is how an older server responds to a subresource that it does not have.
     let path = "/api/v1/namespaces/default/pods/a/no-such";
     let unknown = plane.admin().merge(path, &json!({})).await;
-    let unknown = unknown.expect_err("there is none");
+    let unknown = unknown.expect_err("the subresource does not exist");
     let expected_text = "the server could not find the requested resource";
     assert_eq!((unknown.code, &*unknown.message), (404, expected_text));
     let from = evenkeel::core::Revision::new(1).expect("not 0");
@@ -418,7 +424,7 @@ async fn version(plane: &ControlPlane) {
         let mut pod = pod("a");
         pod["spec"][field] = value;
         let template = json!({"spec": pod["spec"]});
-        let template = PodTemplate::from_value(template).expect("a good template");
+        let template = PodTemplate::from_value(template).expect("a valid template");
         let unsupported = lacks(&version, &config, [(&group, &template)]);
         (template, unsupported)
     };
@@ -429,7 +435,7 @@ async fn version(plane: &ControlPlane) {
     ] {
         let (template, unsupported) = with_field(field, value);
         let manifest = template.manifest(&context, ExecutorId::new(1, 1));
-        let result = cluster.dry_run(manifest).await.expect("an answer");
+        let result = cluster.dry_run(manifest).await.expect("a response");
         let expected_text = format!("unknown field \"spec.{field}\"");
         let refused = result.refused.as_ref();
         let refused = refused.is_some_and(|item| item.message.contains(&expected_text));
@@ -453,7 +459,7 @@ async fn version(plane: &ControlPlane) {
         assert!(matches!(created, Outcome::Done { .. }), "{created:?}");
         let bound = admin.bind("version", &name, "of-a-zone").await;
         bound.expect("bound");
-        cluster.list(ListWish::default()).await.expect("a listing");
+        cluster.list(ListWish::default()).await.expect("a list");
         if cluster.zone_of("of-a-zone").is_some() {
             break;
         }
@@ -478,7 +484,7 @@ async fn credential_reload(plane: &ControlPlane) {
     assert_ne!(good, bad);
     std::fs::write(&path, bad).expect("written");
     let cluster = connect(path.clone()).await;
-    let error = cluster.probe().await.expect_err("not let in");
+    let error = cluster.probe().await.expect_err("the token is rejected");
     assert!(
         matches!(error, ConnectError::Unauthorized { .. }),
         "{error}"
@@ -504,7 +510,11 @@ async fn probe(plane: &ControlPlane) {
     let path = plane.kubeconfig().with_file_name("kubeconfig-elsewhere");
     let probe_error = async |config: &Value| {
         std::fs::write(&path, config.to_string()).expect("written");
-        connect(path.clone()).await.probe().await.expect_err("no")
+        connect(path.clone())
+            .await
+            .probe()
+            .await
+            .expect_err("the probe fails")
     };
     // A CA that did not sign the server's certificate.
     let cluster = &mut config["clusters"][0]["cluster"];
@@ -530,8 +540,10 @@ async fn kubeconfigs(plane: &ControlPlane) {
     if should_skip_without_kubectl("kubeconfigs") {
         return;
     }
-    let kubectl = assets().expect("it is there").join("kubectl");
-    let home = tempfile::tempdir().expect("a folder");
+    let kubectl = assets()
+        .expect("the control plane binaries")
+        .join("kubectl");
+    let home = tempfile::tempdir().expect("a temporary directory");
     let authority = std::fs::read_to_string(plane.kubeconfig().with_file_name("ca.crt"));
     let server = format!("https://127.0.0.1:{}", plane.port());
     let substitutions = cases::Words {
@@ -543,7 +555,7 @@ async fn kubeconfigs(plane: &ControlPlane) {
     let table = cases::table().cases;
     let mut dirs = Vec::new();
     for (number, case) in table.iter().enumerate() {
-        let dir = tempfile::tempdir().expect("a folder");
+        let dir = tempfile::tempdir().expect("a temporary directory");
         let list = case.write(dir.path(), &substitutions);
         let kubectl_run = Command::new(&kubectl)
             .args(["get", "pods", "--request-timeout=20s", "-l"])
@@ -557,7 +569,7 @@ async fn kubeconfigs(plane: &ControlPlane) {
             .kill_on_drop(true)
             .output();
         let ended = tokio::time::timeout(Duration::from_secs(60), kubectl_run).await;
-        ended.expect("in time").expect("it runs");
+        ended.expect("kubectl exits in time").expect("kubectl runs");
         // A list of files can only be given through the environment.
         if case.list.is_none() {
             let options = KubeOptions {
@@ -573,9 +585,11 @@ async fn kubeconfigs(plane: &ControlPlane) {
     // Requests are logged after their response, so all earlier ones are logged once this one is.
     let last = plane.admin().get("/api/v1/namespaces/last/pods").await;
     last.expect("a list");
-    wait_until("the log has all", Duration::from_secs(60), async || {
-        plane.audit().iter().any(|item| item.namespace() == "last")
-    })
+    wait_until(
+        "the audit log is complete",
+        Duration::from_secs(60),
+        async || plane.audit().iter().any(|item| item.namespace() == "last"),
+    )
     .await;
     let audit = plane.audit();
     let mut mismatches = Vec::new();
@@ -606,9 +620,11 @@ async fn kubeconfigs(plane: &ControlPlane) {
 
 /// Checks the table of proxy settings against kubectl's own proxy selection. No request is sent.
 async fn proxies() {
-    let program = assets().expect("it is there").join("control-plane");
+    let program = assets()
+        .expect("the control plane binaries")
+        .join("control-plane");
     if !program.exists() {
-        return eprintln!("SKIPPED proxies: the control plane is of another build");
+        return eprintln!("SKIPPED proxies: the control plane was not built by build.sh");
     }
     for case in cases::table().proxies {
         let mut command = Command::new(&program);
@@ -616,9 +632,15 @@ async fn proxies() {
         let variables = case
             .iter()
             .filter(|(name, _)| !["to", "of"].contains(&&***name));
-        let output = command.envs(variables).output().await.expect("it runs");
+        let output = command
+            .envs(variables)
+            .output()
+            .await
+            .expect("the program runs");
         if !output.status.success() {
-            return eprintln!("SKIPPED proxies: the control plane was built without them");
+            return eprintln!(
+                "SKIPPED proxies: the control plane was built without the proxy-of command"
+            );
         }
         let proxy = String::from_utf8_lossy(&output.stdout).trim().to_owned();
         assert_eq!(proxy, case["of"], "{case:?}");
@@ -692,7 +714,7 @@ async fn counts(plane: &ControlPlane) {
     create(&cluster, &pod("a")).await;
     create(&cluster, &pod("a")).await;
     create(&cluster, &pod("No_Name")).await;
-    cluster.list(ListWish::default()).await.expect("a listing");
+    cluster.list(ListWish::default()).await.expect("a list");
     let name = "a".into();
     let (uid, revision) = (None, None);
     let request = Request::Delete {

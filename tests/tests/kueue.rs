@@ -60,7 +60,9 @@ async fn assert_lost(
 ) {
     *known += more;
     let all = |engine: &Engine| losses(engine).len() >= *known;
-    engine.wait_until("they are lost", TIMEOUT, all).await;
+    engine
+        .wait_until("the executors are lost", TIMEOUT, all)
+        .await;
     let all = losses(engine);
     assert_eq!(all.len(), *known, "{all:?}");
     let mut newest = all[*known - more..].iter();
@@ -70,7 +72,7 @@ async fn assert_lost(
 /// Starts a cluster with Kueue, or returns `None` if Kueue has not been built.
 async fn with_kueue() -> Option<ControlPlane> {
     if !ControlPlane::has_kueue() {
-        eprintln!("SKIPPED kueue: it is not built");
+        eprintln!("SKIPPED kueue: Kueue has not been built");
         return None;
     }
     let builder = ControlPlane::builder().scheduler(true).kwok_nodes(1);
@@ -82,7 +84,10 @@ async fn with_kueue() -> Option<ControlPlane> {
 async fn wait_until(what: &str, mut check: impl AsyncFnMut() -> bool) {
     let deadline = Instant::now() + TIMEOUT;
     while !check().await {
-        assert!(Instant::now() < deadline, "waited a minute until {what}");
+        assert!(
+            Instant::now() < deadline,
+            "timed out after a minute waiting until {what}"
+        );
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
 }
@@ -95,13 +100,13 @@ async fn a_fleet_larger_than_its_quota() {
     };
     let queue = plane.add_queue("default", "team", 3).await;
     let admin = plane.admin();
-    let template = PodTemplate::from_value(worker()).expect("a good template");
+    let template = PodTemplate::from_value(worker()).expect("a valid template");
     let fleet = Fleet::builder("demo").group("a", 5, template);
     let cluster = KubeCluster::from_client(plane.client(), "default", "demo");
     let engine = Engine::start(fleet, cluster);
     let mut lost = 0;
     wait_for_counts(&engine, 3, 2).await;
-    let reasons = engine.handle.reasons().await.expect("it runs");
+    let reasons = engine.handle.reasons().await.expect("the fleet is running");
     let reasons_text = format!("{:?}", reasons["a"]);
     assert!(
         reasons_text.contains("queued in `team` (Kueue)"),
@@ -109,7 +114,7 @@ async fn a_fleet_larger_than_its_quota() {
     );
 
     // Queued executors are removed first, and immediately.
-    engine.handle.scale("a", 3).expect("it runs");
+    engine.handle.scale("a", 3).expect("the fleet is running");
     let start = Instant::now();
     engine.wait_for_target(TIMEOUT).await;
     assert!(start.elapsed() < Duration::from_secs(10));
@@ -122,7 +127,7 @@ async fn a_fleet_larger_than_its_quota() {
     let _ = plane.shell(&patch(&format!(
         r#"[{{"op": "replace", "path": "{path}", "value": 2}}]"#
     )));
-    engine.handle.scale("a", 4).expect("it runs");
+    engine.handle.scale("a", 4).expect("the fleet is running");
     wait_for_counts(&engine, 3, 1).await;
 
     // A stopped queue evicts all admitted pods.
@@ -134,23 +139,20 @@ async fn a_fleet_larger_than_its_quota() {
     wait_for_counts(&engine, 0, 4).await;
     let end = Some("evicted_by_queue");
     assert_lost(&engine, &mut lost, 3, Cause::Evicted, end).await;
-    admin
-        .merge(&queue, &stop("None"))
-        .await
-        .expect("it goes on");
+    admin.merge(&queue, &stop("None")).await.expect("resumed");
     wait_for_counts(&engine, 2, 2).await;
 
     // A pod with a higher priority preempts an executor.
     let class = json!({"apiVersion": "kueue.x-k8s.io/v1beta2", "kind": "WorkloadPriorityClass",
         "metadata": {"name": "high"}, "value": 1000, "description": ""});
     let classes = "/apis/kueue.x-k8s.io/v1beta2/workloadpriorityclasses";
-    admin.post(classes, &class).await.expect("made");
+    admin.post(classes, &class).await.expect("created");
     let mut other = worker();
     (other["apiVersion"], other["kind"]) = (json!("v1"), json!("Pod"));
     other["metadata"]["name"] = json!("other");
     other["metadata"]["labels"]["kueue.x-k8s.io/priority-class"] = json!("high");
     let pods = "/api/v1/namespaces/default/pods";
-    admin.post(pods, &other).await.expect("made");
+    admin.post(pods, &other).await.expect("created");
     wait_for_counts(&engine, 1, 3).await;
     let end = Some("preempted_by_queue");
     assert_lost(&engine, &mut lost, 1, Cause::Preempted, end).await;
@@ -181,15 +183,15 @@ async fn executors_of_a_queued_driver() {
     (driver["apiVersion"], driver["kind"]) = (json!("v1"), json!("Pod"));
     driver["metadata"]["name"] = json!("driver");
     let pods = "/api/v1/namespaces/default/pods";
-    let created = admin.post(pods, &driver).await.expect("made");
+    let created = admin.post(pods, &driver).await.expect("created");
     let gates = &created["spec"]["schedulingGates"];
     assert_eq!(gates[0]["name"], "kueue.x-k8s.io/admission", "{created}");
     let path = format!("{pods}/driver");
-    let phase = async || admin.get(&path).await.expect("it is there")["status"]["phase"].clone();
+    let phase = async || admin.get(&path).await.expect("the pod exists")["status"]["phase"].clone();
     tokio::time::sleep(Duration::from_secs(2)).await;
     assert_eq!(phase().await, "Pending");
     let resumed = admin.merge(&queue, &stop("None")).await;
-    resumed.expect("it goes on");
+    resumed.expect("resumed");
     wait_until("the driver runs", async || phase().await == "Running").await;
 
     // From here on, the test acts as the driver in that pod.
@@ -199,8 +201,11 @@ async fn executors_of_a_queued_driver() {
         kind: "Pod".into(),
         name: "driver".into(),
     };
-    let owner = cluster.resolve_owner(&owner).await.expect("it is there");
-    let template = PodTemplate::from_value(worker()).expect("a good template");
+    let owner = cluster
+        .resolve_owner(&owner)
+        .await
+        .expect("the owner exists");
+    let template = PodTemplate::from_value(worker()).expect("a valid template");
     let fleet = Fleet::builder("demo").group("a", 4, template).owner(owner);
     let engine = Engine::start(fleet, cluster);
     wait_for_counts(&engine, 2, 2).await;
@@ -217,8 +222,9 @@ async fn executors_of_a_queued_driver() {
     engine.shutdown(Shutdown::Leave, TIMEOUT).await;
     let deleted = admin.delete(&path, &json!({})).await;
     deleted.expect("deleted");
-    wait_until("they are collected with it", async || {
-        admin.get(pods).await.expect("a list")["items"] == json!([])
-    })
+    wait_until(
+        "the executors are garbage collected with the driver",
+        async || admin.get(pods).await.expect("a list")["items"] == json!([]),
+    )
     .await;
 }

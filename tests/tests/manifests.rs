@@ -14,7 +14,7 @@ async fn get_as_driver(client: &kube::Client, path: &str) -> http::Response<Body
         .header("Impersonate-Group", "system:serviceaccounts")
         .body(Body::empty());
     let response = client.send(request.expect("a path")).await;
-    response.expect("an answer, if only that it may not")
+    response.expect("a response, even if it is a rejection")
 }
 
 /// Returns the UID of the FlowSchema that the API server applies to a driver's request.
@@ -36,9 +36,13 @@ async fn lease_requests_use_their_own_flow_schema() {
     let created = client
         .send(created.expect("a path"))
         .await
-        .expect("an answer");
+        .expect("a response");
     let status = created.status();
-    let body = created.into_body().collect().await.expect("all of it");
+    let body = created
+        .into_body()
+        .collect()
+        .await
+        .expect("a complete body");
     let schema: Value = serde_json::from_slice(&body.to_bytes()).expect("JSON");
     assert!(status.is_success(), "{schema}");
     let uid = schema["metadata"]["uid"].as_str().expect("a UID");
@@ -48,7 +52,7 @@ async fn lease_requests_use_their_own_flow_schema() {
     while schema_of(&client, lease).await != uid {
         assert!(
             Instant::now() < deadline,
-            "the API server does not go by it"
+            "the API server does not apply the FlowSchema"
         );
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
@@ -82,7 +86,10 @@ async fn driver_has_the_permissions_of_its_role() {
         .status()
         != 200
     {
-        assert!(Instant::now() < deadline, "it may not list pods");
+        assert!(
+            Instant::now() < deadline,
+            "the driver is not allowed to list pods"
+        );
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
     for forbidden_path in [

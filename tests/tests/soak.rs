@@ -130,7 +130,7 @@ impl Soak<'_> {
         let fault = FAULTS[self.random.usize(..FAULTS.len())];
         let duration = Duration::from_millis(self.random.u64(500..5000));
         *self.faults.entry(fault).or_default() += 1;
-        eprintln!("{} wanted, {fault:?}, {duration:?}", self.target);
+        eprintln!("target {}, {fault:?}, {duration:?}", self.target);
         match fault {
             SoakFault::Cut => self.with_link_fault(Fault::Cut, duration).await,
             SoakFault::Slow => {
@@ -186,7 +186,7 @@ impl Soak<'_> {
         while !self.is_healthy() {
             assert!(
                 start.elapsed() < RECOVERY_TIMEOUT,
-                "not well in time: {} wanted, {} pods, {} live\n{}",
+                "did not recover in time: target {}, {} pods, {} live\n{}",
                 self.target,
                 self.fleet.observer.pods(),
                 self.fleet.observer.live(),
@@ -195,12 +195,15 @@ impl Soak<'_> {
             sleep(Duration::from_millis(50)).await;
         }
         let pods = self.fleet.pods().await.len();
-        assert_eq!(pods as u64, self.target, "by a listing");
+        assert_eq!(pods as u64, self.target, "pod count from a fresh list");
         let unexplained = self.unexplained_loss(&self.engine.out());
-        assert_eq!(unexplained, None, "lost, and no fault killed it");
-        let usage = Usage::of(self.engine.pid()).expect("it runs");
+        assert_eq!(
+            unexplained, None,
+            "an executor was lost that no fault killed"
+        );
+        let usage = Usage::of(self.engine.pid()).expect("the engine is running");
         eprintln!(
-            "{} executors after {:.1} s of calm; {} faults so far; {} KiB resident, {} files",
+            "{} executors after {:.1} s of recovery; {} faults so far; {} KiB resident, {} files",
             self.target,
             start.elapsed().as_secs_f64(),
             self.faults.values().sum::<u32>(),
@@ -247,7 +250,9 @@ impl Soak<'_> {
         let faults: u32 = self.faults.values().sum();
         let requests = requests(&audit, &self.fleet.name, start);
         eprintln!(
-            "soak: {minutes} minutes, {faults} faults {:?}; {} pods made, {} started, {lost} told lost, {} of them killed by faults; left {}, doubled {}; requests {requests:?}",
+            "soak: {minutes} minutes, {faults} faults {:?}; {} pods created, {} started, {lost} \
+             reported lost, {} of them killed by faults; {} left over, {} duplicates; requests \
+             {requests:?}",
             self.faults,
             creates.len(),
             started.count(),

@@ -31,7 +31,7 @@ pub struct Claim {
 /// A claim's `spec`.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
-#[allow(missing_docs, reason = "the fields are Kubernetes' own")]
+#[allow(missing_docs, reason = "the fields mirror the Kubernetes API")]
 pub struct ClaimSpec {
     pub access_modes: Vec<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -105,10 +105,18 @@ mod tests {
             "status": {"phase": "Bound"},
         }));
         assert!(complete.is_of("f") && !complete.is_of("g"));
-        assert_eq!(complete.taken("f"), Outcome::Exists(None), "it is going");
+        assert_eq!(
+            complete.taken("f"),
+            Outcome::Exists(None),
+            "the claim is being deleted"
+        );
         let mut live = complete.clone();
         live.metadata.deletion_timestamp = None;
-        assert_eq!(live.taken("g"), Outcome::Exists(None), "a stranger's");
+        assert_eq!(
+            live.taken("g"),
+            Outcome::Exists(None),
+            "the claim belongs to another fleet"
+        );
         let (revision, uid) = ("7".parse().ok(), Some("u".into()));
         assert_eq!(live.taken("f"), Outcome::Done { revision, uid });
         let view = complete.view(now).expect("a view");

@@ -56,7 +56,7 @@ pub fn pod(
         })
         .map_err(|trouble| {
             let name = name_in(json);
-            tracing::warn!(pod = %name, trouble, "a pod did not decode");
+            tracing::warn!(pod = %name, trouble, "failed to decode a pod");
             name
         })
 }
@@ -72,7 +72,7 @@ pub fn claim(json: &[u8], server_now: Timestamp) -> Result<ClaimView, Name> {
         return Ok(view);
     }
     let name = name_in(json);
-    tracing::warn!(claim = %name, "a claim did not decode");
+    tracing::warn!(claim = %name, "failed to decode a claim");
     Err(name)
 }
 
@@ -127,7 +127,7 @@ pub fn event(line: &[u8], fleet: &str, server_now: Timestamp, known: &mut Known)
         return WatchEvent::Left(view);
     }
     let Ok(event) = serde_json::from_slice::<Event<&RawValue>>(line) else {
-        tracing::warn!("a line of the watch is no event");
+        tracing::warn!("a line of the watch stream is not a valid event");
         return WatchEvent::Undecodable("(unnamed)".into());
     };
     let json = event.object.get().as_bytes();
@@ -207,7 +207,7 @@ mod tests {
         r#"{"kind":"Pod","metadata":{"name":"p","uid":"u","resourceVersion":"7","labels":null}}"#;
 
     fn revision(n: u64) -> Revision {
-        Revision::new(n).expect("not 0")
+        Revision::new(n).expect("the revision should be non-zero")
     }
 
     #[test]

@@ -96,7 +96,7 @@ mod tests {
                 let pushed = items.push(chunk, &mut |item| {
                     found.push(serde_json::from_slice(item).expect("a whole item"));
                 });
-                pushed.expect("short");
+                pushed.expect("the input should be within the size limit");
             }
         }
         (

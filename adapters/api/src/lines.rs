@@ -65,7 +65,9 @@ mod tests {
             for size in 1..=text.len() {
                 let (mut lines, mut seen) = (Lines::default(), Vec::new());
                 for chunk in text.chunks(size) {
-                    lines.push(chunk).expect("short");
+                    lines
+                        .push(chunk)
+                        .expect("the input should be within the size limit");
                     seen.extend(std::iter::from_fn(|| lines.next_line()));
                 }
                 assert_eq!(seen, expected, "{text:?} by {size}");

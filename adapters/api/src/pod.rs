@@ -1,5 +1,5 @@
 //! The fields of a pod that a fleet uses. All others are skipped during decoding.
-#![allow(missing_docs, reason = "the fields are Kubernetes' own")]
+#![allow(missing_docs, reason = "the fields mirror the Kubernetes API")]
 
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -215,7 +215,10 @@ pub struct Terminated {
     pub message: Option<String>,
 }
 
-#[allow(clippy::trivially_copy_pass_by_ref, reason = "serde gives it so")]
+#[allow(
+    clippy::trivially_copy_pass_by_ref,
+    reason = "serde's skip_serializing_if passes a reference"
+)]
 fn is_zero(count: &u32) -> bool {
     *count == 0
 }

@@ -10,7 +10,10 @@ pub struct Quantity {
 
 /// The error returned when a string is not a valid quantity.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{0:?} is no quantity; a quantity is a number with a unit or without, as 500m, 2, 1Gi")]
+#[error(
+    "{0:?} is not a valid quantity; expected a number with an optional unit, such as 500m, 2 or \
+     1Gi"
+)]
 pub struct NoQuantity(String);
 
 const NANO: i128 = 1_000_000_000;

@@ -23,7 +23,7 @@ pub enum NoView {
     #[error("pod {0} has no uid")]
     NoUid(String),
     /// The pod's resourceVersion is not a positive integer.
-    #[error("pod {0} has resourceVersion {1:?}, which is no positive number")]
+    #[error("pod {0} has resourceVersion {1:?}, which is not a positive integer")]
     NoRevision(String, String),
 }
 

@@ -66,7 +66,7 @@ pub fn of_status(pod: &Pod) -> Option<Waits> {
     {
         let message = message.strip_prefix("Pod was rejected: ");
         let message = message.or(status.message.as_deref()).unwrap_or_default();
-        let message = format!("the node rejects it: {message} ({reason})");
+        let message = format!("rejected by the node: {message} ({reason})");
         return Some(Waits::scheduled(normalize(&message, pod_name)));
     }
     let containers = statuses_main_first(pod);
@@ -206,7 +206,7 @@ fn container_message(status: &ContainerStatus) -> Option<String> {
                     .rsplit_once("reference format: ")
                     .unwrap_or_default();
                 let cause = if cause.is_empty() { reason } else { cause };
-                format!("`{image}` is no image's name: {cause}")
+                format!("`{image}` is not a valid image name: {cause}")
             }
             None => format!("{message} ({reason})"),
         }),
@@ -294,7 +294,7 @@ fn start_error_message(message: &str) -> String {
 /// The relevant fields of a pod's Event, as in `events.k8s.io`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(default)]
-#[allow(missing_docs, reason = "the fields are Kubernetes' own")]
+#[allow(missing_docs, reason = "the fields mirror the Kubernetes API")]
 pub struct PodEvent {
     pub reason: String,
     pub note: String,

@@ -16,132 +16,199 @@ use tracing_subscriber::filter::Targets;
 
 const EXIT_HELP: &str = "\
 Exit status:
-  0    all is well
-  1    the fleet was halted or failed, or never at its target until --for was over; a replay differs
-  2    wrong usage, or a file, group or executor that is missing or no good
-  3    the cluster, or the fleet that is asked, can't be reached
-  130  stopped at once by a second Ctrl-C";
+  0    success
+  1    the fleet halted, failed, or did not reach its target within --for;
+       or a replay diverged
+  2    invalid usage, or a missing or invalid file, group or executor
+  3    the cluster or the running fleet is unreachable
+  130  aborted by a second Ctrl-C";
 
 const RUN_HELP: &str = "\
 Examples:
-  evenkeel run fleet.yaml                       until Ctrl-C
-  evenkeel run fleet.yaml --for 60s             for a minute
-  evenkeel run fleet.yaml --until-converged     until the fleet is at its target
-  evenkeel run fleet.yaml --dry-run             say what would be made and released, and do nothing
+  # Run until Ctrl-C
+  evenkeel run fleet.yaml
+
+  # Run for a minute, or until the fleet reaches its target
+  evenkeel run fleet.yaml --for 60s
+  evenkeel run fleet.yaml --until-converged
+
+  # Preview which executors would be created and released
+  evenkeel run fleet.yaml --dry-run
+
+  # Run the executors as Kubernetes pods, or as local processes
   evenkeel run fleet.yaml --cluster kube --context staging
-  evenkeel run fleet.yaml --cluster process     its executors are processes of this machine
-  evenkeel run fleet.yaml --listen 127.0.0.1:7370   engines in any language say and hear by HTTP
+  evenkeel run fleet.yaml --cluster process
+
+  # Serve the HTTP control API, for engines in any language
+  evenkeel run fleet.yaml --listen 127.0.0.1:7370
+
+  # Print only the final summary, as JSON
   evenkeel run fleet.yaml --format json | jq 'select(.type == \"summary\")'
 
-While it runs, `evenkeel status`, `scale`, `logs`, `stop` and others find the fleet by its name, on this machine and as this user.
+While the fleet runs, `evenkeel status`, `scale`, `logs`, `stop` and other
+commands find it by name if they run on the same machine as the same user.
 
-However a run ends, the fleet's own `shutdown` says what becomes of its executors: delete, drain or leave. To set a
-fleet up and go, write `shutdown: leave` into its file and run it with --until-converged.
+Shutdown:
+  However the run ends, `shutdown` in the fleet file decides what happens to
+  the executors: delete, drain or leave. To start a fleet and exit, set
+  `shutdown: leave` and pass --until-converged.
 
-The first Ctrl-C or SIGTERM ends the run in that way, and so does a reader of its output that goes away, as in `| head`;
-a second one ends it at once and leaves everything as it is. The run also ends with the terminal that it was started from,
-unless it was started by nohup.
+  The first Ctrl-C or SIGTERM starts the shutdown, as does a closed output
+  pipe (`| head`). A second signal exits immediately without cleaning up.
+  Closing the terminal also starts the shutdown, unless you use nohup.
 
-An edited fleet file takes effect within seconds, or at once by `kill -HUP`: groups and settings change while the fleet runs.
-A target that was set otherwise since stays, unless the file's own has changed. A file that is no good changes nothing.
-A program that starts this command as its engine keeps a pipe to its standard input open and gives --with-parent: however that
-program ends, the run then ends, too.
-Where the file says `engine: registering`, the command stands in for the engine: it registers each executor that runs,
-and says of each that is to be drained that it is. With --listen it does not: your engine does, by HTTP. What there is to ask
-for stands at /openapi.json, metrics for Prometheus at /metrics.
+  To end the run whenever its parent process exits, have the parent keep a
+  pipe to standard input open and pass --with-parent.
 
-On a terminal the run is shown live; elsewhere, line by line: one for each event, and one when the state of a group changes.
-NO_COLOR turns colours off.
+Reloading:
+  Edits to the groups and settings in the fleet file take effect within
+  seconds, or immediately on `kill -HUP`. A target set at run time is kept
+  unless you change that target in the file. An invalid file is not applied.
 
---log says which of these lines are written, and has the library log to standard error:
-  error    the failure budget is spent, or the run has failed
-  warn     and all that is not as it should be, and when that is over: losses that nobody wanted, requests that fail, findings
-  info     and the rest: all lines, as without --log; debug and trace add to the library's log only
-What is shown live and --format json are whole at any level. While a run is shown live, only `2> FILE` has the log.
+Engine:
+  With `engine: registering`, this command acts as the engine: it registers
+  each running executor and confirms each drain. With --listen, your engine
+  does this over HTTP instead. The API is described at /openapi.json, and
+  Prometheus metrics are served at /metrics.
+
+Output:
+  A terminal shows a live view; set NO_COLOR to disable colors. Otherwise, one
+  line is printed for each event and each change in the state of a group.
+
+  --log filters these lines and enables the library's log on standard error:
+    error  the failure budget is exhausted, or the run has failed
+    warn   also unexpected losses, failed requests, findings and recoveries
+    info   all lines, as without --log
+  The levels debug and trace only add to the library's log. The live view and
+  --format json are never filtered. To get the log during the live view,
+  redirect it with `2> FILE`.
 
 ";
 
 const VALIDATE_HELP: &str = "\
 Examples:
+  # Check a fleet file
   evenkeel validate fleet.yaml
-  evenkeel validate fleet.yaml --cluster kube   as if it were run there
-  evenkeel validate fleet.yaml --offline        the file alone
 
-With `cluster: kube` the cluster is asked, too, whether it would take one pod of each group. None is
-made there, and what it says against them are warnings: the exit status is the file's.
+  # Check it for Kubernetes, regardless of its `cluster` key
+  evenkeel validate fleet.yaml --cluster kube
+
+  # Check only the file, without contacting the cluster
+  evenkeel validate fleet.yaml --offline
+
+With `cluster: kube`, one pod of each group is also submitted as a server-side
+dry run. No pod is created. Rejections are printed as warnings and do not
+affect the exit status.
 
 ";
 
 const CONFIG_HELP: &str = "\
 Examples:
-  evenkeel config                               every key, with its rule, default and meaning
-  evenkeel config max_failures                  one key
-  evenkeel config groups.small.roll             one map, and the keys in it
-  evenkeel config --format yaml > fleet.yaml    a fleet file to start from
+  # Describe every key
+  evenkeel config
+
+  # Describe one key, or a map and the keys in it
+  evenkeel config max_failures
+  evenkeel config groups.small.roll
+
+  # Write a fleet file to start from
+  evenkeel config --format yaml > fleet.yaml
+
+  # List the names of all keys
   evenkeel config --format json | jq -r '.[].name'
 
 ";
 
 const IMPORT_HELP: &str = "\
 Examples:
-  evenkeel import nightly.yaml -o fleet.yaml    a SparkApplication, DaskCluster, RayCluster, Deployment, Job or Pod
+  # Import a manifest, such as a SparkApplication or a Job
+  evenkeel import nightly.yaml -o fleet.yaml
+
+  # Import Spark settings and override one of them
   evenkeel import conf/spark-defaults.conf --set spark.executor.instances=50
-  evenkeel import submit.sh                     a script that starts spark-submit
+
+  # Import a script that calls spark-submit
+  evenkeel import submit.sh
+
+  # Import an object from a cluster
   kubectl get deployment web -o yaml | evenkeel import -
 
-What the file is, is told by what stands in it:
-  settings of Spark (spark-defaults.conf, or a ConfigMap with them), or a script that starts spark-submit
-  JSON by which EMR or Livy are told of an application of Spark
-  SparkApplication, ScheduledSparkApplication and SparkConnect; DaskCluster, DaskWorkerGroup and DaskJob; RayCluster, RayJob
-  and RayService; Deployment, StatefulSet, ReplicaSet, Job, JobSet, CronJob, PodTemplate and Pod, or a list of these
-What could not be carried over is named on standard error and at the end of
-the fleet file, with the reason.
+The format is detected from the content of the file. Supported formats:
+  Spark       spark-defaults.conf or a ConfigMap that contains it, a script
+              that calls spark-submit, EMR or Livy JSON, SparkApplication,
+              ScheduledSparkApplication, SparkConnect
+  Dask        DaskCluster, DaskWorkerGroup, DaskJob
+  Ray         RayCluster, RayJob, RayService
+  Kubernetes  Deployment, StatefulSet, ReplicaSet, Job, JobSet, CronJob,
+              PodTemplate, Pod, or a list of supported objects
+
+Anything that could not be carried over is listed with the reason, on standard
+error and at the end of the fleet file.
 
 Exit status:
-  0    all was carried over, or needs no counterpart
-  1    the fleet file was written, and something could not be carried over
-  2    wrong usage, a file that describes no executors or can't be read, or a fleet file that is there already
+  0    everything was carried over or needs no equivalent
+  1    the fleet file was written, but something could not be carried over
+  2    invalid usage, the input is unreadable or describes no executors, or
+       the output file already exists
 ";
 
 const SPARK_HELP: &str = "\
 Examples:
+  # Import a file
   evenkeel import-spark conf/spark-defaults.conf > fleet.yaml
-  evenkeel import-spark conf/spark-defaults.conf --set spark.executor.instances=50 -o fleet.yaml
-  kubectl get configmap app -o jsonpath='{.data.spark\\.properties}' | evenkeel import-spark -
 
-Beside each value of the file stands the key that it was made from. What could not be carried over is named on standard
-error and at the file's end, with the reason; so is there what needs no counterpart. `--keys` shows the whole table.
+  # Override a setting
+  evenkeel import-spark conf/spark-defaults.conf -o fleet.yaml \\
+    --set spark.executor.instances=50
+
+  # Import the settings in a ConfigMap
+  kubectl get configmap app -o jsonpath='{.data.spark\\.properties}' |
+    evenkeel import-spark -
+
+A comment next to each value in the fleet file names the Spark key it came from.
+Keys that could not be carried over are listed with the reason, on standard
+error and at the end of the file. The file also lists the keys that need no
+equivalent. Use --keys to see the full mapping.
 
 Exit status:
-  0    all was carried over, or needs no counterpart
-  1    the file was written, and some keys could not be carried over
-  2    wrong usage, settings that can't be read or that Spark would refuse, or a file that is there already
+  0    everything was carried over or needs no equivalent
+  1    the fleet file was written, but some keys could not be carried over
+  2    invalid usage, the settings are unreadable or Spark would reject them,
+       or the output file already exists
 ";
 
 const REPLAY_HELP: &str = "\
 Examples:
+  # Record a run, then replay it
   evenkeel run fleet.yaml --for 60s --record flight.jsonl
   evenkeel replay flight.jsonl
 
-All that went into the controller is put into it again, and what comes out is compared with what came out then.
+Every recorded input is fed to the controller again, and its outputs are
+compared with the recorded outputs.
 
 ";
 
 const REPORT_HELP: &str = "\
 Examples:
+  # Record a run, then write its report to flight.html
   evenkeel run fleet.yaml --for 60s --record flight.jsonl
   evenkeel report flight.jsonl
 
-The page is one file that needs no network: it shows each executor over time, what was decided by which rule, and how it stood
-at any moment.
+The report is a single HTML file that works offline. It shows a timeline for
+each executor, the rule behind each decision, and the state at any moment.
 
 ";
 
 const EXPLAIN_HELP: &str = "\
 Examples:
-  evenkeel explain                              the only fleet that runs here
-  evenkeel explain demo small                   one group of the fleet demo
-  evenkeel explain http://127.0.0.1:7370        a fleet that runs with --listen
+  # Explain the only local fleet
+  evenkeel explain
+
+  # Explain the group small of the fleet demo
+  evenkeel explain demo small
+
+  # Explain a fleet that was started with --listen
+  evenkeel explain http://127.0.0.1:7370
 
 ";
 
@@ -165,7 +232,7 @@ pub struct Cli {
 
 /// Logging options shared by all subcommands.
 #[derive(Debug, Args)]
-#[command(next_help_heading = "Log")]
+#[command(next_help_heading = "Logging options")]
 pub struct LogArgs {
     /// Log level (off, error, warn, info, debug, trace) or filter, e.g. evenkeel=debug,kube=warn
     /// [default: $EVENKEEL_LOG, then $RUST_LOG]
@@ -293,7 +360,7 @@ pub struct RunArgs {
     pub kube: KubeArgs,
     /// Directory for process state and output, with `cluster: process` [default:
     /// ~/.local/state/evenkeel/FLEET]
-    #[arg(long, value_name = "FOLDER", value_parser = path_parser())]
+    #[arg(long, value_name = "DIR", value_parser = path_parser())]
     pub state: Option<PathBuf>,
     /// Shut down, following the file's `shutdown` policy, when standard input closes because the
     /// parent process has exited
@@ -490,7 +557,7 @@ pub fn path_parser() -> impl TypedValueParser<Value = PathBuf> {
 }
 
 fn parse_address(text: &str) -> Result<SocketAddr, String> {
-    let invalid = |_| "it is to be an address and a port, as 127.0.0.1:7370".to_owned();
+    let invalid = |_| "expected an IP address and a port, e.g. 127.0.0.1:7370".to_owned();
     text.parse().map_err(invalid)
 }
 
@@ -501,7 +568,7 @@ fn parse_duration(text: &str) -> Result<Span, String> {
 fn parse_setting(text: &str) -> Result<(String, String), String> {
     let (key, value) = text
         .split_once('=')
-        .ok_or_else(|| format!("{text:?} is no setting; write KEY=VALUE"))?;
+        .ok_or_else(|| format!("{text:?} is not a valid setting; expected KEY=VALUE"))?;
     Ok((key.trim().to_owned(), value.trim().to_owned()))
 }
 

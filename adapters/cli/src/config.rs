@@ -32,17 +32,19 @@ fn print_key(name: &str, format: ConfigFormat) -> Result<Exit, CliError> {
         let similar = keys::nearest(name);
         let similar: Vec<_> = similar.iter().map(|key| key.standard_path()).collect();
         let hint = match similar.as_slice() {
-            [] => "`evenkeel config` lists them all".to_owned(),
+            [] => "run `evenkeel config` to list all keys".to_owned(),
             similar => format!("did you mean {}?", similar.join(" or ")),
         };
-        return Err(format!("there is no key {name:?}; {hint}").into());
+        return Err(format!("unknown key {name:?}; {hint}").into());
     }
     let text = match format {
         ConfigFormat::Text => keys::text(&found),
         ConfigFormat::Json => pretty_json(&found),
         ConfigFormat::Yaml | ConfigFormat::Markdown => {
-            let reason = "leave KEY out, or take text or json";
-            return Err(format!("--format yaml and markdown are of the whole; {reason}").into());
+            let reason = "omit KEY, or use --format text or json";
+            return Err(
+                format!("--format yaml and markdown always print all keys; {reason}").into(),
+            );
         }
     };
     Ok(print::text(&text))

@@ -89,9 +89,12 @@ pub fn explain(args: &ExplainArgs) -> Result<Exit, CliError> {
             let findings = fleet.findings.iter().map(messages::finding);
             text.extend(findings.map(|finding| format!("Finding: {finding}.\n")));
             text.extend(fleet.nodes_left_out.iter().map(|(node, until)| {
-                    let remaining = messages::span(until.since(fleet.now));
-                    format!("Node {node} gets no new executors for {remaining}: others keep failing there (avoid_nodes).\n")
-                }));
+                let remaining = messages::span(until.since(fleet.now));
+                format!(
+                    "Node {node} is excluded for {remaining}: executors keep failing on it \
+                         (avoid_nodes).\n"
+                )
+            }));
             Ok(print::text(&text))
         }
     }
@@ -154,7 +157,7 @@ fn explain_group(name: &str, group: &GroupView, now: Span, history: &History) ->
             let until = until
                 .filter(|remaining| *remaining > 0)
                 .map(|remaining| messages::span(Span(remaining)));
-            let until = until.map(|remaining| format!(" (looked at again in {remaining})"));
+            let until = until.map(|remaining| format!(" (next check in {remaining})"));
             let until = until.unwrap_or_default();
             let _ = writeln!(
                 text,
@@ -193,7 +196,7 @@ mod tests {
             {"id": "1-3", "group": 0, "end": {"at": 9000, "cause": "app_failed", "failure": true, "evidence": "theirs"}},
             {"id": "1-4", "group": 1, "end": {"at": 8000, "cause": "app_failed", "failure": true, "evidence": "no table"}},
             {"id": "1-5", "group": 1, "end": null}]}"#;
-        let history: History = serde_json::from_str(history).expect("a page");
+        let history: History = serde_json::from_str(history).expect("valid history");
         let unfilled = Unfilled {
             executors: 1,
             until: None,
@@ -237,7 +240,8 @@ mod tests {
         };
         assert_eq!(
             explain_at(&group, Span(12_000)),
-            "small has 1 of 3 executors, 0 ready.\n  2: a resource quota is full (looked at again in 30s). What to do: raise it, or lower the target.\n"
+            "small has 1 of 3 executors, 0 ready.\n  2: a resource quota is full (next check in \
+             30s). What to do: raise it, or lower the target.\n"
         );
         group.unmet.clear();
         group.counting = 3;
@@ -259,7 +263,7 @@ mod tests {
                 "waiting_for_schedule": {"executors": 1, "until": null},
                 "quota": {"executors": 5, "until": null, "says": [quota]},
                 "backing_off": {"executors": 5, "until": null, "says": [command]}}});
-        let group: GroupView = serde_json::from_value(group).expect("a group");
+        let group: GroupView = serde_json::from_value(group).expect("valid group");
         let text = explain_group("shop", &group, Span(0), &History::default());
         let lines: Vec<_> = text.lines().skip(1).collect();
         let line = |start: &str| lines.iter().position(|line| line.starts_with(start));
@@ -270,7 +274,7 @@ mod tests {
             line("  5: a resource quota"),
             line("    exceeded quota: few."),
         );
-        assert_eq!(quota.expect("told") + 1, detail.expect("told"));
+        assert_eq!(quota.expect("quota line") + 1, detail.expect("detail line"));
         assert!(line("    5 failed to start: its command can't be started.").is_some());
     }
 }

@@ -23,16 +23,21 @@ use tokio::signal::unix::{SignalKind, signal};
 
 pub const HELP: &str = "\
 Examples:
-  evenkeel hire warm -- job.py --fast           an executor of the pool warm on this machine gets these arguments
-  evenkeel hire http://pool:7370 --token-file token --group python --env LEVEL=debug -- job.py
+  # Pass arguments to an executor of the local pool named warm
+  evenkeel hire warm -- job.py --fast
 
-What the executor writes is printed, and its exit code is this command's. If the pool has none free, this waits for the next one.
-Ctrl-C and SIGTERM give it back.
+  # Hire from a group of a remote pool and set a variable
+  evenkeel hire http://pool:7370 --token-file token --group python \\
+    --env LEVEL=debug -- job.py
 
-Exit status: the executor's, and where it has none:
-  1    the cluster has taken it away
-  2    wrong usage, or the pool refuses
-  3    the pool can't be reached";
+The command prints the executor's output and exits with its exit code. If no
+executor is free, it waits for one. Ctrl-C or SIGTERM releases the executor.
+
+Exit status:
+  The executor's exit code or, if there is none:
+  1    the cluster removed the executor
+  2    invalid usage, or the pool rejected the request
+  3    the pool is unreachable";
 
 /// Maximum time without data before the connection counts as lost. A pool sends a heartbeat every
 /// 15 s.
@@ -72,8 +77,12 @@ struct Hired {
 /// Hires an executor and streams its output until it exits.
 pub fn hire(args: &Args) -> Result<Exit, CliError> {
     let hired = Arc::new(OnceLock::new());
-    release_on_signal(args.clone(), hired.clone())
-        .map_err(|error| CliError(Exit::Failed, format!("signals can't be handled: {error}")))?;
+    release_on_signal(args.clone(), hired.clone()).map_err(|error| {
+        CliError(
+            Exit::Failed,
+            format!("cannot install signal handlers: {error}"),
+        )
+    })?;
     let mut request =
         json!({"group": args.group, "args": args.args, "env": args.env()?, "log": true});
     let (mut wrote_output, mut last_contact) = (false, Instant::now());
@@ -99,7 +108,7 @@ pub fn hire(args: &Args) -> Result<Exit, CliError> {
             .filter(|_| last_contact.elapsed() < RECONNECT_TIMEOUT)
         else {
             report_disruption("node_lost", None);
-            let reason = format!("the connection to the pool {} broke off", args.pool);
+            let reason = format!("lost the connection to pool {}", args.pool);
             return Err(CliError(Exit::Unreachable, reason));
         };
         request = json!({"keep": [receipt], "log": true});
@@ -142,7 +151,10 @@ fn relay_notices(
             Err(_)
                 if time_limit == WAIT_MESSAGE_DELAY && started.elapsed() >= WAIT_MESSAGE_DELAY =>
             {
-                print::info(&"waiting: no executor of the pool is free, or you are at your limit");
+                print::info(
+                    &"waiting for an executor: none is free in the pool, or you have reached your \
+                     limit",
+                );
             }
             Err(_) => return None,
         }
@@ -165,7 +177,10 @@ fn relay_notices(
                 Some("drain") => {
                     let times = line["deadline"].as_u64().zip(line["at"].as_u64());
                     report_disruption("evicted", times.map(|(end, now)| end.saturating_sub(now)));
-                    print::info(&format!("the pool needs {} back soon", text("executor")));
+                    print::info(&format!(
+                        "the pool will reclaim executor {} soon",
+                        text("executor")
+                    ));
                 }
                 Some("lost") => return Some(line),
                 _ => {}
@@ -187,7 +202,7 @@ fn exit_like_executor(lost: &Value, wrote_output: bool) -> Result<Exit, CliError
     let exit = Exit::Code(code.unwrap_or(1));
     let cause = match cause.unwrap_or("unknown") {
         "completed" | "app_failed" => return Ok(exit),
-        "oom_killed" => "it ran out of memory".to_owned(),
+        "oom_killed" => "out of memory".to_owned(),
         // Any other cause is a disruption, not a failure of the job.
         cause => {
             let is_known_reason = matches!(cause, "preempted" | "node_lost");
@@ -196,7 +211,7 @@ fn exit_like_executor(lost: &Value, wrote_output: bool) -> Result<Exit, CliError
         }
     };
     let executor = lost["executor"].as_str().unwrap_or_default();
-    let reason = format!("executor {executor} of the pool has ended: {cause}");
+    let reason = format!("pool executor {executor} terminated: {cause}");
     Err(CliError(exit, reason))
 }
 

@@ -77,11 +77,12 @@ pub fn parse(text: &str) -> Result<Targets, String> {
     });
     if let Some(word) = typo {
         return Err(format!(
-            "{word:?} is no level; write off, error, warn, info, debug or trace, or a filter as evenkeel=debug,kube=warn"
+            "{word:?} is not a valid log level; use off, error, warn, info, debug or trace, or a \
+             filter such as evenkeel=debug,kube=warn"
         ));
     }
     if words.clone().all(str::is_empty) {
-        return Err("it is empty; write a level, as debug".to_owned());
+        return Err("the filter is empty; use a level such as debug".to_owned());
     }
     parse_targets(text)
 }
@@ -93,7 +94,7 @@ fn parse_targets(text: &str) -> Result<Targets, String> {
     let parts: Vec<_> = parts.filter(|part| !part.is_empty()).collect();
     if let Some(part) = parts.iter().find(|part| part.contains(char::is_whitespace)) {
         return Err(format!(
-            "{part:?} is more than one; write a comma between them"
+            "{part:?} contains more than one directive; separate them with commas"
         ));
     }
     let filter = parts.join(",").parse::<Targets>();
@@ -109,12 +110,12 @@ fn non_empty_var(name: &str) -> Option<String> {
 fn filter_from_env(warnings: &mut Vec<String>) -> Option<Targets> {
     if let Some(text) = non_empty_var("EVENKEEL_LOG") {
         return Some(parse(&text).unwrap_or_else(|error| {
-            warnings.push(format!("EVENKEEL_LOG={text}: {error}; taken for debug"));
+            warnings.push(format!("EVENKEEL_LOG={text}: {error}; using debug"));
             Targets::new().with_default(LevelFilter::DEBUG)
         }));
     }
     let text = non_empty_var("RUST_LOG")?;
-    let warn = |error| warnings.push(format!("RUST_LOG={text}: {error}; passed over"));
+    let warn = |error| warnings.push(format!("RUST_LOG={text}: {error}; ignoring it"));
     parse_targets(&text).map_err(warn).ok()
 }
 
@@ -125,7 +126,7 @@ fn format_from_env(warnings: &mut Vec<String>) -> LogFormat {
     };
     LogFormat::from_str(text.trim(), true).unwrap_or_else(|_| {
         warnings.push(format!(
-            "EVENKEEL_LOG_FORMAT={text}: it is text or json; taken for text"
+            "EVENKEEL_LOG_FORMAT={text}: expected text or json; using text"
         ));
         LogFormat::Text
     })
@@ -181,7 +182,8 @@ mod tests {
         ] {
             assert!(parse(text).is_err(), "{text}");
         }
-        let other = parse_targets("my_engine=debug").expect("another program's");
+        let other =
+            parse_targets("my_engine=debug").expect("a filter for another program is accepted");
         assert_eq!(run_output_level(&other), LevelFilter::INFO);
     }
 }

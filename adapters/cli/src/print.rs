@@ -34,7 +34,7 @@ pub fn text(lines: &str) -> Exit {
         // The reader closed the pipe, as `head` does.
         Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Exit::Success,
         Err(write_error) => {
-            error(&format!("standard output can't be written: {write_error}"));
+            error(&format!("cannot write to standard output: {write_error}"));
             Exit::Usage
         }
     }

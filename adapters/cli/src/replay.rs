@@ -29,7 +29,7 @@ pub fn replay(args: &ReplayArgs) -> Result<Exit, CliError> {
         warn_truncated(&args.flight);
     }
     Ok(print::line(&format!(
-        "{name}: the same: fleet {}, {} steps",
+        "{name}: replay matches: fleet {}, {} steps",
         replayed.fleet, replayed.steps
     )))
 }
@@ -38,8 +38,8 @@ pub fn replay(args: &ReplayArgs) -> Result<Exit, CliError> {
 pub fn open(flight: &Path) -> Result<BufReader<File>, CliError> {
     let name = flight.display();
     let open_error = |error: io::Error| match error.kind() {
-        io::ErrorKind::NotFound => format!("{name}: there is no such file; check the path"),
-        _ => format!("{name}: it can't be read: {error}"),
+        io::ErrorKind::NotFound => format!("{name}: no such file; check the path"),
+        _ => format!("{name}: cannot read the file: {error}"),
     };
     Ok(BufReader::new(File::open(flight).map_err(open_error)?))
 }
@@ -47,14 +47,14 @@ pub fn open(flight: &Path) -> Result<BufReader<File>, CliError> {
 /// Warns that a record is truncated, for example because the run was killed with SIGKILL.
 pub fn warn_truncated(flight: &Path) {
     print::warning(&format!(
-        "{}: the record ends in the middle of a line, which is left out",
+        "{}: the record is truncated; ignoring its incomplete last line",
         flight.display()
     ));
 }
 
 fn format_difference(difference: &Difference) -> String {
     let describe = |output: &Option<Box<Output>>| match output {
-        None => "nothing more".to_owned(),
+        None => "no further output".to_owned(),
         Some(output) => serde_json::to_string(output).unwrap_or_else(|error| error.to_string()),
     };
     let (recorded, replayed) = (

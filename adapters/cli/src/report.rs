@@ -20,7 +20,7 @@ pub fn report(args: &ReportArgs) -> Result<Exit, CliError> {
     let output = args.output.as_ref().unwrap_or(&default_output);
     let file = output.display();
     let written = page.write(output);
-    written.map_err(|error| format!("{file}: {error}; -o says where the page is written"))?;
+    written.map_err(|error| format!("{file}: {error}; use -o to choose another output path"))?;
     let exit = print::line(&format!("{file}: {}", page.verdict.says));
     Ok(match page.verdict.standing {
         Standing::Well => exit,

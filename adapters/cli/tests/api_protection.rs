@@ -43,7 +43,10 @@ impl Run {
         let command = command.args(["run", "fleet.yaml", "--listen", "127.0.0.1:0"]);
         let command = command.args(args);
         let command = command.stdout(File::create(&out).expect("a file"));
-        let child = command.current_dir(dir).spawn().expect("it starts");
+        let child = command
+            .current_dir(dir)
+            .spawn()
+            .expect("the process starts");
         let mut run = Self {
             child,
             address: String::new(),
@@ -77,7 +80,7 @@ impl Run {
     fn request(&self, request: &str, body: &str) -> (u16, String) {
         let mut response = String::new();
         let mut stream = self.send(request, body);
-        stream.read_to_string(&mut response).expect("answered");
+        stream.read_to_string(&mut response).expect("a response");
         let (head, body) = response.split_once("\r\n\r\n").expect("a head and a body");
         (head[9..12].parse().expect("a status"), body.to_owned())
     }
@@ -91,7 +94,7 @@ impl Run {
     /// Returns the process's peak memory usage so far, in MiB.
     fn peak_memory_mib(&self) -> u64 {
         let status = fs::read_to_string(format!("/proc/{}/status", self.child.id()));
-        let status = status.expect("it runs");
+        let status = status.expect("the process runs");
         let line = status.lines().find_map(|line| line.strip_prefix("VmHWM:"));
         let kib = line.expect("a line").trim().trim_end_matches(" kB");
         kib.parse::<u64>().expect("a number") >> 10
@@ -120,7 +123,7 @@ impl Drop for StopOnDrop<'_> {
 
 #[test]
 fn idle_slow_and_invalid_clients_do_not_block_others() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let run = Run::start(dir.path(), FLEET, &[]);
     until(Duration::from_secs(120), || {
         (run.get("/v1/fleet")["at_target"] == true).then_some(())
@@ -137,7 +140,8 @@ fn idle_slow_and_invalid_clients_do_not_block_others() {
             while !stop.load(Relaxed) {
                 let (code, detail) = run.request("POST /v1/executors", &report);
                 assert!(
-                    code == 404 && detail.contains("never had 100000"),
+                    code == 404
+                        && detail.contains("100000 of these executor ids were never issued"),
                     "{detail}"
                 );
             }
@@ -182,7 +186,7 @@ groups:
 
 #[test]
 fn executor_token_only_allows_own_reports() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let dir = dir.path();
     fs::write(dir.join("token"), "canary").expect("written");
     let args = ["--token-file", "token", "--state", "state"];
@@ -230,7 +234,7 @@ fn executor_token_only_allows_own_reports() {
     assert!(registered("1-1") && !registered("1-2"), "{executors}");
     let end = run.request("POST /v1/fleet/shutdown", r#"{"executors": "delete"}"#);
     assert_eq!(end.0, 204);
-    run.child.wait().expect("it ends");
+    run.child.wait().expect("the process exits");
 }
 
 const NOBODY: u32 = 65534;
@@ -241,7 +245,7 @@ fn other_user_can_only_read_health_and_metrics() {
     if !rustix::process::geteuid().is_root() {
         return;
     }
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let run = Run::start(dir.path(), FLEET, &[]);
     let (host, port) = run.address.split_once(':').expect("an address");
     let request_as = |user: u32, request: &str, body: &str| {
@@ -253,7 +257,11 @@ fn other_user_can_only_read_health_and_metrics() {
         let script = format!("exec 3<>/dev/tcp/{host}/{port}; printf %s \"$1\" >&3; cat <&3");
         let mut bash = Command::new("bash");
         let bash = bash.args(["-c", &script, "bash", &request]);
-        let response = bash.uid(user).current_dir("/").output().expect("it runs");
+        let response = bash
+            .uid(user)
+            .current_dir("/")
+            .output()
+            .expect("the process runs");
         let response = String::from_utf8(response.stdout).expect("text");
         let code = response.split(' ').nth(1);
         let code = code.and_then(|code| code.parse::<u16>().ok());

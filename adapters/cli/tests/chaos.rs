@@ -53,10 +53,10 @@ struct Machine {
 
 impl Machine {
     fn new() -> Self {
-        let dir = tempfile::tempdir().expect("a folder");
+        let dir = tempfile::tempdir().expect("a directory");
         let marker = format!("7{:07}", std::process::id());
         for name in ["states", "run", "out"] {
-            fs::create_dir(dir.path().join(name)).expect("made");
+            fs::create_dir(dir.path().join(name)).expect("created");
         }
         let states = dir.path().join("states");
         let mut mount = Command::new("mount");
@@ -66,7 +66,7 @@ impl Machine {
         let mounted = mount.stderr(Stdio::null()).status();
         let has_disk = mounted.is_ok_and(|status| status.success());
         if !has_disk {
-            eprintln!("SKIPPED full disks: nothing can be mounted here");
+            eprintln!("SKIPPED disk-full faults: cannot mount a tmpfs here");
         }
         let fleet = format!(
             "fleet: chaos\ncluster: process\nconfig: {{engine: none, healthy_after: 200ms, max_failures: 1000000, backoff_first: 1s, backoff_max: 2s}}\n\
@@ -111,17 +111,17 @@ impl Machine {
             let file = |kind| File::create(self.path(&format!("out/{}.{kind}", self.drivers)));
             let mut run = self.command(&["run", "fleet.yaml", "--format", "json"]);
             let run = run
-                .stdout(file("json").expect("made"))
-                .stderr(file("err").expect("made"));
-            self.driver = Some(run.spawn().expect("it starts"));
+                .stdout(file("json").expect("created"))
+                .stderr(file("err").expect("created"));
+            self.driver = Some(run.spawn().expect("the process starts"));
             self.drivers += 1;
         }
     }
 
     fn kill_driver(&mut self) {
         if let Some(mut driver) = self.driver.take() {
-            driver.kill().expect("ours");
-            driver.wait().expect("it is dead");
+            driver.kill().expect("the test owns the process");
+            driver.wait().expect("the process exits");
         }
     }
 
@@ -132,7 +132,7 @@ impl Machine {
 
     /// Returns all processes whose command line satisfies `predicate`.
     fn processes(predicate: impl Fn(&[&str]) -> bool) -> Vec<Pid> {
-        let all = fs::read_dir("/proc").expect("there").flatten();
+        let all = fs::read_dir("/proc").expect("the path exists").flatten();
         let all = all.filter_map(|entry| {
             let pid = entry.file_name().to_str()?.parse().ok()?;
             let argv = fs::read_to_string(entry.path().join("cmdline")).ok()?;
@@ -173,7 +173,7 @@ impl Machine {
             }
             3 => {
                 let _ = fs::remove_dir_all(self.state());
-                "the state folder is removed"
+                "the state directory is removed"
             }
             4 => {
                 let old = Duration::from_secs(rng.below(15));
@@ -185,7 +185,7 @@ impl Machine {
                 let _ = fs::rename(self.state(), &aside);
                 sleep(Duration::from_millis(rng.below(1500)));
                 let _ = fs::remove_dir_all(aside);
-                "the state folder is moved, and removed there"
+                "the state directory is moved and then removed"
             }
             6 => {
                 for pod in fs::read_dir(pods).into_iter().flatten().flatten() {
@@ -199,7 +199,7 @@ impl Machine {
             }
             7 => {
                 let _ = fs::remove_dir_all(self.path("run/evenkeel"));
-                "the folder of sockets is removed"
+                "the socket directory is removed"
             }
             8 if self.has_disk => {
                 let big = self.path("states/big");
@@ -236,12 +236,12 @@ impl Machine {
                     sleep(Duration::from_millis(rng.below(8000)));
                     let _ = prlimit(pid, Resource::Nofile, before);
                 }
-                "there were no open files"
+                "the open file limit was lowered"
             }
             10 => {
                 let second = self.command(&["run", "fleet.yaml", "--for", "1s"]).output();
                 assert!(second.is_ok());
-                "a second driver came and went"
+                "a second driver started and exited"
             }
             _ => {
                 self.kill_driver();
@@ -313,7 +313,7 @@ fn remove_old(dir: &Path, before: SystemTime) {
 }
 
 #[test]
-#[ignore = "it takes as long as it is told to, and looks at the time"]
+#[ignore = "runs for CHAOS_SECONDS and depends on timing"]
 fn chaos_on_processes() {
     let number = |name: &str, default: u64| {
         let text = env::var(name).ok();
@@ -361,13 +361,13 @@ fn chaos_on_processes() {
             machine.errors()
         );
     }
-    let mut driver = machine.driver.take().expect("it runs");
+    let mut driver = machine.driver.take().expect("the process runs");
     let pid = Pid::from_raw(driver.id().cast_signed()).expect("a process");
-    kill_process(pid, Signal::INT).expect("ours");
-    let status = driver.wait().expect("it ends");
+    kill_process(pid, Signal::INT).expect("the test owns the process");
+    let status = driver.wait().expect("the process exits");
     assert!(status.success(), "{status}: {}", machine.errors());
     let remaining = machine.all_processes();
-    assert!(remaining.is_empty(), "{remaining:?} are left");
+    assert!(remaining.is_empty(), "{remaining:?} are still running");
     let (drivers, killed) = (machine.drivers, machine.killed.len());
     eprintln!(
         "seed {seed}: {round} rounds, {drivers} drivers, {killed} workers killed, {faults:#?}"

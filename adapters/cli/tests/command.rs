@@ -27,9 +27,9 @@ fn run_cli(args: &[&str]) -> (i32, String, String) {
 
 /// Creates a directory with a fleet file. Returns the directory and the file's path.
 fn fleet(text: &str) -> (TempDir, PathBuf) {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let path = dir.path().join("fleet.yaml");
-    fs::write(&path, text).expect("it can be written");
+    fs::write(&path, text).expect("the file is writable");
     (dir, path)
 }
 
@@ -184,7 +184,7 @@ users: [{name: u, user: {}}]
 contexts: [{name: x, context: {cluster: c, user: u}}]
 current-context: x
 ";
-    fs::write(&config, text).expect("it can be written");
+    fs::write(&config, text).expect("the file is writable");
     let (status, _, err) = run_cli(&["run", path_str(&path), "--kubeconfig", path_str(&config)]);
     assert_eq!(status, 3, "{err}");
     assert_eq!(err.lines().count(), 1, "{err}");
@@ -252,7 +252,7 @@ fn a_fleet_converges_and_its_record_can_be_replayed() {
 
     let text = fs::read_to_string(&record).expect("text");
     let changed = text.replacen("\"Create\"", "\"Crate\"", 1);
-    fs::write(&record, changed).expect("it can be written");
+    fs::write(&record, changed).expect("the file is writable");
     assert_eq!(run_cli(&["replay", path_str(&record)]).0, 2);
     let first = text
         .lines()
@@ -260,7 +260,7 @@ fn a_fleet_converges_and_its_record_can_be_replayed() {
         .expect("a create");
     let mut lines: Vec<_> = text.lines().map(str::to_owned).collect();
     lines[first] = lines[first].replacen("\"group\":\"small\"", "\"group\":\"large\"", 1);
-    fs::write(&record, lines.join("\n")).expect("it can be written");
+    fs::write(&record, lines.join("\n")).expect("the file is writable");
     let (status, _, err) = run_cli(&["replay", path_str(&record)]);
     assert_eq!(status, 1, "{err}");
     assert!(
@@ -323,15 +323,18 @@ fn closed_stdout_shuts_down_silently() {
     let mut command = evenkeel();
     let command = command.args(["run", path_str(&path), "--for", "1m"]);
     let command = command.stdout(Stdio::piped()).stderr(Stdio::piped());
-    let mut child = command.spawn().expect("it starts");
+    let mut child = command.spawn().expect("the process starts");
     let mut out = BufReader::new(child.stdout.take().expect("it is piped"));
     let line = out.by_ref().lines().find(|line| match line {
         Ok(line) => line.contains("create"),
         Err(_) => true,
     });
-    assert!(matches!(line, Some(Ok(_))), "it ended without a create");
+    assert!(
+        matches!(line, Some(Ok(_))),
+        "the run exited without a create"
+    );
     drop(out);
-    let (status, _, err) = decode_output(&child.wait_with_output().expect("it ends"));
+    let (status, _, err) = decode_output(&child.wait_with_output().expect("the process exits"));
     assert_eq!((status, err.as_str()), (0, ""));
     assert!(began.elapsed() < Duration::from_secs(60));
 }
@@ -339,13 +342,13 @@ fn closed_stdout_shuts_down_silently() {
 #[test]
 fn fleet_keeps_running_when_stdout_is_full() {
     let (_dir, path) = fleet(FLEET);
-    let full = fs::File::create("/dev/full").expect("Linux has it");
+    let full = fs::File::create("/dev/full").expect("/dev/full exists on Linux");
     let began = Instant::now();
     let run = evenkeel()
         .args(["run", path_str(&path), "--for", "2s"])
         .stdout(full)
         .output();
-    let (status, _, err) = decode_output(&run.expect("it starts"));
+    let (status, _, err) = decode_output(&run.expect("the process starts"));
     assert!(began.elapsed() >= Duration::from_secs(2), "{err}");
     assert!(
         status == 0 && err.contains("the fleet goes on"),
@@ -356,7 +359,7 @@ fn fleet_keeps_running_when_stdout_is_full() {
 #[test]
 fn paths_may_be_written_as_for_a_shell() {
     let (home, _) = fleet(FLEET);
-    let elsewhere = tempfile::tempdir().expect("a folder");
+    let elsewhere = tempfile::tempdir().expect("a directory");
     for args in [
         &["run", "~/fleet.yaml", "--for=0s", "--record=~/flight.jsonl"][..],
         &["report", "$HOME/flight.jsonl", "-o", "~/page.html"],
@@ -364,18 +367,18 @@ fn paths_may_be_written_as_for_a_shell() {
         let mut command = evenkeel();
         command.args(args).env("HOME", home.path());
         let output = command.current_dir(elsewhere.path()).output();
-        let (status, _, err) = decode_output(&output.expect("it starts"));
+        let (status, _, err) = decode_output(&output.expect("the process starts"));
         assert_ne!(status, 2, "{err}");
     }
     assert!(home.path().join("page.html").exists());
-    let entries = fs::read_dir(elsewhere.path()).expect("a folder");
+    let entries = fs::read_dir(elsewhere.path()).expect("a directory");
     assert_eq!(entries.count(), 0);
 }
 
 #[test]
 fn flight_record_never_overwrites_files() {
     let (dir, path) = fleet(FLEET);
-    let before = fs::read_to_string(&path).expect("it is there");
+    let before = fs::read_to_string(&path).expect("the path exists");
     let (status, _, err) = run_cli(&[
         "run",
         path_str(&path),
@@ -386,7 +389,7 @@ fn flight_record_never_overwrites_files() {
     ]);
     assert_eq!(status, 2, "{err}");
     assert_contains(&err, "no flight record");
-    assert_eq!(fs::read_to_string(&path).expect("it is there"), before);
+    assert_eq!(fs::read_to_string(&path).expect("the path exists"), before);
     let record = dir.path().join("flight.jsonl");
     let run = || {
         run_cli(&[

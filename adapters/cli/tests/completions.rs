@@ -29,7 +29,7 @@ fn completions(machine: &Machine, words: &[&str]) -> Vec<String> {
     let program = machine.command(&[]);
     let dir = std::path::Path::new(program.get_program()).parent();
     let path = std::env::var("PATH").expect("a path");
-    let path = format!("{}:{path}", dir.expect("a folder").display());
+    let path = format!("{}:{path}", dir.expect("a directory").display());
     let mut bash = Command::new("bash");
     bash.args(["--norc", "-c", TAB, "bash", "evenkeel"]);
     bash.args(words)
@@ -38,7 +38,7 @@ fn completions(machine: &Machine, words: &[&str]) -> Vec<String> {
     for (name, value) in program.get_envs() {
         bash.env(name, value.expect("it is set"));
     }
-    let (_, out, err) = decode_output(&bash.output().expect("it starts"));
+    let (_, out, err) = decode_output(&bash.output().expect("the process starts"));
     assert_eq!(err, "", "{words:?}");
     let offered = out.lines().filter(|line| !line.is_empty());
     offered.map(str::to_owned).collect()
@@ -94,7 +94,7 @@ fn groups_and_executors_are_those_of_the_fleet_that_is_named() {
         let words = [command, "demo", ":", &port, ""];
         assert!(completions(&machine, &words).is_empty(), "{command}");
     }
-    let error = other.accept().expect_err("nobody comes");
+    let error = other.accept().expect_err("no connection was made");
     assert_eq!(error.kind(), ErrorKind::WouldBlock);
 
     // A second run of the fleet, and a fleet with the same name as the command and as one of its
@@ -127,7 +127,7 @@ fn hung_fleet_does_not_block_completion() {
     let run = machine.start_until_ready(FAKE, "demo");
     assert_completions(&machine, &["logs", "demo", ""], &["1-1", "1-2", "1-3"]);
     let id = Pid::from_child(&run);
-    kill_process(id, Signal::STOP).expect("ours");
+    kill_process(id, Signal::STOP).expect("the test owns the process");
     let begun = Instant::now();
     let offered = completions(&machine, &["logs", ""]);
     let took = begun.elapsed();

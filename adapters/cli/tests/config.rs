@@ -51,7 +51,7 @@ fn shows_one_key_or_suggests_the_closest() {
 #[test]
 fn starter_fleet_file_is_valid() {
     let (_, yaml, _) = config(&["--format", "yaml"]);
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let path = file(&dir, "fleet.yaml", &yaml);
     let (status, _, err) = run_with_input(&["validate", &path], "");
     assert_eq!((status, err.as_str()), (0, ""));
@@ -65,6 +65,6 @@ fn config_page_is_up_to_date() {
     let command = "cargo run -p evenkeel-cli -- config --format markdown > docs/config.md";
     assert!(
         page == generated,
-        "docs/config.md is not what the table says; make it anew:\n  {command}"
+        "docs/config.md is out of date; regenerate it with:\n  {command}"
     );
 }

@@ -42,7 +42,7 @@ fn sections(text: &str) -> Vec<(&str, &str)> {
 
 /// Returns the file names of the pages in docs/, except for the summary.
 fn pages() -> BTreeSet<String> {
-    let files = fs::read_dir(root().join("docs")).expect("a folder");
+    let files = fs::read_dir(root().join("docs")).expect("a directory");
     let names = files.map(|file| {
         file.expect("a file")
             .file_name()
@@ -77,7 +77,7 @@ fn every_link_resolves() {
     for name in docs.chain(["README.md".into(), "docs/SUMMARY.md".into()]) {
         let text = page(&name);
         let dir = root().join(&name);
-        let dir = dir.parent().expect("a folder");
+        let dir = dir.parent().expect("a directory");
         for link in text.split("](").skip(1) {
             let target = link.split(')').next().unwrap_or_default();
             let (file, heading) = target.split_once('#').unwrap_or((target, ""));
@@ -87,7 +87,7 @@ fn every_link_resolves() {
             let path = dir.join(file);
             assert!(
                 path.exists(),
-                "{name} links {target}, and there is no such file"
+                "{name} links to {target}, but the file does not exist"
             );
             if heading.is_empty() {
                 continue;
@@ -98,7 +98,7 @@ fn every_link_resolves() {
             };
             assert!(
                 known_anchors.iter().any(|anchor| anchor == heading),
-                "{name} links {target}; there is {known_anchors:?}"
+                "{name} links to {target}, but the only anchors are {known_anchors:?}"
             );
         }
     }
@@ -119,7 +119,7 @@ fn code(text: &str) -> Vec<(Option<&str>, &str, &str)> {
     let mut found = Vec::new();
     let mut rest = text;
     while let Some((above, below)) = rest.split_once("\n```") {
-        let (block, after) = below.split_once("\n```").expect("it ends");
+        let (block, after) = below.split_once("\n```").expect("the code block is closed");
         let (language, block) = block.split_once('\n').expect("a line");
         let comment = above.lines().last().and_then(|line| {
             let line = line.strip_prefix("<!-- ")?;
@@ -149,7 +149,8 @@ fn code_on_a_page_is_in_its_file() {
             let Some(file) = file else {
                 assert_ne!(
                     language, "rust",
-                    "docs/{name}: of which file is this?\n{block}"
+                    "docs/{name}: a Rust code block must name its source file in a comment above \
+                     it:\n{block}"
                 );
                 continue;
             };
@@ -159,7 +160,7 @@ fn code_on_a_page_is_in_its_file() {
             let mut windows = source.windows(block.len());
             assert!(
                 windows.any(|window| lines(&window.join("\n")) == block),
-                "docs/{name}: this is not in {file}:\n{}",
+                "docs/{name}: this code block is not in {file}:\n{}",
                 block.join("\n")
             );
         }
@@ -179,7 +180,7 @@ fn each_rule_has_its_section_in_order() {
         let mut from = 0;
         for part in ["**Rule.**", "**Why.**", "**Scenarios.**"] {
             let at = body[from..].find(part);
-            from += at.unwrap_or_else(|| panic!("{heading} has no {part} in its place"));
+            from += at.unwrap_or_else(|| panic!("{heading}: {part} is missing or out of order"));
         }
         assert!(
             body[from..].contains("](../tests/scenarios/"),
@@ -190,7 +191,9 @@ fn each_rule_has_its_section_in_order() {
 
 /// Returns the serialized variant names of the enum `T`, taken from serde's error message.
 fn variant_names<T: DeserializeOwned>() -> BTreeSet<String> {
-    let error = serde_json::from_str::<T>("\"?\"").err().expect("no word");
+    let error = serde_json::from_str::<T>("\"?\"")
+        .err()
+        .expect("an unknown variant is rejected");
     let text = error.to_string();
     let (_, list) = text.split_once("expected one of ").expect("a list");
     let variant_names = list.split('`').skip(1).step_by(2);
@@ -288,7 +291,7 @@ fn alerts_fire_when_they_should() {
         .arg(test)
         .output();
     let Ok(output) = promtool else {
-        eprintln!("skipped, for want of promtool: alerts_fire_when_they_should");
+        eprintln!("skipped because promtool is not installed: alerts_fire_when_they_should");
         return;
     };
     assert!(

@@ -9,9 +9,9 @@ fn import(text: &str) -> (i32, Value, String) {
     if status == 2 {
         return (status, Value::Null, err);
     }
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let fleet = dir.path().join("fleet.yaml");
-    std::fs::write(&fleet, &out).expect("it can be written");
+    std::fs::write(&fleet, &out).expect("the file is writable");
     let fleet = fleet.to_str().expect("text");
     let (validate_status, _, validate_err) = run_with_input(&["validate", "--offline", fleet], "");
     assert_eq!((validate_status, validate_err.as_str()), (0, ""), "{out}");

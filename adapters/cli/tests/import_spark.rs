@@ -128,12 +128,12 @@ fn full_application_becomes_a_valid_fleet_file() {
             "{key} in\n{out}"
         );
     }
-    assert!(!out.contains("s3cret"), "a secret is not copied\n{out}");
+    assert!(!out.contains("s3cret"), "secrets must not be copied\n{out}");
 }
 
 #[test]
 fn the_file_passes_validate() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let conf = file(&dir, "spark.conf", CONF);
     let fleet = dir.path().join("fleet.yaml");
     let fleet = fleet.to_str().expect("text");
@@ -162,7 +162,7 @@ fn the_file_passes_validate() {
         &err,
         "it is there already; name another file, or add --force",
     );
-    assert_eq!(fs::read_to_string(fleet).expect("it is there"), before);
+    assert_eq!(fs::read_to_string(fleet).expect("the path exists"), before);
     let (status, _, _) = run_with_input(
         &[
             "import-spark",
@@ -178,7 +178,7 @@ fn the_file_passes_validate() {
     assert_eq!(status, 0);
     assert!(
         fs::read_to_string(fleet)
-            .expect("it is there")
+            .expect("the path exists")
             .contains("fleet: other  # spark.app.name")
     );
 }
@@ -214,7 +214,7 @@ fn unsupported_settings_are_reported_with_status_1() {
         );
         let (_, comments) = out
             .split_once("\n# Not carried over:\n")
-            .expect("they are named");
+            .expect("the omitted settings are listed");
         assert!(
             comments.starts_with(&format!("#   {key}: ")) && comments.contains(reason),
             "{comments}"
@@ -292,7 +292,7 @@ fn keep_ramp_preserves_batch_settings() {
 
 #[test]
 fn pod_template_is_imported_and_overridden() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let template = "apiVersion: v1
 kind: Pod
 metadata: {name: x, labels: {a: b}}
@@ -373,7 +373,8 @@ fn the_page_has_each_key_that_changes_or_is_lost() {
     let command = "import-spark --keys | grep '^| .spark' | grep -v '| not needed |\\||  |$\\|as in Spark |$'";
     assert!(
         !expected_rows.is_empty() && rows(&page) == expected_rows,
-        "the rows in docs/from-spark.md are not those of:\n  cargo run -p evenkeel-cli -- {command}"
+        "the table in docs/from-spark.md is out of date; compare it with:\n  cargo run -p \
+         evenkeel-cli -- {command}"
     );
 }
 

@@ -25,24 +25,27 @@ pub fn run_in(dir: &Path, args: &[&str], input: &str) -> (i32, String, String) {
     let mut command = evenkeel();
     let command = command.args(args).current_dir(dir).stdin(Stdio::piped());
     let command = command.stdout(Stdio::piped()).stderr(Stdio::piped());
-    let mut child = command.spawn().expect("it starts");
+    let mut child = command.spawn().expect("the process starts");
     // Ignore write errors: a command that fails before reading closes the pipe.
     let mut stdin = child.stdin.take().expect("it is piped");
     let _ = stdin.write_all(input.as_bytes());
     drop(stdin);
-    decode_output(&child.wait_with_output().expect("it ends"))
+    decode_output(&child.wait_with_output().expect("the process exits"))
 }
 
 /// Returns the exit status, standard output and standard error.
 pub fn decode_output(output: &Output) -> (i32, String, String) {
     let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
-    let status = output.status.code().expect("no signal ended it");
+    let status = output
+        .status
+        .code()
+        .expect("the process was not killed by a signal");
     (status, text(&output.stdout), text(&output.stderr))
 }
 
 pub fn file(dir: &TempDir, name: &str, text: &str) -> String {
     let path = dir.path().join(name);
-    fs::write(&path, text).expect("it can be written");
+    fs::write(&path, text).expect("the file is writable");
     path.to_str().expect("text").to_owned()
 }
 

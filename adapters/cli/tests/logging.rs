@@ -26,15 +26,18 @@ simulation: {start: 50ms, stop: 50ms}
 /// Runs the fleet `file` with `args`, and with `envs` as its only logging variables. Returns
 /// standard output and standard error.
 fn run_fleet(file: &str, args: &[&str], envs: &[(&str, &str)]) -> (String, String) {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let path = dir.path().join("fleet.yaml");
-    fs::write(&path, file).expect("it can be written");
+    fs::write(&path, file).expect("the file is writable");
     let mut command = Command::new(env!("CARGO_BIN_EXE_evenkeel"));
     for name in ["EVENKEEL_LOG", "EVENKEEL_LOG_FORMAT", "RUST_LOG"] {
         command.env_remove(name);
     }
     let command = command.arg("run").arg(&path).args(args);
-    let Output { stdout, stderr, .. } = command.envs(envs.to_vec()).output().expect("it starts");
+    let Output { stdout, stderr, .. } = command
+        .envs(envs.to_vec())
+        .output()
+        .expect("the process starts");
     let text = |bytes| String::from_utf8(bytes).expect("text");
     (text(stdout), text(stderr))
 }
@@ -72,8 +75,8 @@ fn backoff_countdown_is_logged_once() {
     let mut states: Vec<_> = backoffs
         .map(|line| {
             let (_, line) = line.split_once("s  ").expect("a time");
-            let (before, after) = line.split_once(" backing off (").expect("it is there");
-            let (_, after) = after.split_once(')').expect("it ends");
+            let (before, after) = line.split_once(" backing off (").expect("the path exists");
+            let (_, after) = after.split_once(')').expect("the parenthesis is closed");
             format!("{before}{after}")
         })
         .collect();
@@ -90,7 +93,11 @@ fn log_level_filters_run_output() {
         (BACKING_OFF, &["--log", "warn"], &[]),
         (HEALTHY, &["--log", "off", "--format", "json"], &[]),
     ]);
-    assert_eq!((quiet.as_str(), err.as_str()), ("", ""), "all is well");
+    assert_eq!(
+        (quiet.as_str(), err.as_str()),
+        ("", ""),
+        "a healthy run prints no warnings"
+    );
     assert_contains(&out, "lost 1-");
     assert_contains(&out, " backs off, ");
     assert!(

@@ -34,7 +34,7 @@ pub struct Machine(TempDir);
 
 impl Machine {
     pub fn new() -> Self {
-        Self(tempfile::tempdir().expect("a folder"))
+        Self(tempfile::tempdir().expect("a directory"))
     }
 
     pub fn path(&self) -> &Path {
@@ -54,9 +54,12 @@ impl Machine {
 
     /// Runs the CLI, and returns its exit status, standard output and standard error.
     fn run(&self, args: &[&str]) -> (i32, String, String) {
-        let output = self.command(args).output().expect("it starts");
+        let output = self.command(args).output().expect("the process starts");
         let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
-        let status = output.status.code().expect("no signal ended it");
+        let status = output
+            .status
+            .code()
+            .expect("the process was not killed by a signal");
         (status, text(&output.stdout), text(&output.stderr))
     }
 
@@ -96,13 +99,13 @@ impl Machine {
         let state = format!("{name}.state");
         let mut run = self.command(&["run", &path, "--state", &state]);
         let run = run.stdout(Stdio::piped()).stderr(Stdio::piped());
-        run.spawn().expect("it starts")
+        run.spawn().expect("the process starts")
     }
 }
 
 /// Waits for a run to exit, and returns its exit code and combined output.
 fn wait_for_exit(run: Child) -> (Option<i32>, String) {
-    let output = run.wait_with_output().expect("it ends");
+    let output = run.wait_with_output().expect("the process exits");
     let combined = [output.stdout, output.stderr].concat();
     (
         output.status.code(),
@@ -111,8 +114,8 @@ fn wait_for_exit(run: Child) -> (Option<i32>, String) {
 }
 
 pub fn kill_and_wait(mut run: Child) {
-    run.kill().expect("ours");
-    run.wait().expect("it is dead");
+    run.kill().expect("the test owns the process");
+    run.wait().expect("the process exits");
 }
 
 #[test]
@@ -210,7 +213,7 @@ fn fake_fleet_is_managed_by_name() {
         (&["roll", "big"], 2, "it has large, small"),
         (&["roll"], 2, "the group is missing"),
         (&["logs", "small"], 2, "write its id, as 1-3"),
-        (&["logs", "9-9"], 2, "nothing is known of 9-9; there are 1-"),
+        (&["logs", "9-9"], 2, "executor 9-9 not found; there are 1-"),
         (
             &["status", "other"],
             3,
@@ -233,7 +236,7 @@ fn fake_fleet_is_managed_by_name() {
         code == 3 && err.contains("no fleet runs on this machine"),
         "{err}"
     );
-    let leftover = fs::read_dir(machine.path().join("evenkeel")).expect("a folder");
+    let leftover = fs::read_dir(machine.path().join("evenkeel")).expect("a directory");
     assert_eq!(leftover.count(), 0);
 }
 
@@ -249,18 +252,24 @@ fn process_logs_are_readable_and_next_run_adopts_processes() {
 
     // `logs -f` streams new output until the executor terminates.
     let mut follow = machine.command(&["logs", "laptop", "-f", "1-2", "--tail", "0"]);
-    let mut follow = follow.stdout(Stdio::piped()).spawn().expect("it starts");
+    let mut follow = follow
+        .stdout(Stdio::piped())
+        .spawn()
+        .expect("the process starts");
     let mut out = BufReader::new(follow.stdout.take().expect("piped"));
     let mut line = String::new();
     out.read_line(&mut line).expect("text");
     assert!(line.starts_with("line "), "{line}");
     machine.run_ok(&["scale", "workers=0"]);
     let mut rest = String::new();
-    out.read_to_string(&mut rest).expect("it ends");
-    assert_eq!(follow.wait().expect("it ends").code(), Some(0));
+    out.read_to_string(&mut rest).expect("the process exits");
+    assert_eq!(follow.wait().expect("the process exits").code(), Some(0));
     machine.until(&["status"], |out| out.contains(": at target"));
     let (code, out, err) = machine.run(&["logs", "1-2"]);
-    assert!(code == 0 && err.contains("it has ended"), "{out}{err}");
+    assert!(
+        code == 0 && err.contains("the executor has terminated"),
+        "{out}{err}"
+    );
 
     machine.run_ok(&["scale", "workers=1"]);
     machine.until(&["status", "-e"], |out| {
@@ -281,9 +290,10 @@ fn process_logs_are_readable_and_next_run_adopts_processes() {
     let pod = fs::File::options()
         .write(true)
         .open(pod.join("pod.json"))
-        .expect("it is there");
+        .expect("the path exists");
     let hour = Duration::from_secs(3600);
-    pod.set_modified(SystemTime::now() - hour).expect("ours");
+    pod.set_modified(SystemTime::now() - hour)
+        .expect("the test owns the file");
     let again = machine.start_until_ready(&PROCESSES.replace("target: 2", "target: 1"), "laptop");
     let status = machine.run_ok(&["status", "-e"]);
     assert!(status.contains(" 1h00m "), "{status}");
@@ -316,7 +326,10 @@ fn leftover_executors_are_listed_with_cleanup_advice() {
     }
     // Follow the advice in that error message.
     let mut run = machine.command(&["run", "laptop.yaml"]);
-    let run = run.stdout(Stdio::piped()).spawn().expect("it starts");
+    let run = run
+        .stdout(Stdio::piped())
+        .spawn()
+        .expect("the process starts");
     machine.until(&["status"], |out| out.contains(": at target"));
     let stopped = machine.run_ok(&["stop", "laptop", "--executors", "delete"]);
     assert_eq!(stopped, "laptop has ended: 2 executors gone (2 killed)\n");
@@ -335,8 +348,9 @@ groups: {workers: {target: 1, command: [sh, -c, 'echo no such table >&2; exit 3'
 ";
     let run = machine.spawn_fleet(fails, "laptop");
     machine.until(&["logs", "1-1"], |out| out == "no such table\n");
-    let has_termination_note =
-        |err: &str| err.contains("1-1: it has ended") && err.contains("told with its end");
+    let has_termination_note = |err: &str| {
+        err.contains("1-1: the executor has terminated") && err.contains("recorded at termination")
+    };
     let deadline = Instant::now() + TIMEOUT;
     while !has_termination_note(&machine.run(&["logs", "1-1"]).2) {
         assert!(
@@ -379,7 +393,7 @@ fn ambiguous_fleet_names_are_disambiguated() {
     let (code, _, err) = machine.run(&["status", "demo"]);
     assert!(code == 3 && err.contains("there is laptop"), "{code} {err}");
     let again = machine.start_until_ready(FAKE, "demo");
-    let sockets = fs::read_dir(machine.path().join("evenkeel")).expect("a folder");
+    let sockets = fs::read_dir(machine.path().join("evenkeel")).expect("a directory");
     let names: Vec<_> = sockets.flatten().map(|entry| entry.file_name()).collect();
     assert!(names.contains(&"demo.sock".into()), "{names:?}");
     for (run, name) in [(again, "demo"), (first, "laptop")] {
@@ -393,7 +407,7 @@ fn standby_run_is_not_mistaken_for_the_fleet() {
     let (elsewhere, machine) = (Machine::new(), Machine::new());
     let holder = elsewhere.start_until_ready(PROCESSES, "laptop");
     let state = "laptop.state";
-    symlink(elsewhere.path().join(state), machine.path().join(state)).expect("made");
+    symlink(elsewhere.path().join(state), machine.path().join(state)).expect("created");
     let standby = machine.spawn_fleet(PROCESSES, "laptop");
     machine.until(&["status"], |out| out.contains("not at target"));
     let (code, _, err) = machine.run(&["stop"]);
@@ -430,10 +444,10 @@ fn a_fleet_is_found_again_after_its_socket_was_removed() {
     let machine = Machine::new();
     let run = machine.start_until_ready(FAKE, "demo");
     let dir = machine.path().join("evenkeel");
-    fs::remove_file(dir.join("demo.sock")).expect("it was there");
+    fs::remove_file(dir.join("demo.sock")).expect("the path exists");
     machine.until(&["status", "demo"], |out| out.contains(": at target"));
     // Remove the whole directory, as happens when the user's last session ends.
-    fs::remove_dir_all(&dir).expect("it was there");
+    fs::remove_dir_all(&dir).expect("the path exists");
     machine.until(&["scale", "demo", "small=3"], |out| out.contains("3 exec"));
     machine.run_ok(&["stop", "demo"]);
     let (code, output) = wait_for_exit(run);
@@ -449,7 +463,7 @@ fn run_without_socket_directory_warns_and_continues() {
     let run = run
         .env("XDG_RUNTIME_DIR", "/nowhere")
         .env("TMPDIR", "/dev/null");
-    let output = run.output().expect("it starts");
+    let output = run.output().expect("the process starts");
     let err = String::from_utf8_lossy(&output.stderr);
     assert_eq!(output.status.code(), Some(0), "{err}");
     assert_eq!(

@@ -50,7 +50,7 @@ simulation: {nodes: 3, start: 50ms}
 
 #[test]
 fn a_fleet_file_may_have_either_names() {
-    let read = |text| format!("{:?}", parse(text, "fleet.yaml").expect("a good file"));
+    let read = |text| format!("{:?}", parse(text, "fleet.yaml").expect("a valid file"));
     assert_eq!(read(OLD), read(NEW));
     // Check that `OLD` uses every old name that docs/config.md lists.
     let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/config.md");
@@ -81,7 +81,7 @@ fn both_names_of_one_key_are_an_error_that_has_both() {
         let odd = format!(
             "fleet: demo\nconfig: {{{key}: 2m, relist_every: 100s}}\ngroups: {{a: {{image: i}}}}\n"
         );
-        let file = parse(&odd, "f").expect("a good file");
+        let file = parse(&odd, "f").expect("a valid file");
         let warnings: Vec<_> = file.warnings.iter().map(ToString::to_string).collect();
         let expected = format!("less than {key}, which is 2m");
         assert!(
@@ -102,14 +102,14 @@ fn send_request(url: &str, request: &str, body: &str) -> (u16, String) {
     )
     .expect("sent");
     let mut response = String::new();
-    stream.read_to_string(&mut response).expect("answered");
+    stream.read_to_string(&mut response).expect("a response");
     let (head, body) = response.split_once("\r\n\r\n").expect("a head and a body");
     (head[9..12].parse().expect("a status"), body.to_owned())
 }
 
 #[test]
 fn the_control_api_takes_either_names() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     fs::write(dir.path().join("fleet.yaml"), OLD).expect("written");
     let (mut run, url) = start_serving(dir.path(), &[]);
     let old = json!({"target": 1, "image": "i", "shrink": "idle", "before_loss": false, "roll": {"at_once": 2}});
@@ -149,6 +149,6 @@ fn the_control_api_takes_either_names() {
         };
         assert_eq!(value(old), value(new), "{new}");
     }
-    run.kill().expect("ours");
-    run.wait().expect("it is dead");
+    run.kill().expect("the test owns the process");
+    run.wait().expect("the process exits");
 }

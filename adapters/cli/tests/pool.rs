@@ -42,7 +42,7 @@ impl PoolMachine {
     fn hire(&self, script: &str) -> Child {
         let mut hire = self.0.command(&["hire", "warm", "--", script]);
         let hire = hire.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn();
-        let mut hire = hire.expect("it starts");
+        let mut hire = hire.expect("the process starts");
         let out = hire.stdout.as_mut().expect("piped");
         // Read byte by byte, so that the rest of the output remains in the pipe.
         let mut lines = BufReader::with_capacity(1, out).lines();
@@ -70,7 +70,7 @@ impl Drop for PoolMachine {
 }
 
 fn wait_for_exit(child: Child) -> (i32, String, String) {
-    decode_output(&child.wait_with_output().expect("it ends"))
+    decode_output(&child.wait_with_output().expect("the process exits"))
 }
 
 #[test]
@@ -84,7 +84,7 @@ fn hire_exits_with_executor_status_and_executor_is_replaced() {
         assert_eq!((status, &*out), (7, "grün\n"));
     }
     let hire = machine.hire("echo begun; exec sleep 1000");
-    kill_process(Pid::from_child(&hire), Signal::TERM).expect("ours");
+    kill_process(Pid::from_child(&hire), Signal::TERM).expect("the test owns the process");
     assert_eq!(wait_for_exit(hire).0, 143);
     machine.wait_for_only("1-4");
     kill_and_wait(machine.hire("echo begun; exec sleep 1000"));
@@ -131,7 +131,7 @@ groups: {{hired: {{target: 1, inherit_env: all, command: ['{hire}', hire, warm, 
         .0
         .until(&["logs", "own", "1-1"], |out| out.contains("begun"));
     let killed = machine.0.command(&["kill", "warm", "1-1"]).output();
-    assert!(killed.expect("it starts").status.success());
+    assert!(killed.expect("the process starts").status.success());
     machine
         .0
         .until(&["logs", "own", "1-2"], |out| out.contains("begun"));
@@ -154,19 +154,28 @@ fn user_token_works_until_removed_from_users_file() {
     }
     let run = "run warm --format json --listen 127.0.0.1:0 --token-file all --users-file users";
     let mut pool = machine.0.command(&run.split(' ').collect::<Vec<_>>());
-    let mut pool = pool.stdout(Stdio::piped()).spawn().expect("it starts");
+    let mut pool = pool
+        .stdout(Stdio::piped())
+        .spawn()
+        .expect("the process starts");
     let mut lines = BufReader::new(pool.stdout.take().expect("piped")).lines();
     let mut until = |expected: &str| {
         let mut lines = lines.by_ref().map_while(Result::ok);
         lines
             .find(|line| line.contains(expected))
-            .expect("it is said")
+            .expect("the line is printed")
     };
     let first: serde_json::Value = until("url").parse().expect("JSON");
     let url = first["url"].as_str().expect("an address");
     let run_hire = || {
         let args = ["hire", url, "--token-file", "ada", "--", "echo mine"];
-        decode_output(&machine.0.command(&args).output().expect("it starts"))
+        decode_output(
+            &machine
+                .0
+                .command(&args)
+                .output()
+                .expect("the process starts"),
+        )
     };
     let (status, out, err) = run_hire();
     assert_eq!((status, &*out), (0, "mine\n"), "{err}");
@@ -177,5 +186,5 @@ fn user_token_works_until_removed_from_users_file() {
     assert_eq!(status, 2);
     assert_contains(&err, "does not know this token");
     drop(machine);
-    pool.wait().expect("it ends");
+    pool.wait().expect("the process exits");
 }

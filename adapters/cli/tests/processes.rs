@@ -41,7 +41,7 @@ fn processes(dir: &Path, executors: &[&str]) -> Vec<Pid> {
         if written.len() == executors.len() {
             return written;
         }
-        assert!(Instant::now() < deadline, "{executors:?} do not run");
+        assert!(Instant::now() < deadline, "{executors:?} did not start");
         sleep(Duration::from_millis(20));
     }
 }
@@ -51,7 +51,7 @@ fn is_alive(pid: &Pid) -> bool {
 }
 
 fn wait_for_success(child: Child) -> Output {
-    let output = child.wait_with_output().expect("it ends");
+    let output = child.wait_with_output().expect("the process exits");
     let errors = String::from_utf8_lossy(&output.stderr);
     assert_eq!(output.status.code(), Some(0), "{errors}");
     output
@@ -59,21 +59,23 @@ fn wait_for_success(child: Child) -> Output {
 
 #[test]
 fn executors_of_killed_driver_are_adopted() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let dir = dir.path();
     fs::write(dir.join("fleet.yaml"), FLEET).expect("written");
-    let mut first = run(dir, &[]).spawn().expect("it starts");
+    let mut first = run(dir, &[]).spawn().expect("the process starts");
     let all = processes(dir, &["1-1", "1-2", "1-3"]);
-    first.kill().expect("ours");
-    first.wait().expect("it is dead");
-    kill_process(all[0], Signal::KILL).expect("ours");
+    first.kill().expect("the test owns the process");
+    first.wait().expect("the process exits");
+    kill_process(all[0], Signal::KILL).expect("the test owns the process");
     assert!(all[1..].iter().all(is_alive));
 
-    let second = run(dir, &["--format", "json"]).spawn().expect("starts");
+    let second = run(dir, &["--format", "json"])
+        .spawn()
+        .expect("the process starts");
     let new = processes(dir, &["2-1"]);
     assert!(all[1..].iter().chain(&new).all(is_alive));
-    let pid = Pid::from_raw(second.id().cast_signed()).expect("it runs");
-    kill_process(pid, Signal::INT).expect("ours");
+    let pid = Pid::from_raw(second.id().cast_signed()).expect("the process runs");
+    kill_process(pid, Signal::INT).expect("the test owns the process");
     let output = wait_for_success(second);
     let stdout = String::from_utf8_lossy(&output.stdout);
     // The new driver may not know yet that the first executor is dead.
@@ -83,20 +85,22 @@ fn executors_of_killed_driver_are_adopted() {
     }
     assert!(
         !all[1..].iter().chain(&new).any(is_alive),
-        "Ctrl-C ends them"
+        "Ctrl-C terminates the executors"
     );
-    let pods = fs::read_dir(dir.join("state/pods")).expect("a folder");
+    let pods = fs::read_dir(dir.join("state/pods")).expect("a directory");
     assert_eq!(pods.count(), 0);
 }
 
 #[test]
 fn second_driver_names_lease_holder_and_kills_nothing() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let dir = dir.path();
     fs::write(dir.join("fleet.yaml"), FLEET).expect("written");
-    let first = run(dir, &[]).spawn().expect("it starts");
+    let first = run(dir, &[]).spawn().expect("the process starts");
     let all = processes(dir, &["1-1", "1-2", "1-3"]);
-    let second = run(dir, &["--for", "1s"]).output().expect("it runs");
+    let second = run(dir, &["--for", "1s"])
+        .output()
+        .expect("the process runs");
     assert!(all.iter().all(is_alive));
     let stdout = String::from_utf8_lossy(&second.stdout);
     let holder = format!("process {} of this machine keeps this fleet", first.id());
@@ -105,32 +109,32 @@ fn second_driver_names_lease_holder_and_kills_nothing() {
         &stdout,
         "the time is over: the fleet was not kept by this controller",
     );
-    let pid = Pid::from_raw(first.id().cast_signed()).expect("it runs");
-    kill_process(pid, Signal::INT).expect("ours");
+    let pid = Pid::from_raw(first.id().cast_signed()).expect("the process runs");
+    kill_process(pid, Signal::INT).expect("the test owns the process");
     wait_for_success(first);
 }
 
 #[test]
 fn missing_program_is_a_warning() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let file = "fleet: a\ncluster: process\ngroups: {b: {target: 1, command: [./worker]}}\n";
     fs::write(dir.path().join("fleet.yaml"), file).expect("written");
     let mut validate = Command::new(env!("CARGO_BIN_EXE_evenkeel"));
     let validate = validate
         .args(["validate", "fleet.yaml"])
         .current_dir(dir.path());
-    let output = validate.output().expect("it runs");
+    let output = validate.output().expect("the process runs");
     let stderr = String::from_utf8_lossy(&output.stderr);
     assert!(
         output.status.success(),
-        "it may be there where the fleet is run: {stderr}"
+        "a missing program is only a warning, because the fleet may run elsewhere: {stderr}"
     );
     assert_contains(&stderr, "group b can't start here: there is no /");
 }
 
 #[test]
 fn group_unsupported_for_processes_is_rejected() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let dir = dir.path();
     for (group, expected) in [
         ("{image: worker}", "groups.workers: no command is given"),
@@ -141,7 +145,7 @@ fn group_unsupported_for_processes_is_rejected() {
     ] {
         let fleet = format!("fleet: laptop\ncluster: process\ngroups: {{workers: {group}}}\n");
         fs::write(dir.join("fleet.yaml"), fleet).expect("written");
-        let output = run(dir, &[]).output().expect("it starts");
+        let output = run(dir, &[]).output().expect("the process starts");
         let errors = String::from_utf8_lossy(&output.stderr);
         assert_eq!(output.status.code(), Some(2), "{errors}");
         assert!(errors.contains(expected), "{errors}");
@@ -150,7 +154,7 @@ fn group_unsupported_for_processes_is_rejected() {
 
 #[test]
 fn parent_exit_terminates_all_executors() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let dir = dir.path();
     // An engine that has exited cannot report drains, so shutdown must not wait for them.
     let registering = FLEET.replace("engine: none, healthy_after: 100ms", "drain_timeout: 10m");
@@ -161,10 +165,19 @@ fn parent_exit_terminates_all_executors() {
             let _ = fs::remove_file(dir.join(executor));
         }
         let mut command = run(dir, &["--with-parent", "--listen", "127.0.0.1:0"]);
-        let mut child = command.stdin(Stdio::piped()).spawn().expect("it starts");
+        let mut child = command
+            .stdin(Stdio::piped())
+            .spawn()
+            .expect("the process starts");
         let all = processes(dir, &["1-1", "1-2", "1-3"]);
         sleep(Duration::from_millis(300));
-        assert!(child.try_wait().expect("ours").is_none(), "it goes on");
+        assert!(
+            child
+                .try_wait()
+                .expect("the test owns the process")
+                .is_none(),
+            "the driver is still running"
+        );
         drop(child.stdin.take());
         let began = Instant::now();
         let output = wait_for_success(child);
@@ -178,7 +191,10 @@ fn parent_exit_terminates_all_executors() {
         assert!(!all.iter().any(is_alive));
     }
     let mut command = run(dir, &["--with-parent"]);
-    let output = command.stdin(Stdio::null()).output().expect("it starts");
+    let output = command
+        .stdin(Stdio::null())
+        .output()
+        .expect("the process starts");
     let errors = String::from_utf8_lossy(&output.stderr);
     assert_eq!(output.status.code(), Some(2), "{errors}");
     assert_contains(&errors, "standard input is no pipe");
@@ -186,7 +202,7 @@ fn parent_exit_terminates_all_executors() {
 
 #[test]
 fn process_gets_its_groups_directory_and_environment() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let dir = dir.path();
     let path = dir.display();
     let script = format!(
@@ -202,14 +218,14 @@ fn process_gets_its_groups_directory_and_environment() {
     fs::write(dir.join("fleet.yaml"), fleet).expect("written");
     let mut command = run(dir, &["--until-converged"]);
     let command = command.env("TOKEN", "canary").env("OTHER", "drivers");
-    let output = command.output().expect("it runs");
+    let output = command.output().expect("the process runs");
     assert!(output.status.success(), "{output:?}");
     let read_output = |group: &str| {
         let text = fs::read_to_string(dir.join(group)).expect("it ran");
         let lines: Vec<_> = text.lines().map(str::to_owned).collect();
         <[String; 4]>::try_from(lines).expect("four lines")
     };
-    let here = dir.canonicalize().expect("a folder");
+    let here = dir.canonicalize().expect("a directory");
     let [default, own, all] = ["usual", "own", "all"].map(read_output);
     assert_eq!(default[..3], [&*here.display().to_string(), "", ""]);
     assert_eq!(own[1..3], ["canary", ""]);
@@ -223,15 +239,19 @@ fn process_gets_its_groups_directory_and_environment() {
                 .all(|lines| lines[0].contains("state/pods/laptop-exec-1-"))
     );
     assert!(dir.join("mine").exists());
-    let entries = fs::read_dir(dir.join("state/pods")).expect("a folder");
-    assert_eq!(entries.count(), 0, "their folders went with them");
+    let entries = fs::read_dir(dir.join("state/pods")).expect("a directory");
+    assert_eq!(
+        entries.count(),
+        0,
+        "the executors' directories were removed"
+    );
 }
 
 /// Each executor uses file descriptors of the driver, so the driver raises its own limit. Executors
 /// must still get the user's limit.
 #[test]
 fn driver_raises_its_open_file_limit() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let dir = dir.path();
     let workers =
         "{target: 50, command: [sh, -c, 'ulimit -Sn > $(EVENKEEL_EXECUTOR_ID); exec sleep 1000']}";
@@ -246,7 +266,7 @@ fn driver_raises_its_open_file_limit() {
         .arg(run.get_program())
         .args(run.get_args())
         .current_dir(dir);
-    let output = limited.output().expect("it runs");
+    let output = limited.output().expect("the process runs");
     assert!(output.status.success(), "{output:?}");
     let limit = fs::read_to_string(dir.join("1-50")).expect("it ran");
     assert_eq!(limit, "64\n");
@@ -255,7 +275,7 @@ fn driver_raises_its_open_file_limit() {
 /// As PID 1 of a container, the driver inherits all orphans and must reap them.
 #[test]
 fn driver_reaps_orphans_as_pid_1() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let dir = dir.path();
     let script = "(setsid sleep 0.1 &) ; sleep 5; cat /proc/[0-9]*/stat | grep -c \") Z \" > zombies; exec sleep 1000";
     let fleet = format!(
@@ -268,7 +288,7 @@ fn driver_reaps_orphans_as_pid_1() {
         .arg("true")
         .output();
     if !probe.is_ok_and(|output| output.status.success()) {
-        return eprintln!("SKIPPED: no container can be made here");
+        return eprintln!("SKIPPED: cannot create a PID namespace here");
     }
     let run = run(dir, &["--until-converged"]);
     let mut container = Command::new("unshare");
@@ -276,7 +296,10 @@ fn driver_reaps_orphans_as_pid_1() {
         .args(namespace_args)
         .arg(run.get_program())
         .args(run.get_args());
-    let output = container.current_dir(dir).output().expect("it runs");
+    let output = container
+        .current_dir(dir)
+        .output()
+        .expect("the process runs");
     assert!(output.status.success(), "{output:?}");
     let zombies = fs::read_to_string(dir.join("zombies")).expect("counted");
     assert_eq!(zombies, "0\n");

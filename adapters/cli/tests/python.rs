@@ -23,7 +23,7 @@ fn process(state: &Path, executor: &str) -> String {
         if let Some(pid) = process["pid"].as_u64() {
             return pid.to_string();
         }
-        assert!(Instant::now() < deadline, "{executor} does not run");
+        assert!(Instant::now() < deadline, "{executor} did not start");
         sleep(Duration::from_millis(20));
     }
 }
@@ -31,11 +31,14 @@ fn process(state: &Path, executor: &str) -> String {
 #[test]
 fn a_python_engine_loses_no_call_with_its_executors() {
     if Command::new("python3").arg("--version").output().is_err() {
-        assert!(std::env::var_os("CI").is_none(), "there is no python3");
-        eprintln!("skipped, for want of python3: a_python_engine_loses_no_call_with_its_executors");
+        assert!(std::env::var_os("CI").is_none(), "python3 is not installed");
+        eprintln!(
+            "skipped because python3 is not installed: \
+             a_python_engine_loses_no_call_with_its_executors"
+        );
         return;
     }
-    let state = tempfile::tempdir().expect("a folder");
+    let state = tempfile::tempdir().expect("a directory");
     let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
     let address = listener.local_addr().expect("an address").to_string();
     drop(listener);
@@ -47,18 +50,18 @@ fn a_python_engine_loses_no_call_with_its_executors() {
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
         .spawn();
-    let run = run.expect("it starts");
+    let run = run.expect("the process starts");
     let url = format!("http://{address}");
     let explain = || {
         let explain = Command::new(env!("CARGO_BIN_EXE_evenkeel"));
         { explain }
             .args(["explain", &url])
             .output()
-            .expect("it starts")
+            .expect("the process starts")
     };
     let deadline = Instant::now() + TIMEOUT;
     while !explain().status.success() {
-        assert!(Instant::now() < deadline, "nobody serves at {url}");
+        assert!(Instant::now() < deadline, "no server is listening at {url}");
         sleep(Duration::from_millis(20));
     }
     let pool = Command::new("python3")
@@ -67,14 +70,14 @@ fn a_python_engine_loses_no_call_with_its_executors() {
         .current_dir(ROOT)
         .stdout(Stdio::piped())
         .spawn();
-    let pool = pool.expect("it starts");
+    let pool = pool.expect("the process starts");
     let killed = Command::new("kill")
         .args(["-KILL", &process(state.path(), "1-2")])
         .status();
-    assert!(killed.expect("there is kill").success());
-    let output = pool.wait_with_output().expect("it ends");
+    assert!(killed.expect("kill is installed").success());
+    let output = pool.wait_with_output().expect("the process exits");
     assert_eq!(String::from_utf8_lossy(&output.stdout), "661650\n");
-    let output = run.wait_with_output().expect("it ends");
+    let output = run.wait_with_output().expect("the process exits");
     let lines = String::from_utf8_lossy(&output.stdout);
     assert!(output.status.success(), "{lines}");
     assert_contains(&lines, "lost 1-2: app_failed, exit code 137");

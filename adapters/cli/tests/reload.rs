@@ -21,24 +21,30 @@ simulation: {start: 100ms, stop: 50ms}
 fn evenkeel(dir: &Path, args: &[&str]) -> (i32, String) {
     let mut command = Command::new(env!("CARGO_BIN_EXE_evenkeel"));
     let output = command.args(args).current_dir(dir).output();
-    let output = output.expect("it starts");
+    let output = output.expect("the process starts");
     let text = String::from_utf8_lossy(&output.stdout).into_owned();
-    (output.status.code().expect("no signal ended it"), text)
+    (
+        output
+            .status
+            .code()
+            .expect("the process was not killed by a signal"),
+        text,
+    )
 }
 
 /// Publishes a new version of the file as the kubelet does for a ConfigMap, by swapping the symlink
 /// to its directory.
 fn mount(dir: &Path, version: &str, text: &str) {
     let data = dir.join(version);
-    fs::create_dir(&data).expect("a folder");
+    fs::create_dir(&data).expect("a directory");
     fs::write(data.join("fleet.yaml"), text).expect("written");
     symlink(version, dir.join("..data_tmp")).expect("a link");
-    fs::rename(dir.join("..data_tmp"), dir.join("..data")).expect("it is the newest");
+    fs::rename(dir.join("..data_tmp"), dir.join("..data")).expect("the link is swapped");
 }
 
 /// Sets a group's target through the control API.
 fn scale(address: &str, group: &str, target: u64) {
-    let mut api = TcpStream::connect(address).expect("it serves");
+    let mut api = TcpStream::connect(address).expect("the server is listening");
     let body = format!(r#"{{"target": {target}}}"#);
     let length = body.len();
     write!(
@@ -54,7 +60,7 @@ fn scale(address: &str, group: &str, target: u64) {
 
 #[test]
 fn edited_file_is_applied_and_keeps_api_changes() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let dir = dir.path();
     mount(dir, "..1", FLEET);
     symlink("..data/fleet.yaml", dir.join("fleet.yaml")).expect("a link");
@@ -68,7 +74,9 @@ fn edited_file_is_applied_and_keeps_api_changes() {
     ];
     let run = Run::start(dir, &args);
     let output = run.wait_for_output("at target: old 1/1, small 3/3");
-    let (_, url) = output.split_once("API at http://").expect("it says where");
+    let (_, url) = output
+        .split_once("API at http://")
+        .expect("the URL is printed");
     let address = url.lines().next().expect("an address");
     scale(address, "small", 4);
     run.wait_for_output("at target: old 1/1, small 4/4");
@@ -105,7 +113,7 @@ fn edited_file_is_applied_and_keeps_api_changes() {
     run.wait_for_output("at target: new 2/2, small 1/1");
     run.signal("-HUP");
     run.wait_for_output("fleet.yaml was read again: nothing has changed");
-    fs::remove_file(dir.join("fleet.yaml")).expect("it was there");
+    fs::remove_file(dir.join("fleet.yaml")).expect("the path exists");
     run.wait_for_output("fleet.yaml: there is no such file");
 
     let (status, output) = interrupt(run);
@@ -116,7 +124,7 @@ fn edited_file_is_applied_and_keeps_api_changes() {
 
 #[test]
 fn reload_follows_switched_release_symlink() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let dir = dir.path();
     let script = "#!/bin/sh\n> ../$EVENKEEL_GROUP.$(basename $(pwd -P))\nexec sleep 1000\n";
     for (release, target) in [("1", 1), ("2", 2)] {
@@ -126,11 +134,11 @@ fn reload_follows_switched_release_symlink() {
             "fleet: f\ncluster: process\nconfig: {{engine: none, healthy_after: 100ms}}\ngroups: {{plain: {plain}, beside: {beside}}}\n"
         );
         let release = dir.join(release);
-        fs::create_dir(&release).expect("a folder");
+        fs::create_dir(&release).expect("a directory");
         fs::write(release.join("fleet.yaml"), text).expect("written");
         fs::write(release.join("work.sh"), script).expect("written");
         let mode = Permissions::from_mode(0o700);
-        fs::set_permissions(release.join("work.sh"), mode).expect("ours");
+        fs::set_permissions(release.join("work.sh"), mode).expect("the test owns the file");
     }
     symlink("1", dir.join("current")).expect("a link");
     let start = "cd current && exec \"$0\" run fleet.yaml --state ../state";
@@ -141,7 +149,10 @@ fn reload_follows_switched_release_symlink() {
     symlink("2", dir.join("next")).expect("a link");
     fs::rename(dir.join("next"), dir.join("current")).expect("switched");
     let output = run.wait_for_output("at target: beside 2/2, plain 2/2");
-    assert!(!output.contains("lost"), "those that ran run on: {output}");
+    assert!(
+        !output.contains("lost"),
+        "running executors are not replaced: {output}"
+    );
     let expected = "2 now: executors that are started from now on begin there";
     assert_eq!(output.matches(expected).count(), 1, "{output}");
     for marker in ["plain.1", "beside.1", "plain.2", "beside.2"] {
@@ -152,7 +163,7 @@ fn reload_follows_switched_release_symlink() {
 
 #[test]
 fn dry_run_prints_plan_and_changes_nothing() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let dir = dir.path();
     let group =
         |target: u32, seconds: u32| format!("{{target: {target}, command: [sleep, '{seconds}']}}");
@@ -244,17 +255,17 @@ print(os.waitpid(program, 0)[1])
 /// not installed.
 fn run_python(script: &str) -> Option<String> {
     if Command::new("python3").arg("--version").output().is_err() {
-        assert!(std::env::var_os("CI").is_none(), "there is no python3");
-        eprintln!("skipped, for want of python3: how a run goes with its terminal");
+        assert!(std::env::var_os("CI").is_none(), "python3 is not installed");
+        eprintln!("skipped because python3 is not installed: terminal hangup tests");
         return None;
     }
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     fs::write(dir.path().join("fleet.yaml"), FLEET).expect("written");
     let run = [env!("CARGO_BIN_EXE_evenkeel"), "run", "fleet.yaml"];
     let mut python = Command::new("python3");
     let python = python.args(["-c", script]).args(run);
     let output = python.env("TERM", "dumb").current_dir(dir.path());
-    let output = output.output().expect("it starts");
+    let output = output.output().expect("the process starts");
     Some(String::from_utf8_lossy(&output.stdout).into_owned())
 }
 

@@ -10,18 +10,20 @@ use std::{
 
 /// Runs the fleet file once per format, concurrently, and returns the output of each run.
 fn run_in_formats<const N: usize>(text: &str, formats: [&str; N]) -> [String; N] {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let path = dir.path().join("fleet.yaml");
-    fs::write(&path, text).expect("it can be written");
+    fs::write(&path, text).expect("the file is writable");
     let runs = formats.map(|format| {
         let mut run = Command::new(env!("CARGO_BIN_EXE_evenkeel"));
         let run = run.arg("run").arg(&path);
         let run = run.args(["--for", "6s", "--format", format]);
-        run.stdout(Stdio::piped()).spawn().expect("it starts")
+        run.stdout(Stdio::piped())
+            .spawn()
+            .expect("the process starts")
     });
     let outputs = runs.map(|run| thread::spawn(|| run.wait_with_output()));
     outputs.map(|output| {
-        let output = output.join().expect("no panic").expect("it ends");
+        let output = output.join().expect("no panic").expect("the process exits");
         String::from_utf8(output.stdout).expect("text")
     })
 }

@@ -8,12 +8,16 @@ use std::{
 };
 
 fn set_mode(path: &Path, mode: u32) {
-    fs::set_permissions(path, Permissions::from_mode(mode)).expect("ours");
+    fs::set_permissions(path, Permissions::from_mode(mode)).expect("the test owns the file");
 }
 
 /// Returns a file's permission bits.
 fn mode(path: &Path) -> u32 {
-    path.metadata().expect("it is there").permissions().mode() & 0o777
+    path.metadata()
+        .expect("the path exists")
+        .permissions()
+        .mode()
+        & 0o777
 }
 
 const SECRET: &str = "canary-7f3a";
@@ -28,7 +32,7 @@ fn evenkeel(dir: &Path, args: &[&str]) -> Output {
         .env("HOME", "/nonexistent")
         .env("EVENKEEL_LOG", "trace")
         .output()
-        .expect("it starts")
+        .expect("the process starts")
 }
 
 /// Returns all output, after asserting that it contains no secret.
@@ -43,7 +47,7 @@ fn checked_output(output: &Output) -> String {
 
 #[test]
 fn run_output_and_records_contain_no_secrets() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let dir = dir.path();
     let fleet = format!(
         "fleet: demo
@@ -53,7 +57,7 @@ groups: {{small: {{target: 3, image: worker, args: [--password, {SECRET}], env: 
 simulation: {{start: 100ms, stop: 50ms, crash_rate: 30/min}}
 "
     );
-    fs::write(dir.join("fleet.yaml"), fleet).expect("it can be written");
+    fs::write(dir.join("fleet.yaml"), fleet).expect("the file is writable");
     for format in ["text", "json"] {
         let args = [
             "run",
@@ -78,14 +82,14 @@ simulation: {{start: 100ms, stop: 50ms, crash_rate: 30/min}}
     assert_eq!(mode(&page), 0o600);
     for file in ["flight.jsonl", "report.html"] {
         let text = fs::read_to_string(dir.join(file)).expect("it was written");
-        assert!(text.contains("1-1"), "{file} tells of executors");
+        assert!(text.contains("1-1"), "{file} mentions executors");
         assert!(!text.contains(SECRET) && !text.contains(NUMBER), "{file}");
     }
 }
 
 #[test]
 fn validation_errors_contain_no_secrets() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let dir = dir.path();
     for env in [
         format!("env: {SECRET}"),
@@ -101,7 +105,7 @@ fn validation_errors_contain_no_secrets() {
         format!("args: {SECRET}"),
     ] {
         let fleet = format!("fleet: demo\ngroups:\n  small:\n    target: 3\n    {env}\n");
-        fs::write(dir.join("fleet.yaml"), &fleet).expect("it can be written");
+        fs::write(dir.join("fleet.yaml"), &fleet).expect("the file is writable");
         let output = evenkeel(dir, &["validate", "fleet.yaml"]);
         assert_eq!(output.status.code(), Some(2), "{fleet}");
         assert!(
@@ -114,7 +118,7 @@ fn validation_errors_contain_no_secrets() {
 
 #[test]
 fn imported_file_is_private_to_its_owner() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let dir = dir.path();
     // Manifests from other tools may contain any character.
     let pod = "kind: Pod\nmetadata: {name: web}\nspec: {containers: [{name: a, image: i, env: [{name: KEY, value: \"a\\x7f\\x9b\"}]}]}\n";
@@ -139,7 +143,7 @@ fn readable_token_is_warned_of_and_server_text_is_sanitized() {
         let problem = r#"{"detail": "not\u001b[2J now"}"#;
         (400, String::new(), problem.to_owned())
     });
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let (dir, token) = (dir.path(), dir.path().join("token"));
     fs::write(&token, SECRET).expect("written");
     for (dir_mode, file_mode, is_world_readable) in [

@@ -23,19 +23,22 @@ pub fn start_serving(dir: &Path, more: &[&str]) -> (Child, String) {
     let mut command = Command::new(env!("CARGO_BIN_EXE_evenkeel"));
     command.args(["run", "fleet.yaml", "--listen", "127.0.0.1:0"]);
     let command = command.args(more).current_dir(dir);
-    let mut run = command.stdout(Stdio::piped()).spawn().expect("it starts");
+    let mut run = command
+        .stdout(Stdio::piped())
+        .spawn()
+        .expect("the process starts");
     let lines = BufReader::new(run.stdout.as_mut().expect("piped")).lines();
     let mut urls = lines.filter_map(|line| {
         let line = line.expect("text");
         Some(line.split_once("control API at ")?.1.to_owned())
     });
-    let url = urls.next().expect("it says where");
+    let url = urls.next().expect("the URL is printed");
     (run, url)
 }
 
 #[test]
 fn a_fleet_that_is_served_explains_itself() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let dir = dir.path();
     fs::write(dir.join("fleet.yaml"), FLEET).expect("written");
     fs::write(dir.join("token"), "canary\n").expect("written");
@@ -56,15 +59,15 @@ fn a_fleet_that_is_served_explains_itself() {
         status == 2 && err.contains("it has small"),
         "{status} {err}"
     );
-    run.kill().expect("ours");
-    run.wait().expect("it is dead");
+    run.kill().expect("the test owns the process");
+    run.wait().expect("the process exits");
     let (status, _, err) = run_cli(dir, &["explain", &url]);
     assert!(status == 3 && err.contains(&url), "{status} {err}");
 }
 
 #[test]
 fn invalid_listen_options_are_reported() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let dir = dir.path();
     fs::write(dir.join("fleet.yaml"), FLEET).expect("written");
     fs::write(dir.join("empty"), "\n").expect("written");

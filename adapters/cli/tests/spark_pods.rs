@@ -12,7 +12,8 @@ fn fixture_dir() -> PathBuf {
 
 /// Returns each application's name and settings.
 fn applications() -> Vec<(String, String)> {
-    let text = fs::read_to_string(fixture_dir().join("applications.conf")).expect("it is there");
+    let text =
+        fs::read_to_string(fixture_dir().join("applications.conf")).expect("the path exists");
     let parts = text.split("\n## ").skip(1);
     let named = parts.filter_map(|part| part.split_once('\n'));
     named
@@ -22,7 +23,7 @@ fn applications() -> Vec<(String, String)> {
 
 #[test]
 fn imported_pods_match_sparks_pods() {
-    let pods = fs::read_to_string(fixture_dir().join("pods.json")).expect("it is there");
+    let pods = fs::read_to_string(fixture_dir().join("pods.json")).expect("the path exists");
     let pods: BTreeMap<String, Value> = serde_json::from_str(&pods).expect("JSON");
     let applications = applications();
     assert!(applications.len() >= 30 && applications.len() == pods.len());

@@ -9,7 +9,7 @@ use std::{
 /// Runs shell commands on a pseudo-terminal, and returns its output. The terminal has no size
 /// unless `stty` sets one.
 fn run_on_terminal(commands: &str) -> String {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let slow_to_stop = FAKE.replace("stop: 50ms", "stop: 1h");
     fs::write(dir.path().join("fleet.yaml"), FAKE).expect("written");
     fs::write(dir.path().join("stays.yaml"), slow_to_stop).expect("written");
@@ -26,7 +26,7 @@ fn run_on_terminal(commands: &str) -> String {
         .current_dir(dir.path())
         .envs([("TERM", "xterm"), ("SHELL", "/bin/bash")])
         .stdin(Stdio::null());
-    let output = script.output().expect("it starts");
+    let output = script.output().expect("the process starts");
     String::from_utf8_lossy(&output.stdout).into_owned()
 }
 

@@ -54,7 +54,7 @@ impl Server {
 
 /// Creates a directory with a fleet file and a kubeconfig for `server`.
 fn fleet_dir(groups: &str, server: &Server) -> TempDir {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let file = format!("fleet: demo\ncluster: kube\nnamespace: engines\ngroups: {{{groups}}}\n");
     fs::write(dir.path().join("fleet.yaml"), file).expect("written");
     let config = kubeconfig(server.address);
@@ -71,7 +71,10 @@ fn validate(dir: &TempDir, args: &[&str]) -> String {
     // Connections to this machine must bypass the proxy.
     let command = command.envs(["HTTP_PROXY", "HTTPS_PROXY"].map(|name| (name, "127.0.0.1:1")));
     let command = command.env("NO_PROXY", "example.org,");
-    let output = command.env("HOME", "/nonexistent").output().expect("runs");
+    let output = command
+        .env("HOME", "/nonexistent")
+        .output()
+        .expect("the process runs");
     let out = String::from_utf8(output.stdout).expect("text");
     assert!(
         out.starts_with("fleet.yaml: good: fleet demo on kube"),
@@ -105,9 +108,9 @@ fn restricted_namespace_warning_suggests_the_right_key() {
     let lines: Vec<&str> = stderr.lines().collect();
     assert_eq!(lines.len(), 2, "{stderr}");
     let starts = |with: &str| lines.iter().find(|line| line.starts_with(with));
-    let ordinary = starts("warning: groups a, b: namespace engines ").expect("told");
+    let ordinary = starts("warning: groups a, b: namespace engines ").expect("a warning");
     assert!(ordinary.contains("write restricted: true"), "{stderr}");
-    let as_root = starts("warning: group c: namespace engines ").expect("told");
+    let as_root = starts("warning: group c: namespace engines ").expect("a warning");
     assert!(as_root.contains("in place of run_as_root"), "{stderr}");
     assert!(as_root.contains("runAsNonRoot != true"), "{stderr}");
     let requests = server.requests();

@@ -34,11 +34,11 @@ impl Run {
         let file = File::create(&output).expect("a file");
         let child = command
             .stdin(Stdio::null())
-            .stdout(file.try_clone().expect("the same"))
+            .stdout(file.try_clone().expect("the file can be duplicated"))
             .stderr(file)
             .spawn();
         Self {
-            child: child.expect("it starts"),
+            child: child.expect("the process starts"),
             output,
         }
     }
@@ -70,12 +70,12 @@ impl Run {
     pub fn wait_for_exit(mut self, within: Duration) -> (i32, String) {
         let deadline = Instant::now() + within;
         loop {
-            if let Some(status) = self.child.try_wait().expect("it is ours") {
+            if let Some(status) = self.child.try_wait().expect("the test owns the process") {
                 return (status.code().unwrap_or(-1), self.read_output());
             }
             if Instant::now() > deadline {
                 let _ = self.child.kill();
-                panic!("it does not end: {}", self.read_output());
+                panic!("the process did not exit: {}", self.read_output());
             }
             thread::sleep(Duration::from_millis(50));
         }
@@ -108,7 +108,7 @@ fn cluster(dir: &Path, name: &str, serves_version: bool, code: u16) -> String {
 
 #[test]
 fn failing_or_silent_server_does_not_block_exit() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let dir = dir.path();
     let file = "fleet: k\ncluster: kube\ngroups: {a: {target: 2, image: i}}\n";
     fs::write(dir.join("fleet.yaml"), file).expect("written");

@@ -37,7 +37,7 @@ impl World {
 /// and message that a real server would return.
 #[allow(
     clippy::missing_errors_doc,
-    reason = "each is refused as the API server refuses it"
+    reason = "every method fails as the API server does"
 )]
 #[derive(Debug)]
 pub struct Api<'a> {

@@ -30,7 +30,7 @@ impl Kind {
 
 /// The verb of an API request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-#[allow(missing_docs, reason = "the verbs are Kubernetes' own")]
+#[allow(missing_docs, reason = "these are the standard Kubernetes verbs")]
 pub enum Verb {
     Create,
     Delete,

@@ -212,7 +212,7 @@ impl Cluster for FakeCluster {
         if self.world(|world| world.pod(pod).is_none()) {
             return Err(LogError::Gone);
         }
-        let message = "nothing runs on the fake cluster, so nothing writes a log";
+        let message = "the fake cluster runs no containers, so there are no logs";
         Err(LogError::None(message.to_owned()))
     }
 

@@ -146,7 +146,7 @@ impl Rate {
 
 /// The error for text that is not a valid rate, duration or quantity.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{text:?} is no {expected}")]
+#[error("{text:?} is not a valid {expected}")]
 pub struct NotUnderstood {
     text: String,
     expected: &'static str,
@@ -163,7 +163,7 @@ impl FromStr for Rate {
         });
         rate.ok_or_else(|| NotUnderstood {
             text: text.to_owned(),
-            expected: "rate: a whole number per s, min or h, as in 2/min",
+            expected: "rate; use a whole number per s, min or h, such as 2/min",
         })
     }
 }
@@ -212,7 +212,7 @@ impl<'de> Deserialize<'de> for Percent {
         match u8::try_from(percent) {
             Ok(percent @ ..=100) => Ok(Self(percent)),
             _ => Err(D::Error::custom(format!(
-                "{percent} is no share: 0 to 100 percent"
+                "{percent} is not a valid percentage; use 0 to 100"
             ))),
         }
     }
@@ -242,7 +242,8 @@ mod amount {
         parsed
             .filter(|quantity| !quantity.is_negative())
             .ok_or_else(|| {
-                let expected = "amount: a number with a unit or without, as 500m, 2, 1Gi";
+                let expected =
+                    "quantity; use a number with an optional unit, such as 500m, 2 or 1Gi";
                 D::Error::custom(NotUnderstood { text, expected })
             })
     }
@@ -272,7 +273,7 @@ mod span {
         let span = size.and_then(|(_, size)| number.parse::<u64>().ok()?.checked_mul(*size));
         let span = span.or_else(|| (text == "0").then_some(0));
         span.map(Span).ok_or_else(|| {
-            let expected = "duration: a whole number of ms, s, m or h, as in 90s";
+            let expected = "duration; use a whole number followed by ms, s, m or h, such as 90s";
             D::Error::custom(NotUnderstood { text, expected })
         })
     }
@@ -286,7 +287,7 @@ mod tests {
     fn settings_parse_and_round_trip() {
         let text = r#"{"seed": 7, "crash_rate": "2/min", "node_loss": "1/h", "start": "500ms", "node_return": "10m",
             "node_cpu": 4, "node_memory": "8Gi", "pull_errors": 5, "stop": 0}"#;
-        let weather: Weather = serde_json::from_str(text).expect("weather");
+        let weather: Weather = serde_json::from_str(text).expect("valid settings");
         assert_eq!(weather.crash_rate, Rate::per_minute(2));
         assert_eq!(weather.node_loss, Rate::per_hour(1));
         assert_eq!(weather.start, Span(500));

@@ -21,7 +21,7 @@ keys! {
     /// The keys of a fleet file's `config` section. Omitted keys have their defaults. Later
     /// versions may add fields, so start from [`Default`] to build one by hand.
     #[derive(Clone, Debug, PartialEq, Deserialize)]
-    #[serde(default, deny_unknown_fields, expecting = "a map of the fleet's keys, as {max_failures: 100}")]
+    #[serde(default, deny_unknown_fields, expecting = "a map of the fleet's keys, such as {max_failures: 100}")]
     ConfigKeys for Config = defaults::config(), at "config." {
         /// Whether executors register with an engine. With `none`, running executors count as
         /// registered and are not drained.
@@ -109,7 +109,7 @@ keys! {
         max_cost: Amount => costs.max_cost | "COST" | "a number, or `none`" | "`none`" | "50",
         /// A watch without events for this long is restarted.
         #[serde(rename = "watch_idle_timeout", alias = "watch_silence")]
-        watch_silence: Duration => seeing.watch_silence | "SEE-4" | "a duration; under 75s good watches are replaced too" | "`90s`" | "2m",
+        watch_silence: Duration => seeing.watch_silence | "SEE-4" | "a duration; under 75s, healthy watches restart too" | "`90s`" | "2m",
         /// How often pods are relisted, in case an event was lost. Deleted pods' ids are kept until
         /// then.
         relist_every: OrNever => seeing.relist_every | "SEE-4" | "a duration, not 0, or `never`" | "`5m`" | "10m",
@@ -173,7 +173,7 @@ pub enum RampKey {
 
 /// GROW-4: a fixed number of creates per interval and group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
-#[serde(deny_unknown_fields, expecting = "a map, as {size: 5, every: 1s}")]
+#[serde(deny_unknown_fields, expecting = "a map such as {size: 5, every: 1s}")]
 pub struct FixedRamp {
     /// Maximum number of creates in each interval. At least 1.
     #[serde(deserialize_with = "at_least_one")]
@@ -214,7 +214,7 @@ pub struct MaxDeletes(pub Option<DeleteBudget>);
 impl<'de> Deserialize<'de> for MaxDeletes {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let none = |text: &str| (text == "none").then_some(Self(None));
-        let expects = "a map, as {size: 10, every: 1m}, or none";
+        let expects = "a map such as {size: 10, every: 1m}, or none";
         keyword_or_map(deserializer, expects, none, |keys: BudgetKeys| {
             Self(Some(DeleteBudget {
                 size: keys.size,
@@ -225,7 +225,7 @@ impl<'de> Deserialize<'de> for MaxDeletes {
 }
 
 #[derive(Deserialize)]
-#[serde(deny_unknown_fields, expecting = "a map, as {size: 10, every: 1m}")]
+#[serde(deny_unknown_fields, expecting = "a map such as {size: 10, every: 1m}")]
 struct BudgetKeys {
     #[serde(deserialize_with = "at_least_one")]
     size: u32,
@@ -241,7 +241,8 @@ stands_for!(MaxDeletes: Option<DeleteBudget>, AvoidNodesKey: Option<AvoidNodes>)
 impl<'de> Deserialize<'de> for AvoidNodesKey {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let never = |text: &str| (text == "never").then_some(Self(None));
-        let expects = "a map, as {failures: 3, window: 10m, duration: 30m, max_nodes: 3}, or never";
+        let expects =
+            "a map such as {failures: 3, window: 10m, duration: 30m, max_nodes: 3}, or never";
         keyword_or_map(deserializer, expects, never, |keys: AvoidNodesKeys| {
             Self(Some(AvoidNodes {
                 after: keys.failures,
@@ -257,7 +258,7 @@ impl<'de> Deserialize<'de> for AvoidNodesKey {
 #[serde(
     default,
     deny_unknown_fields,
-    expecting = "a map, as {failures: 3, window: 10m, duration: 30m, max_nodes: 3}"
+    expecting = "a map such as {failures: 3, window: 10m, duration: 30m, max_nodes: 3}"
 )]
 struct AvoidNodesKeys {
     #[serde(alias = "after", deserialize_with = "at_least_one")]
@@ -289,7 +290,7 @@ fn owner<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Owner>, D:
         "none" => Some(Owner::None),
         _ => None,
     };
-    let expects = "driver, none, or a map, as {kind: Deployment, name: engine}";
+    let expects = "driver, none, or a map such as {kind: Deployment, name: engine}";
     let object = |object: OwnerObject| Owner::Object {
         api_version: object.api_version,
         kind: object.kind,
@@ -301,7 +302,7 @@ fn owner<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Owner>, D:
 #[derive(Deserialize)]
 #[serde(
     deny_unknown_fields,
-    expecting = "a map, as {kind: Deployment, name: engine}"
+    expecting = "a map such as {kind: Deployment, name: engine}"
 )]
 struct OwnerObject {
     #[serde(default)]

@@ -85,12 +85,12 @@ impl de::Error for DecodeError {
                 Unexpected::Bool(_)
                 | Unexpected::Signed(_)
                 | Unexpected::Unsigned(_)
-                | Unexpected::Float(_) => "text here; put it in quotes",
-                _ => "text",
+                | Unexpected::Float(_) => "a string; put the value in quotes",
+                _ => "a string",
             }
             .to_owned(),
-            "a sequence" => "a list, as [one, two]".to_owned(),
-            "a map" => "a map, as {KEY: value}".to_owned(),
+            "a sequence" => "a list such as [one, two]".to_owned(),
+            "a map" => "a map such as {KEY: value}".to_owned(),
             "a boolean" => "true or false".to_owned(),
             "u8" | "u16" | "u32" | "u64" | "usize" => "a whole number, 0 or more".to_owned(),
             other if other.starts_with("struct ") => "a map of keys and values".to_owned(),
@@ -98,9 +98,9 @@ impl de::Error for DecodeError {
         };
         Self::custom(match found {
             Unexpected::Unit | Unexpected::Option => {
-                format!("nothing is given here; write {expected}")
+                format!("missing value; expected {expected}")
             }
-            found => format!("{} is not {expected}", describe(found)),
+            found => format!("found {}, expected {expected}", describe(found)),
         })
     }
 
@@ -110,7 +110,7 @@ impl de::Error for DecodeError {
 
     fn unknown_variant(found: &str, known: &'static [&'static str]) -> Self {
         Self::custom(match suggest(found, known) {
-            Some(suggestion) => format!("{found:?} is not known here; did you mean {suggestion}?"),
+            Some(suggestion) => format!("unknown value {found:?}; did you mean {suggestion}?"),
             None => format!("{found:?} is not one of {}", join_names(known)),
         })
     }
@@ -119,20 +119,22 @@ impl de::Error for DecodeError {
         let message = match (foreign_key_hint(found, known), suggest(found, known)) {
             (Some(message), _) => message.to_owned(),
             (None, Some(suggestion)) => format!("did you mean {suggestion}?"),
-            (None, None) => format!("the keys are {}", join_names(known)),
+            (None, None) => format!("valid keys are {}", join_names(known)),
         };
-        let message = format!("there is no such key here; {message}");
+        let message = format!("unknown key; {message}");
         Self::custom(message).with_parent(found.into())
     }
 
     fn missing_field(field: &'static str) -> Self {
-        Self::custom("this is missing, and must be given").with_parent(field.into())
+        Self::custom("required key is missing").with_parent(field.into())
     }
 
     fn duplicate_field(field: &'static str) -> Self {
         let message = match old_name(field) {
-            Some(old) => format!("this is the new name of {old}, and both are given; keep one"),
-            None => "this is given twice; keep one of them".to_owned(),
+            Some(old) => {
+                format!("this key and its older name {old} are both set; remove one of them")
+            }
+            None => "duplicate key; remove one of them".to_owned(),
         };
         let mut error = Self::custom(message).with_parent(field.into());
         error.locate_by_path = true;
@@ -165,11 +167,11 @@ fn describe_value(found: Unexpected<'_>) -> String {
 /// Describes only the type of an unexpected value.
 fn describe_type(found: Unexpected<'_>) -> String {
     match found {
-        Unexpected::Bool(_) => "true or false".to_owned(),
+        Unexpected::Bool(_) => "a boolean".to_owned(),
         Unexpected::Signed(_) | Unexpected::Unsigned(_) | Unexpected::Float(_) => {
             "a number".to_owned()
         }
-        Unexpected::Str(_) | Unexpected::Other(_) => "text".to_owned(),
+        Unexpected::Str(_) | Unexpected::Other(_) => "a string".to_owned(),
         found => describe_value(found),
     }
 }
@@ -264,7 +266,7 @@ impl<'de> Deserializer<'de> for &'de Node {
                 visitor.visit_enum(MapAccessDeserializer::new(Entries { entries, index: 0 }))
             }
             _ => Err(de::Error::custom(format_args!(
-                "this is not one of {}",
+                "the value is not one of {}",
                 join_names(variants)
             ))),
         }
@@ -356,7 +358,9 @@ impl<'de> MapAccess<'de> for Entries<'de> {
         seed: V,
     ) -> Result<V::Value, DecodeError> {
         let Some((key, node)) = self.entries.get(self.index) else {
-            return Err(de::Error::custom("a value was read where none is"));
+            return Err(de::Error::custom(
+                "a map value was requested after the last key",
+            ));
         };
         self.index += 1;
         seed.deserialize(node).map_err(|error| {

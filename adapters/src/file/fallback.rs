@@ -21,7 +21,7 @@ use std::collections::BTreeMap;
 #[serde(
     default,
     deny_unknown_fields,
-    expecting = "a map, as {after: 5m, node_selector: {capacity: on-demand}}"
+    expecting = "a map such as {after: 5m, node_selector: {capacity: on-demand}}"
 )]
 pub struct FallbackKeys {
     /// The fallback is used once an executor of the previous template has been unscheduled for this
@@ -122,7 +122,8 @@ impl GroupKeys {
                 return Err((
                     path,
                     format!(
-                        "this is the same as {duplicate}, and would find no place either; write what is different, as node_selector: {{capacity: on-demand}}"
+                        "identical to {duplicate}, so its pods could not be scheduled either; \
+                         add a difference, such as node_selector: {{capacity: on-demand}}"
                     ),
                 ));
             }

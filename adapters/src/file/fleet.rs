@@ -262,7 +262,7 @@ fn build_template(
         ClusterKind::Process => keys.process_template(),
         ClusterKind::Fake | ClusterKind::Kube => keys.pod_template(),
     };
-    let missing = || (at.clone(), "neither image nor template is given".to_owned());
+    let missing = || (at.clone(), "image or template is required".to_owned());
     let template = template.ok_or_else(missing)?.map_err(|error| {
         let field = match error.key() {
             _ if keys.template.is_some() => error.field.clone().below(&at.then("template")),

@@ -46,18 +46,21 @@ fn equivalent_formatting_parses_identically() {
         ),
         (
             format!("---\n{CLEAN}...\n---\n# nothing\n"),
-            "marks of documents",
+            "document markers",
         ),
         (
             format!("x-image: &it 'i:1'\n{}", CLEAN.replace("'i:1'", "*it")),
             "anchors",
         ),
-        (CLEAN.replace("4\n", "4.0\n"), "numbers with a point"),
+        (
+            CLEAN.replace("4\n", "4.0\n"),
+            "numbers with a decimal point",
+        ),
         (
             CLEAN
                 .replace("'i:1'", "i:1\u{a0}")
                 .replace("3\n", "3\u{200b}\n"),
-            "spaces that no editor shows",
+            "invisible spaces",
         ),
         (
             CLEAN
@@ -111,26 +114,26 @@ fn syntax_errors_report_position_and_remedy() {
     for (text, expected) in [
         (
             format!("{CLEAN}---\nfleet: other\n"),
-            "f:14:1: another document begins here; write one document to a file",
+            "f:14:1: found a second YAML document; use one document per file",
         ),
         (
             format!("```yaml\n{CLEAN}```\n"),
-            "f:1:1: this line is of the page that the file was copied from; take it out",
+            "f:1:1: this line is a Markdown code fence, not YAML; remove it",
         ),
         (
             CLEAN.replace("  max", "\tmax"),
-            "f:3:2: this line is indented by a tab, and YAML takes spaces only; write two for each tab",
+            "f:3:2: YAML does not allow tabs for indentation; replace each tab with two spaces",
         ),
         (
             CLEAN.replace("fleet:", "Fleet:"),
-            "f:1:1: Fleet: there is no such key here; did you mean fleet?",
+            "f:1:1: Fleet: unknown key; did you mean fleet?",
         ),
         (
             format!("{CLEAN}fleet: b\n"),
-            "f:13:1: fleet is given twice; keep one of them",
+            "f:13:1: duplicate key fleet; remove one of them",
         ),
     ] {
-        let error = parse(&text, "f").expect_err("this is no good");
+        let error = parse(&text, "f").expect_err("the file should be rejected");
         assert_eq!(error.to_string(), expected);
     }
 }
@@ -147,7 +150,8 @@ fn pod_manifest_is_accepted_as_template() {
     assert_eq!(
         warnings,
         [
-            "f:11:38: groups.small.template.metadata.namespace: executors are made in the fleet's namespace; write namespace: jobs at the top of this file"
+            "f:11:38: groups.small.template.metadata.namespace: ignored, because executors are \
+             created in the fleet's namespace; set namespace: jobs at the top level of this file"
         ]
     );
     assert!(
@@ -167,7 +171,8 @@ fn leading_zero_is_octal_in_pod_integer_fields_and_a_string_elsewhere() {
     let file = parse_ok("fleet: a\ngroups: {small: {image: i, env: {CODE: 0170, ZERO: '0'}}}\n");
     let env = &template(&file).value()["spec"]["containers"][0]["env"];
     assert!(env.to_string().contains("\"0170\""), "{env}");
-    let error = parse(&CLEAN.replace("target: 3", "target: 010"), "f").expect_err("8, or 10?");
+    let error = parse(&CLEAN.replace("target: 3", "target: 010"), "f")
+        .expect_err("010 is ambiguous and should be rejected");
     assert!(
         error
             .to_string()
@@ -186,7 +191,8 @@ fn unknown_pod_fields_produce_warnings() {
     assert_eq!(
         warnings,
         [
-            "f:10:9: groups.small.template.spec.nodeselector: a pod has no such field, and the cluster refuses every pod with it; did you mean nodeSelector?"
+            "f:10:9: groups.small.template.spec.nodeselector: unknown pod field, so the API \
+             server will reject the pod; did you mean nodeSelector?"
         ]
     );
 }

@@ -26,7 +26,7 @@ keys! {
     /// The keys of a group. Omitted keys have their defaults. Later versions may add fields, so
     /// start from [`Default`] to build one by hand.
     #[derive(Clone, Debug, PartialEq, Deserialize)]
-    #[serde(default, deny_unknown_fields, expecting = "a map of the group's keys, as {target: 3, image: worker:1}")]
+    #[serde(default, deny_unknown_fields, expecting = "a map of the group's keys, such as {target: 3, image: worker:1}")]
     GroupKeys for GroupConfig = defaults::group(), at "groups.NAME." {
         /// Desired number of executors, until the engine changes it.
         #[serde(deserialize_with = "target")]
@@ -133,7 +133,7 @@ fn with_placeholder_images(mut template: Value) -> Value {
 #[serde(
     default,
     deny_unknown_fields,
-    expecting = "a map, as {cpu: 500m, memory: 1Gi}"
+    expecting = "a map such as {cpu: 500m, memory: 1Gi}"
 )]
 pub struct ResourceKeys {
     /// The CPU request. It sets no limit.
@@ -168,7 +168,7 @@ impl ResourceKeys {
 keys! {
     /// ROLL: rolling replacement of running executors.
     #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
-    #[serde(default, deny_unknown_fields, expecting = "a map, as {every: 1h, policy: oldest}")]
+    #[serde(default, deny_unknown_fields, expecting = "a map such as {every: 1h, policy: oldest}")]
     RollKeys for Roll = defaults::group().roll, at "groups.NAME.roll." {
         /// Interval between replacements, even if the template is unchanged.
         every: OrNever => every | "ROLL" | "a duration, not 0, or `never`" | "`never`" | "24h",
@@ -190,7 +190,7 @@ keys! {
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(
     deny_unknown_fields,
-    expecting = "a map, as {size: 10Gi, storage_class: fast}"
+    expecting = "a map such as {size: 10Gi, storage_class: fast}"
 )]
 pub struct ClaimKeys {
     /// The requested storage size.
@@ -235,7 +235,7 @@ impl ClaimKeys {
 #[serde(
     default,
     deny_unknown_fields,
-    expecting = "a map, as {threshold: 90, percent: 10, max: 8Gi}"
+    expecting = "a map such as {threshold: 90, percent: 10, max: 8Gi}"
 )]
 pub struct ResizeKeys {
     /// An executor is resized when its `memory` metric exceeds this percentage of its limit.
@@ -271,7 +271,10 @@ impl ResizeKeys {
 
 /// MORE: how much more memory or disk new executors get after an executor has run out of it.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
-#[serde(deny_unknown_fields, expecting = "a map, as {factor: 1.5, max: 16Gi}")]
+#[serde(
+    deny_unknown_fields,
+    expecting = "a map such as {factor: 1.5, max: 16Gi}"
+)]
 pub struct MoreKeys {
     /// The multiplier for the failed executor's limit. Defaults to 1.5; must be greater than 1.
     #[serde(default)]
@@ -306,19 +309,21 @@ impl Default for InheritEnv {
 
 impl<'de> Deserialize<'de> for InheritEnv {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let expects = "all, or a list of names, as [PYTHONPATH]";
+        let expects = "all, or a list of names such as [PYTHONPATH]";
         let value = Value::deserialize(deserializer)?;
         let names = match &value {
             Value::Array(names) => names,
             Value::String(text) if text == "all" => return Ok(Self::All),
-            _ => return Err(D::Error::custom(format!("this is not {expects}"))),
+            _ => return Err(D::Error::custom(format!("expected {expects}"))),
         };
         let parsed = names.iter().map(|name| match name.as_str() {
             Some(name) if !name.is_empty() && !name.contains([',', '=']) => Ok(name.to_owned()),
-            Some(name) => Err(D::Error::custom(format!("{name:?} is no variable's name"))),
+            Some(name) => Err(D::Error::custom(format!(
+                "{name:?} is not a valid environment variable name"
+            ))),
             // Don't echo the item: it may contain a secret value.
             None => Err(D::Error::custom(
-                "each is a variable's name alone, as PYTHONPATH",
+                "each item must be just a variable name, such as PYTHONPATH",
             )),
         });
         parsed.collect::<Result<_, _>>().map(Self::Names)

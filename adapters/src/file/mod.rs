@@ -27,7 +27,10 @@ pub mod keys;
 mod node;
 #[cfg_attr(
     not(feature = "http"),
-    allow(dead_code, reason = "only the control API is told of such groups")
+    allow(
+        dead_code,
+        reason = "only the control API adds groups to a running fleet"
+    )
 )]
 pub(crate) mod running;
 #[cfg(test)]

@@ -70,7 +70,7 @@ impl Node {
         match documents.next() {
             None => Ok(first),
             Some(second) => {
-                let message = "another document begins here; write one document to a file";
+                let message = "found a second YAML document; use one document per file";
                 Err(FileError::without_field(name, Some(second.at), message))
             }
         }
@@ -236,9 +236,9 @@ fn options() -> Options {
 /// indentation.
 fn paste_hint(line: &str, parser_message: &str) -> Option<&'static str> {
     if line.trim_start().starts_with("```") {
-        Some("this line is of the page that the file was copied from; take it out")
+        Some("this line is a Markdown code fence, not YAML; remove it")
     } else if line.starts_with([' ', '\t']) && parser_message.contains("tabs disallowed") {
-        Some("this line is indented by a tab, and YAML takes spaces only; write two for each tab")
+        Some("YAML does not allow tabs for indentation; replace each tab with two spaces")
     } else {
         None
     }
@@ -250,14 +250,14 @@ fn error_message(error: &serde_saphyr::Error) -> String {
     let error = error.without_snippet();
     match error {
         serde_saphyr::Error::DuplicateMappingKey { key, .. } => {
-            let key = key.as_deref().unwrap_or("this key");
-            format!("{key} is given twice; keep one of them")
+            let key = key.as_deref().unwrap_or("in this map");
+            format!("duplicate key {key}; remove one of them")
         }
         _ => {
             let text = error.to_string();
             let line = text.lines().next().unwrap_or_default();
             let end = line.rfind(" at line ").unwrap_or(line.len());
-            format!("this is no YAML that can be read: {}", &line[..end])
+            format!("invalid YAML: {}", &line[..end])
         }
     }
 }

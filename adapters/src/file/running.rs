@@ -68,7 +68,7 @@ pub(crate) fn parse_group(
     };
     let file = fleet::validate(fleet_keys, &tree, "", None).map_err(to_message)?;
     let spec = file.spec(name);
-    let spec = spec.ok_or_else(|| "there is no such group".to_owned())?;
+    let spec = spec.ok_or_else(|| "group not found".to_owned())?;
     Ok(GroupSpec { target, ..spec })
 }
 
@@ -93,7 +93,7 @@ mod tests {
         assert_eq!((spec.target, spec.maximum), (Some(2), None));
         assert_eq!(spec.claim_path.as_deref(), Some("/spill"));
         assert!(matches!(spec.config.shrink, Shrink::Idle { .. }));
-        assert_eq!(spec.config.claims.expect("it has them").bytes, 1 << 30);
+        assert_eq!(spec.config.claims.expect("claims are set").bytes, 1 << 30);
         let process = read(r#"{"command": ["worker"]}"#, true).expect("a group");
         assert_eq!(process.target, None);
     }
@@ -111,15 +111,15 @@ mod tests {
     /// Invalid groups, one per line: the executor kind, the group's keys, and the expected start of
     /// the error.
     const INVALID_GROUPS: &str = r#"
-pod | {"traget": 1} | traget: there is no such key here; did you mean target?
-pod | {"target": 1} | neither image nor template is given
-process | {"image": "a"} | no command is given
+pod | {"traget": 1} | traget: unknown key; did you mean target?
+pod | {"target": 1} | image or template is required
+process | {"image": "a"} | command is required
 pod | {"image": "a", "maximum": 1, "target": 2} | maximum: 1 is less than target
 pod | {"image": "a", "roll": {"every": 5}} | roll.every: 5 has no unit
 pod | {"template": {"spec": {"containers": []}}} | template.spec.containers
 pod | {"image": "a", "claims": {"size": "1Gi", "path": "here"}} | claims.path: 
 pod | {"image": "a", "claims": {"size": "1Gi", "mount_path": "here"}} | claims.mount_path: 
-pod | [] | a list is not a map of the group's keys
+pod | [] | found a list, expected a map of the group's keys
 "#;
 
     #[test]
@@ -128,7 +128,7 @@ pod | [] | a list is not a map of the group's keys
             let (kind, row) = row.split_once(" | ").expect("three cells");
             let (text, expected) = row.split_once(" | ").expect("three cells");
             let processes = kind == "process";
-            let error = read(text, processes).expect_err("refused");
+            let error = read(text, processes).expect_err("the group should be rejected");
             assert!(error.starts_with(expected), "{text}: {error}");
         }
     }

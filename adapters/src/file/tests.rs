@@ -17,7 +17,7 @@ fn parse_ok(text: &str) -> FleetFile {
 
 fn error_line(text: &str) -> String {
     match parse(text, "fleet.yaml") {
-        Ok(_) => panic!("this was taken:\n{text}"),
+        Ok(_) => panic!("this file should have been rejected:\n{text}"),
         Err(error) => error.to_string(),
     }
 }
@@ -211,7 +211,7 @@ groups:
 #[test]
 fn fallback_config_has_its_template_hash() {
     let text = "fleet: a\ngroups: {small: {image: i, fallbacks: [{node_selector: {a: b}}]}}\n";
-    let file = parse(text, "f").expect("a good file");
+    let file = parse(text, "f").expect("a valid file");
     let [fallback] = &file.config.group("small").fallbacks[..] else {
         panic!("{:?}", file.config);
     };
@@ -247,153 +247,153 @@ fn cases(text: &str) -> Vec<(String, &str)> {
 #[test]
 fn errors_are_one_line_with_position_problem_and_remedy() {
     for (text, expected) in cases(ERROR_CASES) {
-        assert_eq!(error_line(&text), expected, "of\n{text}");
+        assert_eq!(error_line(&text), expected, "input:\n{text}");
     }
 }
 
 const ERROR_CASES: &str = r#"
 group target: -3, image: i
-    fleet.yaml:3:19: groups.small.target: -3 is negative; a target is a whole number from 0 to 1073741824
+    fleet.yaml:3:19: groups.small.target: -3 is negative; a target must be a whole number from 0 to 1073741824
 group target: 1073741825, image: i
-    fleet.yaml:3:19: groups.small.target: 1073741825 is too large; a target is a whole number from 0 to 1073741824
+    fleet.yaml:3:19: groups.small.target: 1073741825 is too large; a target must be a whole number from 0 to 1073741824
 group target: many, image: i
-    fleet.yaml:3:19: groups.small.target: "many" is no whole number; a target is a whole number from 0 to 1073741824
+    fleet.yaml:3:19: groups.small.target: "many" is not a whole number; a target must be a whole number from 0 to 1073741824
 group target: 1.5, image: i
-    fleet.yaml:3:19: groups.small.target: 1.5 is no whole number; a target is a whole number from 0 to 1073741824
+    fleet.yaml:3:19: groups.small.target: 1.5 is not a whole number; a target must be a whole number from 0 to 1073741824
 group tagret: 3, image: i
-    fleet.yaml:3:11: groups.small.tagret: there is no such key here; did you mean target?
+    fleet.yaml:3:11: groups.small.tagret: unknown key; did you mean target?
 config max-failures: 3
-    fleet.yaml:2:10: config.max-failures: there is no such key here; did you mean max_failures?
+    fleet.yaml:2:10: config.max-failures: unknown key; did you mean max_failures?
 config start_timeout: 0
-    fleet.yaml:2:25: config.start_timeout: 0 would give every pod up at once; write 10m, say, or never
+    fleet.yaml:2:25: config.start_timeout: 0 would time out every pod immediately; use a value such as 10m, or never
 config backoff_first: 10m
-    fleet.yaml:2:25: config.backoff_first: 10m is more than backoff_max, which is 5m; lower the one or raise the other
+    fleet.yaml:2:25: config.backoff_first: 10m exceeds backoff_max (5m); lower it or raise backoff_max
 config backoff_after: 0
-    fleet.yaml:2:25: config.backoff_after: 0 would let nothing happen, ever; write 1 or more
+    fleet.yaml:2:25: config.backoff_after: 0 is not allowed; use 1 or more
 config max_deletes: {size: 1, every: 0}
-    fleet.yaml:2:40: config.max_deletes.every: 0 would be no bound at all; write 1m, say, or max_deletes: none
+    fleet.yaml:2:40: config.max_deletes.every: 0 would disable the limit; use a value such as 1m, or max_deletes: none
 config max_deletes: 5
-    fleet.yaml:2:23: config.max_deletes: 5 is not a map, as {size: 10, every: 1m}, or none
+    fleet.yaml:2:23: config.max_deletes: found 5, expected a map such as {size: 10, every: 1m}, or none
 config suspicious_loss: 1.5
-    fleet.yaml:2:27: config.suspicious_loss: 1.5 is no share; write a number from 0.01 to 1, as 0.5, or never
+    fleet.yaml:2:27: config.suspicious_loss: 1.5 is not a valid fraction; use a number from 0.01 to 1, such as 0.5, or never
 config suspicious_loss: 0
-    fleet.yaml:2:27: config.suspicious_loss: 0 is no share; write a number from 0.01 to 1, as 0.5, or never
+    fleet.yaml:2:27: config.suspicious_loss: 0 is not a valid fraction; use a number from 0.01 to 1, such as 0.5, or never
 config start_timeout: 1m, container_error_timeout: 3m
-    fleet.yaml:2:54: config.container_error_timeout: 3m is more than start_timeout, which is 1m, and so would never be reached; lower the one or raise the other
+    fleet.yaml:2:54: config.container_error_timeout: 3m exceeds start_timeout (1m), so it would never be reached; lower it or raise start_timeout
 config ramp: {fixed: {size: 5, every: 1s}}, quota_retry_max: 5s
-    fleet.yaml:2:1: config.quota_retry: 10s is more than quota_retry_max, which is 5s; lower the one or raise the other
+    fleet.yaml:2:1: config.quota_retry: 10s exceeds quota_retry_max (5s); lower it or raise quota_retry_max
 config backoff_max: 10s
-    fleet.yaml:2:1: config.backoff_first: 30s is more than backoff_max, which is 10s; lower the one or raise the other
+    fleet.yaml:2:1: config.backoff_first: 30s exceeds backoff_max (10s); lower it or raise backoff_max
 fleet: demo\nconfig: {max_pending: 5}\ngroups: {a: {image: i, max_pending: 6}}\n
-    fleet.yaml:3:37: groups.a.max_pending: 6 is more than config.max_pending, which is 5; lower the one or raise the other
+    fleet.yaml:3:37: groups.a.max_pending: 6 exceeds config.max_pending (5); lower it or raise config.max_pending
 group image: i, inherit_env: [{TOKEN: secret}]
-    fleet.yaml:3:34: groups.small.inherit_env: each is a variable's name alone, as PYTHONPATH
+    fleet.yaml:3:34: groups.small.inherit_env: each item must be just a variable name, such as PYTHONPATH
 config max_cost: 99999999999999
-    fleet.yaml:2:20: config.max_cost: 99999999999999 is no amount; write a number from 0, as 0.25, or none
+    fleet.yaml:2:20: config.max_cost: 99999999999999 is not a valid amount; use a non-negative number such as 0.25, or none
 group image: i, roll: {every: 1h, max_surge: 0}
-    fleet.yaml:3:50: groups.small.roll.max_surge: 0 would let nothing happen, ever; write 1 or more
+    fleet.yaml:3:50: groups.small.roll.max_surge: 0 is not allowed; use 1 or more
 fleet: demo\nconfig: {engine: none}\ngroups: {a: {image: i, roll: {policy: {highest: gc}}}}\n
-    fleet.yaml:3:31: groups.a.roll.policy: a metric does not go with config.engine: none, where nobody reports metrics; write oldest or lowest_id
+    fleet.yaml:3:31: groups.a.roll.policy: this policy requires metrics, which are not reported with config.engine: none; use oldest or lowest_id
 fleet: demo\nconfig: {engine: none}\ngroups: {a: {image: i, resources: {memory: 1Gi}, resize: {}}}\n
-    fleet.yaml:3:50: groups.a.resize: this does not go with config.engine: none, where nobody reports metrics; leave it out, or write config.engine: registering
+    fleet.yaml:3:50: groups.a.resize: this key requires metrics, which are not reported with config.engine: none; remove it or set config.engine: registering
 group image: i, claims: {size: 1Gi, mount_path: data}
     fleet.yaml:3:53: groups.small.claims.mount_path: "data" is no place for a claim; write an absolute path below /, as /data
 group image: i, resources: {memory: 4Gi}, resize: {threshold: 100}
-    fleet.yaml:3:67: groups.small.resize.threshold: 100 is never passed: an executor is out of memory before that; write a percentage from 1 to 99, as 90
+    fleet.yaml:3:67: groups.small.resize.threshold: 100 can never be exceeded, because the executor runs out of memory first; use a percentage from 1 to 99, such as 90
 group resize: {}, template: {spec: {containers: [{name: a, image: i, resources: {limits: {memory: 1Gi}}}]}}
-    fleet.yaml:3:11: groups.small.resize: this does not go without a memory request and limit of the template's main container: an executor without a memory limit can't be given more; write both
+    fleet.yaml:3:11: groups.small.resize: requires a memory request and limit on the template's main container, because there is otherwise no memory limit to increase; set both
 group resize: {max: 1Gi}, template: {spec: {containers: [{name: a, image: i, resources: {requests: {memory: 1Gi}, limits: {memory: 2Gi}}}]}}
-    fleet.yaml:3:25: groups.small.resize.max: this is less than the memory limit of the template's main container, which is 2Gi; lower the one or raise the other
+    fleet.yaml:3:25: groups.small.resize.max: must not be less than the memory limit of the template's main container (2Gi); raise it or lower the memory limit
 group image: i, resources: {memory: 4Gi}, more_memory: {max: 1Gi}
-    fleet.yaml:3:66: groups.small.more_memory.max: this is less than resources.memory, which is 4Gi; lower the one or raise the other
+    fleet.yaml:3:66: groups.small.more_memory.max: must not be less than resources.memory (4Gi); raise it or lower the memory limit
 group image: i, more_memory: {max: 1Gi}
-    fleet.yaml:3:21: groups.small.more_memory: this does not go without resources.memory: an executor without a memory limit can't be given more; write one, as 4Gi
+    fleet.yaml:3:21: groups.small.more_memory: requires resources.memory, because there is otherwise no memory limit to increase; set it to a value such as 4Gi
 group image: i, roll: {every: 0s}
-    fleet.yaml:3:35: groups.small.roll.every: 0 would replace executors without pause; write 1h, say, or never
+    fleet.yaml:3:35: groups.small.roll.every: 0 would replace executors continuously; use a value such as 1h, or never
 group image: i, roll: {policy: youngest}
     fleet.yaml:3:36: groups.small.roll.policy: "youngest" is not one of lowest_id, oldest, highest, outlier
 group image: i, claims: {size: 10Gi, reuse: false, wait: true}
-    fleet.yaml:3:62: groups.small.claims.wait: true does not go with reuse: false: no claim would ever come free; leave one of them out
+    fleet.yaml:3:62: groups.small.claims.wait: true conflicts with reuse: false, because no claim would ever become free; remove one of the two keys
 group claims: {size: 1Gi}, template: {spec: {containers: [{name: a, image: i, volumeMounts: [{name: v, mountPath: /data}]}]}}
     fleet.yaml:3:11: groups.small.claims.mount_path: container "a" of the template mounts "v" at /data; write another path
 group template: {spec: {volumes: [{name: evenkeel-claim}], containers: [{name: a, image: i}]}}
     fleet.yaml:3:46: groups.small.template.spec.volumes[0].name: evenkeel-claim is the volume that Evenkeel adds for an executor's own claim; name this one otherwise, or leave it out and mount it only
 group image: i, claims: {size: 0}
-    fleet.yaml:3:36: groups.small.claims.size: 0 is no size; write an amount above 0, as 10Gi
+    fleet.yaml:3:36: groups.small.claims.size: 0 is not a valid size; use a quantity above 0, such as 10Gi
 group image: i, resize: {}
-    fleet.yaml:3:21: groups.small.resize: this does not go without resources.memory: an executor without a memory limit can't be given more; write one, as 4Gi
+    fleet.yaml:3:21: groups.small.resize: requires resources.memory, because there is otherwise no memory limit to increase; set it to a value such as 4Gi
 group image: i, resources: {memory: 4Gi}, resize: {max: 2Gi}
-    fleet.yaml:3:61: groups.small.resize.max: this is less than resources.memory, which is 4Gi; lower the one or raise the other
+    fleet.yaml:3:61: groups.small.resize.max: must not be less than resources.memory (4Gi); raise it or lower the memory limit
 config max_concurrent_creates: 0
-    fleet.yaml:2:34: config.max_concurrent_creates: 0 would let nothing happen, ever; write 1 or more
+    fleet.yaml:2:34: config.max_concurrent_creates: 0 is not allowed; use 1 or more
 config drain_timeout: 90
     fleet.yaml:2:25: config.drain_timeout: 90 has no unit; write 90s for seconds
 config drain_timeout: -5
-    fleet.yaml:2:25: config.drain_timeout: -5 is negative; a duration is 0 or more, as 90s
+    fleet.yaml:2:25: config.drain_timeout: -5 is negative; use a duration of 0 or more, such as 90s
 config drain_timeout: soon
-    fleet.yaml:2:25: config.drain_timeout: "soon" is no duration; write a whole number and ms, s, m or h, as 90s
+    fleet.yaml:2:25: config.drain_timeout: "soon" is not a valid duration; use a whole number followed by ms, s, m or h, such as 90s
 config drain_timeout: never
-    fleet.yaml:2:25: config.drain_timeout: "never" is no duration; write a whole number and ms, s, m or h, as 90s
+    fleet.yaml:2:25: config.drain_timeout: "never" is not a valid duration; use a whole number followed by ms, s, m or h, such as 90s
 config relist_every: 1.5h
-    fleet.yaml:2:24: config.relist_every: "1.5h" is no duration; write a whole number and ms, s, m or h, as 90s, or never
+    fleet.yaml:2:24: config.relist_every: "1.5h" is not a valid duration; use a whole number followed by ms, s, m or h, such as 90s, or never
 config relist_every: 0
-    fleet.yaml:2:24: config.relist_every: 0 would list without pause; write 5m, say, or never
+    fleet.yaml:2:24: config.relist_every: 0 would relist pods continuously; use a value such as 5m, or never
 config request_timeout: 0
-    fleet.yaml:2:27: config.request_timeout: 0 would give every request up at once; write 30s, say
+    fleet.yaml:2:27: config.request_timeout: 0 would time out every request immediately; use a value such as 30s
 config stuck_after: 0s
-    fleet.yaml:2:23: config.stuck_after: 0 would list without pause; write 5m, say
+    fleet.yaml:2:23: config.stuck_after: 0 would relist pods continuously; use a value such as 5m
 config failure_window: 0
-    fleet.yaml:2:26: config.failure_window: 0 would forget each failure at once; write 1h, say, or raise max_failures
+    fleet.yaml:2:26: config.failure_window: 0 would expire every failure immediately; use a value such as 1h, or raise max_failures
 config quota_retry: 0
-    fleet.yaml:2:23: config.quota_retry: 0 would knock at a full quota without pause; write 10s, say
+    fleet.yaml:2:23: config.quota_retry: 0 would retry an exceeded quota without any delay; use a value such as 10s
 config watch_idle_timeout: 0
-    fleet.yaml:2:30: config.watch_idle_timeout: 0 would replace the watch without pause; write 90s, say
+    fleet.yaml:2:30: config.watch_idle_timeout: 0 would restart the watch continuously; use a value such as 90s
 config quota_retry: 3m
-    fleet.yaml:2:23: config.quota_retry: 3m is more than quota_retry_max, which is 2m; lower the one or raise the other
+    fleet.yaml:2:23: config.quota_retry: 3m exceeds quota_retry_max (2m); lower it or raise quota_retry_max
 config ramp: {fixed: {size: 0, every: 1s}}
-    fleet.yaml:2:31: config.ramp.fixed.size: 0 would let nothing happen, ever; write 1 or more
+    fleet.yaml:2:31: config.ramp.fixed.size: 0 is not allowed; use 1 or more
 config ramp: {fixed: {size: 1, every: 0}}
-    fleet.yaml:2:41: config.ramp.fixed.every: 0 would be no ramp at all; write 1s, say, or ramp: adaptive
+    fleet.yaml:2:41: config.ramp.fixed.every: 0 would disable the rate limit; use a value such as 1s, or ramp: adaptive
 config ramp: {fixed: {size: 1}}
-    fleet.yaml:2:24: config.ramp.fixed.every: this is missing, and must be given
+    fleet.yaml:2:24: config.ramp.fixed.every: required key is missing
 config ramp: steep
     fleet.yaml:2:16: config.ramp: "steep" is not one of adaptive, fixed
 config ramp: [1]
-    fleet.yaml:2:16: config.ramp: this is not one of adaptive, fixed
+    fleet.yaml:2:16: config.ramp: the value is not one of adaptive, fixed
 config engine: non
-    fleet.yaml:2:18: config.engine: "non" is not known here; did you mean none?
+    fleet.yaml:2:18: config.engine: unknown value "non"; did you mean none?
 config lease: maybe
     fleet.yaml:2:17: config.lease: "maybe" is neither on nor off
 config lease_duration: 2s
-    fleet.yaml:2:26: config.lease_duration: 2s is no time for a lease, which is of whole seconds, at least 5s; write 15s, say
+    fleet.yaml:2:26: config.lease_duration: 2s is not a valid lease duration: it must be whole seconds and at least 5s; use a value such as 15s
 config lease_duration: 48h
-    fleet.yaml:2:26: config.lease_duration: 48h is too long: nobody could take over for that time; write 15s, say, and no more than 24h
+    fleet.yaml:2:26: config.lease_duration: 48h is too long: it would delay a takeover by that long; use at most 24h, such as 15s
 config owner: me
-    fleet.yaml:2:17: config.owner: "me" is not driver, none, or a map, as {kind: Deployment, name: engine}
+    fleet.yaml:2:17: config.owner: found "me", expected driver, none, or a map such as {kind: Deployment, name: engine}
 config owner: {kind: Job, nam: n}
-    fleet.yaml:2:29: config.owner.nam: there is no such key here; did you mean name?
+    fleet.yaml:2:29: config.owner.nam: unknown key; did you mean name?
 config max_pending: all
-    fleet.yaml:2:23: config.max_pending: "all" is no bound; write a whole number, or none for no bound
+    fleet.yaml:2:23: config.max_pending: "all" is not a valid limit; use a whole number, or none for no limit
 config keep_finished: 1
-    fleet.yaml:2:25: config.keep_finished: 1 is not true or false
+    fleet.yaml:2:25: config.keep_finished: found 1, expected true or false
 config main_container: app
     fleet.yaml:2:26: config.main_container: in group small: there is no container "app" in this template; it has executor
 group target: 5, maximum: 3, image: i
-    fleet.yaml:3:31: groups.small.maximum: 3 is less than target, which is 5; lower the target or raise the maximum
+    fleet.yaml:3:31: groups.small.maximum: 3 is less than target (5); lower the target or raise the maximum
 group target: 5, command: [worker]
-    fleet.yaml:3:3: groups.small: a command alone is no pod; write image: NAME beside it, or cluster: process to run it on this machine
+    fleet.yaml:3:3: groups.small: a pod needs an image as well as a command; add image: NAME, or use cluster: process to run the command on this machine
 group target: 5
-    fleet.yaml:3:3: groups.small: neither image nor template is given; write image: NAME, or template: with a PodTemplateSpec
+    fleet.yaml:3:3: groups.small: image or template is required; add image: NAME, or template: with a PodTemplateSpec
 group template: {spec: {nodeSelector: [a], containers: [{name: a, image: i}]}}, fallbacks: [{node_selector: {a: b}}]
     fleet.yaml:3:29: groups.small.template.spec.nodeSelector: this must be a map of keys to values
 group image: i, fallbacks: [{node_selector: {a: b}, template: {spec: {nodeSelector: a, containers: [{name: a, image: i}]}}}]
     fleet.yaml:3:89: groups.small.fallbacks[0].template.spec.nodeSelector: this must be a map of keys to values
 group template: {spec: {}}, image: i
-    fleet.yaml:3:40: groups.small.image: image does not go with template; write it into the template's container
+    fleet.yaml:3:40: groups.small.image: image cannot be combined with template; set it in the template's container
 group template: {spec: {}}, restricted: true
-    fleet.yaml:3:45: groups.small.restricted: restricted does not go with template; write a securityContext into the template
+    fleet.yaml:3:45: groups.small.restricted: restricted cannot be combined with template; set a securityContext in the template
 group image: i, restricted: true, run_as_root: true
-    fleet.yaml:3:52: groups.small.run_as_root: run_as_root does not go with restricted, which is for images that need no root; leave one of the two out
+    fleet.yaml:3:52: groups.small.run_as_root: run_as_root conflicts with restricted, which requires a non-root image; remove one of the two keys
 group template: {spec: {}}
     fleet.yaml:3:22: groups.small.template.spec.containers: a pod needs at least one container
 group template: {spec: {restartPolicy: Always, containers: [{name: a, image: b}]}}
@@ -401,69 +401,69 @@ group template: {spec: {restartPolicy: Always, containers: [{name: a, image: b}]
 group image: ''
     fleet.yaml:3:18: groups.small.image: this is missing, and must be given
 group image: 5
-    fleet.yaml:3:18: groups.small.image: a number is not text here; put it in quotes
+    fleet.yaml:3:18: groups.small.image: found a number, expected a string; put the value in quotes
 group image: i, command: run
-    fleet.yaml:3:30: groups.small.command: text is not a list, as [one, two]
+    fleet.yaml:3:30: groups.small.command: found a string, expected a list such as [one, two]
 group image: i, cwd: /srv
-    fleet.yaml:3:21: groups.small.cwd: there is no such key here; write working_dir
+    fleet.yaml:3:21: groups.small.cwd: unknown key; use working_dir
 group image: i, stop_timeout: 5s
-    fleet.yaml:3:21: groups.small.stop_timeout: there is no such key here; write grace_period
+    fleet.yaml:3:21: groups.small.stop_timeout: unknown key; use grace_period
 group image: i, env_file: .env
-    fleet.yaml:3:21: groups.small.env_file: there is no such key here; let a shell read it: command: [sh, -c, "set -a; . ./.env; exec worker"]
+    fleet.yaml:3:21: groups.small.env_file: unknown key; load the file with a shell: command: [sh, -c, "set -a; . ./.env; exec worker"]
 group image: i, user: nobody
-    fleet.yaml:3:21: groups.small.user: there is no such key here; processes run as the user who starts evenkeel; for pods, write a securityContext into a template
+    fleet.yaml:3:21: groups.small.user: unknown key; processes run as the user who starts evenkeel; for pods, set a securityContext in a template
 group image: i, working_dir: app
-    fleet.yaml:3:34: groups.small.working_dir: this is a folder in the image; write its whole path, as /srv/app
+    fleet.yaml:3:34: groups.small.working_dir: must be an absolute path inside the image, such as /srv/app
 group image: i, working_dir: /app, own_folder: true
-    fleet.yaml:3:34: groups.small.working_dir: this does not go with own_folder, where each executor has another one; leave one of the two out
+    fleet.yaml:3:34: groups.small.working_dir: conflicts with own_folder, which gives each executor its own directory; remove one of the two keys
 group image: i, grace_period: 1500ms
-    fleet.yaml:3:35: groups.small.grace_period: 1500ms is no grace period, which is of whole seconds; write 30s, say
+    fleet.yaml:3:35: groups.small.grace_period: 1500ms is not a valid grace period: it must be whole seconds; use a value such as 30s
 group template: {spec: {containers: [{name: a, image: i}]}}, grace_period: 5s
-    fleet.yaml:3:80: groups.small.grace_period: grace_period does not go with template; write terminationGracePeriodSeconds into the template's spec
+    fleet.yaml:3:80: groups.small.grace_period: grace_period cannot be combined with template; set terminationGracePeriodSeconds in the template's spec
 group image: i, env: {LEVEL: 5}
-    fleet.yaml:3:34: groups.small.env.LEVEL: a number is not text here; put it in quotes
+    fleet.yaml:3:34: groups.small.env.LEVEL: found a number, expected a string; put the value in quotes
 group image: i, resources: {cpu: much}
     fleet.yaml:3:38: groups.small.resources.cpu: "much" is no quantity; a quantity is a number with a unit or without, as 500m, 2, 1Gi
 group image: i, resources: {cpu: -1}
-    fleet.yaml:3:38: groups.small.resources.cpu: -1 is negative; a resource is 0 or more
+    fleet.yaml:3:38: groups.small.resources.cpu: -1 is negative; a resource quantity must be 0 or more
 group image: i, resources: {cpu: 2, cpu_limit: 1500m}
-    fleet.yaml:3:52: groups.small.resources.cpu_limit: 1500m is less than cpu, which is 2; lower the one or raise the other
+    fleet.yaml:3:52: groups.small.resources.cpu_limit: 1500m is less than cpu (2); raise it or lower cpu
 group image: i, resources: {gpu: 1}
-    fleet.yaml:3:33: groups.small.resources.gpu: there is no such key here; did you mean cpu?
+    fleet.yaml:3:33: groups.small.resources.gpu: unknown key; did you mean cpu?
 fleet: demo\nconfig: {engine: none}\ngroups: {a: {image: i, scale_down: idle}}\n
-    fleet.yaml:3:36: groups.a.scale_down: idle does not go with config.engine: none, where nobody says who is idle; leave it out: a smaller target is enough
+    fleet.yaml:3:36: groups.a.scale_down: idle conflicts with config.engine: none, because no engine reports idle executors; remove the key, since lowering the target is enough
 fleet: demo\nshutdown: leave\nconfig: {owner: driver}\ngroups: {a: {image: i}}\n
-    fleet.yaml:3:17: config.owner: driver does not go with shutdown: leave: the executors would be collected with the driver's pod; write owner: none, or shutdown: delete
+    fleet.yaml:3:17: config.owner: driver conflicts with shutdown: leave, because the executors would be garbage-collected with the driver's pod; use owner: none or shutdown: delete
 fleet: demo\ncluster: kube\nconfig: {lease: off}\ngroups: {a: {image: i}}\n
-    fleet.yaml:3:17: config.lease: off goes with cluster: fake only: elsewhere two controllers could act for one fleet; leave it out
+    fleet.yaml:3:17: config.lease: off is only allowed with cluster: fake, because two controllers could otherwise manage the same fleet; remove the key
 fleet: Demo\ngroups: {}\n
-    fleet.yaml:1:8: fleet: "Demo" is no name for a fleet: at most 40 lower case letters, digits and -, with no - at either end
+    fleet.yaml:1:8: fleet: "Demo" is not a valid fleet name: use at most 40 lowercase letters, digits and -, with no - at either end
 fleet: demo\nnamespace: a.b\ngroups: {}\n
-    fleet.yaml:2:12: namespace: "a.b" is no name for a namespace: at most 63 lower case letters, digits and -, with no - at either end
+    fleet.yaml:2:12: namespace: "a.b" is not a valid namespace: use at most 63 lowercase letters, digits and -, with no - at either end
 fleet: demo\ngroups: {a b: {image: i}}\n
-    fleet.yaml:2:10: groups["a b"]: "a b" is no name for a group: at most 63 letters, digits, -, _ and ., with a letter or digit at both ends
+    fleet.yaml:2:10: groups["a b"]: "a b" is not a valid group name: use at most 63 letters, digits, -, _ and ., with a letter or digit at both ends
 fleet: demo\ncluster: moon\ngroups: {}\n
     fleet.yaml:2:10: cluster: "moon" is not one of fake, kube, process
 fleet: demo\nshutdown: stay\ngroups: {}\n
     fleet.yaml:2:11: shutdown: "stay" is not one of leave, drain, delete
 groups: {}\n
-    fleet.yaml:1:1: fleet: this is missing, and must be given
+    fleet.yaml:1:1: fleet: required key is missing
 fleet: demo\n
-    fleet.yaml:1:1: groups: this is missing, and must be given
+    fleet.yaml:1:1: groups: required key is missing
 fleet: demo\ngroups: [a]\n
-    fleet.yaml:2:9: groups: a list is not a map, as {KEY: value}
+    fleet.yaml:2:9: groups: found a list, expected a map such as {KEY: value}
 fleet: demo\ngroups: {a: }\n
-    fleet.yaml:2:11: groups.a: nothing is given here; write a map of the group's keys, as {target: 3, image: worker:1}
+    fleet.yaml:2:11: groups.a: missing value; expected a map of the group's keys, such as {target: 3, image: worker:1}
 - demo\n
-    fleet.yaml:1:1: a list is not a fleet file: a map with the keys fleet and groups
+    fleet.yaml:1:1: found a list, expected a fleet file: a map with the keys fleet and groups
 \n
-    fleet.yaml:1:1: nothing is given here; write a fleet file: a map with the keys fleet and groups
+    fleet.yaml:1:1: missing value; expected a fleet file: a map with the keys fleet and groups
 fleet: demo\nfleet: other\ngroups: {}\n
-    fleet.yaml:2:1: fleet is given twice; keep one of them
+    fleet.yaml:2:1: duplicate key fleet; remove one of them
 fleet: demo\n--- \nfleet: other\n
-    fleet.yaml:3:1: another document begins here; write one document to a file
+    fleet.yaml:3:1: found a second YAML document; use one document per file
 fleet: [\n
-    fleet.yaml:1:8: this is no YAML that can be read: unclosed bracket '['
+    fleet.yaml:1:8: invalid YAML: unclosed bracket '['
 "#;
 
 #[test]
@@ -471,83 +471,83 @@ fn likely_mistakes_produce_warnings() {
     for (text, expected) in cases(WARNING_CASES) {
         let warnings = parse_ok(&text).warnings;
         let lines: Vec<_> = warnings.iter().map(ToString::to_string).collect();
-        assert_eq!(lines, [expected], "of\n{text}");
+        assert_eq!(lines, [expected], "input:\n{text}");
     }
 }
 
 const WARNING_CASES: &str = r#"
 config watch_idle_timeout: 60s
-    fleet.yaml:2:30: config.watch_idle_timeout: 1m is under 75s: servers say something once a minute only, so that a good watch will be replaced now and then
+    fleet.yaml:2:30: config.watch_idle_timeout: 1m is less than 75s: the API server sends a bookmark only once a minute, so healthy watches will sometimes be restarted
 config max_pending: 0
-    fleet.yaml:2:23: config.max_pending: with 0 nothing is ever created; leave it out for no bound
+    fleet.yaml:2:23: config.max_pending: 0 prevents all executors from being created; remove the key for no limit
 config max_executors: 0
-    fleet.yaml:2:25: config.max_executors: with 0 nothing is ever created; leave it out for no bound
+    fleet.yaml:2:25: config.max_executors: 0 prevents all executors from being created; remove the key for no limit
 group image: i, max_pending: 0
-    fleet.yaml:3:34: groups.small.max_pending: with 0 nothing is ever created; leave it out for no bound
+    fleet.yaml:3:34: groups.small.max_pending: 0 prevents all executors from being created; remove the key for no limit
 group image: i, idle_timeout: 5s
-    fleet.yaml:3:35: groups.small.idle_timeout: this does nothing without scale_down: idle
+    fleet.yaml:3:35: groups.small.idle_timeout: has no effect without scale_down: idle
 config start_timeout: 1m
-    fleet.yaml:2:25: config.start_timeout: 1m is less than container_error_timeout, which is 2m: an image that can't be pulled is given up as start_timeout; lower the other too, or raise this one
+    fleet.yaml:2:25: config.start_timeout: 1m is less than container_error_timeout (2m), so image pull errors are reported as start_timeout; raise it or lower container_error_timeout
 config start_timeout: never, container_error_timeout: never
-    fleet.yaml:2:57: config.container_error_timeout: with never, and start_timeout: never, a pod whose image can't be pulled is waited for for ever; write a time for one of them
+    fleet.yaml:2:57: config.container_error_timeout: both this key and start_timeout are never, so a pod whose image cannot be pulled stays pending forever; set one of them to a duration
 config start_timeout: 3m, pending_protection: 4m
-    fleet.yaml:2:49: config.pending_protection: 4m is more than start_timeout, which is 3m: what is slow to start is given up before a lower target may take it; lower the one or raise the other
+    fleet.yaml:2:49: config.pending_protection: 4m exceeds start_timeout (3m), so a slow pod times out before a scale-down may delete it; lower it or raise start_timeout
 config start_timeout: never, image_pull_timeout: 2h
-    fleet.yaml:2:52: config.image_pull_timeout: this does nothing with start_timeout: never, which holds for pulls too
+    fleet.yaml:2:52: config.image_pull_timeout: has no effect with start_timeout: never, which also applies to image pulls
 config image_pull_timeout: 5m
-    fleet.yaml:2:30: config.image_pull_timeout: 5m is less than start_timeout, which is 10m: the longer one counts; raise this one or lower the other
+    fleet.yaml:2:30: config.image_pull_timeout: 5m is less than start_timeout (10m), and the longer timeout applies; raise it or lower start_timeout
 config relist_every: 1m
-    fleet.yaml:2:24: config.relist_every: 1m is less than watch_idle_timeout, which is 90s: the whole fleet is listed more often than a watch is doubted; raise the one or lower the other
+    fleet.yaml:2:24: config.relist_every: 1m is less than watch_idle_timeout (90s), so all pods are relisted before an idle watch times out; raise it or lower watch_idle_timeout
 config watch_idle_timeout: 10m
-    fleet.yaml:2:1: config.relist_every: 5m is less than watch_idle_timeout, which is 10m: the whole fleet is listed more often than a watch is doubted; raise the one or lower the other
+    fleet.yaml:2:1: config.relist_every: 5m is less than watch_idle_timeout (10m), so all pods are relisted before an idle watch times out; raise it or lower watch_idle_timeout
 config stuck_after: 20s
-    fleet.yaml:2:1: config.request_timeout: 30s is more than stuck_after, which is 20s: a request that may yet be answered will count as stuck; lower the one or raise the other
+    fleet.yaml:2:1: config.request_timeout: 30s exceeds stuck_after (20s), so a request can be reported as stuck before it times out; lower it or raise stuck_after
 config max_pending: 9, max_executors: 8
-    fleet.yaml:2:23: config.max_pending: 9 is more than max_executors, which is 8, and so is never reached; lower it, or leave it out
+    fleet.yaml:2:23: config.max_pending: 9 exceeds max_executors (8), so it is never reached; lower it or remove the key
 config max_pending: 9, start_timeout: never
-    fleet.yaml:2:41: config.start_timeout: with never, and max_pending: 9, pods that never start hold its places for ever; write a time, 10m, say
+    fleet.yaml:2:41: config.start_timeout: with never, pods that do not start count against max_pending (9) forever; use a duration such as 10m
 config ramp: {fixed: {size: 200, every: 1s}}
-    fleet.yaml:2:31: config.ramp.fixed.size: 200 is more than max_concurrent_creates, which is 128: so many are never under way at once; lower the one or raise the other
+    fleet.yaml:2:31: config.ramp.fixed.size: 200 exceeds max_concurrent_creates (128), so that many creates are never in flight at once; lower it or raise max_concurrent_creates
 config max_failures: 3, failure_window: never
-    fleet.yaml:2:43: config.failure_window: with never, a fleet that lives for long is halted in the end, by its failure number 4 (max_failures); write a time, 1h, say
+    fleet.yaml:2:43: config.failure_window: with never, a long-running fleet eventually halts at failure number 4 (max_failures); use a duration such as 1h
 config max_failures: 3, backoff_after: 5
-    fleet.yaml:2:42: config.backoff_after: 5 is more than the 3 that max_failures allows: the fleet is halted before a group backs off; lower the one or raise the other
+    fleet.yaml:2:42: config.backoff_after: 5 exceeds max_failures (3), so the fleet halts before a group backs off; lower it or raise max_failures
 config healthy_after: 5s
-    fleet.yaml:2:25: config.healthy_after: this does nothing with engine: registering, where an executor that registers has started well
+    fleet.yaml:2:25: config.healthy_after: has no effect with engine: registering, because an executor counts as healthy once it registers
 config engine: none, register_timeout: 5m
-    fleet.yaml:2:42: config.register_timeout: this does nothing with engine: none, where nobody registers
+    fleet.yaml:2:42: config.register_timeout: has no effect with engine: none, because executors do not register
 config engine: none, drain_timeout: 1m
-    fleet.yaml:2:39: config.drain_timeout: this does nothing with engine: none, where a drain is a delete
+    fleet.yaml:2:39: config.drain_timeout: has no effect with engine: none, because executors are deleted without a drain
 config engine: none, missing_pod_timeout: 1m
-    fleet.yaml:2:45: config.missing_pod_timeout: this does nothing with engine: none, where nobody registers
+    fleet.yaml:2:45: config.missing_pod_timeout: has no effect with engine: none, because executors do not register
 config lease: off, lease_duration: 30s
-    fleet.yaml:2:38: config.lease_duration: this does nothing with lease: off
+    fleet.yaml:2:38: config.lease_duration: has no effect with lease: off
 fleet: demo\nshutdown: drain\nconfig: {drain_timeout: 0}\ngroups: {}\n
-    fleet.yaml:2:11: shutdown: drain with config.drain_timeout: 0 deletes all at once; write delete, or a time, 5m, say
+    fleet.yaml:2:11: shutdown: drain with config.drain_timeout: 0 deletes all executors immediately; use delete, or a timeout such as 5m
 fleet: demo\nconfig: {max_executors: 3}\ngroups: {a: {image: i, target: 2, maximum: 4}}\n
-    fleet.yaml:3:44: groups.a.maximum: 4 is more than config.max_executors, which is 3: the group will not get there; lower the one or raise the other
+    fleet.yaml:3:44: groups.a.maximum: 4 exceeds config.max_executors (3), so the group cannot reach it; lower it or raise config.max_executors
 fleet: demo\nconfig: {max_executors: 3}\ngroups: {a: {image: i, target: 3, roll: {every: 1h}}}\n
-    fleet.yaml:3:49: groups.a.roll.every: config.max_executors, which is 3, leaves no room for a replacement beside the 3 that the targets come to: none will ever be made; raise it
+    fleet.yaml:3:49: groups.a.roll.every: config.max_executors (3) leaves no headroom above the sum of the targets (3), so no replacement can be created; raise config.max_executors
 fleet: demo\nconfig: {max_executors: 3}\ngroups: {a: {image: i, target: 3, fallbacks: [{after: 5m, node_selector: {a: b}}], replace_fallbacks: true}}\n
-    fleet.yaml:3:103: groups.a.replace_fallbacks: config.max_executors, which is 3, leaves no room for a replacement beside the 3 that the targets come to: none will ever be made; raise it
+    fleet.yaml:3:103: groups.a.replace_fallbacks: config.max_executors (3) leaves no headroom above the sum of the targets (3), so no replacement can be created; raise config.max_executors
 group image: i, roll: {min_tasks: 5}
-    fleet.yaml:3:39: groups.small.roll.min_tasks: this does nothing without roll.every; write that too, or leave this out
+    fleet.yaml:3:39: groups.small.roll.min_tasks: has no effect without roll.every; set roll.every or remove this key
 group image: i, target: 2, roll: {every: 1h, max_surge: 3}
-    fleet.yaml:3:61: groups.small.roll.max_surge: 3 is more than target, which is 2: all are replaced at once; lower it
+    fleet.yaml:3:61: groups.small.roll.max_surge: 3 exceeds target (2), so all executors are replaced at once; lower it
 group image: i, minimum: 2, minimum_timeout: 5m, fallbacks: [{after: 5m, node_selector: {a: b}}]
-    fleet.yaml:3:74: groups.small.fallbacks[0].after: the group never gets to this: all are released after 5m (minimum_timeout); write less
+    fleet.yaml:3:74: groups.small.fallbacks[0].after: this fallback is never reached, because all executors are released after minimum_timeout (5m); use a shorter duration
 fleet: demo\nconfig: {max_executors: 3}\ngroups: {a: {image: i, target: 2}, b: {image: i, target: 2}}\n
-    fleet.yaml:2:25: config.max_executors: 3 is less than the 4 that the groups' targets come to: the fleet will not get there
+    fleet.yaml:2:25: config.max_executors: 3 is less than the sum of the groups' targets (4), so the fleet cannot reach them
 fleet: demo\ncluster: process\ngroups: {a: {command: [sh], restricted: true}}\n
-    fleet.yaml:3:41: groups.a.restricted: this has no effect on processes, which run as the driver's user
+    fleet.yaml:3:41: groups.a.restricted: has no effect on processes, which run as the driver's user
 group image: i, command: [worker, --in=$HOME/in]
-    fleet.yaml:3:39: groups.small.command[1]: no shell reads this, and $HOME stays as it is; write $(HOME) for the value of that variable of env
+    fleet.yaml:3:39: groups.small.command[1]: $HOME is not expanded, because no shell runs this command; use $(HOME) to refer to a variable in env
 fleet: demo\ncluster: process\ngroups: {a: {command: [worker], args: [~/in]}}\n
-    fleet.yaml:3:40: groups.a.args[0]: no shell reads this, and ~ stays as it is; write $(HOME) for the value of that variable
+    fleet.yaml:3:40: groups.a.args[0]: ~ is not expanded, because no shell runs this command; use $(HOME) to refer to a variable
 fleet: demo\ngroups: {a: {template: {spec: {containers: [{name: a, image: i, command: ["${X_1}"]}]}}}}\n
-    fleet.yaml:2:75: groups.a.template.spec.containers[0].command[0]: no shell reads this, and $X_1 stays as it is; write $(X_1) for the value of that variable of env
+    fleet.yaml:2:75: groups.a.template.spec.containers[0].command[0]: $X_1 is not expanded, because no shell runs this command; use $(X_1) to refer to a variable in env
 fleet: demo\ncluster: kube\nweather: {}\ngroups: {}\n
-    fleet.yaml:3:1: weather: this is for cluster: fake only, and does nothing elsewhere
+    fleet.yaml:3:1: weather: has no effect without cluster: fake
 "#;
 
 #[cfg(feature = "process")]
@@ -589,7 +589,10 @@ fn unusual_but_valid_settings_produce_no_warnings() {
         group("image: i, resources: {memory: 4Gi}, resize: {max: 4Gi, threshold: 99}"),
     ] {
         let warnings = parse_ok(&text).warnings;
-        assert!(warnings.is_empty(), "{warnings:?} of\n{text}");
+        assert!(
+            warnings.is_empty(),
+            "unexpected {warnings:?} for input:\n{text}"
+        );
     }
 }
 
@@ -631,7 +634,7 @@ fn working_dir_and_grace_period_are_applied() {
         )
     };
     // A relative fleet file path is resolved against the current directory.
-    let here = std::env::current_dir().expect("there is one");
+    let here = std::env::current_dir().expect("the current directory exists");
     for (dir, file, expected) in [
         ("app", "/srv/fleets/a.yaml", "/srv/fleets/app".to_owned()),
         ("/app", "/srv/fleets/a.yaml", "/app".to_owned()),
@@ -650,19 +653,21 @@ fn a_process_needs_no_image() {
         );
         parse_for(&text, "f", Some(ClusterKind::Process))
     };
-    let without = parse_with_image("").expect("a good file").groups["a"]
+    let without = parse_with_image("").expect("a valid file").groups["a"]
         .template
         .hash();
-    let with = parse_with_image(", image: none").expect("a good file");
+    let with = parse_with_image(", image: none").expect("a valid file");
     assert_eq!(with.groups["a"].template.hash(), without);
 }
 
 #[test]
 fn cluster_argument_overrides_cluster_key() {
     let text = config("lease: off");
-    let file = parse_for(&text, "f", Some(ClusterKind::Fake)).expect("off is right on the fake");
+    let file = parse_for(&text, "f", Some(ClusterKind::Fake))
+        .expect("lease: off is valid with cluster: fake");
     assert!(!file.lease);
-    let error = parse_for(&text, "f", Some(ClusterKind::Kube)).expect_err("not with kube");
+    let error = parse_for(&text, "f", Some(ClusterKind::Kube))
+        .expect_err("lease: off is invalid with cluster: kube");
     assert_eq!(error.field.to_string(), "config.lease");
 }
 
@@ -697,15 +702,15 @@ fn many_groups_can_share_one_anchor() {
 
 #[test]
 fn missing_file_and_directory_are_reported() {
-    let error = read(Path::new("no/such/fleet.yaml")).expect_err("there is none");
+    let error = read(Path::new("no/such/fleet.yaml")).expect_err("the file does not exist");
     assert_eq!(
         error.to_string(),
-        "no/such/fleet.yaml: there is no such file; check the path"
+        "no/such/fleet.yaml: no such file; check the path"
     );
-    let error = read(Path::new(".")).expect_err("a folder");
+    let error = read(Path::new(".")).expect_err("the path is a directory");
     assert_eq!(
         error.to_string(),
-        ".: this is a folder; name the file in it"
+        ".: is a directory; pass the path of a file"
     );
 }
 
@@ -717,7 +722,7 @@ fn key_types_can_be_embedded_in_other_files() {
         groups: std::collections::BTreeMap<evenkeel_core::Group, GroupKeys>,
     }
     let text = "config: {max_failures: 10}\ngroups: {default: {target: 3}}\n";
-    let scenario: Scenario = from_yaml(text, "story.yaml").expect("a good story");
+    let scenario: Scenario = from_yaml(text, "story.yaml").expect("a valid scenario");
     let config = scenario.config.config(&scenario.groups, 7);
     assert_eq!((config.seed, config.failing.max_failures), (7, Some(10)));
     assert!(scenario.groups["default"].pod_template().is_none());
@@ -726,7 +731,8 @@ fn key_types_can_be_embedded_in_other_files() {
     assert_eq!(
         line.as_deref(),
         Some(
-            "story.yaml:1:24: config.max_failures: \"x\" is no whole number; this is a whole number from 0 to 1073741824"
+            "story.yaml:1:24: config.max_failures: \"x\" is not a whole number; the value must \
+             be a whole number from 0 to 1073741824"
         )
     );
 }

@@ -20,16 +20,16 @@ pub fn text(path: &Path) -> Result<String, FileError> {
             Ok(Some(found)) => fs::read(found),
             Ok(None) => Err(error),
             Err(variable) => {
-                let unset = format!("there is no such file, and ${variable} is not set");
-                return Err(file_error(&format!("{unset}; write the path out")));
+                let unset = format!("no such file, and ${variable} is not set");
+                return Err(file_error(&format!("{unset}; use the full path")));
             }
         },
         read => read,
     };
     let read = read.map_err(|error| match error.kind() {
-        io::ErrorKind::NotFound => file_error("there is no such file; check the path"),
-        io::ErrorKind::IsADirectory => file_error("this is a folder; name the file in it"),
-        _ => file_error(&format!("it can't be read: {error}")),
+        io::ErrorKind::NotFound => file_error("no such file; check the path"),
+        io::ErrorKind::IsADirectory => file_error("is a directory; pass the path of a file"),
+        _ => file_error(&format!("cannot read the file: {error}")),
     });
     decoded(read?, &name)
 }
@@ -49,7 +49,7 @@ pub fn found(path: PathBuf) -> Result<PathBuf, String> {
     }
     match expand(&path) {
         Some(Err(variable)) if path.starts_with("~") || path.to_string_lossy().starts_with('$') => {
-            Err(format!("${variable} is not set; write the path out"))
+            Err(format!("${variable} is not set; use the full path"))
         }
         Some(Ok(resolved)) => Ok(resolved),
         _ => Ok(path),
@@ -106,18 +106,20 @@ pub fn decoded(bytes: Vec<u8>, name: &str) -> Result<String, FileError> {
         return Err(file_error(message));
     }
     if let [0xff, 0xfe, 0, 0, ..] | [0, 0, 0xfe, 0xff, ..] = &*bytes {
-        return Err(file_error("this is text in UTF-32; save it as UTF-8"));
+        return Err(file_error(
+            "the file is encoded as UTF-32; save it as UTF-8",
+        ));
     }
     let text = match utf16(&bytes) {
         None => utf8(bytes, name)?,
         Some(text) => {
-            let message = "this begins as text in UTF-16, and is none; save it anew, as UTF-8";
+            let message = "the file starts as UTF-16 but is not valid UTF-16; save it as UTF-8";
             text.ok_or_else(|| file_error(message))?
         }
     };
     let text = text.strip_prefix('\u{feff}').unwrap_or(&text);
     if let Some(at) = text.find('\0') {
-        let message = "there is a zero byte here: this is no text, or a damaged one";
+        let message = "found a NUL byte: the file is binary or corrupted";
         return Err(FileError::without_field(
             name,
             Some(position_after(&text[..at])),
@@ -152,23 +154,23 @@ fn strip_ansi_colors(text: &str) -> String {
 const NON_TEXT_FORMATS: [(&[u8], &str); 5] = [
     (
         b"{\\rtf",
-        "this is rich text, as an editor of letters saves it; save it as plain text",
+        "the file is rich text (RTF); save it as plain text",
     ),
     (
         b"<!DOCTYPE",
-        "this is a web page, and not the file that it shows; download the raw file",
+        "the file is an HTML page; download the raw file instead",
     ),
     (
         b"<html",
-        "this is a web page, and not the file that it shows; download the raw file",
+        "the file is an HTML page; download the raw file instead",
     ),
     (
         b"\x1f\x8b",
-        "this is compressed; unpack it first, as by gunzip",
+        "the file is compressed; decompress it with gunzip first",
     ),
     (
         b"PK\x03\x04",
-        "this is an archive or a document of an office program; save it as plain text",
+        "the file is a ZIP archive or an office document; save it as plain text",
     ),
 ];
 
@@ -205,11 +207,12 @@ fn utf8(bytes: Vec<u8>, name: &str) -> Result<String, FileError> {
                 // Suggest the Latin-1 character for this byte. Windows-1252 is the same in this
                 // range.
                 let hint = match byte {
-                    0xa1..=0xff => format!(", where it may be {}", char::from(byte)),
+                    0xa1..=0xff => format!(", in which it may mean {}", char::from(byte)),
                     _ => String::new(),
                 };
                 let message = format!(
-                    "the byte 0x{byte:02x} is not UTF-8: the file was saved in a code page{hint}; save it as UTF-8"
+                    "byte 0x{byte:02x} is not valid UTF-8: the file uses a legacy \
+                     encoding{hint}; save it as UTF-8"
                 );
                 return Err(FileError::without_field(
                     name,
@@ -264,25 +267,19 @@ mod tests {
         let marked = format!("\u{feff}{TEXT}");
         for (bytes, description) in [
             (TEXT.into(), "UTF-8"),
-            (marked.clone().into_bytes(), "UTF-8 with its mark"),
+            (marked.clone().into_bytes(), "UTF-8 with a byte order mark"),
             (utf16(&marked, u16::to_le_bytes), "UTF-16"),
+            (utf16(&marked, u16::to_be_bytes), "UTF-16, big-endian"),
             (
-                utf16(&marked, u16::to_be_bytes),
-                "UTF-16, the other way round",
+                utf16(TEXT, u16::to_le_bytes),
+                "UTF-16 without a byte order mark",
             ),
-            (utf16(TEXT, u16::to_le_bytes), "UTF-16 without its mark"),
             (
                 TEXT.replace('a', "\u{1b}[1;32ma\u{1b}[0m").into_bytes(),
-                "with a terminal's colours",
+                "ANSI colors",
             ),
-            (
-                TEXT.replace('\n', "\r\n").into_bytes(),
-                "Windows' line ends",
-            ),
-            (
-                TEXT.replace('\n', "\r").into_bytes(),
-                "an old Mac's line ends",
-            ),
+            (TEXT.replace('\n', "\r\n").into_bytes(), "CRLF line endings"),
+            (TEXT.replace('\n', "\r").into_bytes(), "CR line endings"),
         ] {
             assert_eq!(decoded(bytes, "f").as_deref(), Ok(TEXT), "{description}");
         }
@@ -293,18 +290,19 @@ mod tests {
         for (bytes, message) in [
             (
                 &b"a: 1\nb: gr\xfcn\n"[..],
-                "f:2:6: the byte 0xfc is not UTF-8: the file was saved in a code page, where it may be \u{fc}; save it as UTF-8",
+                "f:2:6: byte 0xfc is not valid UTF-8: the file uses a legacy encoding, in which \
+                 it may mean \u{fc}; save it as UTF-8",
             ),
             (
                 b"a: 1\nb: \0\n",
-                "f:2:4: there is a zero byte here: this is no text, or a damaged one",
+                "f:2:4: found a NUL byte: the file is binary or corrupted",
             ),
             (
                 b"{\\rtf1 a: 1}",
-                "f: this is rich text, as an editor of letters saves it; save it as plain text",
+                "f: the file is rich text (RTF); save it as plain text",
             ),
         ] {
-            let error = decoded(bytes.to_vec(), "f").expect_err("this is no text");
+            let error = decoded(bytes.to_vec(), "f").expect_err("the bytes should be rejected");
             assert_eq!(error.to_string(), message);
         }
         // Invalid bytes are allowed in a comment, but not after a `#` that is part of a string.
@@ -323,7 +321,7 @@ mod tests {
 
     #[test]
     fn paths_expand_tilde_and_variables() {
-        let home = env::var("HOME").expect("there is one");
+        let home = env::var("HOME").expect("HOME is set");
         let path =
             |text: &str| expand_path(text).map(|path| path.map(|path| path.display().to_string()));
         for text in ["~/a.yaml", "$HOME/a.yaml", "${HOME}/a.yaml"] {
@@ -337,16 +335,16 @@ mod tests {
 
     #[test]
     fn nonexistent_path_is_expanded_unless_ancestor_exists() {
-        let home = env::var("HOME").expect("there is one");
+        let home = env::var("HOME").expect("HOME is set");
         let resolve = |path: &str| found(path.into()).map(|path| path.display().to_string());
         assert_eq!(resolve("~/new"), Ok(format!("{home}/new")));
-        let unset = Err("$NO_SUCH_THING is not set; write the path out".to_owned());
+        let unset = Err("$NO_SUCH_THING is not set; use the full path".to_owned());
         assert_eq!(resolve("$NO_SUCH_THING/new"), unset);
         assert_eq!(resolve("costs-in-$NO.json"), Ok("costs-in-$NO.json".into()));
         // An existing directory that is literally named `$HOME` is not expanded.
-        let dir = tempfile::tempdir().expect("a folder");
+        let dir = tempfile::tempdir().expect("create a temporary directory");
         let named = dir.path().join("$HOME");
-        fs::create_dir(&named).expect("made");
+        fs::create_dir(&named).expect("create the directory");
         assert_eq!(found(named.join("new/one")), Ok(named.join("new/one")));
     }
 }

@@ -83,7 +83,7 @@ impl Duration {
                 let number = digits.parse::<u64>().ok();
                 let millis = number.and_then(|number| number.checked_mul(*unit_millis));
                 let millis = millis.map(|millis| Self(Span(millis)));
-                millis.ok_or_else(|| format!("{text} is longer than can be counted"))
+                millis.ok_or_else(|| format!("{text} is too long a duration"))
             }
             None if unit.is_empty() && digits.starts_with('0') && digits.parse() == Ok(0) => {
                 Ok(Self(Span(0)))
@@ -92,10 +92,11 @@ impl Duration {
                 Err(format!("{text} has no unit; write {text}s for seconds"))
             }
             None if parse_canonical::<i128>(text).is_some() => Err(format!(
-                "{text} is negative; a duration is 0 or more, as 90s"
+                "{text} is negative; use a duration of 0 or more, such as 90s"
             )),
             None => Err(format!(
-                "{} is no duration; write a whole number and ms, s, m or h, as 90s",
+                "{} is not a valid duration; use a whole number followed by ms, s, m or h, such \
+                 as 90s",
                 quote(text)
             )),
         }
@@ -119,7 +120,7 @@ pub(super) fn exact_integer(value: f64) -> Option<i64> {
     const MAX_EXACT: f64 = 9_007_199_254_740_992.0;
     #[allow(
         clippy::cast_possible_truncation,
-        reason = "`as` saturates, and the bound is asked for"
+        reason = "`as` saturates, and the range is checked below"
     )]
     let integer = value as i64;
     (value.fract() == 0.0 && value.abs() < MAX_EXACT).then_some(integer)
@@ -174,7 +175,7 @@ fn quote(text: &str) -> String {
 
 impl<'de> Deserialize<'de> for Duration {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        scalar(deserializer, "a duration, as 90s", Self::parse)
+        scalar(deserializer, "a duration such as 90s", Self::parse)
     }
 }
 
@@ -185,7 +186,7 @@ impl<'de> Deserialize<'de> for OrNever {
             (_, Ok(duration)) => Ok(Self(Some(duration.0))),
             (_, Err(message)) => Err(format!("{message}, or never")),
         };
-        scalar(deserializer, "a duration, as 90s, or never", parse)
+        scalar(deserializer, "a duration such as 90s, or never", parse)
     }
 }
 
@@ -195,11 +196,11 @@ impl<'de> Deserialize<'de> for Share {
             None if text == "never" => Ok(Self(None)),
             Some(percent @ 1..=100) => Ok(Self(Some(percent as u32))),
             _ => Err(format!(
-                "{} is no share; write a number from 0.01 to 1, as 0.5, or never",
+                "{} is not a valid fraction; use a number from 0.01 to 1, such as 0.5, or never",
                 quote(text)
             )),
         };
-        scalar(deserializer, "a share, as 0.5, or never", parse)
+        scalar(deserializer, "a fraction such as 0.5, or never", parse)
     }
 }
 
@@ -207,12 +208,12 @@ impl<'de> Deserialize<'de> for Amount {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let parse = |text: &str| match parse_scaled(text, 1_000_000) {
             None if text != "none" => Err(format!(
-                "{} is no amount; write a number from 0, as 0.25, or none",
+                "{} is not a valid amount; use a non-negative number such as 0.25, or none",
                 quote(text)
             )),
             amount => Ok(Self(amount)),
         };
-        scalar(deserializer, "a number, as 0.25, or none", parse)
+        scalar(deserializer, "a number such as 0.25, or none", parse)
     }
 }
 
@@ -221,11 +222,11 @@ impl<'de> Deserialize<'de> for Factor {
         let parse = |text: &str| match parse_scaled(text, 100) {
             Some(percent @ 101..=1000) => Ok(Self(percent as u32)),
             _ => Err(format!(
-                "{} is no factor; write a number above 1, up to 10, as 1.5",
+                "{} is not a valid factor; use a number above 1 and up to 10, such as 1.5",
                 quote(text)
             )),
         };
-        scalar(deserializer, "a number, as 1.5", parse)
+        scalar(deserializer, "a number such as 1.5", parse)
     }
 }
 
@@ -241,7 +242,7 @@ impl fmt::Display for Share {
 /// Parses a whole number from 0 to `max`. `name` describes the value in errors.
 fn parse_integer<N: TryFrom<i128>>(text: &str, name: &str, max: u64) -> Result<N, String> {
     let problem = match parse_canonical::<i128>(text) {
-        None => "no whole number",
+        None => "not a whole number",
         Some(..0) => "negative",
         Some(number) => match N::try_from(number) {
             Ok(value) if number <= max.into() => return Ok(value),
@@ -249,7 +250,7 @@ fn parse_integer<N: TryFrom<i128>>(text: &str, name: &str, max: u64) -> Result<N
         },
     };
     Err(format!(
-        "{} is {problem}; {name} is a whole number from 0 to {max}",
+        "{} is {problem}; {name} must be a whole number from 0 to {max}",
         quote(text)
     ))
 }
@@ -259,10 +260,10 @@ impl<'de> Deserialize<'de> for Bound {
         let parse = |text: &str| match text {
             "none" => Ok(Self(None)),
             _ if parse_canonical::<i128>(text).is_none() => Err(format!(
-                "{} is no bound; write a whole number, or none for no bound",
+                "{} is not a valid limit; use a whole number, or none for no limit",
                 quote(text)
             )),
-            _ => parse_integer(text, "a bound", MOST_EXECUTORS).map(|bound| Self(Some(bound))),
+            _ => parse_integer(text, "a limit", MOST_EXECUTORS).map(|bound| Self(Some(bound))),
         };
         scalar(deserializer, "a whole number, or none", parse)
     }
@@ -276,14 +277,14 @@ pub(super) fn target<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u64, 
 
 /// Deserializes the whole number of an optional key.
 pub(super) fn number<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<u64>, D::Error> {
-    let parse = |text: &str| parse_integer(text, "this", MOST_EXECUTORS).map(Some);
+    let parse = |text: &str| parse_integer(text, "the value", MOST_EXECUTORS).map(Some);
     scalar(deserializer, "a whole number", parse)
 }
 
 /// Deserializes a count for which 0 would make no sense.
 pub(super) fn at_least_one<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u32, D::Error> {
-    let parse = |text: &str| match parse_integer(text, "this", MOST_EXECUTORS)? {
-        0 => Err("0 would let nothing happen, ever; write 1 or more".to_owned()),
+    let parse = |text: &str| match parse_integer(text, "the value", MOST_EXECUTORS)? {
+        0 => Err("0 is not allowed; use 1 or more".to_owned()),
         number => Ok(number),
     };
     scalar(deserializer, "a whole number", parse)
@@ -315,10 +316,10 @@ impl<'de> Deserialize<'de> for Bytes {
         let parse = |text: &str| match quantity(text)?.bytes() {
             Some(bytes) if bytes > 0 => Ok(Self(bytes)),
             _ => Err(format!(
-                "{text} is no size; write an amount above 0, as 10Gi"
+                "{text} is not a valid size; use a quantity above 0, such as 10Gi"
             )),
         };
-        scalar(deserializer, "a quantity, as 10Gi", parse)
+        scalar(deserializer, "a quantity such as 10Gi", parse)
     }
 }
 
@@ -333,17 +334,19 @@ impl QuantityText {
     /// Returns an error if the quantity is invalid, negative or too large.
     pub fn bytes(&self) -> Result<u64, String> {
         let bytes = quantity(&self.0)?.bytes();
-        bytes.ok_or_else(|| format!("{} is more bytes than can be counted", self.0))
+        bytes.ok_or_else(|| format!("{} is too large a number of bytes", self.0))
     }
 }
 
 impl<'de> Deserialize<'de> for QuantityText {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let parse = |text: &str| match quantity(text)?.is_negative() {
-            true => Err(format!("{text} is negative; a resource is 0 or more")),
+            true => Err(format!(
+                "{text} is negative; a resource quantity must be 0 or more"
+            )),
             false => Ok(Self(text.to_owned())),
         };
-        scalar(deserializer, "a quantity, as 500m or 1Gi", parse)
+        scalar(deserializer, "a quantity such as 500m or 1Gi", parse)
     }
 }
 

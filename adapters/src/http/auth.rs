@@ -104,7 +104,8 @@ impl Access {
                     return Ok(());
                 }
                 format!(
-                    "this is the token of executor {executor}, which may say of itself that it is {}, and no more",
+                    "the token of executor {executor} only allows these reports about that \
+                     executor: {}",
                     REPORTS.join(", ")
                 )
             }
@@ -116,7 +117,8 @@ impl Access {
                     return Ok(());
                 }
                 format!(
-                    "this is the token of {name}, who may hire executors and kill those, and no more"
+                    "the token of user {name} only allows hiring executors and killing the hired \
+                     executors"
                 )
             }
         };
@@ -200,14 +202,15 @@ impl Auth {
         let given = given.filter(|(scheme, _)| scheme.eq_ignore_ascii_case(b"Bearer "));
         let access = given.and_then(|(_, given)| tokens.access_for(given));
         access.ok_or_else(|| {
-            let reason = "this needs the header Authorization: Bearer TOKEN, with the token that the server was started with";
+            let reason = "missing or invalid token: send the header `Authorization: Bearer TOKEN` with \
+                 the token that the server was started with";
             Problem::new(StatusCode::UNAUTHORIZED, reason)
         })
     }
 }
 
-const FOREIGN_USER_ERROR: &str = "without a token, the server answers programs of the user that runs it; others may ask for /healthz, /readyz and \
-                        /metrics";
+const FOREIGN_USER_ERROR: &str = "without a token, the server only accepts processes of the user that runs it; other users \
+     may only request /healthz, /readyz and /metrics";
 
 /// Compares in constant time, so that a token cannot be guessed byte by byte from response times.
 pub(crate) fn constant_time_eq(given: &[u8], token: &[u8]) -> bool {
@@ -235,7 +238,8 @@ fn require_local_origin(headers: &HeaderMap) -> Result<(), Problem> {
     if is_local(host) && !is_cross_site && text(header::ORIGIN).is_none_or(is_same_origin) {
         return Ok(());
     }
-    let reason = "without a token, only programs of this machine may ask, by the name localhost or its address";
+    let reason = "without a token, the server only accepts local requests that address it as localhost or \
+         by a loopback address";
     Err(Problem::new(StatusCode::FORBIDDEN, reason))
 }
 
@@ -290,7 +294,7 @@ mod tests {
     #[test]
     fn without_token_only_local_requests_are_allowed() {
         let here = "127.0.0.1:7370".parse().expect("an address");
-        let auth = Auth::new(None, &"demo".into(), here).expect("it may serve");
+        let auth = Auth::new(None, &"demo".into(), here).expect("loopback needs no token");
         for host in [
             "127.0.0.1:7370",
             "localhost",
@@ -336,8 +340,8 @@ mod tests {
     #[test]
     fn with_token_only_the_exact_token_is_accepted() {
         let everywhere = "0.0.0.0:7370".parse().expect("an address");
-        let auth =
-            Auth::new(Some("secret".to_owned()), &"demo".into(), everywhere).expect("it may serve");
+        let auth = Auth::new(Some("secret".to_owned()), &"demo".into(), everywhere)
+            .expect("the token is valid");
         assert!(is_allowed(
             &auth,
             &[("authorization", "Bearer secret"), ("host", "example.com")]

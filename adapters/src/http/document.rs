@@ -20,7 +20,8 @@ pub(super) mod generated {
     #[openapi(
         info(
             title = "Evenkeel",
-            description = "Says what is wanted of a fleet of executors, reports on them, and hears what becomes of them."
+            description = "Sets the desired state of a fleet of executors, accepts reports about the \
+                 executors, and streams their lifecycle events."
         ),
         paths(
             fleet::show,
@@ -60,11 +61,11 @@ pub(super) mod generated {
         let mut document = serde_json::to_value(Handlers::openapi()).expect("JSON");
         document["info"]["version"] = env!("CARGO_PKG_VERSION").into();
         document["components"]["securitySchemes"] = json!({
-            "token": {"type": "http", "scheme": "bearer", "description": "Where the server was started with a token"},
+            "token": {"type": "http", "scheme": "bearer", "description": "Required if the server was started with a token"},
         });
         document["security"] = json!([{"token": []}, {}]);
         let problem = json!({
-            "description": "What went wrong, and the way out",
+            "description": "An error, with its cause and how to fix it",
             "content": {"application/problem+json": {"schema": {"$ref": "#/components/schemas/Problem"}}},
         });
         let paths = document["paths"].as_object_mut().expect("paths");

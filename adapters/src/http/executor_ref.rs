@@ -19,7 +19,7 @@ pub(super) enum ExecutorRef {
     Number(u32),
 }
 
-const EXPECTED: &str = "an executor's id, as 1-17, or its number, as 17";
+const EXPECTED: &str = "a valid executor id (such as 1-17) or number (such as 17)";
 
 impl ExecutorRef {
     fn parse(text: &str) -> Option<Self> {
@@ -60,7 +60,9 @@ pub(super) fn ids(api: &Api, references: Vec<ExecutorRef>) -> Result<Vec<Executo
 pub(super) async fn issued_id(api: &Api, path: PathParam) -> Result<ExecutorId, Problem> {
     let id = id(api, path)?;
     match api.handle.snapshot().await?.never_issued(id) {
-        true => Err(Problem::not_found(format!("this fleet never had {id}"))),
+        true => Err(Problem::not_found(format!(
+            "executor {id} never existed in this fleet"
+        ))),
         false => Ok(id),
     }
 }

@@ -30,7 +30,7 @@ pub(super) struct Suspend {
 
 /// Suspend the fleet, which releases all executors, or end the suspension
 #[cfg_attr(feature = "openapi", utoipa::path(put, path = "/v1/fleet/suspension", request_body = Suspend,
-    responses((status = 204), (status = 410, body = Problem, description = "The fleet has ended"))))]
+    responses((status = 204), (status = 410, body = Problem, description = "The fleet has shut down"))))]
 pub(super) async fn suspend(
     State(api): State<Api>,
     request: Result<Json<Suspend>, JsonRejection>,
@@ -40,7 +40,7 @@ pub(super) async fn suspend(
 
 /// Resume creating executors after too many failures have halted the fleet
 #[cfg_attr(feature = "openapi", utoipa::path(post, path = "/v1/fleet/resume",
-    responses((status = 204), (status = 410, body = Problem, description = "The fleet has ended"))))]
+    responses((status = 204), (status = 410, body = Problem, description = "The fleet has shut down"))))]
 pub(super) async fn resume(State(api): State<Api>) -> StatusResult {
     no_content(api.handle.resume())
 }
@@ -68,7 +68,7 @@ pub(super) struct End {
 
 /// Shut down the fleet
 #[cfg_attr(feature = "openapi", utoipa::path(post, path = "/v1/fleet/shutdown", request_body = End,
-    responses((status = 204), (status = 410, body = Problem, description = "The fleet has ended"))))]
+    responses((status = 204), (status = 410, body = Problem, description = "The fleet has shut down"))))]
 pub(super) async fn shutdown(
     State(api): State<Api>,
     request: Result<Json<End>, JsonRejection>,
@@ -87,16 +87,19 @@ pub(super) async fn ready(State(api): State<Api>) -> Result<&'static str, Proble
     if snapshot.is_ok_and(|snapshot| snapshot.is_acting()) {
         return Ok("ok\n");
     }
-    let reason = "it waits for the lease, or for its first listing, or has ended";
+    let reason =
+        "the controller is waiting for the lease or for its first pod list, or has shut down";
     Err(Problem::new(StatusCode::SERVICE_UNAVAILABLE, reason))
 }
 
 /// Get metrics in the Prometheus text format
 #[cfg_attr(feature = "openapi", utoipa::path(get, path = "/metrics", responses((status = 200, body = String, content_type = "text/plain"),
-    (status = 404, body = Problem, description = "The program keeps none"))))]
+    (status = 404, body = Problem, description = "Metrics are not enabled"))))]
 pub(super) async fn metrics(State(api): State<Api>) -> Result<impl IntoResponse, Problem> {
     let Some(render) = &api.metrics else {
-        return Err(Problem::not_found("this program keeps no metrics"));
+        return Err(Problem::not_found(
+            "metrics are not enabled in this program",
+        ));
     };
     Ok((
         [(header::CONTENT_TYPE, "text/plain; version=0.0.4")],

@@ -50,7 +50,7 @@ fn unprocessable(reason: impl Into<String>) -> Problem {
 
 /// Set a group's target, the executors to remove, or its full spec
 #[cfg_attr(feature = "openapi", utoipa::path(put, path = "/v1/groups/{group}", tag = "fleet", operation_id = "scale", request_body = Scale, params(("group" = String, Path,)),
-    responses((status = 204), (status = 404, body = Problem, description = "There is no such group, and nothing says what it is made from"))))]
+    responses((status = 204), (status = 404, body = Problem, description = "The group does not exist, and the request has no spec to create it from"))))]
 pub(super) async fn set(
     State(api): State<Api>,
     ConnectInfo(peer): ConnectInfo<Peer>,
@@ -63,7 +63,7 @@ pub(super) async fn set(
     let removal_keys: Map<_, _> = ["release", "kill"].into_iter().filter_map(take).collect();
     let is_scale_only = body.keys().all(|key| key == "target");
     if is_scale_only && body.is_empty() && removal_keys.is_empty() {
-        return Err(unprocessable("target: this is missing, and must be given"));
+        return Err(unprocessable("target: required field is missing"));
     }
     let parse = |map: Map<String, Value>| {
         let parsed = file::from_yaml::<Scale>(&Value::Object(map).to_string(), "");
@@ -79,11 +79,11 @@ pub(super) async fn set(
         let has_target = !body.is_empty();
         let target = parse(body)?.target;
         if has_target && target.is_none() {
-            return Err(unprocessable("target: null is no whole number"));
+            return Err(unprocessable("target: expected an integer, found null"));
         }
         return no_content(api.handle.scale_with_removals(group, target, removals));
     }
-    peer.require_trusted(&api, "this decides what runs")?;
+    peer.require_trusted(&api, "this request controls which commands run")?;
     let keys = Value::Object(body).to_string();
     let spec = api.handle.parse_group(&group, &keys);
     let spec = spec.map_err(unprocessable)?;
@@ -101,14 +101,14 @@ impl From<AddError> for Problem {
 
 /// Remove a group from the fleet and release its executors
 #[cfg_attr(feature = "openapi", utoipa::path(delete, path = "/v1/groups/{group}", tag = "fleet", params(("group" = String, Path,)),
-    responses((status = 204), (status = 410, body = Problem, description = "The fleet has ended"))))]
+    responses((status = 204), (status = 410, body = Problem, description = "The fleet has shut down"))))]
 pub(super) async fn remove(State(api): State<Api>, group: PathParam) -> StatusResult {
     no_content(api.handle.remove_group(group?.0.as_str()))
 }
 
 /// Replace all executors of a group, one after another
 #[cfg_attr(feature = "openapi", utoipa::path(post, path = "/v1/groups/{group}/roll", tag = "fleet", params(("group" = String, Path,)),
-    responses((status = 204), (status = 404, body = Problem, description = "There is no such group"))))]
+    responses((status = 204), (status = 404, body = Problem, description = "The group does not exist"))))]
 pub(super) async fn roll(State(api): State<Api>, group: PathParam) -> StatusResult {
     no_content(api.handle.roll(group?.0.as_str()))
 }

@@ -56,7 +56,7 @@ struct Happening {
 
 /// Get an executor's details, and its history as far back as the in-memory flight record goes
 #[cfg_attr(feature = "openapi", utoipa::path(get, path = "/v1/executors/{id}", params(("id" = String, Path,)),
-    responses((status = 200, body = Life), (status = 404, body = Problem, description = "Nothing is known of it"))))]
+    responses((status = 200, body = Life), (status = 404, body = Problem, description = "The executor was not found"))))]
 pub(super) async fn one(
     State(api): State<Api>,
     ConnectInfo(peer): ConnectInfo<Peer>,
@@ -83,7 +83,7 @@ pub(super) async fn one(
             // Executors that are gone are only in the flight record, so report a missing record
             // first.
             page?;
-            return Err(Problem::not_found(format!("nothing is known of {id}")));
+            return Err(Problem::not_found(format!("executor {id} not found")));
         }
     };
     let class = executor.as_ref().and_then(|executor| executor.class());

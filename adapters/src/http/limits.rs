@@ -61,7 +61,7 @@ pub(super) async fn enforce(
         access => matches!(access, Some(Access::Report(_))),
     };
     let Some(active) = peer.slot.begin_request(by_executor) else {
-        return busy("too many clients wait for answers; try again").into_response();
+        return busy("too many clients are waiting for responses; try again later").into_response();
     };
     let is_read_only = request.method().is_safe();
     let (request, _permit) = match api.limits.read_request(request, by_executor).await {
@@ -103,12 +103,12 @@ impl Limits {
         let timed_out = |_| {
             Problem::new(
                 StatusCode::REQUEST_TIMEOUT,
-                "the request did not come in 30 s",
+                "the request body was not received within 30 s",
             )
         };
         let read = timeout(BODY_TIMEOUT, to_bytes(body, max_bytes)).await;
         let too_large = |_| {
-            let reason = format!("a request may have up to {max_bytes} bytes");
+            let reason = format!("the request body exceeds the limit of {max_bytes} bytes");
             Problem::new(StatusCode::PAYLOAD_TOO_LARGE, reason)
         };
         let body = read.map_err(timed_out)?.map_err(too_large)?;
@@ -126,7 +126,7 @@ impl Limits {
                 let budget = self.responses.clone();
                 let Ok(permit) = budget.try_acquire_many_owned(size_in_kib.min(MAX_RESPONSE_KIB))
                 else {
-                    let reason = "other clients have not yet read their long answers; try again";
+                    let reason = "other clients are still reading large responses; try again later";
                     return busy(reason).into_response();
                 };
                 head.headers
@@ -165,7 +165,7 @@ mod tests {
         let respond = |mib: usize| {
             let active = SlotTable::acquire(&slots)
                 .begin_request(false)
-                .expect("there is room");
+                .expect("a slot is free");
             limits.limit_response(Response::new(vec![7; mib << 20].into()), active)
         };
         let mut unread: Vec<_> = (0..20).map(|_| respond(14)).collect();
@@ -180,7 +180,7 @@ mod tests {
         let first = unread.remove(0);
         assert_eq!(first.headers()[header::CONTENT_LENGTH], "14680064");
         let read = to_bytes(first.into_body(), usize::MAX).await;
-        assert_eq!(read.expect("it comes").len(), 14 << 20);
+        assert_eq!(read.expect("the body is readable").len(), 14 << 20);
         unread.push(respond(14));
         assert_eq!(count_ok(&unread), 4);
         assert_eq!(respond(0).status(), StatusCode::OK);

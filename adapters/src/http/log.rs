@@ -30,25 +30,25 @@ const LOST_LOG_TIMEOUT: Duration = Duration::from_secs(10);
 /// executor has terminated and its pod is gone, the body is the output from its `lost` notice, as
 /// long as that notice is retained, and the header says so.
 #[cfg_attr(feature = "openapi", utoipa::path(get, path = "/v1/executors/{id}/log", operation_id = "log", params(("id" = String, Path,),
-    ("follow" = Option<bool>, Query, description = "Go on with what it writes from now on, until it ends"),
-    ("tail" = Option<u64>, Query, description = "Begin with so many last lines; without it, with all that is kept")),
-    responses((status = 200, content_type = "text/plain", body = String, headers(("Evenkeel-Note" = String, description = "Why this is not the whole log"))),
-        (status = 403, body = Problem, description = "Without a token, logs are for the user that runs the server"),
-        (status = 404, body = Problem, description = "Nothing is known of it"),
-        (status = 502, body = Problem, description = "The cluster does not give it"))))]
+    ("follow" = Option<bool>, Query, description = "Keep streaming new output until the executor terminates"),
+    ("tail" = Option<u64>, Query, description = "Number of most recent lines to start with; by default, the whole retained log")),
+    responses((status = 200, content_type = "text/plain", body = String, headers(("Evenkeel-Note" = String, description = "Why the body is not the complete log"))),
+        (status = 403, body = Problem, description = "Without a token, only the user that runs the server may read logs"),
+        (status = 404, body = Problem, description = "The executor was not found"),
+        (status = 502, body = Problem, description = "The cluster failed to return the log"))))]
 pub(super) async fn read(
     State(api): State<Api>,
     ConnectInfo(peer): ConnectInfo<Peer>,
     path: executor_ref::PathParam,
     RawQuery(query): RawQuery,
 ) -> Result<Response, Problem> {
-    peer.require_trusted(&api, "this tells all that an executor has written")?;
+    peer.require_trusted(&api, "this request reveals an executor's full output")?;
     let id = executor_ref::id(&api, path)?;
     let options = parse_query(query.as_deref().unwrap_or_default())?;
     let mut log = api.handle.log(id, options).await;
     let mut note = None;
     if let Err(error @ LogError::NotFollowed) = &log {
-        note = Some(format!("{error}; these are its last lines so far"));
+        note = Some(format!("{error}; showing the most recent lines"));
         let follow = false;
         log = api.handle.log(id, LogWish { follow, ..options }).await;
     }
@@ -108,7 +108,9 @@ async fn fallback_text(
     if let Some(end) = api.notices.lost_notice(id) {
         let message = end["evidence"]["message"].as_str().unwrap_or_default();
         if !message.is_empty() {
-            let note = format!("it has ended: {error}; this was told with its end");
+            let note = format!(
+                "the executor has terminated: {error}; showing the message recorded at termination"
+            );
             let mut message = message.trim_end().to_owned();
             if end["cause"]["create_rejected"].is_object() {
                 // This text comes from the API server. Strip control characters so that it cannot
@@ -122,16 +124,21 @@ async fn fallback_text(
             cause => cause.as_str().map(str::to_owned),
         };
         let cause = cause.unwrap_or_default();
-        return Ok((String::new(), format!("it has ended ({cause}): {error}")));
+        return Ok((
+            String::new(),
+            format!("the executor has terminated ({cause}): {error}"),
+        ));
     }
     let snapshot = api.handle.snapshot().await?;
     let Some(executor) = snapshot.executor(id) else {
-        return Err(Problem::not_found(format!("nothing is known of {id}")));
+        return Err(Problem::not_found(format!("executor {id} not found")));
     };
     let note = match error {
         LogError::Gone => match executor.class() {
-            Some(Class::Requested | Class::Created | Class::Pending) => "it has not started yet",
-            _ => "its pod is just gone; ask again for what is told with its end",
+            Some(Class::Requested | Class::Created | Class::Pending) => {
+                "the executor has not started yet"
+            }
+            _ => "the pod was just deleted; retry to get the message recorded at termination",
         }
         .to_owned(),
         error => error.to_string(),
@@ -150,7 +157,8 @@ fn parse_query(query: &str) -> Result<LogWish, Problem> {
             _ => false,
         };
         if !is_valid {
-            let reason = format!("{part:?} is neither follow=true nor tail=NUMBER");
+            let reason =
+                format!("invalid query parameter {part:?}: expected follow=true or tail=NUMBER");
             return Err(Problem::new(StatusCode::BAD_REQUEST, reason));
         }
     }

@@ -110,10 +110,10 @@ pub enum ServeError {
     #[error(transparent)]
     Io(#[from] io::Error),
     /// The listener is reachable from other machines, but no token is set.
-    #[error("{0} can be reached from other machines: that needs a token")]
+    #[error("{0} is reachable from other machines, so a token is required")]
     NoToken(SocketAddr),
     /// The token is not valid in an HTTP header.
-    #[error("the token is to be 1 or more visible ASCII characters")]
+    #[error("the token must consist of one or more visible ASCII characters")]
     BadToken,
 }
 
@@ -341,7 +341,7 @@ fn router(api: Api, auth: Arc<Auth>) -> Router {
         .route("/healthz", get(async || "ok\n"))
         .route("/readyz", get(fleet::ready))
         .fallback(async || {
-            Problem::not_found("there is nothing here; /openapi.json says what there is")
+            Problem::not_found("unknown path; see /openapi.json for the available routes")
         })
         .method_not_allowed_fallback(async || Problem::method_not_allowed())
         .layer(middleware::from_fn(

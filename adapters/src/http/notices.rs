@@ -247,8 +247,8 @@ impl Subscriber {
 /// requested notices are no longer available, the stream starts with a `missed` event: use
 /// `GET /v1/fleet` to get the current state. The response also has a `Last-Event-ID` header, for
 /// clients that have to reconnect before receiving any event.
-#[cfg_attr(feature = "openapi", utoipa::path(get, path = "/v1/notices", params(("last-event-id" = Option<String>, Header, description = "The last one heard")),
-    responses((status = 200, content_type = "text/event-stream", body = String, headers(("Last-Event-ID" = String, description = "The newest one by then"))))))]
+#[cfg_attr(feature = "openapi", utoipa::path(get, path = "/v1/notices", params(("last-event-id" = Option<String>, Header, description = "The id of the last event received")),
+    responses((status = 200, content_type = "text/event-stream", body = String, headers(("Last-Event-ID" = String, description = "The id of the newest event when the stream was opened"))))))]
 pub(super) async fn listen(
     State(api): State<Api>,
     headers: HeaderMap,
@@ -256,7 +256,7 @@ pub(super) async fn listen(
     let last = api.notices.last.subscribe();
     let id = headers.get("last-event-id").map(HeaderValue::to_str);
     let id = id.transpose().map_err(|_| {
-        let reason = "Last-Event-ID is to be the id of a notice, or 0";
+        let reason = "Last-Event-ID must be the id of a notice, or 0";
         Problem::new(StatusCode::BAD_REQUEST, reason)
     })?;
     let newest = api.notices.last_number();

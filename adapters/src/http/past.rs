@@ -17,12 +17,12 @@ const CACHE_TTL: Duration = Duration::from_secs(1);
 pub(super) type PageCache = Arc<Mutex<Option<(Instant, Instant, Arc<Page>)>>>;
 
 fn read_error(error: impl std::fmt::Display) -> Problem {
-    Problem::internal(format!("the record can't be read: {error}"))
+    Problem::internal(format!("cannot read the flight record: {error}"))
 }
 
 /// Serializes the most recent part of the flight record.
 async fn record(api: &Api) -> Result<Vec<u8>, Problem> {
-    let not_found = || Problem::not_found("this program keeps no flight record in memory");
+    let not_found = || Problem::not_found("this program has no in-memory flight record");
     let flight = api.handle.flight().await?.ok_or_else(not_found)?;
     let written = spawn_blocking(move || {
         let mut record = Vec::new();
@@ -66,7 +66,7 @@ pub(super) async fn page(api: &Api) -> Result<Arc<Page>, Problem> {
 
 /// Download the most recent part of the flight record, for `evenkeel replay` and `evenkeel report`
 #[cfg_attr(feature = "openapi", utoipa::path(get, path = "/v1/flight", responses((status = 200, content_type = "application/x-ndjson", body = String),
-    (status = 404, body = Problem, description = "The program keeps none in memory"))))]
+    (status = 404, body = Problem, description = "The program has no in-memory flight record"))))]
 pub(super) async fn download(State(api): State<Api>) -> Result<impl IntoResponse, Problem> {
     // Serialize one download at a time, because each one copies the record.
     let guard = api.page_cache.lock().await;
@@ -84,7 +84,7 @@ pub(super) async fn download(State(api): State<Api>) -> Result<impl IntoResponse
 
 /// Get the fleet's history from the flight record, in the format of the `evenkeel report` page
 #[cfg_attr(feature = "openapi", utoipa::path(get, path = "/v1/past", operation_id = "past", responses((status = 200, body = Object),
-    (status = 404, body = Problem, description = "The program keeps no record in memory"))))]
+    (status = 404, body = Problem, description = "The program has no in-memory flight record"))))]
 pub(super) async fn show(State(api): State<Api>) -> Result<impl IntoResponse, Problem> {
     let page = page(&api).await?;
     let text = spawn_blocking(move || serde_json::to_string(&*page)).await;

@@ -64,10 +64,11 @@ impl Peer {
         }
         let hint = match has_socket_tables() {
             true => "",
-            false => "; whose client this is can't be told here, as there is no /proc",
+            false => "; the client's user cannot be determined because /proc is not available",
         };
         let reason = format!(
-            "{reason}, so it takes a client of the user that runs the server, or a server with a token{hint}"
+            "{reason}, so the client must run as the same user as the server, or the server must \
+             use a token{hint}"
         );
         Err(Problem::new(StatusCode::FORBIDDEN, reason))
     }
@@ -195,13 +196,13 @@ mod tests {
         use serde_json::{Value, json};
         use std::time::Duration;
 
-        let dir = tempfile::tempdir().expect("a folder");
-        let cluster = ProcessCluster::open(dir.path(), "demo").expect("a folder");
+        let dir = tempfile::tempdir().expect("a temporary directory");
+        let cluster = ProcessCluster::open(dir.path(), "demo").expect("the state directory opens");
         let command = ["sh", "-c", "echo canary; exec sleep 60"];
         let container = json!({"name": "main", "image": "none", "command": command});
         let template = PodTemplate::from_value(json!({"spec": {"containers": [container]}}));
-        let fleet = Fleet::builder("demo").group("a", 1, template.expect("a good template"));
-        let mut fleet = fleet.start(Arc::new(cluster)).expect("it starts");
+        let fleet = Fleet::builder("demo").group("a", 1, template.expect("a valid template"));
+        let mut fleet = fleet.start(Arc::new(cluster)).expect("the fleet starts");
         let handle = fleet.handle.clone();
         let log = async |trusts_clients| {
             let api = Api {
@@ -224,10 +225,12 @@ mod tests {
             }
         };
         let written = tokio::time::timeout(Duration::from_secs(30), written);
-        written.await.expect("it writes");
+        written.await.expect("the executor writes its output");
         assert_eq!(log(false).await, Some(Value::Null));
-        handle.shutdown(Shutdown::Delete).expect("it runs");
-        fleet.finished().await.expect("it ends");
+        handle
+            .shutdown(Shutdown::Delete)
+            .expect("the fleet is running");
+        fleet.finished().await.expect("the fleet shuts down");
     }
 
     #[test]
@@ -251,7 +254,7 @@ mod tests {
         assert!(is_owned_by(&(before + &owned), here, 1000));
         assert!(
             !is_owned_by(&line("0100007F:1388", "05", 0), here, 0),
-            "it was closed"
+            "a closed socket has no owner"
         );
         assert!(!is_owned_by(
             &(owned + &line("0100007F:1388", "01", 7)),

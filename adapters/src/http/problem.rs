@@ -39,7 +39,7 @@ impl Problem {
     }
 
     pub(super) fn method_not_allowed() -> Self {
-        let reason = "this takes other methods; /openapi.json says which";
+        let reason = "method not allowed for this path; see /openapi.json for the allowed methods";
         Self::new(StatusCode::METHOD_NOT_ALLOWED, reason)
     }
 }

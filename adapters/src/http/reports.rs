@@ -46,7 +46,8 @@ pub(super) struct Reports {
 
 /// Report on many executors at once: registered, busy, idle or drained
 #[cfg_attr(feature = "openapi", utoipa::path(post, path = "/v1/executors", tag = "executors", operation_id = "report_all", request_body = Reports,
-    responses((status = 204), (status = 404, body = Problem, description = "One of the numbers is nobody's, or over 100 ids were never given, and nothing was taken in; of fewer such ids, each is a finding"))))]
+    responses((status = 204), (status = 404, body = Problem, description = "A number matches no executor, or more than 100 ids were never issued, and no report was \
+         applied. Up to 100 such ids are accepted, and each becomes a finding"))))]
 pub(super) async fn all(
     State(api): State<Api>,
     reports: Result<Json<Reports>, JsonRejection>,
@@ -87,7 +88,8 @@ async fn check_ids_issued(
     match 1 + unknown.count() {
         ..=MAX_UNKNOWN_IDS => Ok(()),
         count => Err(Problem::not_found(format!(
-            "this fleet never had {count} of these executors, such as {first}; nothing was taken in"
+            "{count} of these executor ids were never issued by this fleet, such as {first}; no \
+             report was applied"
         ))),
     }
 }

@@ -226,7 +226,7 @@ impl ClientManager {
     /// Logs a failed refresh. The existing client stays in use as long as its credentials are
     /// accepted.
     fn on_refresh_failed(&self, last: &ClientState, error: &ConnectError) {
-        tracing::warn!(%error, "the way to the cluster could not be read anew");
+        tracing::warn!(%error, "cannot reload the cluster connection config");
         self.update_if_current(last.generation, |current| {
             (current.unresponsive, current.connection_failed) = (false, false);
             current.last_refresh = Some(Instant::now());

@@ -81,7 +81,7 @@ mod tests {
             r#"299 - "it never ends"#,
             "nonsense",
         ] {
-            let value = HeaderValue::from_bytes(value.as_bytes()).expect("a value");
+            let value = HeaderValue::from_bytes(value.as_bytes()).expect("header value is valid");
             headers.append(WARNING, value);
         }
         let expected = [

@@ -234,7 +234,7 @@ fn object_field<'a>(object: &'a mut Value, field: &str) -> &'a mut Map<String, V
     }
     match value {
         Value::Object(map) => map,
-        _ => unreachable!("made an object just before"),
+        _ => unreachable!("the value was just set to an object"),
     }
 }
 
@@ -248,7 +248,11 @@ mod tests {
             transitions: 3,
             duration_s: 15,
             acquired: None,
-            renewed: Some("2026-11-22T21:00:00.5Z".parse().expect("a time")),
+            renewed: Some(
+                "2026-11-22T21:00:00.5Z"
+                    .parse()
+                    .expect("timestamp is valid"),
+            ),
             annotations: BTreeMap::from([("evenkeel.dev/halted".into(), "true".into())]),
         }
     }
@@ -270,7 +274,7 @@ mod tests {
                     "renewTime": "2026-11-22T21:00:00.500000Z"},
             })
         );
-        let lease = parse_lease(&object).expect("a lease");
+        let lease = parse_lease(&object).expect("lease parses");
         assert_eq!(lease.spec, spec());
     }
 }

@@ -25,16 +25,16 @@ impl KubeCluster {
     /// Returns the log of the pod's main container.
     pub(super) async fn read_log(&self, pod: &str, options: LogWish) -> Result<LogText, LogError> {
         let path = self.pod_path(pod);
-        let timed_out = |_| LogError::Failed(format!("no answer in {REQUEST_TIMEOUT:?}"));
+        let timed_out = |_| LogError::Failed(format!("no response within {REQUEST_TIMEOUT:?}"));
         let read = timeout(REQUEST_TIMEOUT, self.transport.read("get", &path)).await;
         let (body, _) = read
             .map_err(timed_out)?
             .map_err(|error| log_error(&error))?;
         let pod: Pod = serde_json::from_slice(&body)
-            .map_err(|_| LogError::Failed("the pod can't be decoded".to_owned()))?;
+            .map_err(|_| LogError::Failed("cannot decode the pod".to_owned()))?;
         if pod.spec.node_name.is_none() {
             // The server would return an empty log for an unscheduled pod.
-            return Err(LogError::None("its pod waits for a node".to_owned()));
+            return Err(LogError::None("its pod is not scheduled yet".to_owned()));
         }
         let container = main_container(&pod).unwrap_or_default();
         let mut path = format!("{path}/log?container={}", encode(container));
@@ -87,10 +87,13 @@ fn log_error(error: &RequestError) -> LogError {
             // The container has not started yet, and the server's message says why.
             (400, message) => LogError::None(message),
             (403, message) => LogError::Failed(format!(
-                "{message}; examples/kubernetes/driver-rights.yaml has the rights that a driver needs"
+                "{message}; see examples/kubernetes/driver-rights.yaml for the permissions that \
+                 a driver needs"
             )),
-            (code, message) => LogError::Failed(format!("the server answered {code}: {message}")),
+            (code, message) => {
+                LogError::Failed(format!("the server returned status {code}: {message}"))
+            }
         },
-        RequestError::Transport(_) => LogError::Failed("the cluster can't be reached".to_owned()),
+        RequestError::Transport(_) => LogError::Failed("the cluster is unreachable".to_owned()),
     }
 }

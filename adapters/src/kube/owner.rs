@@ -13,9 +13,7 @@ use serde_json::Value;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum OwnerError {
     /// `owner: driver` is set, but this process is not running in a pod.
-    #[error(
-        "owner: driver is the pod that this runs in, and this is none; name another owner, or none"
-    )]
+    #[error("owner: driver requires running in a pod; specify another owner, or none")]
     NotInPod,
     /// The owner is not in the executors' namespace. The garbage collector would delete them
     /// immediately.
@@ -30,7 +28,7 @@ pub enum OwnerError {
     },
     /// The kind is not built in, and no `api_version` was given.
     #[error(
-        "owner kind {kind:?} is none of {}; give its api_version too",
+        "owner kind {kind:?} is not one of {}; specify its api_version too",
         known_kinds()
     )]
     UnknownKind {
@@ -38,7 +36,7 @@ pub enum OwnerError {
         kind: String,
     },
     /// The server does not have this kind, or the kind is not namespaced.
-    #[error("the server has no kind {kind:?} in {api_version:?} that lives in namespaces")]
+    #[error("the server has no namespaced kind {kind:?} in {api_version:?}")]
     NoSuchKind {
         /// The owner's kind.
         kind: String,
@@ -60,7 +58,8 @@ pub enum OwnerError {
     },
     /// Reading the owner is forbidden.
     #[error(
-        "the {kind} {name:?} may not be read in namespace {namespace:?}: grant `get` on it, or name no owner"
+        "not permitted to read {kind} {name:?} in namespace {namespace:?}: grant `get` on it, or \
+         specify no owner"
     )]
     Forbidden {
         /// The owner's kind.
@@ -71,7 +70,7 @@ pub enum OwnerError {
         namespace: String,
     },
     /// The request failed.
-    #[error("the {kind} {name:?} could not be read: {why:?}")]
+    #[error("cannot read {kind} {name:?}: {why:?}")]
     Failed {
         /// The owner's kind.
         kind: String,
@@ -127,7 +126,8 @@ fn host_name() -> Option<String> {
 /// empty string.
 fn pod_name_hint(kind: &str, name: &str) -> &'static str {
     if kind == "Pod" && env_var(POD_NAME).is_none() && host_name().as_deref() == Some(name) {
-        "; that is the host's name, which with hostNetwork is the node's: set POD_NAME to the driver's pod, by a fieldRef to metadata.name"
+        "; this is the host name, which is the node's name with hostNetwork: set POD_NAME to the \
+         driver pod's name, using a fieldRef to metadata.name"
     } else {
         ""
     }
@@ -284,7 +284,7 @@ mod tests {
             };
             error.to_string()
         };
-        let host = host_name().expect("this machine has a name");
+        let host = host_name().expect("host name is set");
         assert!(missing("Pod", host.clone()).contains("set POD_NAME"));
         assert!(!missing("Job", host).contains("POD_NAME"));
         assert!(!missing("Pod", "another".to_owned()).contains("POD_NAME"));

@@ -44,7 +44,7 @@ impl KubeCluster {
                 .request("patch", Method::PATCH, &path, content);
             let response = timeout(REQUEST_TIMEOUT, request).await;
             match response.map_err(|_| Failure::TimedOut)? {
-                Ok(_) => tracing::info!(pod = name, "it has its owner again"),
+                Ok(_) => tracing::info!(pod = name, "restored the pod's owner reference"),
                 // The pod may have been deleted or replaced in the meantime.
                 Err(RequestError::Refused(refused)) if [404, 409, 422].contains(&refused.code) => {}
                 Err(error) => return Err(error.failure()),

@@ -82,7 +82,9 @@ async fn run(exec: &ExecConfig, plugin_key: Value) -> Result<Credentials, String
     let interactive = match exec.interactive_mode {
         Some(ExecInteractiveMode::Never) => false,
         Some(ExecInteractiveMode::Always) if !has_terminal => {
-            return Err("it has to ask somebody, and standard input is no terminal".to_owned());
+            return Err(
+                "it requires interactive input, but standard input is not a terminal".to_owned(),
+            );
         }
         _ => has_terminal,
     };
@@ -91,7 +93,7 @@ async fn run(exec: &ExecConfig, plugin_key: Value) -> Result<Credentials, String
         spec["cluster"] = json!(exec.cluster);
     }
     let info = json!({"apiVersion": exec.api_version, "kind": "ExecCredential", "spec": spec});
-    let name = exec.command.as_deref().ok_or("it has no command")?;
+    let name = exec.command.as_deref().ok_or("no command is configured")?;
     let mut command = Command::new(name);
     let input = if interactive {
         Stdio::inherit
@@ -111,10 +113,10 @@ async fn run(exec: &ExecConfig, plugin_key: Value) -> Result<Credentials, String
     }
     let mut child = command.spawn().map_err(|error| match error.kind() {
         io::ErrorKind::NotFound => not_found_message(exec.install_hint.as_deref()),
-        _ => format!("it can't be started: {error}"),
+        _ => format!("cannot start it: {error}"),
     })?;
     let mut output = Vec::new();
-    let stdout = child.stdout.take().ok_or("it has no output")?;
+    let stdout = child.stdout.take().ok_or("cannot capture its output")?;
     let finished = async {
         stdout
             .take(MAX_OUTPUT_BYTES)
@@ -131,11 +133,11 @@ async fn run(exec: &ExecConfig, plugin_key: Value) -> Result<Credentials, String
         .await
         .map_err(|_| {
             format!(
-                "it took more than {} s, and was ended",
+                "it was killed after a timeout of {} s",
                 time_limit.as_secs()
             )
         })?
-        .map_err(|error| format!("it can't be heard: {error}"))?;
+        .map_err(|error| format!("cannot read its output: {error}"))?;
     if !status.success() {
         return Err(format!("it failed: {status}"));
     }
@@ -145,12 +147,12 @@ async fn run(exec: &ExecConfig, plugin_key: Value) -> Result<Credentials, String
 /// Returns the message for a missing plugin executable, with the kubeconfig's `installHint` if
 /// there is one.
 fn not_found_message(hint: Option<&str>) -> String {
-    let hint = hint.unwrap_or("install it, or mend PATH");
+    let hint = hint.unwrap_or("install it, or add it to PATH");
     let hint: Vec<&str> = hint
         .split(|c: char| c.is_whitespace() || c.is_control())
         .collect();
     let hint: String = hint.join(" ").chars().take(MAX_HINT_CHARS).collect();
-    format!("there is no such program; {}", hint.trim())
+    format!("executable not found; {}", hint.trim())
 }
 
 #[derive(Deserialize)]
@@ -171,14 +173,14 @@ struct Status {
 fn parse_output(output: &[u8], plugin_key: Value, now: Timestamp) -> Result<Credentials, String> {
     let parsed = serde_saphyr::from_slice::<ExecCredential>(output);
     // Omit the parser's message, because it quotes the output.
-    let credential = parsed.map_err(|_| "what it printed is no ExecCredential")?;
-    let status = credential.status.ok_or("what it printed has no status")?;
+    let credential = parsed.map_err(|_| "its output is not a valid ExecCredential")?;
+    let status = credential.status.ok_or("its output has no status field")?;
     let non_empty = |text: Option<String>| text.filter(|text| !text.is_empty());
     let token = non_empty(status.token);
     let certificate =
         non_empty(status.client_certificate_data).zip(non_empty(status.client_key_data));
     if token.is_none() && certificate.is_none() {
-        return Err("it gave neither a token nor a certificate with its key".to_owned());
+        return Err("its output has neither a token nor a certificate and key".to_owned());
     }
     let expires_at = status.expiration_timestamp;
     Ok(Credentials {
@@ -196,7 +198,7 @@ mod tests {
     use super::*;
 
     fn at(seconds: i64) -> Timestamp {
-        Timestamp::from_second(1_900_000_000 + seconds).expect("a moment")
+        Timestamp::from_second(1_900_000_000 + seconds).expect("timestamp is valid")
     }
 
     fn parse_status(status: &Value) -> Result<Credentials, String> {
@@ -235,7 +237,7 @@ mod tests {
 
     #[tokio::test]
     async fn plugin_gets_exec_info_and_its_result_is_cached() {
-        let dir = tempfile::tempdir().expect("a folder");
+        let dir = tempfile::tempdir().expect("temp directory is created");
         let runs = dir.path().join("runs");
         let script = r#"echo >> "$RUNS"; echo "{status: {token: '$KUBERNETES_EXEC_INFO'}}""#;
         let user = || AuthInfo {
@@ -257,21 +259,21 @@ mod tests {
         };
         let first = resolve_credentials(&mut user(), None)
             .await
-            .expect("it works");
+            .expect("plugin succeeds");
         let token = first.as_ref().and_then(|first| first.token.clone());
         let exec_info: Value = serde_json::from_str(&token.expect("a token")).expect("JSON");
         assert_eq!(exec_info["spec"], json!({"interactive": false}));
         let mut again = user();
         resolve_credentials(&mut again, first)
             .await
-            .expect("it is known");
+            .expect("cached credentials are reused");
         assert!(again.token.is_some() && again.exec.is_none());
-        assert_eq!(std::fs::read_to_string(&runs).expect("it ran"), "\n");
+        assert_eq!(std::fs::read_to_string(&runs).expect("plugin ran"), "\n");
 
         let mut failing = user();
         failing.exec.as_mut().expect("a plugin").args = Some(vec!["-c".into(), "exit 3".into()]);
         let refused = resolve_credentials(&mut failing, None).await.err();
-        let message = refused.expect("it failed").to_string();
+        let message = refused.expect("plugin fails").to_string();
         assert!(
             message.contains("\"sh\"") && message.contains("exit status: 3"),
             "{message}"
@@ -287,8 +289,9 @@ mod tests {
             ..AuthInfo::default()
         };
         let refused = resolve_credentials(&mut absent, None).await.err();
-        let message = refused.expect("it is not there").to_string();
-        let hint = "\"no-such-cloud\" gives no credentials: there is no such program; Get it from  [1mthe cloud";
+        let message = refused.expect("plugin is missing").to_string();
+        let hint = "\"no-such-cloud\" returned no credentials: executable not found; Get it \
+             from  [1mthe cloud";
         assert!(message.ends_with(hint), "{message}");
     }
 }

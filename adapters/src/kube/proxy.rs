@@ -14,7 +14,7 @@ pub(super) fn proxy_for(
         let proxy = parse_proxy_url(proxy).filter(|_| proxy.contains("://"));
         return match proxy {
             Some(proxy) => Ok(Some(proxy)),
-            None => Err("the cluster's proxy-url is no URL as http://HOST:PORT"),
+            None => Err("the cluster's proxy-url is not a valid URL (expected http://HOST:PORT)"),
         };
     }
     let get_either_case = |name: &str| {
@@ -34,7 +34,7 @@ pub(super) fn proxy_for(
     };
     let found = parse_proxy_url(&proxy);
     if found.is_none() {
-        tracing::warn!("{name} is no URL, and is passed over");
+        tracing::warn!("ignoring {name}: not a valid URL");
     }
     Ok(found)
 }
@@ -128,7 +128,7 @@ mod tests {
         for case in table().proxies {
             let server = case["to"].parse().expect("a URL");
             let found = proxy_for(None, &server, |name| case.get(name).cloned());
-            let found = found.expect("good").map(|uri| uri.to_string());
+            let found = found.expect("proxy is valid").map(|uri| uri.to_string());
             let found = found.unwrap_or_default();
             let same = found.trim_end_matches('/') == case["of"].trim_end_matches('/');
             assert!(same, "{found}: {case:?}");
@@ -147,7 +147,7 @@ mod tests {
             Some(value.to_owned())
         };
         let found = proxy_for(Some("socks5://127.0.0.1:1080"), &server, all);
-        let found = found.expect("good").map(|uri| uri.to_string());
+        let found = found.expect("proxy is valid").map(|uri| uri.to_string());
         assert_eq!(found.as_deref(), Some("socks5://127.0.0.1:1080/"));
     }
 }

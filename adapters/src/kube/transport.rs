@@ -48,7 +48,7 @@ pub(super) enum TransportError {
 
 impl TransportError {
     /// The message for [`TooLong`](Self::TooLong).
-    pub(super) const TOO_LONG: &str = "its answer is longer than 16 MiB";
+    pub(super) const TOO_LONG: &str = "the response is larger than 16 MiB";
 
     /// Converts the error to a `Failure`, for callers that do not need to know whether the request
     /// was sent.
@@ -108,7 +108,7 @@ impl Response {
 }
 
 fn on_body_error(error: &kube::Error) -> TransportError {
-    tracing::debug!(why = %root_cause(error), "the answer broke off");
+    tracing::debug!(why = %root_cause(error), "connection broke while reading the response");
     TransportError::Lost
 }
 
@@ -228,7 +228,7 @@ impl Transport {
             body = Body::from(bytes);
         }
         let Ok(request) = request.body(body) else {
-            tracing::debug!(path, "the path makes no request");
+            tracing::debug!(path, "invalid request path");
             return Err(TransportError::NotSent(Failure::Undecodable));
         };
         let state = self.clients.current_client().await?;
@@ -268,7 +268,7 @@ impl Transport {
                     _ => self.clients.mark_connection_failed(state.generation),
                 }
                 let why = describe_error(&error);
-                tracing::debug!(verb, ?lost, why, "no answer");
+                tracing::debug!(verb, ?lost, why, "request got no response");
                 *lock(&self.last_error) = why;
                 Err(lost)
             }

@@ -37,7 +37,8 @@ pub fn lacks<'a>(
     let mut warnings = Vec::new();
     if minor < FIRST_MINOR_WITH_RESIZE && config.every_group().any(|group| group.resize.is_some()) {
         warnings.push(format!(
-            "Kubernetes {version} can't resize running pods, so `resize` does nothing; 1.{FIRST_MINOR_WITH_RESIZE} can"
+            "Kubernetes {version} cannot resize running pods, so `resize` has no effect; it \
+             requires 1.{FIRST_MINOR_WITH_RESIZE} or later"
         ));
     }
     let (mut needs_zones, mut unsupported) = (false, BTreeMap::new());
@@ -51,18 +52,21 @@ pub fn lacks<'a>(
     }
     if minor < FIRST_MINOR_WITH_ZONE_LABELS && needs_zones {
         warnings.push(format!(
-            "Kubernetes {version} doesn't tell pods their zone, so a lower target may leave the zones uneven; 1.{FIRST_MINOR_WITH_ZONE_LABELS} does"
+            "Kubernetes {version} does not label pods with their zone, so scaling down may leave \
+             the zones unbalanced; this requires 1.{FIRST_MINOR_WITH_ZONE_LABELS} or later"
         ));
     }
     warnings.extend(unsupported.iter().map(|(path, versions)| {
         format!(
-            "Kubernetes {version} refuses every pod with the field `{path}`, which needs 1.{versions}"
+            "Kubernetes {version} rejects every pod with the field `{path}`, which needs \
+             1.{versions}"
         )
     }));
     if !TESTED_MINORS.contains(&minor) {
         let (first, last) = (TESTED_MINORS.start(), TESTED_MINORS.end());
         warnings.push(format!(
-            "Kubernetes {version} may word refusals otherwise than 1.{first} to 1.{last}; a full quota would then count as a failure"
+            "Kubernetes {version} may use different error messages than 1.{first} to 1.{last}; \
+             if so, an exceeded quota would count as a failure"
         ));
     }
     warnings
@@ -109,7 +113,7 @@ mod tests {
         for (key, value) in spec.as_object().into_iter().flatten() {
             pod["spec"][key] = value.clone();
         }
-        PodTemplate::from_value(pod).expect("a good template")
+        PodTemplate::from_value(pod).expect("template is valid")
     }
 
     #[test]
@@ -180,7 +184,7 @@ mod tests {
         ] {
             let warnings = lacks(version, &config, [(&name, &one), (&name, &other)]);
             let refuses =
-                |field| format!("Kubernetes {version} refuses every pod with the field {field}");
+                |field| format!("Kubernetes {version} rejects every pod with the field {field}");
             let expected_warnings: Vec<_> = expected.into_iter().map(refuses).collect();
             assert_eq!(warnings, expected_warnings);
         }

@@ -107,23 +107,18 @@ impl Builder {
             displayed_process: None,
             lanes: Lanes::new(limits.lanes),
             groups: BTreeMap::new(),
-            findings: Bounded::new("changes of the findings", limits.points),
+            findings: Bounded::new("changes to the findings", limits.points),
             last_status: None,
             requests: Bounded::new("requests", limits.requests),
             marks: Bounded::new("marks", limits.marks),
             faults: Bounded::new("faults", limits.marks),
             steps: Bounded::with_weight_limit(
-                "steps in words",
+                "step descriptions",
                 limits.steps,
                 limits.words,
                 step_size,
             ),
-            inputs: Bounded::with_weight_limit(
-                "inputs as records have them",
-                limits.steps,
-                limits.inputs,
-                bytes,
-            ),
+            inputs: Bounded::with_weight_limit("raw inputs", limits.steps, limits.inputs, bytes),
             limits,
             has_engine: false,
             faults_ended: None,
@@ -260,7 +255,7 @@ impl Builder {
 
     fn record_status(&mut self, at: Time, status: &Status) {
         for name in status.groups.keys() {
-            let line = || Bounded::new("points of a group's lines", self.limits.points);
+            let line = || Bounded::new("points of a group's chart", self.limits.points);
             self.groups.entry(name.clone()).or_insert_with(line);
         }
         let removed_group = GroupStatus::default();
@@ -409,15 +404,10 @@ impl Builder {
 
 fn replay_verdict(differs: Option<(Time, String)>) -> Verdict {
     let (standing, message) = match &differs {
-        None => (
-            Standing::Well,
-            "played again, it comes out as it was recorded".to_owned(),
-        ),
+        None => (Standing::Well, "the replay matches the record".to_owned()),
         Some((_, difference)) => (
             Standing::Differs,
-            format!(
-                "played again by this version, it comes to something else than was recorded: {difference}"
-            ),
+            format!("the replay with this version differs from the record: {difference}"),
         ),
     };
     Verdict {

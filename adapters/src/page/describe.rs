@@ -19,14 +19,14 @@ const MAX_NAMED: usize = 12;
 /// Describes an input.
 pub fn input(input: &Input) -> String {
     match input {
-        Input::Wake => "time has passed".to_owned(),
-        Input::Relist => "somebody doubts the view: list anew".to_owned(),
+        Input::Wake => "timer fired".to_owned(),
+        Input::Relist => "relist requested".to_owned(),
         Input::Desired(change) => desired(change),
         Input::Engine(report) => engine(report),
         Input::Lease(result) => lease_result(result),
         Input::Listed { outcome, .. } => match outcome {
             Ok(listing) => format!(
-                "a listing at revision {} has {} pods and {} claims: {}",
+                "the list at revision {} has {} pods and {} claims: {}",
                 listing.revision,
                 listing.pods.len(),
                 listing.claims.len(),
@@ -35,28 +35,32 @@ pub fn input(input: &Input) -> String {
             Err(error) => list_failure(error),
         },
         Input::Watched { event, .. } => match event {
-            WatchEvent::Seen(view) => format!("seen: {}", pod(view)),
-            WatchEvent::Left(view) => format!("out of the watch: {}", pod(view)),
+            WatchEvent::Seen(view) => format!("observed: {}", pod(view)),
+            WatchEvent::Left(view) => format!("removed from the watch: {}", pod(view)),
             WatchEvent::Bookmark(revision) => format!("the watch is at revision {revision}"),
-            WatchEvent::Undecodable(name) => format!("{name} does not decode"),
+            WatchEvent::Undecodable(name) => format!("cannot decode {name}"),
             WatchEvent::Ended(end) => watch_end(end),
         },
         Input::Answered { action, outcome } => {
-            format!("answer to action {}: {}", action.0, self::outcome(outcome))
+            format!(
+                "response to action {}: {}",
+                action.0,
+                self::outcome(outcome)
+            )
         }
     }
 }
 
 pub fn list_failure(error: &Failure) -> String {
-    format!("the listing failed: {}", failure(error))
+    format!("the list request failed: {}", failure(error))
 }
 
 /// Describes how a watch ended.
 pub fn watch_end(end: &WatchEnd) -> String {
     match end {
         WatchEnd::Closed => "the server closed the watch".to_owned(),
-        WatchEnd::Expired => "the watch is too far behind: its history is forgotten".to_owned(),
-        WatchEnd::Failed(error) => format!("the watch broke: {}", failure(error)),
+        WatchEnd::Expired => "the watch expired: its revision is too old".to_owned(),
+        WatchEnd::Failed(error) => format!("the watch failed: {}", failure(error)),
     }
 }
 
@@ -70,25 +74,25 @@ pub fn desired(change: &DesiredChange) -> String {
         join_limited(items, ", ")
     };
     if let Some(groups) = &change.whole {
-        parts.push(format!("all that is wanted: {}", targets(groups)));
+        parts.push(format!("all targets: {}", targets(groups)));
     }
     if !change.groups.is_empty() {
-        parts.push(format!("now wanted: {}", targets(&change.groups)));
+        parts.push(format!("new targets: {}", targets(&change.groups)));
     }
     if !change.remove.is_empty() {
         let groups = change.remove.iter().map(ToString::to_string);
-        parts.push(format!("no longer wanted: {}", join_limited(groups, ", ")));
+        parts.push(format!("remove groups: {}", join_limited(groups, ", ")));
     }
     if !change.release.is_empty() {
         let items = change.release.iter().map(ToString::to_string);
-        parts.push(format!("to be let go: {}", join_limited(items, ", ")));
+        parts.push(format!("release: {}", join_limited(items, ", ")));
     }
     if !change.kill.is_empty() {
         let items = change.kill.iter().map(|(id, reason)| match reason {
             KillReason::Asked => id.to_string(),
             KillReason::Unhealthy(message) => format!("{id} (unhealthy: {message})"),
         });
-        parts.push(format!("to be killed: {}", join_limited(items, ", ")));
+        parts.push(format!("kill: {}", join_limited(items, ", ")));
     }
     match change.suspend {
         Some(true) => parts.push("suspended".to_owned()),
@@ -99,12 +103,12 @@ pub fn desired(change: &DesiredChange) -> String {
         parts.push(format!("shutdown: {shutdown:?}").to_lowercase());
     }
     if change.resume_after_halt {
-        parts.push("go on after the halt".to_owned());
+        parts.push("resume after the halt".to_owned());
     }
     if parts.is_empty() {
-        return "the engine wants nothing new".to_owned();
+        return "the engine requests no change".to_owned();
     }
-    format!("the engine says: {}", parts.join("; "))
+    format!("the engine requests: {}", parts.join("; "))
 }
 
 /// Describes a report from the engine.
@@ -112,7 +116,7 @@ pub fn engine(report: &EngineReport) -> String {
     match report {
         EngineReport::Registered(id) => format!("{id} has registered"),
         EngineReport::Idle { executor, keep } => format!("{executor} is idle (keep {keep})"),
-        EngineReport::Busy(id) => format!("{id} has work again"),
+        EngineReport::Busy(id) => format!("{id} is busy again"),
         EngineReport::Drained(id) => format!("{id} has drained"),
         EngineReport::Disrupted {
             executor,
@@ -121,7 +125,7 @@ pub fn engine(report: &EngineReport) -> String {
         } => {
             let mut text = format!("{executor} will soon be lost: {}", cause(reason));
             if let Some(deadline) = deadline {
-                let _ = write!(text, ", at {} ms of its process's clock", deadline.0);
+                let _ = write!(text, ", at {} ms on the process's clock", deadline.0);
             }
             text
         }
@@ -137,12 +141,12 @@ pub fn engine(report: &EngineReport) -> String {
 pub fn lease_result(result: &LeaseNews) -> String {
     match result {
         LeaseNews::Held { incarnation, .. } => {
-            format!("the lease is ours: incarnation {incarnation}")
+            format!("acquired the lease: incarnation {incarnation}")
         }
-        LeaseNews::Renewed { .. } => "the lease is renewed".to_owned(),
-        LeaseNews::HeldByOther => "another one holds the lease".to_owned(),
-        LeaseNews::Lost => "the lease was ours, and another one has taken it".to_owned(),
-        LeaseNews::Gone => "the lease is given up".to_owned(),
+        LeaseNews::Renewed { .. } => "renewed the lease".to_owned(),
+        LeaseNews::HeldByOther => "another controller holds the lease".to_owned(),
+        LeaseNews::Lost => "lost the lease to another controller".to_owned(),
+        LeaseNews::Gone => "released the lease".to_owned(),
         LeaseNews::Failed(error) => format!("the lease request failed: {}", failure(error)),
     }
 }
@@ -154,8 +158,8 @@ pub fn outcome(outcome: &Outcome) -> String {
             revision: Some(revision),
             ..
         } => format!("done, at revision {revision}"),
-        Outcome::Exists(Some(view)) => format!("exists already: {}", pod(view)),
-        Outcome::Absent => "is not there".to_owned(),
+        Outcome::Exists(Some(view)) => format!("already exists: {}", pod(view)),
+        Outcome::Absent => "not found".to_owned(),
         other => common::trouble(other).unwrap_or_else(|| "done".to_owned()),
     }
 }
@@ -167,14 +171,14 @@ fn pod(view: &PodView) -> String {
         view.name, view.revision, view.phase
     );
     if let Some(grace) = view.deleting {
-        let _ = write!(text, ", deleting with {grace} s of grace");
+        let _ = write!(text, ", terminating with a grace period of {grace} s");
     }
     match &view.main {
         Some(ContainerView::Terminated { exit_code, reason }) => {
             let _ = write!(text, ", exit {exit_code} {reason}");
         }
         Some(ContainerView::Waiting(reason)) => {
-            let _ = write!(text, ", waits: {reason}");
+            let _ = write!(text, ", waiting: {reason}");
         }
         Some(ContainerView::Running) | None => {}
     }
@@ -188,7 +192,7 @@ fn pod(view: &PodView) -> String {
         }
     }
     if view.labels.executor.is_none() {
-        text += ", without our label";
+        text += ", without an executor label";
     }
     text
 }
@@ -201,28 +205,32 @@ pub fn output(output: &Output) -> String {
             all: items, claims, ..
         } => format!(
             "list{}{}",
-            if *items { " also those finished" } else { "" },
+            if *items {
+                " including finished pods"
+            } else {
+                ""
+            },
             if *claims { " with claims" } else { "" }
         ),
         Output::Watch { from, .. } => format!("watch from revision {from}"),
-        Output::Close { .. } => "close a listing or watch".to_owned(),
+        Output::Close { .. } => "close a list or watch".to_owned(),
         Output::Lease(request) => lease_request(request).to_owned(),
-        Output::Notice(notice) => format!("tell the engine: {}", self::notice(notice)),
+        Output::Notice(notice) => format!("notify the engine: {}", self::notice(notice)),
         Output::Status(status) => {
             format!("status: {}", common::status(status, &BTreeMap::new(), None))
         }
-        Output::Finished => "finished: nothing more will come".to_owned(),
+        Output::Finished => "finished: no more outputs follow".to_owned(),
     }
 }
 
 /// Describes a lease request.
 pub fn lease_request(request: &LeaseWish) -> &'static str {
     match request {
-        LeaseWish::Take => "take the lease",
+        LeaseWish::Take => "acquire the lease",
         LeaseWish::Renew { memory: None, .. } => "renew the lease",
-        LeaseWish::Renew { .. } => "renew the lease, and write down what is new",
-        LeaseWish::GiveUp => "give up the lease",
-        LeaseWish::Remove => "remove the lease",
+        LeaseWish::Renew { .. } => "renew the lease and save the checkpoint",
+        LeaseWish::GiveUp => "release the lease",
+        LeaseWish::Remove => "delete the lease",
     }
 }
 
@@ -283,7 +291,7 @@ pub fn truncate(mut text: String) -> String {
         let mut offsets = (0..=MAX_BYTES).rev();
         let boundary = offsets.find(|at| text.is_char_boundary(*at));
         text.truncate(boundary.unwrap_or(0));
-        text += " … (cut off here)";
+        text += " … (truncated)";
     }
     text
 }

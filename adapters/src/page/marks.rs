@@ -97,7 +97,7 @@ fn desired_change_marks(change: &DesiredChange) -> Vec<PendingMark> {
         None,
         describe::desired(change),
     )];
-    let removals = change.release.iter().map(|id| (id, "let go"));
+    let removals = change.release.iter().map(|id| (id, "released"));
     let removals = removals.chain(change.kill.keys().map(|id| (id, "killed")));
     marks.extend(removals.map(|(id, verb)| {
         let text = format!("the engine wants {id} {verb}");

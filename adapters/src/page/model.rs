@@ -299,7 +299,10 @@ impl Serialize for Mark {
 /// The kind of event that a mark stands for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[repr(u8)]
-#[allow(missing_docs, reason = "the names are what the page calls them")]
+#[allow(
+    missing_docs,
+    reason = "the variants match the names that the page's script uses"
+)]
 pub enum Kind {
     Fault,
     Create,

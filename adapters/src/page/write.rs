@@ -14,10 +14,10 @@ const PAGE_PREFIX: &str = "<!doctype html>\n<!-- A page of Evenkeel. -->\n";
 #[derive(Debug, thiserror::Error)]
 pub enum NotWritten {
     /// The file exists and is not a page.
-    #[error("it is there, and is no such page; name another file")]
+    #[error("the file exists and is not an Evenkeel page; choose another path")]
     NoPage,
     /// An I/O error occurred.
-    #[error("it can't be written: {0}")]
+    #[error("cannot write the file: {0}")]
     Unwritable(#[from] io::Error),
 }
 

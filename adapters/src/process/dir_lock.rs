@@ -93,7 +93,7 @@ impl DirLock {
         if let Some(held) = lock(&self.held).take()
             && let Err(error) = held.file.unlock()
         {
-            tracing::warn!(%error, path = %self.path.display(), "the state can't be unlocked");
+            tracing::warn!(%error, path = %self.path.display(), "cannot unlock the state directory");
         }
     }
 }
@@ -103,7 +103,7 @@ fn was_acquired(lock: Result<(), TryLockError>) -> io::Result<bool> {
         Ok(()) => Ok(true),
         Err(TryLockError::WouldBlock) => Ok(false),
         Err(TryLockError::Error(error)) => {
-            let message = format!("files can't be locked there: {error}");
+            let message = format!("cannot lock files in this directory: {error}");
             Err(io::Error::new(error.kind(), message))
         }
     }
@@ -159,26 +159,29 @@ mod tests {
 
     #[test]
     fn missing_lock_support_is_an_error_not_contention() {
-        assert!(was_acquired(Ok(())).expect("it is free"));
-        assert!(!was_acquired(Err(TryLockError::WouldBlock)).expect("another has it"));
+        assert!(was_acquired(Ok(())).expect("a free lock is not an error"));
+        assert!(!was_acquired(Err(TryLockError::WouldBlock)).expect("contention is not an error"));
         // NFS returns this error when its lock daemon is not running.
         let no_locks = io::Error::from_raw_os_error(rustix::io::Errno::NOLCK.raw_os_error());
         let error = was_acquired(Err(TryLockError::Error(no_locks))).expect_err("no locks");
-        assert!(error.to_string().contains("can't be locked"), "{error}");
+        assert!(error.to_string().contains("cannot lock files"), "{error}");
     }
 
     #[test]
     #[cfg(target_os = "linux")]
     fn deleting_the_lock_file_does_not_admit_a_second_driver() {
-        let dir = tempfile::tempdir().expect("a folder");
+        let dir = tempfile::tempdir().expect("temp directory is created");
         let (first, second) = (DirLock::new(dir.path()), DirLock::new(dir.path()));
-        assert!(first.try_acquire().expect("locks"));
-        fs::remove_file(dir.path().join("lock")).expect("there");
+        assert!(first.try_acquire().expect("locking works"));
+        fs::remove_file(dir.path().join("lock")).expect("lock file is removed");
         assert!(!first.is_intact());
-        assert!(!second.try_acquire().expect("locks"));
-        assert!(!dir.path().join("lock").exists(), "its lock is let be");
-        assert!(first.reacquire().expect("locks") && first.is_intact());
+        assert!(!second.try_acquire().expect("locking works"));
+        assert!(
+            !dir.path().join("lock").exists(),
+            "the second driver must not recreate the lock file"
+        );
+        assert!(first.reacquire().expect("locking works") && first.is_intact());
         first.release();
-        assert!(second.try_acquire().expect("locks"));
+        assert!(second.try_acquire().expect("locking works"));
     }
 }

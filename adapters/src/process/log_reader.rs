@@ -129,7 +129,7 @@ mod tests {
 
     #[test]
     fn rotation_loses_no_output() {
-        let state = tempfile::tempdir().expect("a folder");
+        let state = tempfile::tempdir().expect("temp directory is created");
         let state_dir = StateDir::open(state.path()).expect("opened");
         let mut log = state_dir.create_pod("p", "{}").expect("a log");
         let read = |tail| {
@@ -142,7 +142,7 @@ mod tests {
         assert_eq!(initial, "one\ntwo\n");
         assert_eq!(read(Some(1)).0, "two\n");
         log.write_all(b"three\n").expect("written");
-        state_dir.logs.rotate("p").expect("moved");
+        state_dir.logs.rotate("p").expect("log is rotated");
         log.write_all(b"four\n").expect("written");
         let mut rest = Vec::new();
         loop {
@@ -171,21 +171,24 @@ mod tests {
 
     #[test]
     fn log_is_truncated_even_if_the_disk_is_full() {
-        let state = tempfile::tempdir().expect("a folder");
+        let state = tempfile::tempdir().expect("temp directory is created");
         let state_dir = StateDir::open(state.path()).expect("opened");
         let mut log = state_dir.create_pod("p", "{}").expect("a log");
         log.write_all(b"one\n").expect("written");
         let mut reader = state_dir.logs.open_reader("p", None).expect("a log");
         let rotated = state_dir.logs.path("p").with_extension("1");
         std::os::unix::fs::symlink("/dev/full", rotated).expect("linked");
-        state_dir.logs.rotate("p").expect_err("it is full");
+        state_dir.logs.rotate("p").expect_err("the disk is full");
         assert_eq!(log.metadata().expect("a log").len(), 0);
         log.write_all(b"two\n").expect("written");
         assert_eq!(
             state_dir.logs.read_next(&mut reader).expect("text"),
             b"two\n"
         );
-        state_dir.logs.rotate("p").expect("there is room again");
+        state_dir
+            .logs
+            .rotate("p")
+            .expect("the disk has space again");
         assert_eq!(
             state_dir
                 .logs
@@ -198,13 +201,13 @@ mod tests {
 
     #[test]
     fn deleted_log_is_still_read_and_rotated() {
-        let state = tempfile::tempdir().expect("a folder");
+        let state = tempfile::tempdir().expect("temp directory is created");
         let state_dir = StateDir::open(state.path()).expect("opened");
         let mut log = state_dir.create_pod("p", "{}").expect("a log");
-        std::fs::remove_file(state_dir.logs.path("p")).expect("there");
+        std::fs::remove_file(state_dir.logs.path("p")).expect("log is removed");
         log.write_all(b"one\ntwo\n").expect("written");
         assert_eq!(state_dir.logs.tail("p").as_deref(), Some("one\ntwo"));
-        state_dir.logs.rotate("p").expect("moved");
+        state_dir.logs.rotate("p").expect("log is rotated");
         assert_eq!(log.metadata().expect("a log").len(), 0);
         let mut reader = state_dir.logs.open_reader("p", Some(1)).expect("a log");
         assert_eq!(

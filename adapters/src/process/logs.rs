@@ -104,7 +104,8 @@ impl Logs {
             let is_missing = !fs::metadata(&path).is_ok_and(is_same_file);
             if is_missing && !log.is_missing {
                 let path = path.display();
-                tracing::warn!(%path, "this log was moved or removed; what comes is still kept short, and told by `evenkeel logs`");
+                tracing::warn!(%path, "the log file was moved or removed; new output is still rotated and \
+                     available through `evenkeel logs`");
             }
             log.is_missing = is_missing;
         }

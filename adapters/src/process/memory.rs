@@ -125,13 +125,13 @@ mod tests {
         let leader = leader.process_group(0).stdout(Stdio::piped()).spawn();
         let leader = leader.expect("started");
         let group = leader.id();
-        let output = leader.wait_with_output().expect("it has ended").stdout;
+        let output = leader.wait_with_output().expect("shell exits").stdout;
         let output = String::from_utf8(output).expect("a number");
         let child: u32 = output.trim().parse().expect("a number");
         assert_eq!((group_of(group), group_of(child)), (None, Some(group)));
         assert!(
-            proportional_bytes(child).expect("it has some")
-                <= 2 * resident_bytes(child).expect("the same")
+            proportional_bytes(child).expect("PSS is readable")
+                <= 2 * resident_bytes(child).expect("RSS is readable")
         );
         let mut limits = MemoryLimits::default();
         limits.add(group, 1 << 50);

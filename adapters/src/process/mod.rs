@@ -252,7 +252,7 @@ impl Cluster for ProcessCluster {
                     .handle_lease_while_locked_out(self.fleet(), &request);
             }
             Err(error) => {
-                tracing::warn!(%error, "who has the state can't be told");
+                tracing::warn!(%error, "cannot lock the state directory");
                 return Err(LeaseError::Failed(Failure::Unreachable));
             }
         }
@@ -265,7 +265,7 @@ impl Cluster for ProcessCluster {
             false => Err(error),
         });
         if let Err(error) = written {
-            tracing::warn!(%error, "the lease can't be written down");
+            tracing::warn!(%error, "cannot save the lease");
             return Err(LeaseError::Failed(Failure::Unreachable));
         }
         let held = spec.is_some_and(|spec| spec.holder.is_some());
@@ -276,7 +276,7 @@ impl Cluster for ProcessCluster {
     fn kept_by(&self) -> Option<String> {
         let is_locked_by_other = self.node.ensure_locked().is_ok_and(|ours| !ours);
         let state = self.node.state_dir.path().display();
-        is_locked_by_other.then(|| format!("another driver, which has the folder {state},"))
+        is_locked_by_other.then(|| format!("another driver (using the state directory {state})"))
     }
 
     fn waits_for(&self, pod: &str) -> Option<Waits> {

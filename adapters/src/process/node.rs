@@ -120,7 +120,7 @@ impl Node {
         if *holds_lock {
             match self.state_dir.repair() {
                 Ok(is_ours) => *holds_lock = is_ours,
-                Err(error) => tracing::warn!(%error, "the folder can't be made again"),
+                Err(error) => tracing::warn!(%error, "cannot recreate the state directory"),
             }
             if !*holds_lock {
                 self.state_dir.unlock();
@@ -155,7 +155,10 @@ impl Node {
 
     fn adopt(self: &Arc<Self>, stored: StoredPod) {
         let Some(container) = pods::restore(&self.store, &stored) else {
-            tracing::warn!(pod = stored.name, "what was left of it makes no sense");
+            tracing::warn!(
+                pod = stored.name,
+                "the pod's stored state is invalid; removing it"
+            );
             return self.remove_pod_dir(&stored.name);
         };
         let is_running = is_still_running(&stored);
@@ -192,7 +195,7 @@ impl Node {
         let (node, pod) = (Arc::clone(self), name.clone());
         let rotated = spawn_blocking(move || node.state_dir.logs.rotate(&pod)).await;
         if let Ok(Err(error)) = rotated {
-            tracing::warn!(%error, pod = &**name, "its log can't be moved aside");
+            tracing::warn!(%error, pod = &**name, "cannot rotate the pod's log");
         }
     }
 
@@ -234,7 +237,7 @@ impl Node {
             for (pid, used, limit) in exceeded {
                 let (used, limit) = (used >> 20, limit >> 20);
                 let message =
-                    format!("killed: it used {used} MiB of memory, and may use {limit} MiB");
+                    format!("killed: memory use of {used} MiB exceeded the limit of {limit} MiB");
                 let mut processes = lock(&self.processes);
                 let found = processes
                     .iter_mut()
@@ -272,7 +275,7 @@ impl Node {
                         reason: "StartError".to_owned(),
                         ..terminated_with(
                             START_ERROR_EXIT_CODE,
-                            Some(format!("it can't be started: {why}")),
+                            Some(format!("cannot start the process: {why}")),
                         )
                     };
                     return node.report_terminated(&name, &program.container.name, terminated);
@@ -281,7 +284,11 @@ impl Node {
                     return;
                 }
                 if last_logged != why {
-                    tracing::warn!(why, pod = &*name, "it can't be started now, and waits");
+                    tracing::warn!(
+                        why,
+                        pod = &*name,
+                        "cannot start the pod's process yet; retrying"
+                    );
                     last_logged = why;
                 }
                 sleep(delay).await;

@@ -45,7 +45,9 @@ pub(super) fn set_unschedulable(store: &FakeCluster, name: &str, reason: &str) -
         kind: "PodScheduled".to_owned(),
         status: "False".to_owned(),
         reason: Some("Unschedulable".to_owned()),
-        message: Some(format!("this machine can't start it now: {reason}")),
+        message: Some(format!(
+            "cannot start the process on this machine yet: {reason}"
+        )),
     };
     store.world(|world| {
         let mut api = world.api(NODE);

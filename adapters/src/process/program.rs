@@ -137,7 +137,7 @@ impl Program {
         for field in ["initContainers", "volumes"] {
             let value = take_field(pod, &["spec", field]);
             if !value.as_array().is_none_or(Vec::is_empty) {
-                return Err(format!("spec.{field}: there are none for processes"));
+                return Err(format!("spec.{field}: not supported for processes"));
             }
         }
         // The node honors these fields.
@@ -147,7 +147,7 @@ impl Program {
         let containers = pod.pointer_mut("/spec/containers");
         let containers = containers.and_then(|value| value.as_array_mut().map(Vec::as_mut_slice));
         let Some([container]) = containers else {
-            return Err("spec.containers: a process is one container, and no more".to_owned());
+            return Err("spec.containers: a process must have exactly one container".to_owned());
         };
         // These fields are irrelevant to a process, so they are not reported as ignored.
         for path in [
@@ -169,12 +169,14 @@ impl Program {
             let name = text(&variable["name"]);
             if !variable["valueFrom"].is_null() {
                 return Err(format!(
-                    "spec.containers[0].env[{name}].valueFrom: there is none for processes; write its value"
+                    "spec.containers[0].env[{name}].valueFrom: not supported for processes; use \
+                     value instead"
                 ));
             }
             if name.is_empty() || name.contains(['=', '\0']) {
                 return Err(format!(
-                    "spec.containers[0].env[{name}].name: a variable has a name, without = in it"
+                    "spec.containers[0].env[{name}].name: must be non-empty and must not contain \
+                     = or NUL"
                 ));
             }
             let value = expand(&text(&variable["value"]), &env);
@@ -187,9 +189,9 @@ impl Program {
             let known = fields_of("Container").unwrap_or_default();
             let mut keys = container.as_object().into_iter().flat_map(Map::keys);
             return Err(match keys.find(|key| field(known, key).is_none()) {
-                Some(key) => format!("spec.containers[0].{key}: a container has no such field"),
+                Some(key) => format!("spec.containers[0].{key}: unknown container field"),
                 None => {
-                    let message = "a process needs one, as its image is not looked at";
+                    let message = "required for a process, because the image is ignored";
                     format!("spec.containers[0].command: {message}")
                 }
             });
@@ -198,7 +200,8 @@ impl Program {
         let working_dir = working_dir.as_str().map(PathBuf::from);
         let has_private_dir = annotations[labels::OWN_FOLDER] == "true";
         if working_dir.is_some() && has_private_dir {
-            let message = "this does not go with a folder of its own";
+            let message =
+                "cannot be combined with a private working directory (evenkeel.dev/own-folder)";
             return Err(format!("spec.containers[0].workingDir: {message}"));
         }
         Ok(Self {
@@ -223,7 +226,8 @@ impl Program {
         }
         if self.has_private_dir && name.contains('/') && !name.starts_with('/') {
             return Some(format!(
-                "there is no {name} in an executor's own folder; write the whole path"
+                "the relative path {name} does not exist in an executor's private working \
+                 directory; use an absolute path"
             ));
         }
         let current_dir = std::env::current_dir().unwrap_or_default();
@@ -235,11 +239,11 @@ impl Program {
         which::which_in(program, Some(paths), working_dir).err()?;
         let path = working_dir.join(name.strip_prefix("./").unwrap_or(name));
         Some(if !name.contains('/') {
-            format!("there is no program {name} in a folder of PATH")
+            format!("program {name} not found in PATH")
         } else if path.exists() {
-            format!("{} is no program that may be run", path.display())
+            format!("{} is not an executable file", path.display())
         } else {
-            format!("there is no {}", path.display())
+            format!("{} does not exist", path.display())
         })
     }
 
@@ -250,7 +254,7 @@ impl Program {
             .as_ref()
             .filter(|working_dir| !working_dir.is_dir());
         missing.map_or(Ok(()), |working_dir| {
-            let message = format!("there is no folder {}", working_dir.display());
+            let message = format!("directory {} does not exist", working_dir.display());
             Err(io::Error::new(io::ErrorKind::NotFound, message))
         })
     }
@@ -350,18 +354,18 @@ mod tests {
             );
         }
         let nowhere = start_problem(json!({"name": "main", "command": ["no-such-worker"]}));
-        let message = "there is no program no-such-worker in a folder of PATH";
+        let message = "program no-such-worker not found in PATH";
         assert_eq!(nowhere.as_deref(), Some(message));
         let relative = json!({"name": "main", "command": ["./worker"], "workingDir": "/bin"});
         assert_eq!(
             start_problem(relative).as_deref(),
-            Some("there is no /bin/worker")
+            Some("/bin/worker does not exist")
         );
         let nowhere = json!({"name": "main", "command": ["sh"], "workingDir": "/nowhere"});
-        let message = "there is no folder /nowhere";
+        let message = "directory /nowhere does not exist";
         assert_eq!(start_problem(nowhere).as_deref(), Some(message));
         let no_program = json!({"name": "main", "command": ["/etc/passwd"]});
-        let message = "/etc/passwd is no program that may be run";
+        let message = "/etc/passwd is not an executable file";
         assert_eq!(start_problem(no_program).as_deref(), Some(message));
     }
 

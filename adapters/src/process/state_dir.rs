@@ -187,7 +187,7 @@ impl StateDir {
             return Ok(true);
         }
         let path = self.path.display();
-        tracing::warn!(%path, "the folder with the state of processes was moved or removed, or its lock; it is made again");
+        tracing::warn!(%path, "the process state directory or its lock file was moved or removed; recreating it");
         create_state_dir(&self.path)?;
         let is_ours = self.dir_lock.reacquire()?;
         if is_ours {
@@ -207,7 +207,7 @@ impl StateDir {
                 continue;
             };
             if let Err(error) = self.restore_pod_files(&name, manifest, process) {
-                tracing::warn!(%error, pod = name, "what was taken away of it can't be written again");
+                tracing::warn!(%error, pod = name, "cannot restore the pod's deleted state files");
             }
             drop(pods);
             self.logs.warn_if_missing(&name);
@@ -256,7 +256,7 @@ impl StateDir {
 
     fn write_best_effort(&self, name: &str, file: &str, text: &str) {
         if let Err(error) = write_atomically(&self.pod_dir(name).join(file), text) {
-            tracing::warn!(%error, pod = name, file, "this can't be written down for the next driver");
+            tracing::warn!(%error, pod = name, file, "cannot write a state file for the next driver");
         }
     }
 
@@ -301,7 +301,7 @@ impl StateDir {
         if let Err(error) = fs::remove_dir_all(self.pod_dir(name))
             && error.kind() != io::ErrorKind::NotFound
         {
-            tracing::warn!(%error, pod = name, "its folder can't be removed");
+            tracing::warn!(%error, pod = name, "cannot remove the pod's directory");
         }
     }
 
@@ -315,7 +315,7 @@ impl StateDir {
                 if let Some(group) = supervisor_pid.and_then(to_pid) {
                     tracing::warn!(
                         pod = name,
-                        "nothing is left that tells of it, and it is asked to end"
+                        "the pod's state files are missing; terminating its processes"
                     );
                     let _ = kill_process_group(group, Signal::TERM);
                 }
@@ -391,7 +391,7 @@ impl StateDir {
         let key = (spec.holder.clone(), spec.transitions, numbers);
         match write_atomically(&path, &serde_json::to_string(spec)?) {
             Err(error) if leases.get(fleet) == Some(&key) => {
-                tracing::warn!(%error, "the lease can't be written down");
+                tracing::warn!(%error, "cannot save the lease");
             }
             written => {
                 written?;
@@ -420,7 +420,7 @@ fn create_state_dir(path: &Path) -> io::Result<()> {
     create_private_dir(path)?;
     let current_uid = geteuid().as_raw();
     let owned_by_other = |owner: u32| {
-        let message = format!("this folder belongs to another account, whose number is {owner}");
+        let message = format!("the directory is owned by another user (UID {owner})");
         Err(io::Error::new(io::ErrorKind::PermissionDenied, message))
     };
     // Trust root-owned directories, such as mounted volumes: root can kill any process anyway.

@@ -272,7 +272,7 @@ mod tests {
 
     #[tokio::test]
     async fn any_environment_variable_reaches_the_program_unchanged() {
-        let dir = tempfile::tempdir().expect("a folder");
+        let dir = tempfile::tempdir().expect("temp directory is created");
         let path = |name: &str| dir.path().join(name);
         fs::write(path("pod.json"), "{}").expect("written");
         let value = OsStr::from_bytes(b" caf\xe9 \"$HOME\" ' \\ \n");
@@ -292,15 +292,15 @@ mod tests {
             "PATH" => (name.into(), "/bin:/usr/bin".into()),
             _ => (name.into(), value.to_owned()),
         });
-        let log = File::create(path("log")).expect("made");
+        let log = File::create(path("log")).expect("log file is created");
         let argv = ["env", "-0"].map(OsString::from);
         let all = env.clone().into_iter();
         let started = Supervisor::start(&argv, all, None, &path("ended"), log);
-        let mut supervisor = started.expect("it starts");
+        let mut supervisor = started.expect("supervisor starts");
         supervisor
             .wait_until_ready()
             .await
-            .expect("there is a process");
+            .expect("program is forked");
         supervisor.release_program().await;
         assert_eq!(supervisor.wait_for_exit().await, Some(0));
         let output = fs::read(path("log")).expect("written");

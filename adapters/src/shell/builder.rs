@@ -88,20 +88,21 @@ pub struct FleetBuilder {
 pub enum StartError {
     /// The fleet's name is invalid.
     #[error(
-        "{0:?} is no fleet name: it must be a DNS label of at most 40 characters (a-z, 0-9 and -, beginning with a letter, not ending with -)"
+        "{0:?} is not a valid fleet name: it must be a DNS label of at most 40 characters (a-z, \
+         0-9 and -, beginning with a letter, not ending with -)"
     )]
     Name(String),
     /// A group is invalid.
     #[error(transparent)]
     Group(#[from] GroupError),
     /// A group refers to a template hash that was not registered.
-    #[error("group {0} has no template of the hash {1:016x}; give it one with template()")]
+    #[error("group {0} has no template with hash {1:016x}; add it with templates()")]
     NoTemplate(Group, u64),
     /// The cluster client was created for a different fleet.
-    #[error("the cluster given is seen from the fleet {0:?}; make it with this fleet's own name")]
+    #[error("the cluster client was created for fleet {0:?}; create it with this fleet's name")]
     OtherFleet(String),
     /// The flight record cannot be written.
-    #[error("the flight record can't be written: {0}")]
+    #[error("cannot write the flight record: {0}")]
     Record(#[from] std::io::Error),
     /// [`FleetBuilder::start`] was called outside a tokio runtime.
     #[error("a fleet must be started within a tokio runtime")]

@@ -91,7 +91,7 @@ impl Running {
 
 fn panic_message(error: tokio::task::JoinError) -> String {
     if !error.is_panic() {
-        return "it was aborted".to_owned();
+        return "the task was aborted".to_owned();
     }
     let payload = error.into_panic();
     let text = payload.downcast_ref::<&str>().map(ToString::to_string);
@@ -154,7 +154,7 @@ impl Stream for Events {
 pub enum RunError {
     /// The controller or an adapter panicked, which is a bug. The executors keep running and the
     /// lease expires.
-    #[error("a bug: evenkeel panicked: {0}")]
+    #[error("evenkeel panicked (this is a bug): {0}")]
     Panicked(String),
 }
 
@@ -173,7 +173,7 @@ pub enum ScaleError {
     #[error("there is no group {0:?}")]
     NoSuchGroup(String),
     /// The target exceeds the number of available executor ids.
-    #[error("{0} is too large; a target is a whole number from 0 to {ID_PART_MAX}")]
+    #[error("target {0} is too large; it must be an integer from 0 to {ID_PART_MAX}")]
     TooLarge(u64),
 }
 
@@ -190,7 +190,7 @@ pub enum AddError {
 
 /// The fleet ended before the awaited status was reached.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("the fleet ended before it was reached")]
+#[error("the fleet ended before reaching the awaited status")]
 pub struct NotReached;
 
 /// Default time that an executor reported as failed is given to exit by itself. A kubelet takes a

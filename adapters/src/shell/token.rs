@@ -40,12 +40,12 @@ impl ExecutorTokens {
     /// Derives the executor's MAC using HKDF with SHA-256.
     fn derive_mac(&self, executor: &str) -> [u8; 32] {
         let suite = TLS13_AES_128_GCM_SHA256.tls13();
-        let hkdf = suite.expect("it is one of TLS 1.3").hkdf_provider;
+        let hkdf = suite.expect("this is a TLS 1.3 cipher suite").hkdf_provider;
         let key = hkdf.extract_from_secret(Some(PURPOSE), self.token.as_bytes());
         let mut mac = [0; 32];
         let info = [self.fleet.as_bytes(), b"/", executor.as_bytes()];
         let result = key.expand_slice(&info, &mut mac);
-        result.expect("it may be much longer");
+        result.expect("32 bytes is within the HKDF output limit");
         mac
     }
 

@@ -22,16 +22,16 @@ pub struct TemplateError {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum TemplateProblem {
     /// The value is not a map.
-    #[error("this must be a map of keys to values")]
+    #[error("must be a map of keys to values")]
     NotAMap,
     /// The value is not a list.
-    #[error("this must be a list")]
+    #[error("must be a list")]
     NotAList,
     /// The value is not a string. Holds only its type, because the value may be secret.
-    #[error("{0} is no text; put it in quotes")]
+    #[error("expected a string, found {0}; put the value in quotes")]
     NotText(&'static str),
     /// A required field is missing.
-    #[error("this is missing, and must be given")]
+    #[error("required field is missing")]
     Missing,
     /// The pod has no containers.
     #[error("a pod needs at least one container")]
@@ -40,44 +40,52 @@ pub enum TemplateProblem {
     #[error("a pod template has the keys metadata and spec only")]
     NotOfATemplate,
     /// The field is managed by Evenkeel and must not be set.
-    #[error("Evenkeel sets this itself; leave it out")]
+    #[error("Evenkeel sets this itself; remove it")]
     OursToSet,
     /// A volume uses the name reserved for the executor's claim (CLAIM).
     #[error(
-        "evenkeel-claim is the volume that Evenkeel adds for an executor's own claim; name this one otherwise, or leave it out and mount it only"
+        "the volume name evenkeel-claim is reserved for the executor's claim; rename this \
+         volume, or remove it and keep only the mount"
     )]
     ClaimVolume,
     /// The pod would restart its containers.
     #[error(
-        "{0} is refused: an executor is never restarted in its pod, but replaced; leave it out or write Never"
+        "{0} is not allowed: executors are replaced, never restarted in their pod; remove it or \
+         set Never"
     )]
     RestartPolicy(String),
     /// A container name is invalid.
     #[error(
-        "{0:?} is no name for a container: at most 63 lower case letters, digits and -, with no - at either end"
+        "{0:?} is not a valid container name: use at most 63 lower case letters, digits and -, \
+         with no - at either end"
     )]
     NotADnsLabel(String),
     /// Two containers have the same name.
-    #[error("there is another container named {0:?}; names are unique in a pod")]
+    #[error("there is another container named {0:?}; names must be unique within a pod")]
     DuplicateContainer(String),
     /// A label or annotation key is invalid.
     #[error(
-        "{0:?} is no key for a label or an annotation: a name of at most 63 letters, digits, -, _ and ., with a DNS name and / before it or without"
+        "{0:?} is not a valid label or annotation key: use at most 63 letters, digits, -, _ and \
+         ., optionally prefixed by a DNS name and /"
     )]
     NotALabelKey(String),
     /// A label value is invalid.
     #[error(
-        "{0:?} is no value for a label: at most 63 letters, digits, -, _ and ., with a letter or digit at both ends"
+        "{0:?} is not a valid label value: use at most 63 letters, digits, -, _ and ., with a \
+         letter or digit at both ends"
     )]
     NotALabelValue(String),
     /// An environment variable name is invalid.
-    #[error("{0:?} is no name for an environment variable: it must not be empty or hold =")]
+    #[error("{0:?} is not a valid environment variable name: it must not be empty or contain =")]
     NotAnEnvName(String),
     /// A resource amount is not a valid quantity.
-    #[error("{0} is no quantity; a quantity is a number with a unit or without, as 500m, 2, 1Gi")]
+    #[error(
+        "{0} is not a valid quantity; expected a number with an optional unit, such as 500m, 2 \
+         or 1Gi"
+    )]
     NotAQuantity(String),
     /// A resource amount is negative.
-    #[error("{0} is negative; a resource is 0 or more")]
+    #[error("{0} is negative; a resource amount must be 0 or more")]
     NegativeQuantity(String),
     /// A request exceeds its limit, which the server would reject.
     #[error("the request {request} is more than the limit {limit}; lower it or raise the limit")]
@@ -346,7 +354,7 @@ fn text<'a>(value: &'a Value, path: &FieldPath) -> Validated<&'a str> {
         Value::Null => return invalid(path.clone(), TemplateProblem::Missing),
         Value::Array(_) | Value::Object(_) => "a list or map",
         Value::Number(_) => "a number",
-        Value::Bool(_) => "true or false",
+        Value::Bool(_) => "a boolean",
     };
     invalid(path.clone(), TemplateProblem::NotText(found_type))
 }
@@ -380,7 +388,9 @@ mod tests {
     use super::*;
 
     fn error(value: Value) -> String {
-        validate(value).expect_err("a bad template").to_string()
+        validate(value)
+            .expect_err("the template should be invalid")
+            .to_string()
     }
 
     fn container(extra: Value) -> Value {
@@ -404,22 +414,22 @@ spec {"containers": {}} | spec.containers | must be a list
 spec {"containers": [1]} | spec.containers[0] | must be a map
 spec {"containers": [{"image": "i"}]} | spec.containers[0].name | missing
 spec {"containers": [{"name": "a"}]} | spec.containers[0].image | missing
-spec {"containers": [{"name": "A", "image": "i"}]} | spec.containers[0].name | no name for a container
+spec {"containers": [{"name": "A", "image": "i"}]} | spec.containers[0].name | not a valid container name
 spec {"containers": [GOOD], "initContainers": [GOOD]} | spec.initContainers[0].name | another container named
-spec {"restartPolicy": "Always", "containers": [GOOD]} | spec.restartPolicy | Always is refused
+spec {"restartPolicy": "Always", "containers": [GOOD]} | spec.restartPolicy | Always is not allowed
 metadata {"name": "x"} | metadata.name | sets this itself
 metadata {"labels": {"evenkeel.dev/group": "x"}} | metadata.labels["evenkeel.dev/group"] | sets this itself
 metadata {"labels": {"app.kubernetes.io/managed-by": "x"}} | metadata.labels["app.kubernetes.io/managed-by"] | sets this itself
-metadata {"labels": {"a": "b c"}} | metadata.labels.a | no value for a label
-metadata {"labels": {"a": 1}} | metadata.labels.a | a number is no text
-metadata {"labels": {"-": "b"}} | metadata.labels.- | no key for a label
-metadata {"annotations": {"a": true}} | metadata.annotations.a | no text
+metadata {"labels": {"a": "b c"}} | metadata.labels.a | not a valid label value
+metadata {"labels": {"a": 1}} | metadata.labels.a | expected a string, found a number
+metadata {"labels": {"-": "b"}} | metadata.labels.- | not a valid label or annotation key
+metadata {"annotations": {"a": true}} | metadata.annotations.a | expected a string
 container {"command": "run"} | spec.containers[0].command | must be a list
-container {"args": [5]} | spec.containers[0].args[0] | a number is no text
-container {"env": [{"name": "A=B"}]} | spec.containers[0].env[0].name | no name for an environment
-container {"env": [{"name": "A", "value": 5}]} | spec.containers[0].env[0].value | a number is no text
-container {"resources": {"limits": {"cpu": "much"}}} | spec.containers[0].resources.limits.cpu | much is no quantity
-spec {"containers": [GOOD], "volumes": [{"name": "a"}, {"name": "evenkeel-claim"}]} | spec.volumes[1].name | evenkeel-claim is the volume that Evenkeel adds
+container {"args": [5]} | spec.containers[0].args[0] | expected a string, found a number
+container {"env": [{"name": "A=B"}]} | spec.containers[0].env[0].name | not a valid environment
+container {"env": [{"name": "A", "value": 5}]} | spec.containers[0].env[0].value | expected a string, found a number
+container {"resources": {"limits": {"cpu": "much"}}} | spec.containers[0].resources.limits.cpu | much is not a valid quantity
+spec {"containers": [GOOD], "volumes": [{"name": "a"}, {"name": "evenkeel-claim"}]} | spec.volumes[1].name | the volume name evenkeel-claim is reserved
 spec {"containers": [GOOD], "volumes": {}} | spec.volumes | must be a list
 container {"resources": {"requests": {"cpu": -1}}} | spec.containers[0].resources.requests.cpu | -1 is negative
 container {"resources": {"requests": {"cpu": 2}, "limits": {"cpu": "1500m"}}} | spec.containers[0].resources.requests.cpu | request 2 is more than the limit 1500m
@@ -434,7 +444,9 @@ container {"resources": {"requests": {"cpu": 2}, "limits": {"cpu": "1500m"}}} | 
             let [value, field, expected] = row.split(" | ").collect::<Vec<_>>()[..] else {
                 panic!("{row}");
             };
-            let (part, value) = value.split_once(' ').expect("what it is of");
+            let (part, value) = value
+                .split_once(' ')
+                .expect("each row should start with the template part");
             let value = value.replace("GOOD", &good.to_string());
             let value: Value = serde_json::from_str(&value).expect("JSON");
             let value = match part {
@@ -494,8 +506,11 @@ container {"resources": {"requests": {"cpu": 2}, "limits": {"cpu": "1500m"}}} | 
                 .map(|error| error.to_string());
             match refused {
                 Some(refused) => {
-                    let found = found.expect("refused");
-                    assert!(found.contains(&format!("{refused} is refused")), "{found}");
+                    let found = found.expect("the template should be rejected");
+                    assert!(
+                        found.contains(&format!("{refused} is not allowed")),
+                        "{found}"
+                    );
                 }
                 None => assert_eq!(found, None),
             }
@@ -506,7 +521,7 @@ container {"resources": {"requests": {"cpu": 2}, "limits": {"cpu": "1500m"}}} | 
     fn null_fields_written_by_tools_are_accepted() {
         let value = json!({"metadata": {"creationTimestamp": null, "labels": null},
             "spec": {"containers": [{"name": "a", "image": "i", "resources": {}, "env": null}]}});
-        let normalized = validate(value).expect("a good template");
+        let normalized = validate(value).expect("the template should be valid");
         assert_eq!(normalized["spec"]["restartPolicy"], "Never");
         assert!(normalized["metadata"].get("creationTimestamp").is_none());
     }

@@ -23,11 +23,14 @@ pub struct ClaimMount {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ClaimPathError {
     /// The path is not a valid mount path.
-    #[error("{0:?} is no place for a claim; write an absolute path below /, as /data")]
+    #[error(
+        "{0:?} is not a valid mount path for a claim; use an absolute path below /, such as /data"
+    )]
     NotAbsolute(String),
     /// The template already mounts another volume at the path.
     #[error(
-        "container {container:?} of the template mounts {volume:?} at {path}; write another path"
+        "container {container:?} of the template already mounts {volume:?} at {path}; choose \
+         another path"
     )]
     Taken {
         /// The mount path.
@@ -141,7 +144,7 @@ mod tests {
     use evenkeel_core::ExecutorId;
 
     fn template(spec: Value) -> PodTemplate {
-        PodTemplate::from_value(json!({ "spec": spec })).expect("a good template")
+        PodTemplate::from_value(json!({ "spec": spec })).expect("the template should be valid")
     }
 
     fn context() -> Place {
@@ -216,15 +219,21 @@ mod tests {
             "volumes": [{"name": "tmp", "emptyDir": {}}],
         }));
         for path in ["", "data", "./data", "/", "//", "/a:b"] {
-            let error = template.check_claim_path(path).expect_err("no place");
+            let error = template
+                .check_claim_path(path)
+                .expect_err("the path should be invalid");
             assert!(error.to_string().contains("absolute path"), "{error}");
         }
-        let error = template.check_claim_path("/data").expect_err("taken");
-        let line = r#"container "main" of the template mounts "tmp" at /data; write another path"#;
+        let error = template
+            .check_claim_path("/data")
+            .expect_err("the path should be taken");
+        let line = r#"container "main" of the template already mounts "tmp" at /data; choose another path"#;
         assert_eq!(error.to_string(), line);
         assert!(template.check_claim_path("/data/").is_err());
         assert_eq!(template.check_claim_path("/data/claim"), Ok(()));
-        let side = template.with_main_container("side").expect("it has one");
+        let side = template
+            .with_main_container("side")
+            .expect("the container should exist");
         assert_eq!(side.check_claim_path("/data"), Ok(()));
     }
 

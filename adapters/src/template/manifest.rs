@@ -119,7 +119,7 @@ mod tests {
     use super::*;
 
     fn pod(template: Value, context: &Place) -> Value {
-        let template = PodTemplate::from_value(template).expect("a good template");
+        let template = PodTemplate::from_value(template).expect("the template should be valid");
         let text = template.manifest(context, ExecutorId::new(2, 17));
         serde_json::from_str(&text).expect("JSON")
     }
@@ -177,7 +177,7 @@ mod tests {
             "/spec/containers/1",
             "/spec/initContainers/0",
         ] {
-            let container = pod.pointer(at).expect("there");
+            let container = pod.pointer(at).expect("the container should exist");
             assert_eq!(container["terminationMessagePolicy"], "File");
             let env: Vec<_> = container["env"]
                 .as_array()

@@ -205,7 +205,7 @@ mod tests {
 
     fn template(image: &str) -> PodTemplate {
         PodTemplate::from_value(json!({"spec": {"containers": [{"name": "a", "image": image}]}}))
-            .expect("a good template")
+            .expect("the template should be valid")
     }
 
     #[test]
@@ -286,7 +286,9 @@ mod tests {
             url: None,
             claim: None,
         };
-        let hash = templates.newest(group).expect("it has one");
+        let hash = templates
+            .newest(group)
+            .expect("the group should have a template");
         let text = templates.manifest(&context, hash, ExecutorId::new(1, 1));
         text.expect("a template").contains("runAsNonRoot")
     }

@@ -224,7 +224,7 @@ mod tests {
     use serde_json::json;
 
     fn template(value: Value) -> PodTemplate {
-        PodTemplate::from_value(value).expect("a good template")
+        PodTemplate::from_value(value).expect("the template should be valid")
     }
 
     #[test]
@@ -284,10 +284,14 @@ mod tests {
         let annotated = template(json!({"spec": {"containers": containers},
             "metadata": {"annotations": {labels::MAIN_CONTAINER: "b"}}}));
         assert_eq!(annotated.main_container(), "b");
-        let given = annotated.with_main_container("a").expect("it has an a");
+        let given = annotated
+            .with_main_container("a")
+            .expect("container a should exist");
         assert_eq!(given.main_container(), "a");
         assert_ne!(given.hash(), annotated.hash());
-        let missing = annotated.with_main_container("c").expect_err("it has no c");
+        let missing = annotated
+            .with_main_container("c")
+            .expect_err("container c should not exist");
         assert_eq!(
             missing.to_string(),
             r#"metadata.annotations["kubectl.kubernetes.io/default-container"]: there is no container "c" in this template; it has a, b"#

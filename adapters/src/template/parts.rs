@@ -86,7 +86,7 @@ mod tests {
             "tolerations": [{"key": "spot"}],
             "containers": [{"name": "main", "image": "i", "resources": {"limits": {"memory": "1Gi", "gpu": 1}}}],
         }});
-        let spot = PodTemplate::from_value(spot).expect("a good template");
+        let spot = PodTemplate::from_value(spot).expect("the template should be valid");
         let label = |label: &str, value: Option<&str>| (label.to_owned(), value.map(str::to_owned));
         let labels = [label("capacity", Some("on-demand")), label("pool", None)].into();
         let tolerations = [json!({"key": "expensive"})];
@@ -95,7 +95,7 @@ mod tests {
             memory: Some("2Gi".to_owned()),
         };
         let other = spot.with_parts(&labels, &tolerations, &more);
-        let other = other.expect("a good template");
+        let other = other.expect("the template should be valid");
         let spec = &other.value()["spec"];
         assert_eq!(
             spec["nodeSelector"],
@@ -111,7 +111,7 @@ mod tests {
         );
         assert_ne!(other.hash(), spot.hash());
         let same = spot.with_parts(&BTreeMap::new(), &[], &ShortResources::default());
-        assert_eq!(same.expect("a good template"), spot);
+        assert_eq!(same.expect("the template should be valid"), spot);
     }
 
     #[test]
@@ -121,10 +121,12 @@ mod tests {
             ..ShortTemplate::default()
         };
         let labels = [("gpu".to_owned(), Some("l4".to_owned()))].into();
-        let template = short.ordinary().expect("a good template");
+        let template = short.ordinary().expect("the template should be valid");
         let template = template.with_parts(&labels, &[], &ShortResources::default());
-        let template = template.expect("a good template");
-        let restricted = template.where_restricted().expect("it has that form");
+        let template = template.expect("the template should be valid");
+        let restricted = template
+            .where_restricted()
+            .expect("a restricted variant should exist");
         assert_eq!(template.hash(), restricted.hash());
         for form in [template, restricted] {
             assert_eq!(form.value()["spec"]["nodeSelector"], json!({"gpu": "l4"}));

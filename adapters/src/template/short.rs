@@ -191,7 +191,7 @@ mod tests {
             },
             run_as_root: false,
         };
-        let template = PodTemplate::try_from(&short).expect("a good template");
+        let template = PodTemplate::try_from(&short).expect("the template should be valid");
         assert_eq!(template.main_container(), "executor");
         assert_eq!(
             template.value()["spec"],
@@ -211,7 +211,7 @@ mod tests {
             image: "worker:1".to_owned(),
             ..ShortTemplate::default()
         };
-        let template = PodTemplate::try_from(&short).expect("a good template");
+        let template = PodTemplate::try_from(&short).expect("the template should be valid");
         let container = &template.value()["spec"]["containers"][0];
         for key in ["command", "args", "env", "resources"] {
             assert!(container.get(key).is_none(), "{key}");
@@ -281,12 +281,16 @@ mod tests {
     #[test]
     fn derived_templates_keep_first_release_hashes() {
         let ordinary = busybox(false).ordinary().expect("good");
-        let named = ordinary.with_main_container("executor").expect("it has it");
+        let named = ordinary
+            .with_main_container("executor")
+            .expect("the container should exist");
         assert_eq!(named, ordinary);
         assert!(ordinary.with_main_container("other").is_err());
         let rolled = ordinary.anew("1");
         assert_eq!(rolled.hash(), FIRST_RELEASE_HASH_ROLLED);
-        let restricted = rolled.where_restricted().expect("it has one");
+        let restricted = rolled
+            .where_restricted()
+            .expect("a restricted variant should exist");
         let first = PodTemplate::try_from(&busybox(false)).expect("good");
         assert_eq!(restricted, first.anew("1"));
         assert_eq!(rolled.value()["spec"], ordinary.value()["spec"]);
@@ -300,7 +304,10 @@ mod tests {
         assert_eq!(short.ordinary().expect("good"), first);
         let context = &first.value()["spec"]["containers"][0]["securityContext"];
         assert_eq!(context["runAsNonRoot"], false);
-        let error = short.restricted().expect_err("a contradiction").to_string();
+        let error = short
+            .restricted()
+            .expect_err("run_as_root should conflict with restricted")
+            .to_string();
         assert!(error.starts_with("run_as_root: "), "{error}");
     }
 

@@ -53,7 +53,7 @@ fn memory_quota_requires_memory_requests() {
     let two = r#"{"requests": {"memory": "2Gi"}}"#;
     world
         .create_as_stranger(&with_resources("a", two))
-        .expect("made");
+        .expect("created");
     let message = r#"pods "b" is forbidden: exceeded quota: mem, requested: pods=1,requests.memory=2Gi, used: pods=1,requests.memory=2Gi, limited: pods=1,requests.memory=3Gi"#;
     assert_eq!(
         refused(&mut world, &with_resources("b", two)).message,
@@ -74,7 +74,7 @@ fn limit_range_bounds_and_defaults_memory() {
     assert_eq!((large.code, &*large.message), (403, message));
     let created = world
         .create_as_stranger(&with_resources("a", "{}"))
-        .expect("made");
+        .expect("created");
     let resources = &created.spec.containers[0].resources;
     assert_eq!(resources.limits["memory"], "1Gi");
     assert_eq!(resources.requests["memory"], "1Gi");

@@ -39,11 +39,11 @@ fn pod_is_unschedulable_until_its_claim_exists() {
     let mut world = world();
     world
         .create_as_stranger(&pod_with_claim("a", "c"))
-        .expect("made");
+        .expect("created");
     // A pod without a claim is not blocked.
     create(&mut world, "b");
     advance_ms(&mut world, 60_000);
-    let pod = world.pod("a").expect("there");
+    let pod = world.pod("a").expect("the object exists");
     assert_eq!(
         (&*pod.status.phase, &pod.spec.node_name),
         ("Pending", &None)
@@ -54,7 +54,7 @@ fn pod_is_unschedulable_until_its_claim_exists() {
     create_claim(&mut world, "c");
     advance_ms(&mut world, 10_000);
     assert_eq!(phase(&world, "a"), "Running");
-    let listing = world.listing(FLEET, ALL).expect("a listing");
+    let listing = world.listing(FLEET, ALL).expect("a list");
     assert_eq!(listing.pods[0].claims, ["c".into()]);
 }
 
@@ -66,7 +66,7 @@ fn kubelet_waits_for_missing_claim() {
     });
     world
         .create_as_stranger(&pod_with_claim("a", "c"))
-        .expect("made");
+        .expect("created");
     world.api("test").bind("a", "node-1").expect("bound");
     advance_ms(&mut world, 60_000);
     assert_eq!(phase(&world, "a"), "Pending");
@@ -81,21 +81,27 @@ fn claim_deletion_waits_for_last_pod_using_it() {
     create_claim(&mut world, "c");
     world
         .create_as_stranger(&pod_with_claim("a", "c"))
-        .expect("made");
+        .expect("created");
     advance_ms(&mut world, 10_000);
     world.api("test").delete_claim("c").expect("deleted");
     // An unscheduled pod does not count as using the claim.
     world
         .create_as_stranger(&pod_with_claim("b", "c"))
-        .expect("made");
+        .expect("created");
     advance_ms(&mut world, 10_000);
-    assert!(world.claim("c").is_some(), "in use");
-    let waiting = &world.pod("b").expect("there").status.conditions[0];
+    assert!(
+        world.claim("c").is_some(),
+        "a running pod protects the claim"
+    );
+    let waiting = &world.pod("b").expect("the object exists").status.conditions[0];
     let message = r#"0/10 nodes are available: persistentvolumeclaim "c" is being deleted."#;
     assert_eq!(waiting.message.as_deref(), Some(message));
     world.kill_container("a", 1, None).expect("ended");
     advance_ms(&mut world, 10_000);
-    assert!(world.claim("c").is_some(), "of a finished pod");
+    assert!(
+        world.claim("c").is_some(),
+        "a finished pod still protects the claim"
+    );
     world.delete_as_stranger("a").expect("deleted");
     advance_ms(&mut world, 1000);
     assert!(world.claim("c").is_none());
@@ -106,7 +112,7 @@ fn a_claim_is_collected_with_its_owner() {
     let mut world = world();
     world.add_owner("u-1");
     let owned = owned(&claim("c", FLEET), &["u-1"]);
-    world.api("test").create_claim(&owned).expect("made");
+    world.api("test").create_claim(&owned).expect("created");
     create_claim(&mut world, "free");
     advance_ms(&mut world, 60_000);
     assert_eq!(world.claims().count(), 2);
@@ -115,7 +121,7 @@ fn a_claim_is_collected_with_its_owner() {
     let remaining: Vec<_> = world.claims().map(|claim| &*claim.metadata.name).collect();
     assert_eq!(remaining, ["free"]);
     // A claim whose owner does not exist is soon garbage-collected.
-    world.api("test").create_claim(&owned).expect("made");
+    world.api("test").create_claim(&owned).expect("created");
     advance_ms(&mut world, 60_000);
     assert_eq!(world.claims().count(), 1);
 }

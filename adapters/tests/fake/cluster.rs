@@ -21,7 +21,7 @@ async fn latest_revision(cluster: &FakeCluster) -> Revision {
     cluster
         .list(ListWish::default())
         .await
-        .expect("a listing")
+        .expect("a list")
         .revision
 }
 
@@ -46,9 +46,12 @@ async fn watch_shows_pod_creation_start_and_deletion() {
     let mut watch = cluster.watch(from).await.expect("a watch");
     let begin = Instant::now();
     let Outcome::Done { revision, uid } = cluster.execute(create_request("a")).await else {
-        panic!("not made")
+        panic!("the pod was not created")
     };
-    assert!(begin.elapsed() >= Duration::from_millis(2), "it takes time");
+    assert!(
+        begin.elapsed() >= Duration::from_millis(2),
+        "requests have latency"
+    );
     let first = next_matching(&mut watch, |_| true).await;
     assert_eq!(
         (Some(first.revision), Some(&first.uid)),
@@ -121,7 +124,7 @@ async fn world_advances_without_watches() {
     let cluster = cluster(Weather::default());
     cluster.execute(create_request("a")).await;
     sleep(Duration::from_secs(3600)).await;
-    let listing = cluster.list(ListWish::default()).await.expect("a listing");
+    let listing = cluster.list(ListWish::default()).await.expect("a list");
     assert_eq!(listing.pods[0].phase, Phase::Running);
     let age = listing.pods[0].age_ms;
     assert!((3_600_000..=3_601_000).contains(&age), "{age}");
@@ -184,7 +187,7 @@ async fn fleets_share_a_cluster_and_see_their_own() {
     let other = demo.for_fleet("other");
     let pods = async |seen: &FakeCluster| {
         let listing = seen.list(ListWish::default()).await;
-        listing.expect("a listing").pods.len()
+        listing.expect("a list").pods.len()
     };
     demo.execute(create_request("a")).await;
     assert_eq!(pods(&demo).await, 1);
@@ -192,7 +195,11 @@ async fn fleets_share_a_cluster_and_see_their_own() {
     let Outcome::Exists(Some(view)) = other.execute(create_request("a")).await else {
         panic!("the name is taken")
     };
-    assert_eq!(view.labels, Default::default(), "a stranger's pod");
+    assert_eq!(
+        view.labels,
+        Default::default(),
+        "the pod belongs to another fleet"
+    );
     let create = LeaseRequest::Create(lease("me", 1));
     assert!(demo.lease(create.clone()).await.is_ok());
     assert_eq!(demo.lease(create.clone()).await, Err(LeaseError::Conflict));
@@ -232,5 +239,5 @@ async fn without_a_paused_clock_time_is_real() {
     let seen = next_matching(&mut watch, |view| view.phase == Phase::Running);
     timeout(Duration::from_secs(10), seen)
         .await
-        .expect("in time");
+        .expect("no timeout");
 }

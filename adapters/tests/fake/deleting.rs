@@ -11,7 +11,7 @@ fn removing_last_finalizer_returns_revision_before_deletion() {
     let mut world = bare();
     let created = world
         .create_as_stranger(&with_finalizer("a"))
-        .expect("made");
+        .expect("created");
     let n = revision(&created);
     let id = watch(&mut world, "", n);
     let held = world.delete_as_stranger("a").expect("deleted");
@@ -33,7 +33,7 @@ fn finalizer_cannot_be_added_to_terminating_pod() {
     let mut world = bare();
     world
         .create_as_stranger(&with_finalizer("a"))
-        .expect("made");
+        .expect("created");
     world.delete_as_stranger("a").expect("deleted");
     let more = Patch {
         finalizers: Some(vec!["test/hold".into(), "test/more".into()]),
@@ -48,7 +48,7 @@ fn a_finalizer_holds_a_pod_that_its_kubelet_has_ended() {
     let mut world = world();
     world
         .create_as_stranger(&with_finalizer("a"))
-        .expect("made");
+        .expect("created");
     advance_ms(&mut world, 10_000);
     world.delete_as_stranger("a").expect("deleted");
     advance_ms(&mut world, 60_000);
@@ -137,5 +137,8 @@ fn already_expired_grace_period_becomes_one_second() {
         response.metadata.deletion_timestamp,
         Some(world.wall_second())
     );
-    assert!(world.pod("a").is_some(), "a kubelet has still to end it");
+    assert!(
+        world.pod("a").is_some(),
+        "the kubelet has not terminated the pod yet"
+    );
 }

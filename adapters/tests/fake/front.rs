@@ -13,10 +13,10 @@ fn already_exists_is_followed_by_one_get() {
     let mut world = world();
     let request = create_request("a");
     let Outcome::Done { revision, uid } = world.execute(FLEET, &request) else {
-        panic!("not made")
+        panic!("the pod was not created")
     };
     let Outcome::Exists(Some(view)) = world.execute(FLEET, &request) else {
-        panic!("not there")
+        panic!("the pod does not exist")
     };
     assert_eq!((Some(view.revision), Some(view.uid)), (revision, uid));
     world.fail_next(Kind::Pods, Verb::Get, Fault::unavailable());

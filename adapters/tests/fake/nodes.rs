@@ -23,7 +23,7 @@ fn the_scheduler_binds_60_pods_a_second() {
     advance_ms(&mut world, 11_000);
     assert!(world.pods().all(|pod| pod.status.phase == "Running"));
     let taken: Vec<u32> = world.nodes().values().map(|node| node.pods_taken).collect();
-    assert_eq!(taken, [50; 10], "the least loaded first");
+    assert_eq!(taken, [50; 10], "the least loaded node is chosen first");
 }
 
 /// Returns a world with a single node that has two CPUs.
@@ -37,7 +37,7 @@ fn two_cpus() -> World {
 
 fn create_with(world: &mut World, name: &str, cpu: &str) {
     let text = with_resources(name, &format!(r#"{{"requests": {{"cpu": "{cpu}"}}}}"#));
-    world.create_as_stranger(&text).expect("made");
+    world.create_as_stranger(&text).expect("created");
 }
 
 #[test]
@@ -52,7 +52,7 @@ fn unschedulable_pods_are_bound_in_order_when_capacity_frees() {
         bound.map(|pod| pod.metadata.name.clone()).collect()
     };
     assert_eq!(on_node(&world), ["a", "b"]);
-    let waiting = &world.pod("c").expect("there").status.conditions[0];
+    let waiting = &world.pod("c").expect("the object exists").status.conditions[0];
     assert_eq!(waiting.reason.as_deref(), Some("Unschedulable"));
     let message = "0/1 nodes are available: 1 Insufficient cpu.";
     assert_eq!(waiting.message.as_deref(), Some(message));
@@ -84,26 +84,37 @@ fn freed_capacity_is_filled_by_all_pods_that_fit() {
     assert_eq!(
         bound,
         ["small-1", "small-2"],
-        "what does not fit holds up nobody"
+        "a pod that does not fit blocks no other pod"
     );
 }
 
 #[test]
 fn exited_container_keeps_exit_code_and_pod() {
     let mut world = running("a");
-    let address = world.pod("a").expect("there").status.pod_ip.clone();
+    let address = world
+        .pod("a")
+        .expect("the object exists")
+        .status
+        .pod_ip
+        .clone();
     assert!(address.is_some());
     world
         .end_container("a", &Exit::out_of_memory())
         .expect("ended");
-    let pod = world.pod("a").expect("there");
+    let pod = world.pod("a").expect("the object exists");
     assert_eq!(pod.status.phase, "Failed");
     let ended = pod.status.container_statuses[0].state.terminated.as_ref();
     let ended = ended.expect("terminated");
     assert_eq!((ended.exit_code, &*ended.reason), (137, "OOMKilled"));
     let n = world.revision();
-    world.kill_container("a", 1, None).expect("no matter");
-    assert_eq!(world.revision(), n, "what ended once does not end again");
+    world
+        .kill_container("a", 1, None)
+        .expect("killing an exited container succeeds");
+    assert_eq!(
+        world.revision(),
+        n,
+        "an exited container does not exit again"
+    );
     assert_eq!(
         world.kill_container("x", 1, None).map_err(|e| e.code),
         Err(404)
@@ -115,12 +126,12 @@ fn pod_finishes_when_its_last_container_exits() {
     let text = r#"{"metadata": {"name": "a", "annotations": {"kubectl.kubernetes.io/default-container": "main"}},
         "spec": {"containers": [{"name": "side", "image": "i"}, {"name": "main", "image": "i"}]}}"#;
     let mut world = world();
-    world.create_as_stranger(text).expect("made");
+    world.create_as_stranger(text).expect("created");
     world.plan_exit("a", Span::seconds(5), Exit::with_code(0));
     advance_ms(&mut world, 4_000);
     assert_eq!(phase(&world, "a"), "Running");
     advance_ms(&mut world, 6_000);
-    let pod = world.pod("a").expect("there");
+    let pod = world.pod("a").expect("the object exists");
     assert_eq!(pod.status.phase, "Running");
     let ended = |index: usize| {
         pod.status.container_statuses[index]
@@ -172,7 +183,10 @@ fn test_can_act_as_scheduler_and_kubelet() {
     let mut world = bare();
     create(&mut world, "a");
     advance_ms(&mut world, 60_000);
-    assert_eq!(world.pod("a").expect("there").spec.node_name, None);
+    assert_eq!(
+        world.pod("a").expect("the object exists").spec.node_name,
+        None
+    );
     world.api("scheduler").bind("a", "node-1").expect("bound");
     let again = world.api("scheduler").bind("a", "node-2");
     assert_eq!(again.map_err(|refused| refused.code), Err(409));
@@ -195,7 +209,7 @@ fn test_can_act_as_scheduler_and_kubelet() {
 fn pods_are_collected_when_last_owner_is_deleted() {
     let create_owned = |world: &mut World, name: &str, owners: &[&str]| {
         let text = owned(&manifest(name), owners);
-        world.create_as_stranger(&text).expect("made");
+        world.create_as_stranger(&text).expect("created");
     };
     let mut world = world();
     let driver = create(&mut world, "driver").metadata.uid.clone();
@@ -237,14 +251,14 @@ fn huge_values_do_not_overflow() {
                 {{"name": "m", "image": "i", "resources": {{"requests": {{"cpu": "9999999999E", "memory": "16Ei"}}}}}},
                 {{"name": "n", "image": "i", "resources": {{"requests": {{"cpu": "9999999999E", "memory": "16Ei"}}}}}}]}}}}"#
         );
-        world.create_as_stranger(&text).expect("made");
+        world.create_as_stranger(&text).expect("created");
     }
     advance_ms(&mut world, 10_000);
     for name in ["a", "b"] {
         assert_eq!(
             phase(&world, name),
             "Running",
-            "nobody asks when a pod comes bound"
+            "a pod that is created with a node name skips the capacity check"
         );
         world.delete_as_stranger(name).expect("deleted");
         world

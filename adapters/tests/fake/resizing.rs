@@ -29,7 +29,7 @@ fn world_with(config: WorldConfig, pods: &[&str]) -> World {
     for name in pods {
         world
             .create_as_stranger(&with_resources(name, ONE_GI))
-            .expect("made");
+            .expect("created");
     }
     advance_ms(&mut world, 10_000);
     world
@@ -46,9 +46,11 @@ fn resize_to(bytes: u64) -> Resize {
 
 fn memory(world: &mut World, name: &str) -> MemoryView {
     let listing = world.listing(FLEET, ListWish::default());
-    let pods = listing.expect("a listing").pods;
+    let pods = listing.expect("a list").pods;
     let pod = pods.iter().find(|pod| *pod.name == *name);
-    pod.expect("listed").memory.expect("it has both")
+    pod.expect("listed")
+        .memory
+        .expect("the pod has a memory request and limit")
 }
 
 fn pending(pod: &Pod) -> Option<&str> {
@@ -67,9 +69,12 @@ fn resize_beyond_node_capacity_is_infeasible() {
     world
         .api("test")
         .resize("a", &resize_to(9 * GI))
-        .expect("asked");
+        .expect("the resize is accepted");
     advance_ms(&mut world, 1000);
-    assert_eq!(pending(world.pod("a").expect("there")), Some("Infeasible"));
+    assert_eq!(
+        pending(world.pod("a").expect("the object exists")),
+        Some("Infeasible")
+    );
     let known = MemoryView {
         limit: GI,
         asked: 9 * GI,
@@ -85,13 +90,16 @@ fn resize_beyond_free_memory_is_deferred() {
     world
         .api("test")
         .resize("a", &resize_to(7 * GI))
-        .expect("asked");
+        .expect("the resize is accepted");
     advance_ms(&mut world, 1000);
-    assert_eq!(pending(world.pod("a").expect("there")), Some("Deferred"));
+    assert_eq!(
+        pending(world.pod("a").expect("the object exists")),
+        Some("Deferred")
+    );
     assert!(!memory(&mut world, "a").infeasible);
     world.delete_as_stranger("b").expect("deleted");
     advance_ms(&mut world, 60_000);
-    assert_eq!(pending(world.pod("a").expect("there")), None);
+    assert_eq!(pending(world.pod("a").expect("the object exists")), None);
     assert_eq!(memory(&mut world, "a").limit, 7 * GI);
     assert_eq!(world.nodes()["node-1"].memory_taken, 8 * GI);
 }
@@ -104,7 +112,12 @@ fn quota_and_limit_range_bound_resizes_too() {
         memory: Some(2 * GI),
         ..Quota::default()
     }));
-    let uid = world.pod("a").expect("there").metadata.uid.clone();
+    let uid = world
+        .pod("a")
+        .expect("the object exists")
+        .metadata
+        .uid
+        .clone();
     let resize = |bytes| Request::Resize {
         name: "a".into(),
         uid: uid.as_str().into(),
@@ -136,7 +149,7 @@ fn resumed_kubelet_applies_pending_resize() {
     world
         .api("test")
         .resize("a", &resize_to(2 * GI))
-        .expect("asked");
+        .expect("the resize is accepted");
     advance_ms(&mut world, 60_000);
     assert_eq!(memory(&mut world, "a").limit, GI);
     world.set_kubelet(true);
@@ -150,7 +163,7 @@ fn unscheduled_pod_is_resized_immediately() {
     world.set_scheduler(false);
     world
         .create_as_stranger(&with_resources("a", ONE_GI))
-        .expect("made");
+        .expect("created");
     world
         .api("test")
         .resize("a", &resize_to(3 * GI))

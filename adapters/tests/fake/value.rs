@@ -87,7 +87,11 @@ fn clones_are_independent() {
     let before = still.count();
     advance_ms(&mut one, 600_000);
     let still = one.pods().filter(|pod| pod.status.phase == "Running");
-    assert_eq!(still.count(), before, "calm weather harms nobody");
+    assert_eq!(
+        still.count(),
+        before,
+        "no pod fails once faults are disabled"
+    );
 }
 
 #[test]

@@ -40,7 +40,7 @@ fn a_quiet_watch_has_a_bookmark_a_minute_and_one_before_its_end() {
         );
         last = bookmark;
     }
-    assert!(end.since(last).0 <= 61_600, "none was left out");
+    assert!(end.since(last).0 <= 61_600, "no bookmark was skipped");
     assert_eq!(world.open_watches(), 0);
 }
 

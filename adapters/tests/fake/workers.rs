@@ -39,11 +39,11 @@ async fn simulated_worker_lives_as_long_as_its_container() {
     cluster.world(|world| {
         world
             .kill_container("demo-exec-1-2", 137, None)
-            .expect("it runs");
+            .expect("the container is running");
         let node = world
             .pod("demo-exec-1-3")
             .and_then(|pod| pod.spec.node_name.clone());
-        assert!(world.lose_node(&node.expect("it has one")));
+        assert!(world.lose_node(&node.expect("the pod is scheduled")));
     });
     sleep(Duration::from_millis(200)).await;
     assert!(workers.strong_count() <= 2);

@@ -45,7 +45,7 @@ fn created_pod_gets_defaults_and_server_status() {
     let mut world = bare();
     let submitted = r#"{"metadata": {"name": "a", "uid": "mine"}, "status": {"phase": "Running"},
         "spec": {"containers": [{"name": "m", "image": "i", "resources": {"limits": {"cpu": "1"}}}]}}"#;
-    let pod = world.create_as_stranger(submitted).expect("made");
+    let pod = world.create_as_stranger(submitted).expect("created");
     assert_eq!(pod.status.phase, "Pending");
     assert!(matches!(Uid::from(&*pod.metadata.uid), Uid::Uuid(_)));
     assert_eq!(pod.metadata.namespace, "default");
@@ -98,7 +98,12 @@ fn the_eviction_api_is_a_create_with_preconditions() {
 #[test]
 fn pods_of_a_node_that_is_gone_run_for_58_s_and_then_fail_without_a_reason() {
     let mut world = running("a");
-    let node = world.pod("a").expect("there").spec.node_name.clone();
+    let node = world
+        .pod("a")
+        .expect("the object exists")
+        .spec
+        .node_name
+        .clone();
     let n = world.revision();
     let id = watch(&mut world, "", n);
     assert!(world.lose_node(&node.expect("bound")));
@@ -125,12 +130,17 @@ fn pods_of_a_node_that_is_gone_run_for_58_s_and_then_fail_without_a_reason() {
 #[test]
 fn a_node_that_is_back_in_time_keeps_its_pods() {
     let mut world = running("a");
-    let node = world.pod("a").expect("there").spec.node_name.clone();
+    let node = world
+        .pod("a")
+        .expect("the object exists")
+        .spec
+        .node_name
+        .clone();
     let node = node.expect("bound");
     world.lose_node(&node);
     world.delete_as_stranger("a").expect("deleted");
     advance_ms(&mut world, 40_000);
-    assert!(world.pod("a").is_some(), "nobody is there to end it");
+    assert!(world.pod("a").is_some(), "no kubelet can terminate the pod");
     create(&mut world, "b");
     advance_ms(&mut world, 10_000);
     world.add_node(&node);

@@ -152,7 +152,7 @@ impl End {
 /// The termination table. The first matching row wins, and the last row is the catch-all.
 pub const TABLE: &[End] = &[
     end("decided", When::Decided, By::Controller, Told::Decision)
-        .description("it was deleted as decided before"),
+        .description("Evenkeel had already decided to delete it"),
     end(
         "own_disk_limit",
         When::Finished,
@@ -167,7 +167,7 @@ pub const TABLE: &[End] = &[
         ],
         ..reason(&["Evicted"])
     }])
-    .description("it wrote more to disk than its own template allows; another one will do so too")
+    .description("it exceeded the disk limit in its own template; a replacement will do the same")
     .source("pkg/kubelet/eviction/eviction_manager.go, pkg/kubelet/eviction/helpers.go")
     .traces(&["empty-dir-limit", "storage-limit"])
     .examples(&[
@@ -186,7 +186,7 @@ pub const TABLE: &[End] = &[
     ]),
     end("preempted", When::Either, By::Cluster, Told::Preempted)
         .patterns(&[disruption(&["PreemptionByScheduler"])])
-        .description("the scheduler gave its place to a pod of higher priority")
+        .description("the scheduler preempted it for a pod of higher priority")
         .source("pkg/scheduler/framework/preemption/executor.go")
         .traces(&["preempted"])
         .examples(&[disrupted(
@@ -200,7 +200,7 @@ pub const TABLE: &[End] = &[
         Told::Preempted,
     )
     .patterns(&[disruption(&["WorkloadEvictedDueToPreempted"])])
-    .description("its queue gave its quota to others")
+    .description("its queue preempted it to give the quota to other workloads")
     .source("kueue pkg/controller/jobs/pod/pod_controller.go")
     .examples(&[disrupted(
         "WorkloadEvictedDueToPreempted",
@@ -216,7 +216,7 @@ pub const TABLE: &[End] = &[
         starting: true,
         ..disruption(NOT_READY_REASONS)
     }])
-    .description("it wasn't ready in time for its queue")
+    .description("it was not ready within its queue's timeout")
     .source("kueue pkg/controller/jobs/pod/pod_controller.go")
     .examples(&[disrupted(
         "WorkloadEvictedDueToPodsReadyTimeout",
@@ -225,7 +225,7 @@ pub const TABLE: &[End] = &[
     .ran(false)]),
     end("node_removed", When::Either, By::Node, Told::NodeLost)
         .patterns(&[disruption(&["DeletionByPodGC"])])
-        .description("its node is not in the cluster any more")
+        .description("its node was removed from the cluster")
         .source("pkg/controller/podgc/gc_controller.go")
         .traces(&["node-deleted"])
         .examples(&[disrupted("DeletionByPodGC", "PodGC: node no longer exists")]),
@@ -238,7 +238,7 @@ pub const TABLE: &[End] = &[
             reason(&["NodeLost"]),
             disruption(NODE_FAILURE_REASONS),
         ])
-        .description("its node does not answer")
+        .description("its node is unreachable")
         .source("pkg/controller/tainteviction/taint_eviction.go, pkg/util/node/node.go")
         .traces(&["node-lost"])
         .examples(&[
@@ -256,7 +256,7 @@ pub const TABLE: &[End] = &[
         ]),
     end("evicted_by_queue", When::Either, By::Cluster, Told::Evicted)
         .patterns(&[disruption(QUEUE_REASONS)])
-        .description("its queue took its quota back, or was stopped")
+        .description("its queue reclaimed its quota or was stopped")
         .source("kueue pkg/controller/jobs/pod/pod_controller.go")
         .examples(&[disrupted(
             "WorkloadEvictedDueToClusterQueueStopped",
@@ -282,7 +282,7 @@ pub const TABLE: &[End] = &[
         ]),
     end("evicted_by_api", When::Either, By::Cluster, Told::Evicted)
         .patterns(&[disruption(&["EvictionByEvictionAPI"])])
-        .description("somebody evicted it through the API, as where a node is drained")
+        .description("it was evicted through the eviction API, for example by a node drain")
         .source("pkg/registry/core/pod/storage/eviction.go")
         .traces(&["drained", "evicted-by-api", "evicted-despite-budget"])
         .examples(&[disrupted("EvictionByEvictionAPI", "Eviction API: evicting")]),
@@ -327,7 +327,7 @@ pub const TABLE: &[End] = &[
             },
             reason(&["Preempting"]),
         ])
-        .description("its node gave its place to a critical pod")
+        .description("its node preempted it for a critical pod")
         .source("pkg/kubelet/preemption/preemption.go")
         .examples(&[
             pod_status("Preempting", "Preempted in order to admit critical pod")
@@ -359,7 +359,8 @@ pub const TABLE: &[End] = &[
         "SupplementalGroupsPolicyNotSupported",
         "SysctlForbidden",
     ])])
-    .description("its template asks for what such a node never gives; choose other nodes, or leave it out")
+    .description("its template requires a feature that the node does not allow; select other nodes or \
+         remove the setting")
     .source("pkg/kubelet/lifecycle/predicate.go, pkg/kubelet/lifecycle/handlers.go, pkg/kubelet/sysctl/allowlist.go")
     .examples(&[pod_status(
         "SysctlForbidden",
@@ -387,7 +388,7 @@ pub const TABLE: &[End] = &[
                 ..ANYTHING
             },
         ])
-        .description("its node would not have it, for want of room, say")
+        .description("its node rejected it, for example for lack of resources")
         .source("pkg/kubelet/kubelet.go, pkg/kubelet/lifecycle/predicate.go, pkg/kubelet/cm/admission/errors.go, pkg/kubelet/cm/cpumanager/policy_static.go, pkg/kubelet/cm/topologymanager/topology_manager.go, pkg/kubelet/volumemanager/volume_manager.go, pkg/scheduler/framework/plugins/names/names.go")
         .traces(&["rejected-by-affinity", "rejected-by-node"])
         .examples(&[
@@ -428,11 +429,11 @@ pub const TABLE: &[End] = &[
         ]),
     end("disrupted", When::Either, By::Cluster, Told::Evicted)
         .patterns(&[disruption(&["*"])])
-        .description("it was put out, for the reason in its condition DisruptionTarget")
+        .description("it was disrupted; its DisruptionTarget condition has the reason")
         .source("staging/src/k8s.io/api/core/v1/types.go")
         .examples(&[disrupted("TakenBack", "the instance is taken back")]),
     end("reported", When::Reported, By::Cluster, Told::Report)
-        .description("it was said before that it would be lost"),
+        .description("its disruption was reported in advance"),
     end("deleted", When::Going, By::Other, Told::DeletedByOther)
         .description("another client deleted its pod")
         .source("staging/src/k8s.io/apiserver/pkg/registry/rest/delete.go")
@@ -458,7 +459,7 @@ pub const TABLE: &[End] = &[
         Told::Completed("DeadlineExceeded"),
     )
     .patterns(&[reason(&["DeadlineExceeded"])])
-    .description("it lived for as long as activeDeadlineSeconds in its template lets it")
+    .description("it reached the activeDeadlineSeconds of its template")
     .source("pkg/kubelet/active_deadline.go")
     .traces(&["active-deadline"])
     .examples(&[killed(
@@ -472,7 +473,7 @@ pub const TABLE: &[End] = &[
             taken_back: true,
             ..exit(Exit::Killed)
         }])
-        .description("its node would not have it any longer after its kubelet was started anew")
+        .description("its node rejected it after a kubelet restart")
         .source("pkg/kubelet/status/status_manager.go")
         .traces(&["no-longer-wanted"])
         .examples(&[Example {
@@ -487,7 +488,7 @@ pub const TABLE: &[End] = &[
             exit: Exit::Other,
             ..container(&["Unknown"])
         }])
-        .description("its node, or the container runtime there, was started anew; nobody saw how it ended")
+        .description("its node or container runtime was restarted; the exit status is unknown")
         .source("containerd internal/cri/server/helpers.go")
         .traces(&["node-rebooted"])
         .examples(&[exited(255, "Unknown")]),
@@ -496,7 +497,7 @@ pub const TABLE: &[End] = &[
             exit: Exit::Other,
             ..container(&["ContainerStatusUnknown"])
         }])
-        .description("its node does not know its container any more; nobody saw how it ended")
+        .description("its node lost track of its container; the exit status is unknown")
         .source("pkg/kubelet/status/status_manager.go, pkg/kubelet/container/runtime.go")
         .examples(&[exited(137, "ContainerStatusUnknown")
             .termination_message("The container could not be located when the pod was terminated")]),
@@ -507,7 +508,7 @@ pub const TABLE: &[End] = &[
         Told::StartFailed(""),
     )
     .patterns(&[container(&["StartError", "ContainerCannotRun"])])
-    .description("its command could not be started: the image lacks it, or it is no program")
+    .description("its command could not be started: it is missing from the image or not executable")
     .source("containerd internal/cri/server/helpers.go")
     .traces(&["command-not-executable", "command-not-found"])
     .examples(&[exited(128, "StartError")
@@ -543,7 +544,7 @@ pub const TABLE: &[End] = &[
             ..ANYTHING
         },
     ])
-    .description("another container of it failed, and check_all_containers is on")
+    .description("another of its containers failed, and check_all_containers is enabled")
     .source("pkg/kubelet/kubelet_pods.go")
     .examples(&[
         Example {
@@ -562,7 +563,7 @@ pub const TABLE: &[End] = &[
         Told::Completed("exited"),
     )
     .patterns(&[exit(Exit::Zero)])
-    .description("its main container ended with 0")
+    .description("its main container exited with code 0")
     .source("pkg/kubelet/kubelet_pods.go")
     .traces(&[
         "config-map-missing",
@@ -584,7 +585,7 @@ pub const TABLE: &[End] = &[
         Told::OomKilled,
     )
     .patterns(&[container(&["OOMKilled"])])
-    .description("it went over its memory limit, or a child of it did and it failed for that")
+    .description("it exceeded its memory limit, or failed because a child process did")
     .source("containerd internal/cri/server/helpers.go")
     .traces(&["oom-child-and-fails", "oom-main"])
     .examples(&[exited(137, "OOMKilled"), exited(5, "OOMKilled")]),
@@ -598,19 +599,20 @@ pub const TABLE: &[End] = &[
         ran: Some(false),
         ..exit(Exit::Killed)
     }])
-    .description("it was killed before it was seen running: so ends one whose postStart hook fails")
+    .description("it was killed before it was seen running, as happens when a postStart hook fails")
     .source("pkg/kubelet/kuberuntime/kuberuntime_container.go")
     .traces(&["post-start-fails"])
     .examples(&[EMPTY.main(137, "Error").ran(false)]),
     end("signal", When::Finished, By::Program, Told::AppFailed)
         .patterns(&[exit(Exit::Signal)])
-        .description("a signal ended it: the exit code less 128; with 137 a probe that failed, or somebody on its node, may have killed it")
+        .description("a signal terminated it (exit code minus 128); with 137, a failed probe or a process \
+             on its node may have killed it")
         .source("pkg/kubelet/kuberuntime/kuberuntime_manager.go")
         .traces(&["killed", "liveness", "signal", "startup-probe"])
         .examples(&[exited(139, "Error")]),
     end("failed", When::Finished, By::Program, Told::AppFailed)
         .patterns(&[exit(Exit::Other)])
-        .description("its main container ended with that exit code")
+        .description("its main container exited with a non-zero code")
         .source("pkg/kubelet/kubelet_pods.go")
         .traces(&[
             "container-restarts",
@@ -626,7 +628,7 @@ pub const TABLE: &[End] = &[
             ran: Some(true),
             ..ANYTHING
         }])
-        .description("it ran, and nothing is left that says how it ended")
+        .description("it ran, but its exit status is no longer available")
         .source("pkg/kubelet/kubelet_pods.go")
         .examples(&[pod_status(
             "NotFound",
@@ -639,7 +641,7 @@ pub const TABLE: &[End] = &[
         By::Template,
         Told::StartFailed(""),
     )
-    .description("no container of it ever started")
+    .description("none of its containers ever started")
     .source("pkg/kubelet/kubelet_pods.go")
     .examples(&[pod_status("ProviderFailed", "no such subnet").ran(false)]),
 ];

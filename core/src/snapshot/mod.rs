@@ -510,7 +510,7 @@ impl Snapshot {
         }
         match scan == *self {
             true => Ok(()),
-            false => Err(format!("{self:?}\nbut a scan gives {scan:?}")),
+            false => Err(format!("{self:?}\nbut a full scan gives {scan:?}")),
         }
     }
 }

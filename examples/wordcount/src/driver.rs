@@ -171,7 +171,7 @@ impl Driver {
                 eprintln!("{id} did not finish");
                 lock(&self.work).todo.push_front(part);
                 self.changed.notify_waiters();
-                let _ = self.handle.failed(id, "it did not finish");
+                let _ = self.handle.failed(id, "the worker did not finish its part");
                 return;
             };
             lock(&self.work).complete_part(&counts);

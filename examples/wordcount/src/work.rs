@@ -43,7 +43,7 @@ impl Work {
                 .metadata()
                 .map_err(|error| path_error(error.to_string()))?;
             if !metadata.is_file() {
-                return Err(path_error("this is no file".to_owned()));
+                return Err(path_error("not a regular file".to_owned()));
             }
             let file = Arc::new(path.clone());
             let parts = (0..metadata.len().div_ceil(PART_SIZE)).map(|nth| Part {

@@ -9,7 +9,11 @@ use std::{collections::HashMap, env, io, net::TcpStream};
 
 pub(crate) fn run() -> io::Result<()> {
     let required_env = |name: &str| {
-        let missing = || io::Error::other(format!("{name} is not set: the driver starts workers"));
+        let missing = || {
+            io::Error::other(format!(
+                "{name} is not set: workers must be started by the driver"
+            ))
+        };
         env::var(name).map_err(|_| missing())
     };
     let mut driver = TcpStream::connect(required_env("EVENKEEL_URL")?)?;

@@ -54,7 +54,7 @@ fn kill_one(driver: u32) -> bool {
 
 #[test]
 fn counts_are_correct_when_workers_are_killed() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a temporary directory");
     let path = dir.path().join("text");
     let text = text();
     fs::write(&path, &text).expect("written");
@@ -71,7 +71,7 @@ fn counts_are_correct_when_workers_are_killed() {
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
         .spawn();
-    let driver = driver.expect("it starts");
+    let driver = driver.expect("the driver starts");
     let id = driver.id();
     thread::spawn(move || {
         let mut remaining = 3;
@@ -80,12 +80,12 @@ fn counts_are_correct_when_workers_are_killed() {
             remaining -= u8::from(kill_one(id));
         }
     });
-    let output = driver.wait_with_output().expect("it ends");
+    let output = driver.wait_with_output().expect("the driver exits");
     let errors = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success(), "{errors}");
     assert!(
         errors.contains("lost"),
-        "nobody was killed in time: {errors}"
+        "no worker was killed in time: {errors}"
     );
     // The workers must have been lost because they were killed, not because they hung.
     assert!(!errors.contains("unhealthy"), "{errors}");

@@ -135,7 +135,7 @@ pub enum DisruptReason {
 #[serde(
     default,
     deny_unknown_fields,
-    expecting = "a map, as {registered: [1, 2]}"
+    expecting = "a map such as {registered: [1, 2]}"
 )]
 pub struct EngineKeys {
     pub registered: Vec<Id>,
@@ -154,7 +154,7 @@ pub struct EngineKeys {
 #[serde(
     default,
     deny_unknown_fields,
-    expecting = "a map, as {create: {1: ok}}"
+    expecting = "a map such as {create: {1: ok}}"
 )]
 pub struct AnswerKeys {
     pub create: ById<Reply>,
@@ -165,7 +165,10 @@ pub struct AnswerKeys {
 
 /// A claim in a `claims` step.
 #[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields, expecting = "a map, as {group: g, size: 10Gi}")]
+#[serde(
+    deny_unknown_fields,
+    expecting = "a map such as {group: g, size: 10Gi}"
+)]
 pub struct ClaimStep {
     /// Defaults to the file's only group.
     #[serde(default)]
@@ -185,7 +188,7 @@ pub struct ClaimStep {
 #[derive(Debug, Deserialize)]
 #[serde(
     deny_unknown_fields,
-    expecting = "a map, as {list: {\"1-1\": running}}"
+    expecting = "a map such as {list: {\"1-1\": running}}"
 )]
 pub struct CrashKeys {
     /// The pods in the first list that the next incarnation receives.
@@ -197,7 +200,7 @@ pub struct CrashKeys {
 #[serde(
     default,
     deny_unknown_fields,
-    expecting = "a map of what was done, as {create: [1, 2]}"
+    expecting = "a map of expected actions such as {create: [1, 2]}"
 )]
 pub struct Expect {
     pub create: Option<GroupedIds>,
@@ -230,7 +233,7 @@ pub struct Expect {
 #[serde(
     default,
     deny_unknown_fields,
-    expecting = "a map, as {counting: 2, unmet: [quota]}"
+    expecting = "a map such as {counting: 2, unmet: [quota]}"
 )]
 pub struct StateKeys {
     pub target: Option<u64>,

@@ -47,28 +47,27 @@ pub fn find_files(paths: &[PathBuf]) -> Result<Vec<PathBuf>, String> {
     let mut files = Vec::new();
     for path in paths {
         let describe_error = |error: io::Error| match error.kind() {
-            io::ErrorKind::NotFound if path.is_symlink() => format!(
-                "{}: this link leads nowhere; mend it, or remove it",
-                path.display()
-            ),
+            io::ErrorKind::NotFound if path.is_symlink() => {
+                format!("{}: broken symbolic link; fix or remove it", path.display())
+            }
             io::ErrorKind::NotFound => format!(
-                "{}: there is no such file or folder; check the path",
+                "{}: no such file or directory; check the path",
                 path.display()
             ),
-            _ => format!("{}: it can't be read: {error}", path.display()),
+            _ => format!("{}: cannot be read: {error}", path.display()),
         };
         if path.is_dir() {
             let before = files.len();
             collect(path, &mut files, &mut Vec::new()).map_err(describe_error)?;
             if files.len() == before {
                 return Err(format!(
-                    "{}: there is no .yaml file in this folder",
+                    "{}: directory contains no .yaml files",
                     path.display()
                 ));
             }
         } else {
             if !path.metadata().map_err(describe_error)?.is_file() {
-                return Err(format!("{}: this is no regular file", path.display()));
+                return Err(format!("{}: not a regular file", path.display()));
             }
             files.push(path.clone());
         }

@@ -124,7 +124,11 @@ impl<'a> Runner<'a> {
             mismatches,
         };
         let livelock_message = || {
-            vec!["the controller does not come to rest at this moment; a story can have some 20,000 executors, and no more".to_owned()]
+            vec![
+                "the controller did not converge without time advancing; note that scenarios \
+                 support at most about 20,000 executors"
+                    .to_owned(),
+            ]
         };
         let started = self.start(file.adopt.as_ref());
         match started {
@@ -307,7 +311,7 @@ impl<'a> Runner<'a> {
                 for (group, keys) in groups {
                     let status = self.harness.controller.status();
                     if !self.groups.contains(group) && !status.groups.contains_key(group) {
-                        let message = format!("there is no group {group}; check its name");
+                        let message = format!("unknown group {group}; check the group name");
                         return Err(self.step_error(index, "state", &message));
                     }
                     self.compare_state(group, keys, &mut mismatches);
@@ -366,7 +370,8 @@ impl<'a> Runner<'a> {
             [only] => Ok(only.clone()),
             _ => Err(StepError::File(Box::new(self.document.error(
                 path.clone(),
-                "the file has several groups, and this pod was not created before: write its group, as {running: {group: a}}",
+                "cannot infer this pod's group: the file has several groups and the pod was not \
+                 created earlier; specify it, for example {running: {group: a}}",
             )))),
         }
     }
@@ -386,7 +391,7 @@ impl<'a> Runner<'a> {
                 index,
                 key,
                 &format!(
-                    "revision: before {} is a step that is yet to come; name an earlier one",
+                    "revision: before {} refers to a later step; use an earlier step",
                     before.0
                 ),
             )
@@ -574,7 +579,8 @@ impl<'a> Runner<'a> {
             .find(|(_, action)| is_match(action));
         let Some((action, _)) = held else {
             return Err(self.step_error(index, "answer", &format!(
-                "no {kind} of {id} waits for an answer; was it asked for after replies: {{{kind}: silence}}?"
+                "no {kind} request for {id} is pending; it must be sent after the step replies: \
+                 {{{kind}: silence}}"
             )));
         };
         let action = *action;
@@ -610,7 +616,7 @@ impl<'a> Runner<'a> {
                     return Err(self.step_error(
                         index,
                         "claims",
-                        "the file has several groups; write the claim's group",
+                        "the file has several groups; specify the claim's group",
                     ));
                 }
             };

@@ -37,7 +37,7 @@ impl<'de> Deserialize<'de> for Id {
             type Value = Id;
 
             fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str("an executor, as 3, or \"1-3\" for one of incarnation 1")
+                f.write_str("an executor ID such as 3, or \"1-3\" for executor 3 of incarnation 1")
             }
 
             fn visit_u64<E: Error>(self, number: u64) -> Result<Id, E> {
@@ -49,7 +49,8 @@ impl<'de> Deserialize<'de> for Id {
                 let full = || text.parse().ok().map(Id::Full);
                 number.map(Id::Sequence).or_else(full).ok_or_else(|| {
                     E::custom(format_args!(
-                        "{text:?} is no executor; write its number, as 3, or \"1-3\" for one of incarnation 1"
+                        "{text:?} is not a valid executor ID; use a number such as 3, or \"1-3\" \
+                         for executor 3 of incarnation 1"
                     ))
                 })
             }
@@ -111,7 +112,7 @@ impl<'de> Deserialize<'de> for GroupedIds {
             type Value = GroupedIds;
 
             fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str("a list of executors, as [1, 2], or a map of such lists by group")
+                f.write_str("a list of executors such as [1, 2], or a map of such lists by group")
             }
 
             fn visit_seq<A: SeqAccess<'de>>(self, mut seq: A) -> Result<GroupedIds, A::Error> {
@@ -140,7 +141,11 @@ impl<'de> Deserialize<'de> for Ago {
         text.strip_suffix(" ago")
             .and_then(|span| Duration::parse(span.trim()).ok())
             .map(Self)
-            .ok_or_else(|| D::Error::custom(format_args!("{text:?} is no time; write 10s ago")))
+            .ok_or_else(|| {
+                D::Error::custom(format_args!(
+                    "{text:?} is not a valid time; use the form 10s ago"
+                ))
+            })
     }
 }
 
@@ -157,7 +162,8 @@ impl<'de> Deserialize<'de> for BeforeStep {
             .map(Self)
             .ok_or_else(|| {
                 D::Error::custom(format_args!(
-                    "{text:?} is no revision; write before 3, where 3 is a step, counted from 1"
+                    "{text:?} is not a valid revision; use the form before 3, where 3 is a step \
+                     number starting at 1"
                 ))
             })
     }
@@ -184,7 +190,9 @@ impl<'de> Visitor<'de> for ObservationsVisitor {
     type Value = Observations;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("pods, as {1: running}, or {started: 10s ago, revision: before 3, pods: {…}}")
+        f.write_str(
+            "pods such as {1: running}, or {started: 10s ago, revision: before 3, pods: {…}}",
+        )
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Observations, A::Error> {
@@ -231,7 +239,7 @@ pub enum PodPhase {
 #[serde(
     default,
     deny_unknown_fields,
-    expecting = "a map of what is said of the pod, as {exit_code: 1}"
+    expecting = "a map of pod details such as {exit_code: 1}"
 )]
 pub struct PodKeys {
     pub group: Option<Group>,
@@ -257,7 +265,7 @@ pub type Labels = BTreeMap<String, Option<String>>;
 
 /// A container's termination status.
 #[derive(Clone, Debug, Deserialize)]
-#[serde(deny_unknown_fields, expecting = "a map, as {exit_code: 1}")]
+#[serde(deny_unknown_fields, expecting = "a map such as {exit_code: 1}")]
 pub struct ExitKeys {
     pub exit_code: i32,
     #[serde(default)]
@@ -271,7 +279,7 @@ impl<'de> Deserialize<'de> for Pod {
             type Value = Pod;
 
             fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str("a pod, as running, or {failed: {exit_code: 1}}")
+                f.write_str("a pod state such as running, or {failed: {exit_code: 1}}")
             }
 
             fn visit_str<E: Error>(self, text: &str) -> Result<Pod, E> {
@@ -283,13 +291,14 @@ impl<'de> Deserialize<'de> for Pod {
             fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Pod, A::Error> {
                 let Some(phase) = map.next_key()? else {
                     return Err(A::Error::custom(
-                        "a pod needs a state, as {running: {node: a}}",
+                        "a pod needs a state such as {running: {node: a}}",
                     ));
                 };
                 let keys = map.next_value()?;
                 if let Some(second) = map.next_key::<String>()? {
                     return Err(A::Error::custom(format_args!(
-                        "a pod has one state; put {second} inside it, or leave it out"
+                        "a pod can have only one state; nest {second} inside the state or remove \
+                         it"
                     )));
                 }
                 Ok(Pod { phase, keys })
@@ -355,7 +364,7 @@ impl<'de> Deserialize<'de> for Reply {
         #[serde(
             default,
             deny_unknown_fields,
-            expecting = "a reply, as quota, {throttled: {retry_after: 5s}}, or {times: 2, with: quota}"
+            expecting = "a reply such as quota, {throttled: {retry_after: 5s}}, or {times: 2, with: quota}"
         )]
         struct Long {
             times: Option<u32>,
@@ -368,7 +377,8 @@ impl<'de> Deserialize<'de> for Reply {
 
             fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
                 f.write_str(
-                    "a reply, as quota, {throttled: {retry_after: 5s}}, or {times: 2, with: quota}",
+                    "a reply such as quota, {throttled: {retry_after: 5s}}, or {times: 2, with: \
+                     quota}",
                 )
             }
 
@@ -388,7 +398,8 @@ impl<'de> Deserialize<'de> for Reply {
                         ..Reply::plain(Answer::Throttled)
                     }),
                     _ => Err(A::Error::custom(
-                        "write {times: 2, with: quota}, or {throttled: {retry_after: 5s}}",
+                        "invalid reply; use the form {times: 2, with: quota}, or {throttled: \
+                         {retry_after: 5s}}",
                     )),
                 }
             }
@@ -402,7 +413,7 @@ impl<'de> Deserialize<'de> for Reply {
 #[serde(
     default,
     deny_unknown_fields,
-    expecting = "a map, as {create: quota, delete: ok}"
+    expecting = "a map such as {create: quota, delete: ok}"
 )]
 pub struct ReplyKeys {
     pub create: Option<Reply>,
@@ -427,7 +438,7 @@ impl<'de> Deserialize<'de> for CausePattern {
         #[serde(
             default,
             deny_unknown_fields,
-            expecting = "a map, as {exit_code: 1} or {reason: forbidden}"
+            expecting = "a map such as {exit_code: 1} or {reason: forbidden}"
         )]
         struct Detail {
             exit_code: Option<i32>,
@@ -438,7 +449,7 @@ impl<'de> Deserialize<'de> for CausePattern {
             type Value = CausePattern;
 
             fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str("a cause, as killed, or {app_failed: {exit_code: 1}}")
+                f.write_str("a cause such as killed, or {app_failed: {exit_code: 1}}")
             }
 
             fn visit_str<E: Error>(self, text: &str) -> Result<CausePattern, E> {
@@ -448,12 +459,12 @@ impl<'de> Deserialize<'de> for CausePattern {
             fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<CausePattern, A::Error> {
                 let Some((name, detail)) = map.next_entry::<String, Detail>()? else {
                     return Err(A::Error::custom(
-                        "write a cause, as {app_failed: {exit_code: 1}}",
+                        "expected a cause such as {app_failed: {exit_code: 1}}",
                     ));
                 };
                 if map.next_key::<String>()?.is_some() {
                     return Err(A::Error::custom(
-                        "an executor has one cause; keep one of them",
+                        "an executor can have only one cause; remove the others",
                     ));
                 }
                 Ok(CausePattern {
@@ -492,7 +503,7 @@ fn parse_cause_name<E: Error>(name: &str) -> Result<CausePattern, E> {
     if !CAUSES.contains(&name) {
         let all = CAUSES.join(", ");
         return Err(E::custom(format_args!(
-            "{name:?} is no cause; the causes are {all}"
+            "{name:?} is not a valid cause; expected one of {all}"
         )));
     }
     Ok(CausePattern {
@@ -530,7 +541,7 @@ impl<'de> Deserialize<'de> for Number {
             type Value = Number;
 
             fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str("a whole number, or an amount as 900Mi")
+                f.write_str("an integer or a quantity such as 900Mi")
             }
 
             fn visit_u64<E: Error>(self, number: u64) -> Result<Number, E> {

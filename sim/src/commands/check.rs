@@ -12,7 +12,9 @@ use std::{
 /// Arguments of `check`.
 #[derive(clap::Args)]
 #[command(
-    after_help = "EXAMPLES\n  evenkeel-sim check tests/scenarios\n  evenkeel-sim check --explain tests/scenarios/failing/halts-once.yaml\n\nEXIT CODES\n  0  all passed\n  1  one failed\n  2  usage, or a file that can't be read"
+    after_help = "EXAMPLES\n  evenkeel-sim check tests/scenarios\n  evenkeel-sim check --explain \
+         tests/scenarios/failing/halts-once.yaml\n\nEXIT CODES\n  0  all scenarios passed\n  1  a \
+         scenario failed\n  2  usage error or unreadable file"
 )]
 pub struct Args {
     /// Scenario files, or directories that contain them.
@@ -35,7 +37,7 @@ impl Args {
             // The reader closed the pipe, which is not an error.
             Err(error) if error.kind() == io::ErrorKind::BrokenPipe => ExitCode::SUCCESS,
             Err(error) => {
-                eprintln!("evenkeel-sim: the results can't be written: {error}");
+                eprintln!("evenkeel-sim: cannot write the results: {error}");
                 ExitCode::from(2)
             }
         }

@@ -21,7 +21,10 @@ use std::{
 /// Arguments of `explore`.
 #[derive(clap::Args)]
 #[command(
-    after_help = "EXAMPLES\n  evenkeel-sim explore\n  evenkeel-sim explore --targets 3 --faults 1 --crashes 1\n  evenkeel-sim explore --replay path.yaml\n\nEXIT CODES\n  0  no invariant was broken: nothing that can happen there breaks one\n  1  one was: the path that breaks it is written down\n  2  usage, or a file that is no path"
+    after_help = "EXAMPLES\n  evenkeel-sim explore\n  evenkeel-sim explore --targets 3 --faults 1 \
+         --crashes 1\n  evenkeel-sim explore --replay path.yaml\n\nEXIT CODES\n  0  no reachable \
+         state violates an invariant\n  1  an invariant was violated; the failing path is written \
+         to a file\n  2  usage error or invalid path file"
 )]
 pub struct Args {
     /// Sequence of targets. The fleet starts with the first, and may switch to the next at any
@@ -127,7 +130,7 @@ impl Args {
             super::Format::Json => self.write_json(&mut out, &counts, found.as_ref())?,
         }
         if stopped {
-            writeln!(out, "stopped before the end: there is more to see")?;
+            writeln!(out, "interrupted: the state space was not fully explored")?;
         }
         Ok(match (found, stopped) {
             (Some(_), _) => ExitCode::from(1),
@@ -153,7 +156,8 @@ impl Args {
         if let Some(found) = found {
             writeln!(
                 out,
-                "{} is broken: {}\n{} steps lead there, in {}; walk it again: evenkeel-sim explore --replay {}",
+                "{} violated: {}\nwrote a path of {} steps to {}; replay it with: evenkeel-sim \
+                 explore --replay {}",
                 found.violation.invariant,
                 found.violation.what,
                 found.path.choices.len(),
@@ -195,7 +199,7 @@ fn replay_path_file(file: &std::path::Path) -> io::Result<ExitCode> {
     }
     match &violation {
         Some(violation) => writeln!(out, "{violation}")?,
-        None => writeln!(out, "no invariant is broken")?,
+        None => writeln!(out, "no invariant was violated")?,
     }
     out.flush()?;
     Ok(ExitCode::from(u8::from(violation.is_some())))
@@ -229,7 +233,9 @@ impl Counts {
     fn line(&self) -> String {
         let seconds = self.elapsed.as_secs_f64().max(0.001);
         format!(
-            "{} states and {} steps in {seconds:.1} s ({:.0} steps a second), at most {} deep; {} steps ask for too many pods; {} states have no fault left, and {} were passed on the way to rest",
+            "{} states and {} steps in {seconds:.1} s ({:.0} steps/s), maximum depth {}; {} \
+             steps exceeded the pod limit; {} states had no faults left, and {} states were \
+             visited while checking convergence",
             self.states,
             self.steps,
             self.steps as f64 / seconds,

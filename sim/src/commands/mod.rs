@@ -81,7 +81,7 @@ fn write_file(path: &Path, description: &str, text: String) -> io::Result<()> {
         let path = path.display();
         io::Error::new(
             error.kind(),
-            format!("{path}: {description} can't be written: {error}"),
+            format!("{path}: cannot write {description}: {error}"),
         )
     })
 }

@@ -11,7 +11,9 @@ use std::{
 /// Arguments of `replay`.
 #[derive(clap::Args)]
 #[command(
-    after_help = "evenkeel-sim report makes a page of it, to look at in a browser.\n\nEXIT CODES\n  0  no invariant is broken\n  1  one is\n  2  usage, or a file that is no story, or one that comes to something else than it says"
+    after_help = "Use `evenkeel-sim report` to view the run as an HTML report.\n\nEXIT CODES\n  0  no \
+         invariant was violated\n  1  an invariant was violated\n  2  usage error, invalid test \
+         case file, or a result that differs from the one recorded in the file"
 )]
 pub struct Args {
     /// The test case file.
@@ -40,7 +42,7 @@ impl Args {
             }
             match &result.violation {
                 Some(violation) => writeln!(out, "{violation}")?,
-                None => writeln!(out, "no invariant is broken")?,
+                None => writeln!(out, "no invariant was violated")?,
             }
             let status = serde_json::to_string(&result.report.status).unwrap_or_default();
             writeln!(out, "status {status}")?;
@@ -49,7 +51,7 @@ impl Args {
         };
         match print() {
             Err(error) if error.kind() != io::ErrorKind::BrokenPipe => {
-                eprintln!("evenkeel-sim: the story can't be printed: {error}");
+                eprintln!("evenkeel-sim: cannot print the timeline: {error}");
                 return ExitCode::from(2);
             }
             _ => {}
@@ -62,7 +64,8 @@ impl Args {
             }
             (Some(expected), _) => {
                 eprintln!(
-                    "evenkeel-sim: {}: it says that {} is broken at {} ms; it is played differently by this version",
+                    "evenkeel-sim: {}: the file expects a violation of {} at {} ms, but this \
+                     version does not reproduce it",
                     self.file.display(),
                     expected.invariant,
                     expected.at.0

@@ -12,7 +12,12 @@ use std::{
 /// Arguments of `report`.
 #[derive(clap::Args)]
 #[command(
-    after_help = "EXAMPLES\n  evenkeel-sim report story.yaml\n  evenkeel-sim report flight.jsonl -o page.html\n\nThe page is one file that needs no network: open it in a browser.\n\nEXIT CODES\n  0  the page is written; no invariant is broken\n  1  the page is written; an invariant is broken\n  2  usage, or a file that is neither a story nor a flight record; or one that comes to something else than it says: then\n     the page is written, and says so"
+    after_help = "EXAMPLES\n  evenkeel-sim report story.yaml\n  evenkeel-sim report flight.jsonl -o \
+         page.html\n\nThe report is a single HTML file that works offline. Open it in a \
+         browser.\n\nEXIT CODES\n  0  the report was written; no invariant was violated\n  1  the \
+         report was written; an invariant was violated\n  2  usage error, or the file is neither \
+         a test case nor a flight record; also if the result differs from\n     the one recorded \
+         in the file, in which case the report is still written and shows the mismatch"
 )]
 pub struct Args {
     /// A test case written by `search`, or a flight record written by `evenkeel run --record`.
@@ -48,16 +53,18 @@ impl Args {
     fn render(&self) -> Result<Rendered, String> {
         let file = self.file.display();
         let opened = File::open(&self.file).map_err(|error| {
-            format!("{file}: can't be read: {error}; name a story file or a flight record")
+            format!(
+                "{file}: cannot read the file: {error}; specify a test case file or a flight \
+                 record"
+            )
         })?;
         let name = self.file.file_name().unwrap_or(self.file.as_os_str());
         let name = name.to_string_lossy();
         if shell::is_record(&self.file) {
             return render_flight_record(&self.file, &name, opened);
         }
-        let (case, expected) = TestCase::read(&self.file).map_err(|error| {
-            format!("{error}; a page is made of a story file or of a flight record")
-        })?;
+        let (case, expected) = TestCase::read(&self.file)
+            .map_err(|error| format!("{error}; expected a test case file or a flight record"))?;
         let (result, recorder) = play_recorded(&case);
         let page = pages::page(&name, &case, expected.as_ref(), &result, &recorder);
         let code = match page.verdict.standing {
@@ -77,9 +84,7 @@ fn render_flight_record(path: &Path, name: &str, opened: File) -> Result<Rendere
     let (page, truncated) = page::of_flight(name, BufReader::new(opened))
         .map_err(|error| format!("{file}: {error}"))?;
     if truncated {
-        eprintln!(
-            "evenkeel-sim: {file}: the record ends in the middle of a line, which is left out"
-        );
+        eprintln!("evenkeel-sim: {file}: ignoring the incomplete last line of the flight record");
     }
     let code = if page.verdict.standing == page::Standing::Differs {
         eprintln!("evenkeel-sim: {file}: {}", page.verdict.says);
@@ -93,7 +98,7 @@ fn render_flight_record(path: &Path, name: &str, opened: File) -> Result<Rendere
 fn write(rendered: &Rendered, output: &Path) -> Result<ExitCode, String> {
     let file = output.display();
     let written = rendered.page.write(output);
-    written.map_err(|error| format!("{file}: {error}; -o says where the page is written"))?;
+    written.map_err(|error| format!("{file}: {error}; use -o to choose the output file"))?;
     println!("{file}: {}", rendered.page.verdict.says);
     Ok(rendered.code)
 }

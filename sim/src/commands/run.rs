@@ -57,12 +57,12 @@ fn run(file: &Path, seed: Option<u64>, duration: Span, shutdown: bool) -> ExitCo
                 .err()
                 .filter(|e| e.kind() != std::io::ErrorKind::BrokenPipe);
             if let Some(error) = failed {
-                eprintln!("evenkeel-sim: the report can't be written: {error}");
+                eprintln!("evenkeel-sim: cannot write the report: {error}");
                 return ExitCode::from(2);
             }
         }
         Err(error) => {
-            eprintln!("evenkeel-sim: the report can't be written: {error}");
+            eprintln!("evenkeel-sim: cannot write the report: {error}");
             return ExitCode::from(2);
         }
     }

@@ -21,7 +21,10 @@ use std::{
 /// Arguments of `search`.
 #[derive(clap::Args)]
 #[command(
-    after_help = "EXAMPLES\n  evenkeel-sim search --seeds 0..10000\n  evenkeel-sim search --seeds 0..1000 --size middle --faults crash,reply-lost\n  evenkeel-sim search --faults list\n\nEXIT CODES\n  0  no invariant was broken\n  1  one was: the story that breaks it is written down\n  2  usage"
+    after_help = "EXAMPLES\n  evenkeel-sim search --seeds 0..10000\n  evenkeel-sim search --seeds 0..1000 \
+         --size middle --faults crash,reply-lost\n  evenkeel-sim search --faults list\n\nEXIT \
+         CODES\n  0  no invariant was violated\n  1  an invariant was violated; the failing test \
+         case is written to a file\n  2  usage error"
 )]
 pub struct Args {
     /// Range of seeds, excluding the end: `A..B`, or `N` for `0..N`.
@@ -59,8 +62,9 @@ pub struct Args {
 /// Parses a seed range of the form `A..B` or `N`.
 pub(super) fn parse_seeds(text: &str) -> Result<Range<u64>, String> {
     let number = |text: &str| {
-        text.parse::<u64>()
-            .map_err(|_| format!("{text:?} is no seed: seeds are whole numbers, as in 0..1000"))
+        text.parse::<u64>().map_err(|_| {
+            format!("invalid seed {text:?}; expected non-negative integers, as in 0..1000")
+        })
     };
     let (from, to) = match text.split_once("..") {
         Some((from, to)) => (number(from)?, number(to)?),
@@ -68,7 +72,7 @@ pub(super) fn parse_seeds(text: &str) -> Result<Range<u64>, String> {
     };
     if from >= to {
         return Err(format!(
-            "{text:?} has no seeds: the second number is to be the larger one"
+            "seed range {text:?} is empty; the end must be greater than the start"
         ));
     }
     Ok(from..to)
@@ -131,7 +135,7 @@ impl Args {
             }
         }
         if stopped {
-            writeln!(out, "stopped before the end")?;
+            writeln!(out, "interrupted before all seeds were run")?;
         }
         out.flush()?;
         Ok(match (&result.failure, stopped) {
@@ -150,7 +154,7 @@ impl Args {
         };
         let timeline = timeline::lines(&recorder, 60);
         let text = failure.case.write(Some(&expected), &timeline);
-        super::write_file(&self.story, "the story", text)
+        super::write_file(&self.story, "the test case", text)
     }
 
     fn write_text(
@@ -167,7 +171,8 @@ impl Args {
         let rates = Rates::new(progress, elapsed, search.jobs);
         writeln!(
             out,
-            "{} stories in {:.1} s: {:.0} stories, {:.0} inputs ({:.0} a core) and {:.0} virtual hours a second; digest {:032x}",
+            "{} test cases in {:.1} s: {:.0} cases/s, {:.0} inputs/s ({:.0} per core), {:.0} \
+             virtual hours/s; digest {:032x}",
             rates.cases,
             elapsed.as_secs_f64(),
             rates.cases_per_second,
@@ -180,7 +185,7 @@ impl Args {
         if self.table {
             writeln!(
                 out,
-                "{} pairs of fault and rule were not met",
+                "{} pairs of fault and rule were not covered",
                 uncovered.len()
             )?;
         }
@@ -188,7 +193,8 @@ impl Args {
             let violation = &failure.violation;
             writeln!(
                 out,
-                "seed {} breaks {} at {}.{:03} s: {}\n{} happenings are left of it, in {}; play it again: evenkeel-sim replay {}",
+                "seed {} violates {} at {}.{:03} s: {}\nwrote a test case with {} events to {}; \
+                 replay it with: evenkeel-sim replay {}",
                 failure.seed,
                 violation.invariant,
                 violation.at.0 / 1000,
@@ -240,7 +246,7 @@ fn uncovered_pairs(coverage: &Coverage) -> Vec<(Kind, Rule)> {
 }
 
 fn write_coverage_table(out: &mut impl Write, coverage: &Coverage) -> io::Result<()> {
-    write!(out, "{:<20} {:>9}", "fault", "struck")?;
+    write!(out, "{:<20} {:>9}", "fault", "injected")?;
     for rule in Rule::ALL {
         write!(out, " {:>8}", rule.name())?;
     }
@@ -302,12 +308,13 @@ fn show_progress(progress: &Arc<Progress>, seeds: u64) -> Option<ProgressLine> {
         let rate = done as f64 / elapsed.as_secs_f64();
         let seconds_remaining = (seeds - done) as f64 / rate.max(0.001);
         let stopping = if counters.stop.load(Ordering::Relaxed) {
-            " (stopping; once more to end at once)"
+            " (stopping; press Ctrl-C again to exit immediately)"
         } else {
             ""
         };
         format!(
-            "{done} of {seeds} stories, {rate:.0} a second, {seconds_remaining:.0} s left{stopping}"
+            "{done} of {seeds} test cases, {rate:.0}/s, {seconds_remaining:.0} s \
+             remaining{stopping}"
         )
     })
 }

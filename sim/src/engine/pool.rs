@@ -299,7 +299,7 @@ impl PoolEngine {
         let requests = || self.requests.iter();
         match step {
             Step::Start(_, executor) if self.hired.contains(executor) => {
-                Some(format!("{executor} is hired twice"))
+                Some(format!("executor {executor} was hired twice"))
             }
             Step::Start(hire, executor) => {
                 let Some(request) = self
@@ -307,7 +307,9 @@ impl PoolEngine {
                     .get(hire)
                     .filter(|request| request.unfilled > 0)
                 else {
-                    return Some(format!("{executor} is hired, and nobody asks for it"));
+                    return Some(format!(
+                        "executor {executor} was hired without an unfilled request"
+                    ));
                 };
                 let (name, limit) = USERS[request.user];
                 let same_user = requests().filter(|(_, other)| other.user == request.user);
@@ -315,9 +317,13 @@ impl PoolEngine {
                 let is_waiting =
                     |other: &Request| other.unfilled > 0 && USERS[other.user].1.is_none();
                 if limit.is_some_and(|limit| held as u64 >= limit) {
-                    Some(format!("{name} gets {executor} beyond the limit"))
+                    Some(format!(
+                        "user {name} got executor {executor} in excess of their limit"
+                    ))
                 } else if requests().any(|(id, other)| id < hire && is_waiting(other)) {
-                    Some(format!("{name} gets {executor} before an earlier request"))
+                    Some(format!(
+                        "user {name} got executor {executor} ahead of an earlier request"
+                    ))
                 } else {
                     None
                 }
@@ -328,7 +334,7 @@ impl PoolEngine {
                 let recently_disconnected =
                     recently_disconnected.is_some_and(|at| now < at.after(RETURN));
                 (is_held || recently_disconnected)
-                    .then(|| format!("{executor} is taken from its program"))
+                    .then(|| format!("executor {executor} was killed while a client still held it"))
             }
             _ => None,
         }
@@ -390,11 +396,13 @@ impl Engine for PoolEngine {
     fn waits_for(&self) -> Option<(&'static str, String)> {
         let (running, ready) = (self.running.len(), self.pool.ready());
         let message = if let Some(client) = self.clients.iter().flatten().next() {
-            format!("a program still waits: {client:?}")
+            format!("a client is still waiting: {client:?}")
         } else if let Some(executor) = self.running.intersection(&self.hired).next() {
-            format!("{executor} was hired, and runs on without its program")
+            format!("hired executor {executor} is still running without its client")
         } else if ready != running || self.pool.has_timers() {
-            format!("{ready} can be hired, of {running} that run")
+            format!(
+                "the pool has not settled: {ready} of {running} running executors are available"
+            )
         } else {
             return None;
         };

@@ -44,7 +44,7 @@ pub fn fingerprint(
             buffer,
         };
         if let Err(SerializeError(reason)) = value.serialize(&mut serializer) {
-            unreachable!("everything has a fingerprint: {reason}")
+            unreachable!("fingerprint serialization cannot fail: {reason}")
         }
         buffer.fill_placeholders();
         xxh3_128(&buffer.bytes)

@@ -139,7 +139,9 @@ impl ClusterAt<'_> {
             Action::MarkFinished { executor, uid } => self.mark_finished(*executor, uid),
             // The model has no claims or resizes.
             Action::Resize { .. } | Action::CreateClaim { .. } | Action::DeleteClaim { .. } => {
-                Outcome::Refused(Refusal::Invalid("there is no such thing here".into()))
+                Outcome::Refused(Refusal::Invalid(
+                    "not supported by the explorer's cluster model".into(),
+                ))
             }
         }
     }

@@ -28,7 +28,7 @@ impl State {
             iterations += 1;
             if iterations > MAX_INPUTS_PER_EVENT {
                 let message =
-                    format!("{MAX_INPUTS_PER_EVENT} inputs at one moment: it turns in circles");
+                    format!("livelock: {MAX_INPUTS_PER_EVENT} inputs without time advancing");
                 return self.checker.report_violation(self.now, "S6", message);
             }
             let (process, at) = (self.process, self.now);

@@ -48,7 +48,7 @@ impl ConvergingStates {
                 break;
             }
             if step > MAX_STEPS {
-                state.report_no_convergence(format!("{MAX_STEPS} steps lead to no rest"));
+                state.report_no_convergence(format!("did not converge within {MAX_STEPS} steps"));
                 break;
             }
             visited.insert(fingerprint, step);

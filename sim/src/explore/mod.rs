@@ -86,7 +86,7 @@ impl Scope {
     /// Returns a message if there are no targets or a target is too large.
     pub fn validate(&self) -> Result<(), String> {
         if self.targets.is_empty() {
-            return Err("targets: at least one is needed, as in 2,1".to_owned());
+            return Err("targets: at least one target is required, for example 2,1".to_owned());
         }
         if let Some(target) = self
             .targets
@@ -94,7 +94,7 @@ impl Scope {
             .find(|target| **target > Self::MAX_TARGET)
         {
             return Err(format!(
-                "targets: {target} is more than {}: a world of so many can't be explored",
+                "targets: {target} exceeds the maximum of {}; the state space would be too large",
                 Self::MAX_TARGET
             ));
         }

@@ -66,7 +66,8 @@ pub(super) fn shrink(scope: &Arc<Scope>, path: Vec<Choice>) -> (Vec<Choice>, Vio
     let not_reproduced = || Violation {
         invariant: "L1",
         at: Time(0),
-        what: "the path does not lead there a second time: the controller is not deterministic"
+        what: "replaying the path did not reproduce the violation: the controller is not \
+             deterministic"
             .to_owned(),
     };
     let (mut best, mut violation) =
@@ -113,7 +114,7 @@ impl Path {
             serde_saphyr::from_str(text).map_err(|error| PathError(first_line(&error)))?;
         if file.format != FORMAT {
             return Err(PathError(format!(
-                "format: {} is written by another version; this one reads {FORMAT}",
+                "format: {} is not supported; this version reads format {FORMAT}",
                 file.format
             )));
         }
@@ -129,11 +130,12 @@ impl Path {
     pub fn write(&self, violation: &Violation, timeline: &[String]) -> String {
         let scope = serde_json::to_string(&self.scope).unwrap_or_default();
         let mut text = String::from(
-            "# A path of evenkeel-sim explore. Walk it: evenkeel-sim explore --replay FILE\n",
+            "# A path found by evenkeel-sim explore. To replay it: evenkeel-sim explore --replay \
+             FILE\n",
         );
         let _ = writeln!(
             text,
-            "# It breaks {}: {}",
+            "# Violates {}: {}",
             violation.invariant, violation.what
         );
         let _ = writeln!(text, "format: {FORMAT}\nscope: {scope}\npath:");
@@ -141,7 +143,7 @@ impl Path {
             let choice = serde_json::to_string(choice).unwrap_or_default();
             let _ = writeln!(text, "  - {choice}");
         }
-        text.push_str("# How it went, in milliseconds of the world's clock:\n");
+        text.push_str("# Timeline, in milliseconds of simulated time:\n");
         for line in timeline {
             let _ = writeln!(text, "# {line}");
         }

@@ -149,7 +149,7 @@ impl State {
                 return;
             }
         }
-        let message = format!("{MAX_INPUTS_PER_EVENT} answers at one moment: it turns in circles");
+        let message = format!("livelock: {MAX_INPUTS_PER_EVENT} responses without time advancing");
         self.checker.report_violation(self.now, "S6", message);
     }
 

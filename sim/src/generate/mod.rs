@@ -68,7 +68,7 @@ impl FromStr for Size {
 
     fn from_str(text: &str) -> Result<Self, String> {
         let found = Self::ALL.into_iter().find(|size| size.name() == text);
-        found.ok_or_else(|| format!("{text:?} is no size: small, middle or large"))
+        found.ok_or_else(|| format!("invalid size {text:?}; expected small, middle or large"))
     }
 }
 

@@ -73,7 +73,8 @@ impl Invariant for ApiBudget {
                     };
                     if too_soon {
                         return violated(format!(
-                            "{name} of {executor} is repeated after {} ms, having failed {} times",
+                            "{name} of executor {executor} was retried after only {} ms, \
+                             following {} failures",
                             now.since(at).0,
                             failed.count
                         ));
@@ -83,7 +84,8 @@ impl Invariant for ApiBudget {
                     && record.resized == Some(*memory)
                 {
                     return violated(format!(
-                        "{executor} is given the same memory again, though that was answered done"
+                        "executor {executor} was resized to the same memory again after a \
+                         successful resize"
                     ));
                 }
                 if record.completed_writes.contains(&(name, uid_of(action)))
@@ -91,7 +93,7 @@ impl Invariant for ApiBudget {
                     && !record.is_out_of_view(action)
                 {
                     return violated(format!(
-                        "{name} of {executor} is repeated, though it was answered done"
+                        "{name} of executor {executor} was repeated after it had succeeded"
                     ));
                 }
                 Ok(())
@@ -124,7 +126,7 @@ impl Invariant for ApiBudget {
         let minutes = converged.stable_for.0 / 60_000;
         if converged.is_quiet && !self.writes.is_empty() {
             return violated(format!(
-                "at rest for {minutes} minutes, it wrote: {:?}",
+                "the controller made writes during {minutes} minutes after convergence: {:?}",
                 self.writes
             ));
         }
@@ -132,7 +134,8 @@ impl Invariant for ApiBudget {
         let expected = interval.map_or(0, |interval| converged.stable_for.0 / interval.0.max(1));
         if self.lists > expected + EXTRA_REQUESTS {
             return violated(format!(
-                "at rest for {minutes} minutes, it listed {} times, where {expected} were due",
+                "in {minutes} minutes after convergence, the controller listed {} times; \
+                 expected {expected}",
                 self.lists
             ));
         }
@@ -140,7 +143,7 @@ impl Invariant for ApiBudget {
         let max_watches = minutes / 4 + EXTRA_REQUESTS;
         if self.watches > max_watches {
             return violated(format!(
-                "at rest for {minutes} minutes, it opened {} watches",
+                "in {minutes} minutes after convergence, the controller opened {} watches",
                 self.watches
             ));
         }

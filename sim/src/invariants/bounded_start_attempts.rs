@@ -85,7 +85,7 @@ impl Invariant for BoundedStartAttempts {
             });
             if attempts > 2 * (probes + before_backoff) + 4 || !within_budget {
                 return violated(format!(
-                    "group {group} can never start, and was tried {attempts} times in {} s",
+                    "group {group} can never start, but had {attempts} creates in {} s",
                     elapsed / 1000
                 ));
             }
@@ -106,7 +106,7 @@ impl Invariant for BoundedStartAttempts {
             ];
             if !reasons.iter().any(|reason| status.short_for(*reason) > 0) {
                 return violated(format!(
-                    "group {group} can never start, and the status says only {:?}",
+                    "group {group} can never start, but the status only gives these reasons: {:?}",
                     status.unmet
                 ));
             }

@@ -42,7 +42,10 @@ impl Invariant for BoundedState {
             .map(|(id, _)| id.to_string())
             .collect();
         if !leaked.is_empty() {
-            return violated(format!("at rest it still remembers {}", leaked.join(", ")));
+            return violated(format!(
+                "after convergence, the controller still has records of removed executors: {}",
+                leaked.join(", ")
+            ));
         }
         Ok(())
     }

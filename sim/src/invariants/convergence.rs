@@ -21,7 +21,7 @@ pub fn unconverged_reason(
 ) -> Option<String> {
     let model = ground_truth.processes.get(&converged.process)?;
     if !model.has_desired_state {
-        return Some("the engine has not said what it wants".to_owned());
+        return Some("the engine has not sent the desired state".to_owned());
     }
     let mut live: BTreeMap<&Group, u64> = BTreeMap::new();
     let mut pending_upgrade = None;
@@ -58,7 +58,10 @@ pub fn unconverged_reason(
         if group_config.replace_fallbacks
             && fallbacks.any(|fallback| view.labels.template == Some(fallback.template))
         {
-            pending_upgrade = Some(format!("{} is to be replaced by a better one", view.name));
+            pending_upgrade = Some(format!(
+                "{} uses a fallback template and has not been replaced yet",
+                view.name
+            ));
         }
         *live.entry(group).or_default() += 1;
     }
@@ -68,8 +71,9 @@ pub fn unconverged_reason(
     let suspended = groups.any(|group| group.unmet.contains_key(&Unmet::Suspended));
     if ground_truth.config.costs.max_idle.is_some() && suspended && !model.suspended {
         let first_live = live.into_iter().next();
-        return first_live
-            .map(|(group, live)| format!("it is asleep, and group {group} has {live}"));
+        return first_live.map(|(group, live)| {
+            format!("the fleet is suspended as idle, but group {group} has {live} live executors")
+        });
     }
     let desired = model
         .groups
@@ -97,7 +101,8 @@ pub fn unconverged_reason(
     // executor is released for that.
     if total_target > limit && live_total < limit {
         return Some(format!(
-            "there are {live_total}, of {total_target} wanted and at most {limit}"
+            "only {live_total} executors are live, with a total target of {total_target} and a \
+             limit of {limit}"
         ));
     }
     for (group, spec) in desired {
@@ -107,16 +112,21 @@ pub fn unconverged_reason(
             group_status.is_some_and(|group_status| group_status.short_for(Unmet::Halted) > 0);
         let excused_by_halt = is_halted && !converged.broken_groups.is_empty();
         if live > spec.target || (live < spec.target && total_target <= limit && !excused_by_halt) {
-            return Some(format!("group {group} has {live} of {}", spec.target));
+            return Some(format!(
+                "group {group} has {live} live executors, but its target is {}",
+                spec.target
+            ));
         }
         if group_status.is_some_and(|group_status| {
             group_status.rolling > 0 && total_target + group_status.rolling <= limit
         }) {
-            return Some(format!("group {group} is being rolled"));
+            return Some(format!("group {group} has a rollout in progress"));
         }
     }
     if let Some((group, live)) = live.into_iter().next() {
-        return Some(format!("group {group} is not wanted, and has {live}"));
+        return Some(format!(
+            "group {group} is not in the desired state, but has {live} live executors"
+        ));
     }
     let rolling: u64 = status.groups.values().map(|group| group.rolling).sum();
     if converged.broken_groups.is_empty() && total_target + rolling <= limit && !status.at_target {
@@ -126,7 +136,8 @@ pub fn unconverged_reason(
             .map(|(id, _)| id.to_string())
             .collect();
         return Some(format!(
-            "all is as wanted, and the status says it is not; writes are open of {open:?}"
+            "the fleet is at its target, but the status disagrees; executors with open writes: \
+             {open:?}"
         ));
     }
     None

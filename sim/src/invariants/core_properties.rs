@@ -82,7 +82,9 @@ impl Invariant for CoreProperties {
                 let same = prediction.outputs.get(prediction.outputs_seen) == Some(output);
                 prediction.outputs_seen += 1;
                 if !same {
-                    return violated(format!("a copy of the controller does not say {output:?}"));
+                    return violated(format!(
+                        "a restored copy of the controller did not produce {output:?}"
+                    ));
                 }
             }
             Fact::InputHandled {
@@ -96,7 +98,9 @@ impl Invariant for CoreProperties {
                 self.prediction = None;
                 if !same {
                     return violated(
-                        "a copy of the controller says more, or stands otherwise".to_owned(),
+                        "a restored copy of the controller produced extra outputs or ended in a \
+                         different state"
+                            .to_owned(),
                     );
                 }
                 return result;

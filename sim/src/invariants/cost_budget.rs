@@ -145,7 +145,7 @@ impl Invariant for CostBudget {
                     && (at <= now) != (predicted <= now)
                 {
                     return violated(format!(
-                        "all was to be used up at {} ms, and is so at {} ms",
+                        "the budget was predicted to run out at {} ms, but now runs out at {} ms",
                         predicted.0, at.0
                     ));
                 }
@@ -165,7 +165,8 @@ impl Invariant for CostBudget {
                 let [lower, _] = self.usage(ground_truth);
                 if !is_retry && lower.exhausts(&config.costs) {
                     return violated(format!(
-                        "{executor} is made, though all is used up: {lower:?}"
+                        "executor {executor} was created although the budget is exhausted: \
+                         {lower:?}"
                     ));
                 }
             }
@@ -186,7 +187,7 @@ impl Invariant for CostBudget {
             && !upper.exhausts(costs)
         {
             return violated(format!(
-                "no more are made, though that much is left: {upper:?}"
+                "creates stopped although the budget is not exhausted; usage is at most {upper:?}"
             ));
         }
         Ok(())

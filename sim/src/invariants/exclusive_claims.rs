@@ -106,7 +106,7 @@ impl Invariant for ExclusiveClaims {
                 continue;
             }
             return violated(format!(
-                "{} and {} both use {claim}",
+                "pods {} and {} both use claim {claim}",
                 other.view.name, view.name
             ));
         }
@@ -125,7 +125,7 @@ impl Invariant for ExclusiveClaims {
             .filter(|pod| pod.is_alive() && pod.is_in_view());
         for claim in live.flat_map(|pod| &pod.view.claims) {
             if !held.insert(claim) {
-                return violated(format!("at rest, several pods use {claim}"));
+                return violated(format!("several pods use claim {claim} after convergence"));
             }
         }
         Ok(())
@@ -160,7 +160,8 @@ impl ExclusiveClaims {
                 };
                 if running_pod.is_some_and(|pod| pod.view.claims.iter().all(is_exclusive)) {
                     return violated(format!(
-                        "{executor} runs, and is deleted for a claim that nobody else was given"
+                        "running executor {executor} was deleted because of a claim that no \
+                         other executor was assigned"
                     ));
                 }
                 Ok(())

@@ -37,7 +37,7 @@ impl Invariant for ExecutorLimit {
                     },
                 ..
             } if at > not_after => violated(format!(
-                "{action:?} is decided at {at:?}, and is not to begin after {not_after:?}"
+                "{action:?} was issued at {at:?}, after its deadline of {not_after:?}"
             )),
             Fact::Output {
                 process,
@@ -106,7 +106,8 @@ fn check_group_limit(ground_truth: &GroundTruth, model: &ControllerModel, group:
     };
     if live + in_flight + 1 > target.saturating_add(surge) {
         return violated(format!(
-            "group {group}: one more is asked for, with {live} alive and {in_flight} under way of {target} wanted"
+            "group {group}: a create was issued with {live} executors alive and {in_flight} \
+             creates in flight, but the target is {target}"
         ));
     }
     Ok(())
@@ -144,7 +145,8 @@ fn check_fleet_limit(ground_truth: &GroundTruth, model: &ControllerModel) -> Res
     let in_flight = ground_truth.creates_in_flight(model).count() as u64;
     if existing + in_flight + 1 > limit {
         return violated(format!(
-            "one more is asked for, with {existing} in the cluster and {in_flight} under way of at most {limit}"
+            "a create was issued with {existing} pods in the cluster and {in_flight} creates in \
+             flight, but the fleet's limit is {limit}"
         ));
     }
     Ok(())
@@ -165,7 +167,7 @@ fn check_lease_held(
         .map(|request| &request.action);
     let holds_lease = model.held_until.is_some_and(|until| at <= until);
     if !holds_lease {
-        return violated(format!("{request:?} is begun without the lease"));
+        return violated(format!("{request:?} was sent without holding the lease"));
     }
     let others = ground_truth
         .processes
@@ -178,7 +180,7 @@ fn check_lease_held(
             .is_some_and(|until| other_now.0 <= until.0);
         if other_holds_lease && other_model.incarnation > model.incarnation {
             return violated(format!(
-                "{request:?} is begun while process {other} holds the lease, as incarnation {}",
+                "{request:?} was sent while process {other} held the lease as incarnation {}",
                 other_model.incarnation
             ));
         }

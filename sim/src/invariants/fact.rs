@@ -97,7 +97,10 @@ pub enum Fact<'a> {
 
 /// The variants of [`Fact`] without their data. Invariants use them to subscribe to facts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[allow(missing_docs, reason = "named as the facts")]
+#[allow(
+    missing_docs,
+    reason = "each variant is documented by the matching `Fact`"
+)]
 #[repr(u8)]
 pub enum FactKind {
     ProcessStarted,

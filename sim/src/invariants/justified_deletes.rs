@@ -50,7 +50,7 @@ impl Invariant for JustifiedDeletes {
                 let record = ground_truth.executor_record(*process, *executor);
                 if uid.is_none() && record.is_some_and(|record| record.uid.is_some()) {
                     return violated(format!(
-                        "{executor} is deleted by name, though its UID is known"
+                        "executor {executor} was deleted by name although its UID is known"
                     ));
                 }
                 let pod = ground_truth
@@ -63,7 +63,9 @@ impl Invariant for JustifiedDeletes {
                 }
                 check_not_needed(ground_truth, *process, *executor, *rule)?;
                 if is_still_draining(ground_truth, *process, *executor, *rule) {
-                    return violated(format!("{executor} is deleted while the engine drains it"));
+                    return violated(format!(
+                        "executor {executor} was deleted while the engine was still draining it"
+                    ));
                 }
                 // Once a drain is requested, the executor is removed even if the reason no longer
                 // applies (SHRINK-4).
@@ -71,7 +73,7 @@ impl Invariant for JustifiedDeletes {
                 let drain_continues = drained && *rule == Why::Shrink4;
                 if !drain_continues && !has_reason(ground_truth, *process, *executor, *rule) {
                     return violated(format!(
-                        "{executor} is deleted by {}, and nothing that was told gives it reason to",
+                        "executor {executor} was deleted under rule {}, but no input justifies it",
                         rule.rule()
                     ));
                 }
@@ -90,7 +92,7 @@ impl Invariant for JustifiedDeletes {
                 check_not_needed(ground_truth, *process, *executor, *rule)?;
                 if !has_reason(ground_truth, *process, *executor, *rule) {
                     return violated(format!(
-                        "{executor} is drained by {}, and nothing that was told gives it reason to",
+                        "executor {executor} was drained under rule {}, but no input justifies it",
                         rule.rule()
                     ));
                 }
@@ -120,7 +122,9 @@ impl Invariant for JustifiedDeletes {
                 let has_no_fallback =
                     group.is_none_or(|group| ground_truth.config.group(group).fallbacks.is_empty());
                 if is_waiting && has_no_fallback && *rule == Why::Grow6 {
-                    return violated(format!("{executor} waits for a node, and is given up"));
+                    return violated(format!(
+                        "executor {executor} was deleted although it was only waiting for a node"
+                    ));
                 }
                 let is_running = pod.is_some_and(ActualPod::is_running);
                 // Without an engine, lowering the target also removes running executors.
@@ -130,7 +134,8 @@ impl Invariant for JustifiedDeletes {
                 let allowed = ground_truth.config.engine == EngineMode::None || refused;
                 if is_running && *rule == Why::Shrink1 && !allowed {
                     return violated(format!(
-                        "{executor} runs, and is deleted as one that does not"
+                        "executor {executor} is running, but was deleted as not yet running \
+                         (SHRINK-1)"
                     ));
                 }
                 Ok(())
@@ -151,7 +156,8 @@ impl Invariant for JustifiedDeletes {
                 });
                 if should_be_refused && ground_truth.config.engine == EngineMode::Registering {
                     return violated(format!(
-                        "{executor} is to be deleted, registers, and is not refused"
+                        "executor {executor} registered while marked for deletion, but was not \
+                         refused"
                     ));
                 }
                 Ok(())
@@ -224,7 +230,8 @@ fn check_not_needed(
         .any(|id| !ground_truth.ids.contains_key(id));
     if !has_foreign_pods {
         return violated(format!(
-            "{executor} is let go by {}, which leaves {remaining} of {target} wanted in group {}",
+            "removing executor {executor} under rule {} leaves {remaining} executors for a \
+             target of {target} in group {}",
             rule.rule(),
             record.group
         ));

@@ -41,7 +41,7 @@ impl Invariant for LabelsAndOwner {
         for (key, value) in expected {
             if label(key) != Some(&value) {
                 return violated(format!(
-                    "{executor} is made with label {key}: {:?}",
+                    "executor {executor} was created with a wrong value for label {key}: {:?}",
                     label(key)
                 ));
             }
@@ -54,7 +54,7 @@ impl Invariant for LabelsAndOwner {
             .collect();
         if owners != owner.iter().copied().collect::<Vec<_>>() {
             return violated(format!(
-                "{executor} is made with the owners {owners:?}, not {owner:?}"
+                "executor {executor} was created with owners {owners:?}; expected {owner:?}"
             ));
         }
         Ok(())

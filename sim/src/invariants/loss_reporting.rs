@@ -52,7 +52,8 @@ impl Invariant for LossReporting {
         let transient = maybe_record.is_some_and(|record| !record.rejected);
         if matches!(cause, Cause::CreateRejected { .. }) && transient {
             return violated(format!(
-                "{executor} is told {cause:?}, and nothing was refused for good"
+                "executor {executor} was reported as {cause:?}, but no create was rejected \
+                 permanently"
             ));
         }
         if *cause == Cause::DeletedByOther
@@ -69,17 +70,19 @@ impl Invariant for LossReporting {
             })
         {
             return violated(format!(
-                "{executor} is told deleted by others, and this controller deleted it"
+                "executor {executor} was reported as deleted by another client, but this \
+                 controller deleted it"
             ));
         }
         let Some(record) = maybe_record else {
             return violated(format!(
-                "{executor} is told lost, and nobody ever spoke of it"
+                "executor {executor} was reported lost, but never appeared in any earlier input \
+                 or output"
             ));
         };
         if let Some(previous) = &record.lost {
             return violated(format!(
-                "{executor} is told lost twice: {previous:?}, then {cause:?}"
+                "executor {executor} was reported lost twice: {previous:?}, then {cause:?}"
             ));
         }
         let pod = ground_truth
@@ -104,7 +107,7 @@ impl Invariant for LossReporting {
             && *cause != Cause::Missing
         {
             return violated(format!(
-                "{executor} is told lost ({}), and lives",
+                "executor {executor} was reported lost ({}), but is still alive",
                 cause.name()
             ));
         }
@@ -127,7 +130,8 @@ impl Invariant for LossReporting {
                 };
                 if !cause_matches {
                     return violated(format!(
-                        "{executor} was shown to have failed with exit code {exit_code}, and is told {cause:?}"
+                        "executor {executor} was observed to fail with exit code {exit_code}, \
+                         but was reported as {cause:?}"
                     ));
                 }
             }
@@ -138,7 +142,8 @@ impl Invariant for LossReporting {
                     && matches!(cause, Cause::AppFailed { .. } | Cause::OomKilled) =>
             {
                 return violated(format!(
-                    "{executor} was shown to have ended well, and is told {cause:?}"
+                    "executor {executor} was observed to exit successfully, but was reported as \
+                     {cause:?}"
                 ));
             }
             Some(End::Voluntary) => {
@@ -155,7 +160,8 @@ impl Invariant for LossReporting {
                 let queue_timeout = matches!(cause, Cause::StartFailed { reason } if **reason == *"PodsReadyTimeout");
                 if blamed && !deleted_by_controller && !queue_timeout {
                     return violated(format!(
-                        "{executor} was put out or deleted, and is told {cause:?}, which is charged to it"
+                        "executor {executor} was evicted or deleted, but was reported as \
+                         {cause:?}, which counts as a failure"
                     ));
                 }
             }
@@ -174,7 +180,8 @@ impl Invariant for LossReporting {
             && matches!(cause, Cause::AppFailed { .. } | Cause::OomKilled)
         {
             return violated(format!(
-                "{executor} was put out or deleted, and is told {cause:?}, which is charged to it"
+                "executor {executor} was evicted or deleted, but was reported as {cause:?}, \
+                 which counts as a failure"
             ));
         }
         Ok(())
@@ -202,7 +209,8 @@ impl Invariant for LossReporting {
             });
             if unreported && converged.is_quiet {
                 return violated(format!(
-                    "{executor} was told started, has ended ({end:?}), and nobody was told"
+                    "executor {executor} was reported as started and has terminated ({end:?}), \
+                     but was never reported lost"
                 ));
             }
         }
@@ -235,7 +243,8 @@ fn check_failure_count(ground_truth: &GroundTruth, process: u32, status: &Status
     let limit = model.failures + unreported.count() as u64;
     if counted > limit {
         return violated(format!(
-            "{counted} failures are counted, of {limit} that were told"
+            "the status counts {counted} failures, but at most {limit} were reported or are \
+             about to be"
         ));
     }
     Ok(())

@@ -144,7 +144,8 @@ impl Invariant for MemoryAfterOom {
                     && memory.limit < minimum
                 {
                     return violated(format!(
-                        "{executor} was made with {} bytes of memory, after one with as much had run out: it was to have {minimum}",
+                        "executor {executor} was created with {} bytes of memory after an OOM \
+                         kill, but should have at least {minimum}",
                         memory.limit
                     ));
                 }

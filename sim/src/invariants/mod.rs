@@ -128,7 +128,7 @@ impl std::fmt::Display for Violation {
             at,
             what,
         } = self;
-        write!(f, "{invariant} is broken at {} ms: {what}", at.0)
+        write!(f, "{invariant} violated at {} ms: {what}", at.0)
     }
 }
 
@@ -309,8 +309,8 @@ fn all_invariants() -> Vec<Box<dyn Invariant>> {
 
 impl std::fmt::Debug for Checker {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Judge")
-            .field("truth", &self.ground_truth)
+        f.debug_struct("Checker")
+            .field("ground_truth", &self.ground_truth)
             .field("violation", &self.violation)
             .finish_non_exhaustive()
     }

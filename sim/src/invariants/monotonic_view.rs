@@ -47,12 +47,13 @@ impl Invariant for MonotonicView {
                     if executor_of(output) == Some(*executor) =>
                 {
                     violated(format!(
-                        "{executor} is shown at revision {revision}, older than before, and that leads to {output:?}"
+                        "a stale event for executor {executor} at revision {revision} caused \
+                         {output:?}"
                     ))
                 }
                 (Some(StaleInput::List(revision)), Output::Notice(Notice::Lost { .. })) => {
                     violated(format!(
-                        "a listing of revision {revision}, older than the last one, leads to {output:?}"
+                        "a stale list at revision {revision} caused {output:?}"
                     ))
                 }
                 _ => Ok(()),

@@ -45,11 +45,11 @@ impl Invariant for NoLeakedPods {
                 continue;
             }
             if pod.finished || view.deleting.is_some() {
-                return violated(format!("{} ended, and is still there", view.name));
+                return violated(format!("pod {} has terminated but still exists", view.name));
             }
             if !model.groups.contains_key(group) {
                 return violated(format!(
-                    "{} is of group {group}, which is not wanted",
+                    "pod {} belongs to group {group}, which is not in the desired state",
                     view.name
                 ));
             }

@@ -40,7 +40,8 @@ impl Invariant for NoPhantomExecutors {
             let reported: u64 = status.by_class.values().sum();
             if reported > actual {
                 return violated(format!(
-                    "group {group}: the status says {reported}, and there are {actual}"
+                    "group {group}: the status reports {reported} executors, but only {actual} \
+                     pods exist"
                 ));
             }
         }

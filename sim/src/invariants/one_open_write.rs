@@ -34,7 +34,7 @@ impl Invariant for OneOpenWrite {
         };
         if record.open_writes > 0 {
             return violated(format!(
-                "{action:?} is begun while another write of {executor} has no answer"
+                "{action:?} was issued while another write for executor {executor} had no response"
             ));
         }
         // If a list omitted the pod, the controller considered it gone and closed its open write.
@@ -44,7 +44,8 @@ impl Invariant for OneOpenWrite {
         let hidden = pod.is_some_and(|pod| pod.was_out_of_view);
         if let Some(revision) = record.awaited_revision.filter(|_| !hidden) {
             return violated(format!(
-                "{action:?} is begun before the view has {executor} at revision {revision}, where its last write took effect"
+                "{action:?} was issued before executor {executor} was observed at revision \
+                 {revision}, the revision of its last write"
             ));
         }
         Ok(())

@@ -71,12 +71,13 @@ impl Invariant for PendingLimit {
         }
         if group_limit.is_some_and(|limit| group_pending > limit) {
             return violated(format!(
-                "group {group}: {group_pending} pending, of at most {group_limit:?}"
+                "group {group} has {group_pending} pending executors, but its limit is \
+                 {group_limit:?}"
             ));
         }
         if fleet_limit.is_some_and(|limit| fleet_pending > limit) {
             return violated(format!(
-                "{fleet_pending} pending, of at most {fleet_limit:?}"
+                "the fleet has {fleet_pending} pending executors, but its limit is {fleet_limit:?}"
             ));
         }
         Ok(())

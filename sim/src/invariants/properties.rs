@@ -39,7 +39,10 @@ fn check_settled(controller: &Controller, snapshot: &Snapshot) -> Result {
     if plan.is_settled() {
         return Ok(());
     }
-    violated(format!("at {:?} there is more: {plan:?}", snapshot.now()))
+    violated(format!(
+        "the plan is not settled at {:?}: {plan:?}",
+        snapshot.now()
+    ))
 }
 
 fn snapshot_after(controller: &Controller, at: Time, input: &Input) -> Snapshot {
@@ -100,7 +103,7 @@ fn check_idempotent(controller: &Controller, last_input: &Input) -> Result {
                     .filter(|line| !old_lines.contains(line))
                     .collect();
                 return violated(format!(
-                    "once more, {last_input:?} leads to {changed_lines:?}"
+                    "repeating the input {last_input:?} changed the snapshot: {changed_lines:?}"
                 ));
             }
         }
@@ -115,7 +118,9 @@ fn check_idempotent(controller: &Controller, last_input: &Input) -> Result {
             plan.notices
                 .retain(|notice| !matches!(notice, Notice::Cleared(_)));
             if !plan.is_settled() {
-                return violated(format!("the same listing once more leads to {plan:?}"));
+                return violated(format!(
+                    "repeating the same list produced a new plan: {plan:?}"
+                ));
             }
         }
         _ => {}

@@ -44,7 +44,8 @@ impl Invariant for StatusExplainsShortfall {
                 .all(|unfilled| unfilled.executors == 0);
             if off_target && unexplained {
                 return violated(format!(
-                    "group {group} counts {} and serves {} of {}, and no reason is given",
+                    "group {group} has {} current and {} ready executors for a target of {}, but \
+                     the status gives no reason",
                     group_status.counting, group_status.serving, group_status.target
                 ));
             }
@@ -69,7 +70,7 @@ impl Invariant for StatusExplainsShortfall {
                 || reported.is_none_or(|reported| reported == spec.target);
             if !target_matches {
                 return violated(format!(
-                    "group {group}: {} are wanted, and the status says {reported:?}",
+                    "group {group}: the target is {}, but the status reports {reported:?}",
                     spec.target
                 ));
             }
@@ -87,7 +88,8 @@ impl Invariant for StatusExplainsShortfall {
             let started = started.take(limit).count() as u64;
             if started < spec.target {
                 return violated(format!(
-                    "the fleet is said to be at its target, and {started} of {} in group {group} have started",
+                    "the status reports the fleet at its target, but only {started} of {} \
+                     executors in group {group} have started",
                     spec.target
                 ));
             }

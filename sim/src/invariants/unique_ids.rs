@@ -39,19 +39,21 @@ impl Invariant for UniqueIds {
                     None => {}
                     Some(first) if first != process => {
                         return violated(format!(
-                            "{executor} is asked for by process {process}, and was by process {first}"
+                            "process {process} issued a create for executor {executor}, but \
+                             process {first} already used that id"
                         ));
                     }
                     Some(_) => {
                         let record = ground_truth.executor_record(*process, *executor);
                         if record.is_some_and(|record| record.create_confirmed) {
                             return violated(format!(
-                                "{executor} is asked for again, though it is known to be made"
+                                "executor {executor} was created again although its pod is known \
+                                 to have been created"
                             ));
                         }
                         if record.is_some_and(|record| record.lost.is_some()) {
                             return violated(format!(
-                                "{executor} is asked for again, though it has ended"
+                                "executor {executor} was created again after it was reported lost"
                             ));
                         }
                     }
@@ -62,7 +64,8 @@ impl Invariant for UniqueIds {
                 let record = ground_truth.executor_record(*process, *executor);
                 if record.is_some_and(|record| record.started || record.lost.is_some()) {
                     return violated(format!(
-                        "{executor} is told started, and was told started or lost before"
+                        "executor {executor} was reported as started, but was already reported \
+                         as started or lost"
                     ));
                 }
                 let never_observed =
@@ -80,7 +83,8 @@ impl Invariant for UniqueIds {
                 };
                 if never_observed && pod.is_some_and(is_foreign) {
                     return violated(format!(
-                        "{executor} is told started, and the pod of that name is a stranger's"
+                        "executor {executor} was reported as started, but the pod with its name \
+                         is foreign"
                     ));
                 }
                 Ok(())

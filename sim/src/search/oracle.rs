@@ -75,7 +75,7 @@ fn find_difference(
     };
     if let Some(failure) = &reference.violation {
         return violation(format!(
-            "without faults, {} is broken: {}",
+            "the fault-free run violates {}: {}",
             failure.invariant, failure.what
         ));
     }
@@ -95,7 +95,7 @@ fn find_difference(
     };
     if differs {
         return violation(format!(
-            "it ended with {:?}, and without faults with {:?}",
+            "the run ended with live executors {:?}, but the fault-free run ended with {:?}",
             result.rested.live, reference.rested.live
         ));
     }
@@ -115,7 +115,8 @@ fn find_difference(
     let limit = reference.rested.effects + event_writes + rejection_writes + EXTRA_WRITES;
     if result.rested.effects > limit {
         return violation(format!(
-            "it took {} writes, and without faults {}: with {faults} faults and {} ends, at most {limit}",
+            "the run made {} writes and the fault-free run made {}; with {faults} faults and {} \
+             terminations, the limit is {limit}",
             result.rested.effects, reference.rested.effects, result.rested.ended
         ));
     }

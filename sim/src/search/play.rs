@@ -337,5 +337,5 @@ fn template(version: u32, spec: &GroupSpec, grace: u32, spot: bool) -> PodTempla
         }}});
     }
     PodTemplate::from_value(template)
-        .unwrap_or_else(|error| unreachable!("a good template: {error}"))
+        .unwrap_or_else(|error| unreachable!("the built-in pod template is invalid: {error}"))
 }

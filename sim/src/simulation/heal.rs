@@ -313,12 +313,16 @@ impl Simulation {
             checker.report_violation(
                 now,
                 "L1",
-                format!("the shutdown ({shutdown:?}) does not come to its end"),
+                format!("the shutdown ({shutdown:?}) did not complete"),
             );
         } else if let Some(leftover) =
             leftover.filter(|_| shutdown != Shutdown::Leave && lease_removed)
         {
-            checker.report_violation(now, "S2", format!("after the shutdown {leftover} is left"));
+            checker.report_violation(
+                now,
+                "S2",
+                format!("{leftover} still exists after the shutdown"),
+            );
         }
     }
 
@@ -347,7 +351,7 @@ impl Simulation {
             let exists = claim.metadata.deletion_timestamp.is_none() && !late;
             claim.is_of(&self.setup.fleet) && exists
         })?;
-        Some(format!("the claim {}", claim.metadata.name))
+        Some(format!("claim {}", claim.metadata.name))
     }
 
     /// Returns the first invariant violation, if any.

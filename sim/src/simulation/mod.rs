@@ -551,7 +551,7 @@ impl Simulation {
             && let Some(checker) = &mut self.checker
         {
             let message =
-                format!("{MAX_INPUTS_PER_INSTANT} inputs at one moment: it turns in circles");
+                format!("livelock: more than {MAX_INPUTS_PER_INSTANT} inputs at the same instant");
             checker.report_violation(now, "S6", message);
         }
     }

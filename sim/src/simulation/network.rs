@@ -308,10 +308,8 @@ impl Simulation {
             Some(RequestFault::Throttled(retry_after_ms)) => {
                 refused(Refusal::Throttled { retry_after_ms })
             }
-            Some(RequestFault::Invalid) => refused(Refusal::Invalid("the story says so".into())),
-            Some(RequestFault::Forbidden) => {
-                refused(Refusal::Forbidden("the story says so".into()))
-            }
+            Some(RequestFault::Invalid) => refused(Refusal::Invalid("injected fault".into())),
+            Some(RequestFault::Forbidden) => refused(Refusal::Forbidden("injected fault".into())),
             Some(RequestFault::QuotaRace) => refused(Refusal::QuotaRace),
             Some(RequestFault::Unauthorized) => refused(Refusal::Unauthorized),
             Some(RequestFault::ReplyLost) => {

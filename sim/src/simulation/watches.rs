@@ -147,7 +147,7 @@ impl Simulation {
                     history: VecDeque::new(),
                 };
                 let previous = self.processes[index].watches.insert(request, watch);
-                debug_assert!(previous.is_none(), "a request opens one watch");
+                debug_assert!(previous.is_none(), "each request opens at most one watch");
                 self.seen_signals = u64::MAX;
             }
             Err(end) => self.reply(

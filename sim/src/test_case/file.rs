@@ -76,12 +76,13 @@ impl TestCase {
             Some(format) if format == u64::from(FORMAT) => {}
             Some(format) => {
                 return Err(ParseError(format!(
-                    "format: {format} is written by another version; this one reads {FORMAT}"
+                    "format: unsupported version {format}; this release reads version {FORMAT}"
                 )));
             }
             None => {
                 return Err(ParseError(
-                    "format: missing; this is no story that `evenkeel-sim search` wrote".to_owned(),
+                    "format: missing; expected a test case file written by `evenkeel-sim search`"
+                        .to_owned(),
                 ));
             }
         }
@@ -116,7 +117,7 @@ impl TestCase {
     #[must_use]
     pub fn write(&self, expected: Option<&ExpectedViolation>, timeline: &[String]) -> String {
         let mut text =
-            String::from("# A story of evenkeel-sim. Play it: evenkeel-sim replay FILE\n");
+            String::from("# A test case for evenkeel-sim. Run it with: evenkeel-sim replay FILE\n");
         let mut line = |key: &str, value: &Value| {
             // JSON is valid YAML, and it keeps each value on one line.
             let _ = writeln!(text, "{key}: {value}");
@@ -154,7 +155,7 @@ impl TestCase {
             let _ = writeln!(text, "  - {}", json!(happening));
         }
         if !timeline.is_empty() {
-            text.push_str("# How it went, in milliseconds of the world's clock:\n");
+            text.push_str("# Timeline, in milliseconds of simulation time:\n");
         }
         for line in timeline {
             let _ = writeln!(text, "#   {}", line.replace('\n', " "));

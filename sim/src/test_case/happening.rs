@@ -18,7 +18,10 @@ pub struct Happening {
 /// The type of API request that a fault applies to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[allow(missing_docs, reason = "the verbs are Kubernetes' own")]
+#[allow(
+    missing_docs,
+    reason = "the variants are named after the Kubernetes verbs"
+)]
 pub enum Verb {
     Create,
     Delete,
@@ -66,7 +69,10 @@ pub enum RequestFault {
 /// A fault that affects a single pod.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[allow(missing_docs, reason = "named as their kinds, which say what happens")]
+#[allow(
+    missing_docs,
+    reason = "each variant is documented by the matching `Kind`"
+)]
 pub enum PodFault {
     Fails(i32),
     Completes,

@@ -214,8 +214,8 @@ impl FromStr for Kind {
 
     fn from_str(text: &str) -> Result<Self, String> {
         let found = Self::ALL.iter().find(|kind| kind.name() == text);
-        found
-            .copied()
-            .ok_or_else(|| format!("{text:?} is no kind of fault; `--faults list` shows all"))
+        found.copied().ok_or_else(|| {
+            format!("unknown fault kind {text:?}; use `--faults list` to see all kinds")
+        })
     }
 }

@@ -46,7 +46,7 @@ impl Termination {
     pub fn example(self) -> &'static Example {
         let end = ends::TABLE.iter().find(|end| end.name == self.row_name);
         let example = end.and_then(|end| end.examples.get(self.example_number - 1));
-        example.expect("it is of the table")
+        example.expect("a `Termination` always refers to an example in the table")
     }
 }
 
@@ -68,6 +68,10 @@ impl<'de> Deserialize<'de> for Termination {
         let termination = Self::all()
             .into_iter()
             .find(|termination| termination.to_string() == text);
-        termination.ok_or_else(|| D::Error::custom(format!("{text:?} is no end of docs/causes.md")))
+        termination.ok_or_else(|| {
+            D::Error::custom(format!(
+                "unknown termination example {text:?}; see docs/causes.md"
+            ))
+        })
     }
 }

@@ -47,13 +47,13 @@ async fn main() -> ExitCode {
     let arguments = Arguments::parse();
     if !arguments.bench {
         // `cargo test --benches` only checks that the benchmark starts.
-        println!("measures only where cargo bench starts it");
+        println!("this benchmark only runs under cargo bench");
         return ExitCode::SUCCESS;
     }
     if let (Some(namespace), Some(kubeconfig)) = (&arguments.bare_loop, &arguments.kubeconfig) {
-        let pods = u32::try_from(arguments.executors[0]).expect("fewer pods");
+        let pods = u32::try_from(arguments.executors[0]).expect("the number of pods fits in u32");
         let ended = bare_loop::run(kubeconfig, namespace, pods).await;
-        eprintln!("the bare loop has ended: {ended:?}");
+        eprintln!("the bare loop exited: {ended:?}");
         return ExitCode::FAILURE;
     }
     if assets().is_none() {

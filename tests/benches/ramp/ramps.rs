@@ -77,7 +77,7 @@ pub async fn ramp(
 ) -> Ramp {
     env.admin.create_namespace(namespace).await;
     let wait_for_pods = async || {
-        wait_until("all are made and run", TIMEOUT, async || {
+        wait_until("all pods are created and running", TIMEOUT, async || {
             // Poll rarely, to avoid affecting the measurement.
             tokio::time::sleep(Duration::from_millis(500)).await;
             all_pods_ready(env, namespace, executors, run).await
@@ -98,10 +98,10 @@ pub async fn ramp(
             .stdout(Stdio::null())
             .kill_on_drop(true)
             .spawn();
-        let mut child = started.expect("it starts");
+        let mut child = started.expect("the contender starts");
         wait_for_pods().await;
         let usage = child.id().and_then(Usage::of);
-        child.kill().await.expect("it is ours");
+        child.kill().await.expect("the contender is killed");
         usage
     } else {
         let before = env.plane.usage(MANAGER).unwrap_or_default();
@@ -129,7 +129,7 @@ fn command() -> &'static Path {
     COMMAND.get_or_init(|| {
         let build = cargo_build().package("evenkeel-cli").bin("evenkeel");
         let built = build.args(["--profile", "bench"]).run();
-        let built = built.unwrap_or_else(|error| panic!("evenkeel does not build: {error}"));
+        let built = built.unwrap_or_else(|error| panic!("failed to build evenkeel: {error}"));
         built.path().to_owned()
     })
 }
@@ -148,7 +148,7 @@ fn evenkeel(env: &TestEnv, fleet: &str, executors: usize) -> Option<Command> {
 
 /// Runs the bare loop as a separate process, so that its resource usage can be measured on its own.
 fn bare_loop(env: &TestEnv, namespace: &str, pods: usize) -> Option<Command> {
-    let mut program = Command::new(std::env::current_exe().expect("we run"));
+    let mut program = Command::new(std::env::current_exe().expect("the path of this executable"));
     program.args(["--bench", "--bare-loop", namespace, "--kubeconfig"]);
     program.arg(env.kubeconfig()).arg(pods.to_string());
     Some(program)
@@ -206,7 +206,7 @@ pub async fn clear(env: &TestEnv, namespace: &str) {
     let pods = format!("/api/v1/namespaces/{namespace}/pods");
     let options = json!({"gracePeriodSeconds": 0, "propagationPolicy": "Background"});
     env.admin.delete(&sets, &options).await.expect("deleted");
-    wait_until("they are gone", TIMEOUT, async || {
+    wait_until("the pods are deleted", TIMEOUT, async || {
         // With thousands of pods, the request times out after a minute, but each attempt makes
         // progress.
         let _ = env.admin.delete(&pods, &options).await;

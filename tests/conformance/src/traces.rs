@@ -114,7 +114,7 @@ pub fn dir() -> PathBuf {
 /// Panics if a trace cannot be read.
 #[must_use]
 pub fn all() -> Vec<(String, PodTrace)> {
-    let files = std::fs::read_dir(dir()).expect("the lives");
+    let files = std::fs::read_dir(dir()).expect("the trace directory");
     let mut all: Vec<_> = files
         .map(|file| file.expect("a file").path())
         .filter(|path| path.extension().is_some_and(|item| item == "json"))

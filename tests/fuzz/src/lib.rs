@@ -173,18 +173,18 @@ fn served() -> Served {
     let fleet = runtime.block_on(async {
         let pod =
             serde_json::json!({"spec": {"containers": [{"name": "worker", "image": "worker:1"}]}});
-        let template = PodTemplate::from_value(pod).expect("a good template");
+        let template = PodTemplate::from_value(pod).expect("a valid template");
         let mut config = evenkeel::defaults::config();
         // Cap the fleet's size, whatever target a request sets.
         config.growing.max_executors = Some(3);
         let fleet = Fleet::builder("demo").config(config);
         let cluster = FakeCluster::new(World::new(WorldConfig::default()), "demo");
         let fleet = fleet.group("small", 1, template).start(Arc::new(cluster));
-        let fleet = fleet.expect("it starts");
+        let fleet = fleet.expect("the fleet starts");
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
         let address = listener.local_addr().expect("an address");
         let server = Server::start(listener, fleet.handle.clone(), Options::default());
-        (address, (fleet, server.expect("it serves")))
+        (address, (fleet, server.expect("the server starts")))
     });
     Served {
         runtime,

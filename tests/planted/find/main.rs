@@ -73,7 +73,7 @@ fn run(args: &Args) -> Result<bool, String> {
     let missed = missed_total.into_inner();
     search.write()?;
     println!(
-        "{} planted bugs, {missed} not found by what has to find them",
+        "{} planted bugs, {missed} not found by their expected tests",
         chosen.len()
     );
     Ok(missed == 0)

@@ -76,7 +76,9 @@ impl Search {
             (Some(max), _) => small_first(max),
             (None, Some(seed)) => vec![seed],
             (None, None) => {
-                return Err("it has no seed; search for one with --search".to_owned());
+                return Err(
+                    "no seed is stored for this bug; search for one with --search".to_owned(),
+                );
             }
         };
         let (tried, mut panics) = (seeds.len(), 0_u64);
@@ -95,7 +97,7 @@ impl Search {
                 if self.search_limit.is_some() {
                     continue;
                 }
-                return Err(format!("seed {seed} breaks without it, too: {without}"));
+                return Err(format!("seed {seed} also fails without the bug: {without}"));
             }
             let mut seeds = self.seeds.lock().map_err(|error| error.to_string())?;
             seeds.insert(bug.name.clone(), seed);
@@ -106,7 +108,7 @@ impl Search {
             return Ok(format!("seed {seed} breaks {}{other}", violation.invariant));
         }
         Err(format!(
-            "{tried} seeds break nothing, {panics} of them with a panic"
+            "no violation in {tried} seeds, {panics} of which panicked"
         ))
     }
 

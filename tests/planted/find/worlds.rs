@@ -24,13 +24,13 @@ fn scope(name: &str) -> Option<Scope> {
 /// Explores the bug's world, checks that the violation reproduces on the recorded path, and
 /// describes it.
 pub fn find(bug: &Bug, jobs: usize) -> Result<String, String> {
-    let scope = scope(&bug.name).ok_or("no small world is known for it")?;
+    let scope = scope(&bug.name).ok_or("no small world is defined for this bug")?;
     switch::with_bug_globally(bug, || {
         let found = explore(&scope, jobs, &Progress::default());
-        let found = found.ok_or_else(|| format!("nothing breaks in {scope:?}"))?;
+        let found = found.ok_or_else(|| format!("no violation in {scope:?}"))?;
         if replay(&found.path).0.as_ref() != Some(&found.violation) {
             return Err(format!(
-                "{}: it does not break on its own path",
+                "{}: the violation does not reproduce on its recorded path",
                 found.violation
             ));
         }

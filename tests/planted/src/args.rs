@@ -7,7 +7,8 @@ use crate::bugs::Bug;
 /// them.
 #[derive(Debug, clap::Parser)]
 #[command(
-    after_help = "EXIT CODES\n  0  each was found by all that has to find it\n  1  one was not\n  2  usage, or an entry that no longer fits the source"
+    after_help = "EXIT CODES\n  0  every bug was found by all of its expected tests\n  1  a bug was not \
+         found\n  2  usage error, or an entry that no longer matches the source"
 )]
 pub struct Args {
     /// List the bugs and exit.
@@ -22,7 +23,7 @@ pub struct Args {
     pub search: bool,
     /// Maximum number of test cases to search per bug. Nine in ten are small and run first; the
     /// rest are medium.
-    #[arg(long, default_value = "3000", value_name = "STORIES")]
+    #[arg(long, default_value = "3000", value_name = "CASES")]
     pub most: u64,
     /// Number of threads (default: the number of CPUs).
     #[arg(long)]
@@ -40,7 +41,7 @@ impl Args {
         }
         let find = |name: &String| {
             all.iter().find(|bug| bug.name == *name).ok_or_else(|| {
-                format!("--only: there is no planted bug {name:?}; --list shows all")
+                format!("--only: unknown planted bug {name:?}; use --list to show all")
             })
         };
         self.only.iter().map(find).collect()

@@ -68,7 +68,7 @@ pub fn all(root: &Path) -> Result<Vec<Bug>, String> {
         for (name, spec) in bugs {
             if let Some(other) = all.iter().find(|bug| bug.name == name) {
                 return Err(format!(
-                    "{file}: {name}: {} has one of that name",
+                    "{file}: {name}: this name is already used in {}",
                     other.file
                 ));
             }

@@ -39,7 +39,7 @@ pub fn planted(root: &Path, bugs: &[Bug]) -> Result<BTreeMap<PathBuf, String>, V
             Ok(source) => source,
             Err(error) => {
                 let names: Vec<&str> = edits.iter().map(|(bug, _)| &*bug.name).collect();
-                errors.push(format!("{file}: {error}; it has {}", names.join(", ")));
+                errors.push(format!("{file}: {error}; needed by {}", names.join(", ")));
                 continue;
             }
         };
@@ -65,7 +65,7 @@ pub fn create(root: &Path, copy: &Path, bugs: &[Bug]) -> Result<(), String> {
     let (file, text, becomes) = MANIFEST;
     let manifest = fs::read_to_string(root.join(file)).map_err(|error| error.to_string())?;
     if !manifest.contains(text) {
-        return Err(format!("{file}: there is no line [dependencies]"));
+        return Err(format!("{file}: no [dependencies] line found"));
     }
     planted.insert(file.into(), manifest.replacen(text, becomes, 1));
     let listed = Command::new("git")

@@ -78,7 +78,7 @@ pub fn plant(source: &str, edits: &[(&Bug, &Edit)]) -> Result<String, Vec<String
     for pair in changes.windows(2) {
         if pair[1].range.start < pair[0].range.end {
             errors.push(format!(
-                "tests/planted/bugs/{}: {} changes what {} changes, too: write one of them with less text",
+                "tests/planted/bugs/{}: {} overlaps with {}; shorten the text of one of them",
                 pair[1].bug.file, pair[1].bug.name, pair[0].bug.name
             ));
         }
@@ -101,15 +101,18 @@ pub fn plant(source: &str, edits: &[(&Bug, &Edit)]) -> Result<String, Vec<String
 fn change<'a>(source: &Dense, bug: &'a Bug, edit: &Edit) -> Result<Change<'a>, String> {
     let (old, new) = (Dense::of(&edit.text), Dense::of(&edit.becomes));
     if old.text.is_empty() || old.text == new.text {
-        return Err("gets no change by this entry".to_owned());
+        return Err("is not changed by this entry".to_owned());
     }
     let mut found = source.text.match_indices(&old.text);
     let start = match (found.next(), found.count()) {
         (Some((start, _)), 0) => start,
         (Some(_), more) => {
-            return Err(format!("has this text {} times; name more of it", more + 1));
+            return Err(format!(
+                "contains this text {} times; include more context",
+                more + 1
+            ));
         }
-        (None, _) => return Err("has no such text any more; write it as it is now".to_owned()),
+        (None, _) => return Err("no longer contains this text; update the entry".to_owned()),
     };
     let left = common_prefix_len(old.text.chars(), new.text.chars());
     let right = common_prefix_len(

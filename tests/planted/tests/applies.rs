@@ -91,7 +91,7 @@ fn several_bugs_match_the_same_text_regardless_of_formatting() {
         ),
         (&two, &edit("a.b()", "PLANTED || a.b()")),
     ];
-    let planted = text::plant("if a\n    .b()\n{\n    c();\n}\n", &edits).expect("it fits");
+    let planted = text::plant("if a\n    .b()\n{\n    c();\n}\n", &edits).expect("the edits apply");
     let without_whitespace = |text: &str| text.split_whitespace().collect::<String>();
     let expected = format!(
         "if {} {{ d(); }} if {} || a.b() && !{} {{ c(); }}",
@@ -106,11 +106,11 @@ fn several_bugs_match_the_same_text_regardless_of_formatting() {
 fn stale_edit_is_reported_with_its_file_and_text() {
     let one = bug("one", 1);
     for (source, reason) in [
-        ("b", "a.rs has no such text any more"),
-        ("a; a;", "a.rs has this text 2 times"),
+        ("b", "a.rs no longer contains this text"),
+        ("a; a;", "a.rs contains this text 2 times"),
     ] {
-        let errors =
-            text::plant(source, &[(&one, &edit("a", "PLANTED"))]).expect_err("it does not");
+        let errors = text::plant(source, &[(&one, &edit("a", "PLANTED"))])
+            .expect_err("the edit must not apply");
         assert!(
             errors[0].contains("some.yaml: one: ") && errors[0].contains(reason),
             "{errors:?}"

@@ -17,7 +17,9 @@ pub fn assets() -> Option<PathBuf> {
 /// Returns the message that explains how to get the missing control plane.
 #[must_use]
 pub fn missing_message() -> String {
-    "no control plane: build one by tests/control-plane/build.sh target/control-plane, or name one by KUBEBUILDER_ASSETS".into()
+    "no control plane found: build one with tests/control-plane/build.sh target/control-plane, \
+     or set KUBEBUILDER_ASSETS"
+        .into()
 }
 
 /// Returns whether `test` must be skipped because there is no control plane, and prints a message
@@ -38,7 +40,8 @@ pub fn should_skip(test: &str) -> bool {
 /// Panics if a control plane is required, and it or its kubectl is missing.
 #[must_use]
 pub fn should_skip_without_kubectl(test: &str) -> bool {
-    let missing = "no kubectl beside the control plane: build both by tests/control-plane/build.sh target/control-plane";
+    let missing = "no kubectl in the control plane's directory: build both with \
+         tests/control-plane/build.sh target/control-plane";
     let has_kubectl = || assets().is_some_and(|dir| dir.join("kubectl").exists());
     should_skip(test) || (!has_kubectl() && skip(test, missing))
 }

@@ -61,12 +61,12 @@ impl Etcd {
         let request = Request::post(format!("http://127.0.0.1:{}/v3/{path}", self.port))
             .body(Full::from(body.to_string()))
             .expect("a request");
-        let response = client.request(request).await.expect("an answer of etcd");
+        let response = client.request(request).await.expect("a response from etcd");
         let body = response
             .into_body()
             .collect()
             .await
-            .expect("the whole of it");
+            .expect("a complete body");
         serde_json::from_slice(&body.to_bytes()).expect("JSON")
     }
 }

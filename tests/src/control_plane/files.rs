@@ -83,7 +83,7 @@ pub(super) fn rotate(dir: &Path, user: &str) {
     }
     let path = dir.join("tokens.csv");
     let tokens = std::fs::read_to_string(&path).expect("the tokens");
-    let old = std::fs::read_to_string(token_path(dir, user)).expect("its token");
+    let old = std::fs::read_to_string(token_path(dir, user)).expect("the user's token");
     let new = format!("{old}-next");
     let line = |token: &str| format!("{token},{user},{user}\n");
     write_private(&path, &tokens.replace(&line(&old), &line(&new)));

@@ -43,7 +43,7 @@ impl Guarded {
             .stdout(log.try_clone().expect("a log file"))
             .stderr(log)
             .spawn()
-            .unwrap_or_else(|error| panic!("{} does not start: {error}", program.display()));
+            .unwrap_or_else(|error| panic!("failed to start {}: {error}", program.display()));
         let keepalive_pipe = shell.stdin.take();
         Self {
             shell,

@@ -29,7 +29,8 @@ impl ControlPlane {
     /// Panics if Kueue does not start in time or rejects a queue.
     pub async fn start_kueue(&mut self) {
         let (port, health, admin) = (free_port(), free_port(), self.admin());
-        let all = std::fs::read_to_string(self.assets.join("kueue.yaml")).expect("its manifests");
+        let all =
+            std::fs::read_to_string(self.assets.join("kueue.yaml")).expect("Kueue's manifests");
         let wanted = |document: &&str| {
             let kinds = document
                 .lines()
@@ -53,7 +54,7 @@ impl ControlPlane {
         let service = json!({"apiVersion": "v1", "kind": "Service", "metadata": {"name": "kueue-webhook-service"},
             "spec": {"type": "ExternalName", "externalName": "localhost"}});
         let created = admin.post(&format!("{NAMESPACE}/services"), &service).await;
-        created.expect("made");
+        created.expect("created");
         let certificates = self.path("kueue-certificates");
         let config = json!({
             "apiVersion": "config.kueue.x-k8s.io/v1beta2", "kind": "Configuration",
@@ -80,7 +81,7 @@ impl ControlPlane {
             }
             self.pause(deadline, "Kueue has its certificates").await;
         };
-        std::fs::create_dir_all(&certificates).expect("a folder");
+        std::fs::create_dir_all(&certificates).expect("a directory");
         for name in ["tls.key", "tls.crt"] {
             let content = secret["data"][name].as_str().unwrap_or_default();
             let content = STANDARD.decode(content).expect("base64");
@@ -89,7 +90,7 @@ impl ControlPlane {
         let flavor = json!({"apiVersion": "kueue.x-k8s.io/v1beta2", "kind": "ResourceFlavor", "metadata": {"name": "any"}});
         let flavors = "/apis/kueue.x-k8s.io/v1beta2/resourceflavors";
         while admin.post(flavors, &flavor).await.is_err() {
-            self.pause(deadline, "Kueue takes a flavor").await;
+            self.pause(deadline, "Kueue accepts a flavor").await;
             tokio::time::sleep(Duration::from_millis(200)).await;
         }
     }
@@ -109,10 +110,10 @@ impl ControlPlane {
         });
         let path = format!("{group}/clusterqueues");
         let created = admin.post(&path, &object("ClusterQueue", spec)).await;
-        created.expect("made");
+        created.expect("created");
         let local = object("LocalQueue", json!({"clusterQueue": name}));
         let queues = format!("{group}/namespaces/{namespace}/localqueues");
-        admin.post(&queues, &local).await.expect("made");
+        admin.post(&queues, &local).await.expect("created");
         format!("{path}/{name}")
     }
 }

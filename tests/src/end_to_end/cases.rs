@@ -41,7 +41,7 @@ pub fn run(test: &str, rounds: usize, cases: &[(&'static str, Case)], prepare: f
         let (runtime, stage) = (runtime.clone(), stage.clone());
         let (name, case) = (*name, *case);
         let trial = Trial::test(name, move || {
-            let stage = stage.expect("not run where there is no control plane");
+            let stage = stage.expect("cases are ignored without a control plane");
             let mut stage = runtime.block_on(stage.lock());
             for round in 0..rounds {
                 stage.round = round;

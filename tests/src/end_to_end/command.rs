@@ -32,7 +32,7 @@ pub fn binary() -> &'static Path {
             .bin("evenkeel")
             .current_release()
             .run();
-        let built = built.unwrap_or_else(|error| panic!("evenkeel does not build: {error}"));
+        let built = built.unwrap_or_else(|error| panic!("failed to build evenkeel: {error}"));
         built.path().to_owned()
     })
 }
@@ -242,7 +242,7 @@ impl Command {
             .kill_on_drop(true)
             .spawn();
         let mut child =
-            child.unwrap_or_else(|error| panic!("{} does not start: {error}", program.display()));
+            child.unwrap_or_else(|error| panic!("failed to start {}: {error}", program.display()));
         let (out, err) = (Lines::default(), Lines::default());
         let readers = vec![
             tokio::spawn(read(child.stdout.take().expect("piped"), out.clone())),
@@ -301,7 +301,7 @@ impl Child {
     /// Panics if the process has exited.
     #[must_use]
     pub fn pid(&self) -> u32 {
-        self.child.id().expect("it runs")
+        self.child.id().expect("the child is running")
     }
 
     /// Writes a line to the child's stdin.
@@ -309,7 +309,7 @@ impl Child {
     /// # Panics
     /// Panics if stdin is not piped or the process has exited.
     pub async fn write_line(&mut self, line: &str) {
-        let input = self.child.stdin.as_mut().expect("it is told things");
+        let input = self.child.stdin.as_mut().expect("stdin is piped");
         let written = input.write_all(format!("{line}\n").as_bytes()).await;
         written.unwrap_or_else(|error| panic!("{error}\n{}", self.tail()));
     }
@@ -376,7 +376,7 @@ impl Child {
             }
             assert!(
                 !exited && Instant::now() < deadline,
-                "waited until {what} (ended: {exited})\n{}",
+                "gave up waiting until {what} (exited: {exited})\n{}",
                 self.tail()
             );
             tokio::time::sleep(Duration::from_millis(10)).await;
@@ -401,18 +401,22 @@ impl Child {
     /// Panics if the process has exited.
     pub fn signal(&self, signal: Signal) {
         let pid = Pid::from_raw(self.pid().cast_signed());
-        kill_process(pid.expect("it runs"), signal).expect("it is ours");
+        kill_process(pid.expect("the child is running"), signal)
+            .expect("failed to signal the child");
     }
 
     /// Sends SIGKILL and waits for the process to exit.
     pub async fn kill(&mut self) {
-        self.child.kill().await.expect("it is ours");
+        self.child.kill().await.expect("failed to kill the child");
     }
 
     /// Waits for the process to exit. Use [`wait_with_output`](Self::wait_with_output) to get the
     /// result.
     pub async fn wait(&mut self) {
-        self.child.wait().await.expect("it is ours");
+        self.child
+            .wait()
+            .await
+            .expect("failed to wait for the child");
     }
 
     /// Waits for the process to exit, and returns its status and output.
@@ -422,11 +426,14 @@ impl Child {
     pub async fn wait_with_output(mut self, timeout: Duration) -> Output {
         let status = match tokio::time::timeout(timeout, self.child.wait()).await {
             Ok(status) => status.expect("a status"),
-            Err(_) => panic!("waited {timeout:?} for its end\n{}", self.tail()),
+            Err(_) => panic!(
+                "timed out after {timeout:?} waiting for the child to exit\n{}",
+                self.tail()
+            ),
         };
         let elapsed = self.started.elapsed();
         for reader in self.readers {
-            reader.await.expect("its lines are read");
+            reader.await.expect("the output reader finishes");
         }
         let (out, err) = (lock(&self.out).clone(), lock(&self.err).clone());
         Output {

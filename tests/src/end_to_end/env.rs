@@ -50,7 +50,7 @@ impl TestEnv {
             admin,
             round: 0,
             kubeconfig,
-            dir: tempfile::tempdir().expect("a folder"),
+            dir: tempfile::tempdir().expect("a temporary directory"),
         }
     }
 
@@ -103,7 +103,7 @@ impl TestEnv {
         let kubeconfig = Kubeconfig::read_from(&self.kubeconfig).expect("a kubeconfig");
         let config =
             Config::from_custom_kubeconfig(kubeconfig, &KubeConfigOptions::default()).await;
-        let mut config = config.expect("a usable one");
+        let mut config = config.expect("a valid kubeconfig");
         config.default_retry = false;
         config.read_timeout = None;
         let upstream = Client::try_from(config).expect("a client");
@@ -133,7 +133,7 @@ async fn grant(admin: &Admin, user: &str, rules: Value) {
         "subjects": [{"apiGroup": "rbac.authorization.k8s.io", "kind": "User", "name": user}]});
     if admin.post(ROLES, &role).await.is_ok() {
         const BINDINGS: &str = "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings";
-        admin.post(BINDINGS, &binding).await.expect("made");
+        admin.post(BINDINGS, &binding).await.expect("created");
     } else {
         let changed = admin.merge(&format!("{ROLES}/{user}"), &role).await;
         changed.expect("changed");
@@ -164,7 +164,7 @@ impl Fleet {
             ..KubeOptions::default()
         };
         let cluster = KubeCluster::connect(&options, &self.name).await;
-        cluster.expect("a good kubeconfig")
+        cluster.expect("a valid kubeconfig")
     }
 
     /// Writes a fleet file with a single group, and the given target, shutdown mode and config.

@@ -62,7 +62,10 @@ impl ManagedFleet {
         let what = format!("there are {pods} pods\n{}", self.child.tail());
         wait_until(&what, TIMEOUT, async || self.fleet.observer.pods() >= pods).await;
         let pods = self.fleet.observer.pods();
-        assert!(pods < self.target, "too late for a ramp: {pods} pods");
+        assert!(
+            pods < self.target,
+            "the scale-up has already finished: {pods} pods"
+        );
     }
 
     /// Suspends the command in the middle of its scale-up until `fault` completes, however long
@@ -84,7 +87,7 @@ impl ManagedFleet {
             .wait_for_line_from(from, reason, TIMEOUT, short)
             .await;
         let pods = self.fleet.pods().await.len();
-        assert!(pods < self.target, "{pods} pods, in spite of {reason}");
+        assert!(pods < self.target, "found {pods} pods despite {reason}");
     }
 
     /// Deletes `pods` of the fleet's pods without its knowledge, and returns their executor IDs.
@@ -115,7 +118,8 @@ impl ManagedFleet {
         while !self.is_healthy(killed) {
             if healed_at.elapsed() > RECOVERY_TIMEOUT {
                 panic!(
-                    "{}: not well in time: {} pods, {} live; lost {:?}, to lose {killed:?}\nnot running: {:?}\n{}",
+                    "{}: did not recover in time: {} pods, {} live; lost {:?}, expected to lose \
+                     {killed:?}\nnot running: {:?}\n{}",
                     self.fleet.name,
                     self.fleet.observer.pods(),
                     self.fleet.observer.live(),
@@ -127,7 +131,7 @@ impl ManagedFleet {
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
         let took = healed_at.elapsed().as_secs_f64();
-        eprintln!("{}: well again after {took:.1} s", self.fleet.name);
+        eprintln!("{}: recovered after {took:.1} s", self.fleet.name);
         tokio::time::sleep(SETTLE_TIME).await;
         assert!(self.is_healthy(killed), "{}", self.child.tail());
         let creates = created(&stage.plane.audit(), &self.fleet.name);
@@ -141,7 +145,7 @@ impl ManagedFleet {
             output.errors()
         );
         let stopping = output.out.iter().position(|line| line.is("stopping"));
-        let before = &output.out[..stopping.expect("it was stopped")];
+        let before = &output.out[..stopping.expect("a stopping line")];
         assert_eq!(lost(before), *killed, "{}", self.fleet.name);
         assert_eq!(self.fleet.leftovers().await, Vec::<String>::new());
     }
@@ -160,7 +164,7 @@ async fn terminate(mut child: Child) -> Output {
     child.signal(Signal::TERM);
     let stopping = |line: &Line| line.is("stopping");
     child
-        .wait_for_line("it says that it stops", TIMEOUT, stopping)
+        .wait_for_line("the command reports that it is stopping", TIMEOUT, stopping)
         .await;
     child.wait_with_output(TIMEOUT).await
 }

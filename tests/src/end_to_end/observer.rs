@@ -105,7 +105,7 @@ impl PodObserver {
     /// # Panics
     /// Panics on timeout, or if more pods were live at any time.
     pub async fn assert_live_and_peak(&self, live: usize) {
-        let what = format!("{live} are live");
+        let what = format!("{live} pods are live");
         wait_until(&what, MAX_LAG, async || self.live() >= live).await;
         assert_eq!((self.peak_live(), self.live()), (live, live));
     }
@@ -118,7 +118,7 @@ impl PodObserver {
     /// Panics on timeout, or if more pods were created.
     pub async fn assert_total_created(&self, pods: usize) {
         let created = || lock(&self.seen).created.len();
-        let what = format!("{pods} pods were made");
+        let what = format!("{pods} pods were created");
         wait_until(&what, MAX_LAG, async || created() >= pods).await;
         assert_eq!(created(), pods);
     }

@@ -212,7 +212,7 @@ async fn forward(
     }
     let upstream_request = upstream_request.body(Body::from(body.to_bytes().to_vec()));
     let Ok(reply) = upstream
-        .send(upstream_request.expect("it came as one"))
+        .send(upstream_request.expect("a valid request"))
         .await
     else {
         return bad_gateway();

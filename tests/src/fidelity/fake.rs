@@ -98,7 +98,7 @@ impl Server for FakeServer {
                     next: list.next,
                 })
             }
-            Call::Watch { .. } => unreachable!("answered above"),
+            Call::Watch { .. } => unreachable!("handled above"),
             Call::CreateClaim(manifest) => {
                 let created = api.create_claim(&manifest.to_string())?;
                 Ok(Reply::Object(claim(&created)))
@@ -140,7 +140,7 @@ impl FakeServer {
                 // the compaction point.
                 let other = held_by("other".to_owned());
                 let written = self.0.api("other").create_lease("other", &other);
-                written.expect("it is the first");
+                written.expect("the lease does not exist yet");
                 self.0.compact();
             }
             Disruption::Restarted => self.0.restart_api_server(),

@@ -75,7 +75,7 @@ impl KubeServer {
         let watch = self.client.request_events::<Pod>(request.expect("a path"));
         let mut watch = pin!(watch.await.map_err(to_refused)?);
         let mut events = Vec::new();
-        while let Some(event) = watch.try_next().await.expect("it goes on") {
+        while let Some(event) = watch.try_next().await.expect("the watch stays open") {
             let (kind, pod) = match event {
                 WatchEvent::Added(pod) => ("ADDED", pod),
                 WatchEvent::Modified(pod) => ("MODIFIED", pod),

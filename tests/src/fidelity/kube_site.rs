@@ -104,7 +104,7 @@ impl Site for KubeSite {
                 let not_deleting = existing["metadata"]["deletionTimestamp"].is_null();
                 if existing["status"]["phase"] == "Running" && not_deleting {
                     let ended = admin.finish(&self.namespace, &name, *code, "Error").await;
-                    ended.expect("it has ended");
+                    ended.expect("the pod's status is updated");
                 }
                 json!("done")
             }

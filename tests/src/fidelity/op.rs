@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 /// A request from a client, a scheduler or a kubelet to the API server.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-#[allow(missing_docs, reason = "the requests are Kubernetes' own")]
+#[allow(missing_docs, reason = "the variants mirror Kubernetes requests")]
 pub enum Op {
     Create {
         pod: u8,
@@ -100,7 +100,7 @@ pub enum Precondition {
 /// The kind of manifest that a pod is created with.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-#[allow(missing_docs, reason = "each says what it is")]
+#[allow(missing_docs, reason = "the names are self-explanatory")]
 pub enum PodVariant {
     #[default]
     Plain,
@@ -129,7 +129,7 @@ pub enum PodVariant {
 /// The pod state that a kubelet reports.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-#[allow(missing_docs, reason = "each says what it is")]
+#[allow(missing_docs, reason = "the names are self-explanatory")]
 pub enum PodStage {
     #[serde(rename = "waits")]
     Waiting,

@@ -10,7 +10,7 @@ use serde_json::json;
 
 /// A bug planted in a server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[allow(missing_docs, reason = "each says what it is")]
+#[allow(missing_docs, reason = "the names are self-explanatory")]
 pub enum ServerBug {
     IgnoresUids,
     IgnoresRevisions,

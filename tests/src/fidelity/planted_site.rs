@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 /// A bug planted in a site.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[allow(missing_docs, reason = "each says what it is")]
+#[allow(missing_docs, reason = "the names are self-explanatory")]
 pub enum SiteBug {
     KeepsDependents,
     KeepsPodsWithMissingOwner,

@@ -46,17 +46,17 @@ pub fn run(
     let skipped = !nothing_to_run && !inside && should_skip(test);
     if !nothing_to_run && !inside && !skipped {
         let error = Command::new(workspace().join("tests/node/up.sh"))
-            .arg(std::env::current_exe().expect("we run"))
+            .arg(std::env::current_exe().expect("the path of this executable"))
             .args(std::env::args_os().skip(1))
             .envs(prepare())
             .env(INSIDE, "1")
             .exec();
-        panic!("up.sh does not start: {error}");
+        panic!("failed to start up.sh: {error}");
     }
     let trial = |(name, case): &(&'static str, Case), ignored: bool| {
         let case = *case;
         let trial = Trial::test(*name, move || {
-            assert!(inside, "only in a cluster");
+            assert!(inside, "this case must run inside the cluster");
             let runtime = Runtime::new()?;
             runtime.block_on(async { case(&Cluster::from_env().await).await });
             Ok(())
@@ -76,7 +76,7 @@ fn should_skip(test: &str) -> bool {
         .arg("--check")
         .stdin(Stdio::null())
         .output();
-    let check = check.expect("there is bash");
+    let check = check.expect("failed to run up.sh");
     let reason = String::from_utf8_lossy(&check.stderr);
     match check.status.code() {
         Some(0) => false,

@@ -142,7 +142,7 @@ impl Recorder<'_> {
         tokio::spawn(async move {
             let mut events = std::pin::pin!(events);
             while let Some(event) = events.next().await {
-                let (gone, pod) = match event.expect("a watch that holds") {
+                let (gone, pod) = match event.expect("the watch stays open") {
                     WatchEvent::Added(pod) | WatchEvent::Modified(pod) => (false, pod),
                     WatchEvent::Deleted(pod) => (true, pod),
                     WatchEvent::Bookmark(_) => continue,
@@ -188,7 +188,7 @@ impl Recorder<'_> {
             let name = self.name;
             assert!(
                 Instant::now() < deadline,
-                "{name}: waited until {state}: {last:?}"
+                "{name}: timed out waiting until {state}: {last:?}"
             );
             tokio::time::sleep(Duration::from_millis(50)).await;
         }

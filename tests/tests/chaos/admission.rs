@@ -32,9 +32,9 @@ pub async fn webhook_of_one_group(env: &mut TestEnv) {
         }],
     });
     let result = env.admin.post(CONFIGURATIONS, &webhook).await;
-    result.expect("made");
+    result.expect("created");
     // The server's webhook cache lags slightly.
-    wait_until("it is asked", TIMEOUT, async || {
+    wait_until("the webhook is in effect", TIMEOUT, async || {
         let probe = json!({"metadata": {"name": "probe", "labels": {"evenkeel.dev/group": "asked"}},
             "spec": {"containers": [{"name": "main", "image": "i"}]}});
         let result = env.admin.post(&fleet.pods_path(), &probe).await;
@@ -67,7 +67,7 @@ pub async fn webhook_of_one_group(env: &mut TestEnv) {
         let path = format!("{}/{}", fleet.pods_path(), pods[0]);
         env.admin.delete(&path, &json!({})).await.expect("deleted");
         let quick = Duration::from_secs(6);
-        wait_until("it is made good", quick, async || {
+        wait_until("the deleted pod is replaced", quick, async || {
             !fleet.pods().await.contains(&pods[0]) && fleet.observer.live() == PLAIN_TARGET
         })
         .await;

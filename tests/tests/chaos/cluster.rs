@@ -17,7 +17,7 @@ pub async fn quota_in_a_ramp(env: &mut TestEnv) {
     let mut managed = ManagedFleet::start(fleet, TARGET, config(), env.kubeconfig());
     let from = managed
         .inject_during_ramp(async {
-            env.admin.post(&path, &quota(20)).await.expect("made");
+            env.admin.post(&path, &quota(20)).await.expect("created");
             wait_until("the quota is counted", TIMEOUT, async || {
                 let quota = env.admin.get(&format!("{path}/few")).await;
                 quota.is_ok_and(|quota| quota["status"]["used"]["pods"].is_string())
@@ -43,7 +43,7 @@ pub async fn permissions_revoked(env: &mut TestEnv) {
     let from = managed
         .inject_during_ramp(async {
             env.user(USER, json!([])).await;
-            wait_until("the server goes by that", TIMEOUT, async || {
+            wait_until("the server enforces the revocation", TIMEOUT, async || {
                 cluster.list(ListWish::default()).await.is_err()
             })
             .await;
@@ -77,7 +77,9 @@ pub async fn node_deleted(env: &mut TestEnv) {
     let pods = env.admin.get(&managed.fleet.pods_path()).await;
     let pods = pods.expect("a list");
     let pods = pods["items"].as_array().expect("items");
-    let node = pods[0]["spec"]["nodeName"].as_str().expect("it runs");
+    let node = pods[0]["spec"]["nodeName"]
+        .as_str()
+        .expect("the pod has a node");
     let on_node = pods.iter().filter(|pod| pod["spec"]["nodeName"] == node);
     let on_node: BTreeSet<_> = on_node
         .filter_map(|pod| pod["metadata"]["name"].as_str())
@@ -85,10 +87,14 @@ pub async fn node_deleted(env: &mut TestEnv) {
     let path = format!("/api/v1/nodes/{node}");
     let deleted = env.admin.delete(&path, &json!({})).await;
     deleted.expect("deleted");
-    wait_until("its pods are collected", TIMEOUT, async || {
-        let remaining = managed.fleet.pods().await;
-        !remaining.iter().any(|pod| on_node.contains(&**pod))
-    })
+    wait_until(
+        "the node's pods are garbage collected",
+        TIMEOUT,
+        async || {
+            let remaining = managed.fleet.pods().await;
+            !remaining.iter().any(|pod| on_node.contains(&**pod))
+        },
+    )
     .await;
     let killed = on_node
         .iter()

@@ -39,14 +39,18 @@ async fn killed_at(env: &TestEnv, name: &str, moment: Moment) -> usize {
                     assert_eq!(output.code(), Some(0), "{}{}", output.text(), output.errors());
                     break;
                 }
-                () = sleep(TIMEOUT) => panic!("it neither writes nor ends\n{}", child.tail()),
+                () = sleep(TIMEOUT) => panic!("the command neither wrote a pod nor exited\n{}", child.tail()),
             };
             child.kill().await;
             drop(release);
             kills += 1;
-            assert!(kills < 40, "it does not get on\n{}", child.tail());
+            assert!(
+                kills < 40,
+                "the fleet is not making progress\n{}",
+                child.tail()
+            );
         }
-        wait_until("so many live", TIMEOUT, async || {
+        wait_until("the target number of pods is live", TIMEOUT, async || {
             fleet.observer.live() == target && fleet.observer.pods() == target
         })
         .await;
@@ -82,14 +86,14 @@ pub async fn leader_cut_off(env: &mut TestEnv) {
         let run = fleet.run_with_kubeconfig(&file, &kubeconfig);
         pair.push((link, run.args(["--format", "json"]).start()));
     }
-    wait_until("one is at its target", TIMEOUT, async || {
+    wait_until("one driver is at its target", TIMEOUT, async || {
         pair.iter().any(|(_, child)| is_leader(child))
     })
     .await;
     pair.sort_by_key(|(_, child)| is_leader(child));
     let (link, first) = pair.pop().expect("two");
     let (_other_link, mut second) = pair.pop().expect("two");
-    assert!(!is_leader(&second), "both lead");
+    assert!(!is_leader(&second), "both drivers are leading");
 
     link.set_fault(Fault::Silent);
     for pod in fleet.pods().await.iter().take(5) {
@@ -97,15 +101,19 @@ pub async fn leader_cut_off(env: &mut TestEnv) {
         let deleted = env.admin.delete(&path, &json!({})).await;
         deleted.expect("deleted");
     }
-    let at_target = "the other is at its target";
+    let at_target = "the second driver is at its target";
     second
         .wait_for_line(at_target, TIMEOUT, |line| line.at_target())
         .await;
     link.set_fault(Fault::None);
-    wait_until("the first one knows", TIMEOUT, async || {
-        let last = first.last(|line| line.is("status"));
-        last.is_some_and(|line| line.json["groups"]["workers"]["unmet"]["no_lease"].is_object())
-    })
+    wait_until(
+        "the first driver notices that it lost the lease",
+        TIMEOUT,
+        async || {
+            let last = first.last(|line| line.is("status"));
+            last.is_some_and(|line| line.json["groups"]["workers"]["unmet"]["no_lease"].is_object())
+        },
+    )
     .await;
     first.signal(Signal::TERM);
     let output = first.wait_with_output(TIMEOUT).await;
@@ -129,7 +137,7 @@ pub async fn two_containers(env: &mut TestEnv) {
     };
     let (Some(first), Some(second)) = (run("35s"), run("20s")) else {
         return eprintln!(
-            "{}: left out, since no container can be made here",
+            "{}: skipped, because this machine cannot create containers",
             fleet.name
         );
     };
@@ -141,7 +149,7 @@ pub async fn two_containers(env: &mut TestEnv) {
     assert_eq!(second.code(), Some(1), "{}", second.errors());
     let is_action = |line: &&Line| line.is("action");
     assert_eq!(second.out.iter().filter(is_action).count(), 0);
-    let lease = fleet.lease().await.expect("it is held");
+    let lease = fleet.lease().await.expect("the lease exists");
     assert_eq!(lease["spec"]["leaseTransitions"], 1);
     let first = first.wait_with_output(TIMEOUT).await;
     assert_eq!(first.code(), Some(0), "{}", first.errors());

@@ -22,7 +22,7 @@ pub async fn clock_jumps(env: &mut TestEnv) {
     let cluster = fleet.cluster(env.kubeconfig()).await;
     let pod =
         json!({"spec": {"containers": [{"name": "main", "image": "registry.example/worker:1"}]}});
-    let template = PodTemplate::from_value(pod).expect("a good template");
+    let template = PodTemplate::from_value(pod).expect("a valid template");
     let mut config = evenkeel::defaults::config();
     config.growing.request_timeout = Span::seconds(3);
     let builder = Fleet::builder(fleet.name.as_str()).config(config).group(
@@ -51,7 +51,7 @@ pub async fn clock_jumps(env: &mut TestEnv) {
     });
     let ended = tokio::task::spawn_blocking(|| thread.join()).await;
     ended
-        .expect("it is waited for")
+        .expect("the join task completes")
         .unwrap_or_else(|panic| std::panic::resume_unwind(panic));
     assert_eq!(fleet.leftovers().await, Vec::<String>::new());
 }
@@ -89,7 +89,7 @@ pub async fn wall_clock_steps(env: &mut TestEnv) {
     let mut killed = BTreeSet::new();
     for step in ["+1d", "-1d"] {
         std::fs::write(&date, step).expect("a file");
-        let stepped = "the lease has another date";
+        let stepped = "the lease has the shifted date";
         wait_until(stepped, TIMEOUT, async || {
             let lease = managed.fleet.lease().await.unwrap_or_default();
             let renewed = lease["spec"]["renewTime"].as_str().unwrap_or_default();

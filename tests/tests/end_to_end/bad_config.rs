@@ -27,9 +27,9 @@ async fn assert_fails_with(fleet: &Fleet, kubeconfig: &Path, code: i32, fragment
     }
     assert!(
         !errors.contains("fleet-controller"),
-        "a token is told: {errors}"
+        "the error leaks a token: {errors}"
     );
-    assert_eq!(output.text(), "", "nothing was begun");
+    assert_eq!(output.text(), "", "nothing must have been started");
 }
 
 pub async fn bad_kubeconfigs(env: &mut TestEnv) {
@@ -40,7 +40,7 @@ pub async fn bad_kubeconfigs(env: &mut TestEnv) {
     };
     let with = |name: &str, key: &str, value: Value| {
         let mut config = good.clone();
-        *config.pointer_mut(key).expect("it is there") = value;
+        *config.pointer_mut(key).expect("the key exists") = value;
         fleet.write(name, &config.to_string())
     };
     let server = "/clusters/0/cluster/server";
@@ -106,8 +106,12 @@ pub async fn bad_kubeconfigs(env: &mut TestEnv) {
     );
     let mut run = run().start();
     let missing = |line: &Line| line.text.contains("its namespace does not exist");
-    run.wait_for_line("it says why", crate::TIMEOUT, missing)
-        .await;
+    run.wait_for_line(
+        "the command reports the missing namespace",
+        crate::TIMEOUT,
+        missing,
+    )
+    .await;
     run.signal(Signal::INT);
     assert!(run.wait_with_output(ERROR_TIMEOUT).await.code().is_some());
 }

@@ -20,7 +20,7 @@ pub async fn two_drivers(env: &mut TestEnv) {
     let file = fleet.file(TARGET, "delete", json!({}));
     let run = || fleet.run(&file).args(["--format", "json"]).start();
     let mut pair = [run(), run()];
-    wait_until("one is at its target", TIMEOUT, async || {
+    wait_until("one driver is at its target", TIMEOUT, async || {
         pair.iter()
             .any(|child| child.wrote(|line| line.at_target()))
     })
@@ -29,9 +29,11 @@ pub async fn two_drivers(env: &mut TestEnv) {
         pair.swap(0, 1);
     }
     let [mut first, mut second] = pair;
-    wait_until("the other waits for the lease", TIMEOUT, async || {
-        waits_for_the_lease(&second)
-    })
+    wait_until(
+        "the other driver waits for the lease",
+        TIMEOUT,
+        async || waits_for_the_lease(&second),
+    )
     .await;
     assert!(
         !second.wrote(|line| line.is("action") || line.at_target()),
@@ -51,16 +53,25 @@ pub async fn two_drivers(env: &mut TestEnv) {
         env.admin.delete(&path, &json!({})).await.expect("deleted");
     }
     second
-        .wait_for_line("it makes good", TIMEOUT, |line| line.is("action"))
+        .wait_for_line(
+            "the second driver replaces the deleted pods",
+            TIMEOUT,
+            |line| line.is("action"),
+        )
         .await;
     second
-        .wait_for_line("it is at its target", TIMEOUT, |line| line.at_target())
+        .wait_for_line("the second driver is at its target", TIMEOUT, |line| {
+            line.at_target()
+        })
         .await;
     fleet.observer.assert_live_and_peak(TARGET).await;
     let audit = env.plane.audit();
     // `None` means that the read was already in flight, so only a write followed.
     let reads = reads_until_leased(&audit, "two", killed);
-    assert!(reads <= Some(1), "it waited for a dead one: {reads:?}");
+    assert!(
+        reads <= Some(1),
+        "the second driver waited for a dead holder's lease: {reads:?}"
+    );
     let successful = created(&audit, "two");
     assert_eq!(
         (successful.len(), duplicates(&successful)),

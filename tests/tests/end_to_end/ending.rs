@@ -34,7 +34,7 @@ async fn run_to_target(fleet: &Fleet, file: &std::path::Path) -> Child {
 /// zero.
 fn assert_progress_reported(output: &Output) {
     let stopping = output.out.iter().position(|line| line.is("stopping"));
-    let after = &output.out[stopping.expect("it says that it stops")..];
+    let after = &output.out[stopping.expect("a stopping line")..];
     let counts: Vec<u64> = after
         .iter()
         .filter(|line| line.is("status"))
@@ -56,7 +56,10 @@ pub async fn nothing_left_at_target_0(env: &mut TestEnv) {
     let output = fleet.run(&file).args(converged).run(TIMEOUT).await;
     assert_eq!(output.code(), Some(0), "{}", output.errors());
     assert_eq!(fleet.pods().await.len(), TARGET);
-    let lease = fleet.lease().await.expect("it keeps its number");
+    let lease = fleet
+        .lease()
+        .await
+        .expect("the lease is kept for its incarnation number");
     assert_eq!(
         lease["spec"]["holderIdentity"].as_str().unwrap_or_default(),
         ""
@@ -144,7 +147,9 @@ pub async fn a_second_ctrl_c(env: &mut TestEnv) {
     let mut child = run_to_target(&fleet, &file).await;
     child.signal(Signal::INT);
     child
-        .wait_for_line("it says that it stops", TIMEOUT, |line| line.is("stopping"))
+        .wait_for_line("the command reports that it is stopping", TIMEOUT, |line| {
+            line.is("stopping")
+        })
         .await;
     tokio::time::sleep(Duration::from_secs(1)).await;
     child.signal(Signal::INT);

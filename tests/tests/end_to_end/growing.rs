@@ -106,14 +106,14 @@ pub async fn deleted_by_kubectl(env: &mut TestEnv) {
             .filter(|line| line.notice("lost"))
             .count()
     };
-    wait_until("all are told lost", TIMEOUT, async || {
+    wait_until("all victims are reported as lost", TIMEOUT, async || {
         lost(&child) >= victims.len()
     })
     .await;
     let last_lost = child.out().iter().rposition(|line| line.notice("lost"));
-    let from = last_lost.expect("they were told");
+    let from = last_lost.expect("a lost notice");
     child
-        .wait_for_line_from(from, "it is at its target again", TIMEOUT, |line| {
+        .wait_for_line_from(from, "the fleet is at its target again", TIMEOUT, |line| {
             line.at_target()
         })
         .await;
@@ -150,7 +150,7 @@ pub async fn deleted_by_kubectl(env: &mut TestEnv) {
         );
         slowest = slowest.max(took);
     }
-    assert_eq!(posts.next(), None, "a create for no deletion");
+    assert_eq!(posts.next(), None, "a create without a matching deletion");
     assert_eq!(duplicates(&successful), Vec::<&str>::new());
     fleet.observer.assert_live_and_peak(TARGET).await;
     eprintln!(

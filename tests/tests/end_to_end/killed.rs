@@ -57,7 +57,7 @@ pub async fn killed_at_every_create(env: &mut TestEnv) {
 
     // Wait long enough for any late create to take effect.
     tokio::time::sleep(Duration::from_secs(3)).await;
-    wait_until("the watch is there too", TIMEOUT, async || {
+    wait_until("the test's watch has caught up", TIMEOUT, async || {
         fleet.observer.pods() == TARGET
     })
     .await;
@@ -71,14 +71,18 @@ pub async fn killed_at_every_create(env: &mut TestEnv) {
 
     for start in &starts[1..] {
         let reads = reads_until_leased(&audit, "killed", *start);
-        assert_eq!(reads, Some(1), "it takes a dead one's lease at first sight");
+        assert_eq!(
+            reads,
+            Some(1),
+            "a dead driver's lease is taken over after a single read"
+        );
     }
     // A create that was held until its sender died may take effect after the next driver has listed
     // the pods, which briefly exceeds the target by one.
     let late = kill_points.len().div_ceil(2);
     assert!(
         successful.len() <= TARGET + late,
-        "{} made",
+        "{} pods were created",
         successful.len()
     );
     assert!(fleet.observer.peak_live() <= TARGET + late);
@@ -86,6 +90,11 @@ pub async fn killed_at_every_create(env: &mut TestEnv) {
     for number in 0..=kill_points.len() {
         let flight = fleet.path(&format!("flight-{number}.jsonl"));
         let replay = Command::new().arg("replay").arg(flight).run(TIMEOUT).await;
-        assert_eq!(replay.code(), Some(0), "life {number}: {}", replay.errors());
+        assert_eq!(
+            replay.code(),
+            Some(0),
+            "incarnation {number}: {}",
+            replay.errors()
+        );
     }
 }

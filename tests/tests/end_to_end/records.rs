@@ -40,7 +40,7 @@ async fn assert_alteration_detected(
         .split_once("line ")
         .and_then(|(_, rest)| rest.split(':').next()?.parse::<usize>().ok());
     let reported_line =
-        reported_line.unwrap_or_else(|| panic!("{what}: no line is named: {errors}"));
+        reported_line.unwrap_or_else(|| panic!("{what}: the error names no line: {errors}"));
     assert!(
         reported_line >= number,
         "{what} of line {number} was found in line {reported_line}"

@@ -15,7 +15,10 @@ pub async fn restricted_and_logged(env: &mut TestEnv) {
     labelled.expect("labelled");
     let unrestricted = json!({"metadata": {"name": "loose"}, "spec": {"containers": [{"name": "main", "image": "i"}]}});
     let refused = env.admin.post(&fleet.pods_path(), &unrestricted).await;
-    assert_eq!(refused.expect_err("it is not restricted").code, 403);
+    assert_eq!(
+        refused.expect_err("an unrestricted pod is rejected").code,
+        403
+    );
 
     let file = fleet.file(5, "delete", json!({}));
     let flight = fleet.path("flight.jsonl");
@@ -35,7 +38,10 @@ pub async fn restricted_and_logged(env: &mut TestEnv) {
     let token = std::fs::read_to_string(file.expect("a file")).expect("a token");
     let flight = std::fs::read_to_string(flight).expect("a flight record");
     let errors = output.errors();
-    assert!(errors.contains("hyper"), "the log has the connections too");
+    assert!(
+        errors.contains("hyper"),
+        "the log must include connection-level output"
+    );
     for text in [output.text(), errors, flight] {
         assert!(!text.contains(&token), "{text}");
     }

@@ -44,7 +44,7 @@ async fn converge(namespace: &str, fleet: &str, template: &str) -> String {
         ])
         .run(TIMEOUT)
         .await;
-    std::fs::remove_file(file).expect("it is ours");
+    std::fs::remove_file(file).expect("the file is removed");
     assert_eq!(
         output.code(),
         Some(0),
@@ -118,7 +118,7 @@ pub async fn logs_are_read(cluster: &Cluster) {
     let file = format!(
         "fleet: {namespace}\ncluster: kube\nconfig: {{engine: none}}\ngroups:\n  workers:{group}"
     );
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a temporary directory");
     let path = dir.path().join("fleet.yaml");
     std::fs::write(&path, file).expect("written");
     let command = |args: &[&str]| {
@@ -131,7 +131,7 @@ pub async fn logs_are_read(cluster: &Cluster) {
     let kubeconfig = Cluster::kubeconfig();
     let run = command(&["run", "--namespace", namespace]).arg(&path);
     let run = run.arg("--kubeconfig").arg(kubeconfig).start();
-    wait_until("its log is there", TIMEOUT, async || {
+    wait_until("the executor's log is available", TIMEOUT, async || {
         let log = command(&["logs", "1-1"]).run(TIMEOUT).await;
         log.text().starts_with("line 1\nline 2\n")
     })
@@ -147,12 +147,16 @@ pub async fn logs_are_read(cluster: &Cluster) {
     for (change, ready) in changes {
         let changed = command(change).run(TIMEOUT).await;
         assert_eq!(changed.code(), Some(0), "{change:?}: {}", changed.errors());
-        wait_until("it has as many as it is to", TIMEOUT, async || {
-            let status = command(&["status", namespace, "--format", "json"]);
-            let status = status.run(TIMEOUT).await.text();
-            let status: serde_json::Value = serde_json::from_str(&status).unwrap_or_default();
-            status["groups"]["workers"]["ready"] == ready
-        })
+        wait_until(
+            "the expected number of executors is ready",
+            TIMEOUT,
+            async || {
+                let status = command(&["status", namespace, "--format", "json"]);
+                let status = status.run(TIMEOUT).await.text();
+                let status: serde_json::Value = serde_json::from_str(&status).unwrap_or_default();
+                status["groups"]["workers"]["ready"] == ready
+            },
+        )
         .await;
     }
     let stopped = command(&["stop", namespace]).run(TIMEOUT).await;
@@ -178,13 +182,13 @@ async fn assert_adopted(cluster: &Cluster, namespace: &str, previous: &Value, te
     cluster.create_namespace(namespace).await;
     let lease = format!("/apis/coordination.k8s.io/v1/namespaces/{namespace}/leases");
     let created = cluster.admin.post(&lease, &previous["lease"]).await;
-    created.expect("made");
+    created.expect("created");
     for pod in previous["pods"].as_array().expect("pods") {
         let path = format!("/api/v1/namespaces/{namespace}/pods");
-        cluster.admin.post(&path, pod).await.expect("made");
+        cluster.admin.post(&path, pod).await.expect("created");
     }
     let current_pods = async || pods(cluster, namespace).await;
-    wait_until("they run", TIMEOUT, async || {
+    wait_until("the pods are running", TIMEOUT, async || {
         current_pods()
             .await
             .iter()

@@ -39,7 +39,7 @@ async fn run_all(
             let result = AssertUnwindSafe(run_at(cluster, &location, &name, &trace));
             let result = result.catch_unwind().await.map_err(|panic| {
                 let reason = panic.downcast_ref::<String>().cloned();
-                reason.unwrap_or_else(|| "it panicked".to_owned())
+                reason.unwrap_or_else(|| "the script panicked".to_owned())
             });
             (name, trace, result)
         });
@@ -109,7 +109,7 @@ async fn find_mismatches(
     cluster.create_namespace(namespace).await;
     let mut mismatches = Vec::new();
     for (name, recorded, result) in run_all(cluster, namespace, all, concurrency).await {
-        let last = outcome(&recorded.steps.last().expect("it was recorded").status);
+        let last = outcome(&recorded.steps.last().expect("a recorded step").status);
         let reason = match result {
             // A pod that never finishes may already be in its next retry, so accept a match at any
             // step.

@@ -32,7 +32,7 @@ pub fn build() -> PathBuf {
         .bin("wordcount")
         .current_release()
         .run();
-    let built = built.unwrap_or_else(|error| panic!("wordcount does not build: {error}"));
+    let built = built.unwrap_or_else(|error| panic!("failed to build wordcount: {error}"));
     built.path().to_owned()
 }
 
@@ -40,7 +40,7 @@ pub fn build() -> PathBuf {
 fn text() -> String {
     fn add(dir: &Path, text: &mut String) {
         let mut entries: Vec<_> = std::fs::read_dir(dir)
-            .expect("a folder")
+            .expect("a directory")
             .flatten()
             .map(|item| item.path())
             .collect();
@@ -87,9 +87,9 @@ pub async fn counts(cluster: &Cluster) {
     let limits = json!({"apiVersion": "v1", "kind": "LimitRange", "metadata": {"name": "slow"},
         "spec": {"limits": [{"type": "Container", "default": {"cpu": "300m"}, "defaultRequest": {"cpu": "10m"}}]}});
     let path = format!("/api/v1/namespaces/{NAMESPACE}/limitranges");
-    cluster.admin.post(&path, &limits).await.expect("made");
+    cluster.admin.post(&path, &limits).await.expect("created");
     let jobs = format!("/apis/batch/v1/namespaces/{NAMESPACE}/jobs");
-    cluster.admin.post(&jobs, &job()).await.expect("made");
+    cluster.admin.post(&jobs, &job()).await.expect("created");
 
     let mut killed: Vec<(String, &str)> = Vec::new();
     for _ in 0..2 {
@@ -105,7 +105,7 @@ pub async fn counts(cluster: &Cluster) {
     }
     let path = format!("{jobs}/wordcount");
     wait_until("the job is done", 2 * TIMEOUT, async || {
-        let job = cluster.admin.get(&path).await.expect("it is there");
+        let job = cluster.admin.get(&path).await.expect("the job exists");
         assert!(job["status"]["failed"].is_null(), "{job:#}");
         job["status"]["succeeded"] == 1
     })
@@ -150,7 +150,7 @@ fn parse_count(line: &str) -> Option<(&str, u64)> {
 
 /// Builds the equivalent of the image from the example's Dockerfile.
 async fn build_image(cluster: &Cluster, text: &str) {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a temporary directory");
     std::fs::write(dir.path().join("text"), text).expect("written");
     std::fs::copy(build(), dir.path().join("wordcount")).expect("a copy");
     let image = "image registry.example/wordcount:1 wordcount text --user 1000 -- /wordcount";

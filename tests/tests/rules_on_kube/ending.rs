@@ -27,7 +27,7 @@ pub async fn evicted(env: &mut TestEnv) {
     evicted.expect("evicted");
     let lost = [(ExecutorId::new(1, 2), Cause::Evicted)];
     engine
-        .wait_until("it is told evicted", TIMEOUT, |engine| {
+        .wait_until("the eviction is reported", TIMEOUT, |engine| {
             engine.lost() == lost
         })
         .await;
@@ -49,19 +49,19 @@ pub async fn lost_label(env: &mut TestEnv) {
     let none = json!({"metadata": {"labels": {"evenkeel.dev/fleet": Value::Null}}});
     env.admin.merge(&path, &none).await.expect("relabelled");
     engine
-        .wait_until("it is told lost", TIMEOUT, |engine| {
+        .wait_until("the executor is reported as lost", TIMEOUT, |engine| {
             engine.lost() == [(ExecutorId::new(1, 2), Cause::DeletedByOther)]
         })
         .await;
     let finding = Finding::StrayedPod(stray.as_str().into());
     let raised = Notice::Raised(finding.clone());
     assert!(engine.notices().contains(&raised), "{:?}", engine.notices());
-    wait_until("the stray is gone", TIMEOUT, async || {
+    wait_until("the stray pod is deleted", TIMEOUT, async || {
         env.admin.get(&path).await.is_err()
     })
     .await;
     engine
-        .wait_until("all is well", TIMEOUT, |engine| {
+        .wait_until("the fleet is healthy", TIMEOUT, |engine| {
             let status = engine.status();
             status.at_target && !status.findings.contains(&finding)
         })
@@ -102,9 +102,11 @@ pub async fn node_deleted(env: &mut TestEnv) {
         .await;
     deleted.expect("deleted");
     engine
-        .wait_until("all on it are lost", Duration::from_secs(150), |engine| {
-            engine.lost().len() >= on_node.len()
-        })
+        .wait_until(
+            "all executors on the node are lost",
+            Duration::from_secs(150),
+            |engine| engine.lost().len() >= on_node.len(),
+        )
         .await;
     let mut lost = engine.lost();
     lost.sort();
@@ -112,7 +114,7 @@ pub async fn node_deleted(env: &mut TestEnv) {
     expected.sort();
     assert_eq!(lost, expected);
     engine
-        .wait_until("what can be is replaced", TIMEOUT, |engine| {
+        .wait_until("the other group is at its target", TIMEOUT, |engine| {
             engine.status().groups["elsewhere"].serving == 2
         })
         .await;
@@ -131,7 +133,7 @@ pub async fn owned_by_a_set(env: &mut TestEnv) {
     let set = json!({"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": "engine"},
         "spec": {"replicas": 0, "serviceName": "engine", "selector": {"matchLabels": labels},
             "template": set_template}});
-    env.admin.post(&sets, &set).await.expect("made");
+    env.admin.post(&sets, &set).await.expect("created");
     // The driver needs no permission to read the StatefulSet, because the owner is resolved once up
     // front.
     let cluster = fleet.cluster(&env.plane.kubeconfig()).await;
@@ -140,7 +142,10 @@ pub async fn owned_by_a_set(env: &mut TestEnv) {
         kind: "StatefulSet".into(),
         name: "engine".into(),
     };
-    let owner = cluster.resolve_owner(&owner).await.expect("it is there");
+    let owner = cluster
+        .resolve_owner(&owner)
+        .await
+        .expect("the owner exists");
     let uid = owner.as_ref().map(|owner| owner.uid.clone());
     let owned = async || {
         let pods = env.admin.get(&fleet.pods_path()).await.expect("pods");
@@ -160,19 +165,22 @@ pub async fn owned_by_a_set(env: &mut TestEnv) {
     };
     let first = start(owner.clone()).await;
     tokio::time::sleep(Duration::from_secs(3)).await;
-    assert_eq!(owned().await, 3, "none was let go");
+    assert_eq!(owned().await, 3, "no pod was released");
     first.shutdown(Shutdown::Leave, TIMEOUT).await;
 
     // Recreate the state that version 0.1 left: one pod has been released, and another is about to
     // be.
     let path = |sequence| format!("{}/{}", fleet.pods_path(), pod_name(&fleet, sequence));
     let none = json!({"metadata": {"ownerReferences": null}});
-    env.admin.merge(&path(1), &none).await.expect("let go");
+    env.admin.merge(&path(1), &none).await.expect("patched");
     let reference = json!({"apiVersion": "apps/v1", "kind": "StatefulSet", "name": "engine", "uid": uid, "controller": true});
     let controlled = json!({"metadata": {"ownerReferences": [reference]}});
-    env.admin.merge(&path(2), &controlled).await.expect("named");
+    env.admin
+        .merge(&path(2), &controlled)
+        .await
+        .expect("patched");
     let second = start(owner).await;
-    wait_until("all have their owner again", TIMEOUT, async || {
+    wait_until("all pods have their owner again", TIMEOUT, async || {
         owned().await == 3
     })
     .await;
@@ -191,7 +199,7 @@ pub async fn held_by_a_finalizer(env: &mut TestEnv) {
     held["spec"]["terminationGracePeriodSeconds"] = json!(1);
     let builder = fleet_builder(&fleet, config).group("workers", 2, template(held));
     let engine = Engine::start(builder, fleet.cluster(env.kubeconfig()).await);
-    wait_until("they are made", TIMEOUT, async || {
+    wait_until("the pods are created", TIMEOUT, async || {
         fleet.pods().await.len() == 2
     })
     .await;
@@ -201,6 +209,9 @@ pub async fn held_by_a_finalizer(env: &mut TestEnv) {
     for pod in fleet.pods().await {
         let path = format!("{}/{pod}", fleet.pods_path());
         let none = json!({"metadata": {"finalizers": null}});
-        env.admin.merge(&path, &none).await.expect("let go");
+        env.admin
+            .merge(&path, &none)
+            .await
+            .expect("finalizers removed");
     }
 }

@@ -54,7 +54,7 @@ pub async fn events_of_a_full_quota(env: &mut TestEnv) {
     set_quota(env, &fleet, "0").await;
     let engine = start(&fleet, env.kubeconfig()).await;
     let mut reported = Vec::new();
-    wait_until("it is told again", TIMEOUT, async || {
+    wait_until("the Event is repeated", TIMEOUT, async || {
         reported = fleet_events(env, &fleet).await;
         reported
             .iter()
@@ -76,14 +76,14 @@ pub async fn events_of_a_full_quota(env: &mut TestEnv) {
 
     set_quota(env, &fleet, "10").await;
     engine.wait_for_target(TIMEOUT).await;
-    wait_until("it is told that it is over", TIMEOUT, async || {
+    wait_until("the recovery is reported", TIMEOUT, async || {
         reported = fleet_events(env, &fleet).await;
         reported.iter().any(|event| event["reason"] == "Recovered")
     })
     .await;
     tokio::time::sleep(FAST_PACE.again * 2).await;
     let after = fleet_events(env, &fleet).await;
-    assert_eq!(after, reported, "nothing is told of a fleet that is well");
+    assert_eq!(after, reported, "a healthy fleet emits no Events");
     engine.shutdown(Shutdown::Delete, TIMEOUT).await;
 }
 
@@ -102,7 +102,7 @@ pub async fn events_of_a_lost_watch(env: &mut TestEnv) {
     let kubeconfig = env.user(USER, permissions_without("pods", "watch")).await;
     let engine = start(&fleet, &kubeconfig).await;
     let mut reported = Vec::new();
-    wait_until("it is told", TIMEOUT, async || {
+    wait_until("the failure is reported", TIMEOUT, async || {
         reported = fleet_events(env, &fleet).await;
         !reported.is_empty()
     })
@@ -111,7 +111,7 @@ pub async fn events_of_a_lost_watch(env: &mut TestEnv) {
     let note = reported[0]["note"].as_str().unwrap_or_default();
     assert!(note.starts_with("watching the pods failed"), "{note}");
     env.user(USER, permissions()).await;
-    wait_until("it is told that it is over", TIMEOUT, async || {
+    wait_until("the recovery is reported", TIMEOUT, async || {
         reported = fleet_events(env, &fleet).await;
         reported.iter().any(|event| event["reason"] == "Recovered")
     })
@@ -140,7 +140,7 @@ async fn check_list_forbidden(env: &TestEnv) {
     let builder = fleet_builder(&fleet, config()).group("workers", 2, template(pod));
     let engine = Engine::start_with_events(builder, fleet.cluster(&kubeconfig).await, FAST_PACE);
     engine
-        .wait_until("it is said", TIMEOUT, |engine| {
+        .wait_until("the warning is reported", TIMEOUT, |engine| {
             let warnings = engine.warnings();
             let reported = warnings
                 .iter()
@@ -164,7 +164,9 @@ async fn check_write_forbidden(env: &TestEnv, verb: &str) {
         events.count()
     };
     engine
-        .wait_until("it is said", TIMEOUT, |engine| warning_count(engine) == 1)
+        .wait_until("the warning is reported", TIMEOUT, |engine| {
+            warning_count(engine) == 1
+        })
         .await;
     tokio::time::sleep(FAST_PACE.again * 2).await;
     assert_eq!(warning_count(&engine), 1);

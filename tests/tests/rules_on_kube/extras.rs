@@ -42,7 +42,7 @@ pub(crate) async fn create_volumes(admin: &Admin, class: &str, count: usize) {
         admin
             .post("/api/v1/persistentvolumes", &volume)
             .await
-            .expect("made");
+            .expect("created");
     }
 }
 
@@ -110,7 +110,7 @@ pub async fn claims_are_reused(env: &mut TestEnv) {
     for generation in 1..=2 {
         delete_all_pods(env, &fleet).await;
         engine
-            .wait_until("all are made good", TIMEOUT, |engine| {
+            .wait_until("all executors are replaced", TIMEOUT, |engine| {
                 engine.lost().len() == 3 * generation && engine.status().at_target
             })
             .await;
@@ -121,7 +121,7 @@ pub async fn claims_are_reused(env: &mut TestEnv) {
     engine.wait_for_target(TIMEOUT).await;
     delete_all_pods(env, &fleet).await;
     engine
-        .wait_until("all are made good", TIMEOUT, |engine| {
+        .wait_until("all executors are replaced", TIMEOUT, |engine| {
             engine.lost().len() == 3 && engine.status().at_target
         })
         .await;
@@ -146,14 +146,17 @@ pub async fn claims_of_an_owner(env: &mut TestEnv) {
     let user = owner_reader_kubeconfig(env).await;
     let maps = "/api/v1/namespaces/owned/configmaps";
     let owner = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "app"}});
-    env.admin.post(maps, &owner).await.expect("made");
+    env.admin.post(maps, &owner).await.expect("created");
     let cluster = fleet.cluster(&user).await;
     let owner = Owner::Object {
         api_version: None,
         kind: "ConfigMap".into(),
         name: "app".into(),
     };
-    let owner = cluster.resolve_owner(&owner).await.expect("it is there");
+    let owner = cluster
+        .resolve_owner(&owner)
+        .await
+        .expect("the owner exists");
     let builder = fleet_builder(&fleet, config())
         .group("workers", 2, template(pod()))
         .group_config("workers", with_claims("owned"))
@@ -207,28 +210,31 @@ pub async fn memory_grown(env: &mut TestEnv) {
     let engine = Engine::start(builder, fleet.cluster(&user).await);
     let pod = pod_name(&fleet, 1);
     let path = format!("{}/{pod}", fleet.pods_path());
-    wait_until("the pod is there", TIMEOUT, async || {
+    wait_until("the pod exists", TIMEOUT, async || {
         env.admin.get(&path).await.is_ok()
     })
     .await;
     let admin = &env.admin;
     let bound = admin.bind(&fleet.name, &pod, "hand-memory").await;
     bound.expect("bound");
-    admin.set_running(&fleet.name, &pod).await.expect("runs");
+    admin
+        .set_running(&fleet.name, &pod)
+        .await
+        .expect("the status is updated");
     engine.wait_for_target(TIMEOUT).await;
     // The pod starts with a request of 16Mi and a limit of 64Mi.
     for (current, limit, request) in [(64u64, "96Mi", "48Mi"), (96, "144Mi", "96Mi")] {
         let updated = admin
             .set_memory(&fleet.name, &pod, current << 20, None)
             .await;
-        updated.expect("said");
-        let used = i64::try_from(current << 20).expect("it fits");
+        updated.expect("the status is updated");
+        let used = i64::try_from(current << 20).expect("fits in i64");
         let executor = ExecutorId::new(1, 1);
         engine
             .handle
             .metric(executor, "memory", used)
-            .expect("runs");
-        wait_until("it is given more", TIMEOUT, async || {
+            .expect("the fleet is running");
+        wait_until("the pod is resized", TIMEOUT, async || {
             let pod = admin.get(&path).await.unwrap_or_default();
             let resources = &pod["spec"]["containers"][0]["resources"];
             resources["limits"]["memory"] == limit && resources["requests"]["memory"] == request
@@ -236,18 +242,24 @@ pub async fn memory_grown(env: &mut TestEnv) {
         .await;
     }
     let updated = admin.set_memory(&fleet.name, &pod, 144 << 20, None).await;
-    updated.expect("said");
+    updated.expect("the status is updated");
     let executor = ExecutorId::new(1, 1);
     engine
         .handle
         .metric(executor, "memory", 144 << 20)
-        .expect("runs");
+        .expect("the fleet is running");
     tokio::time::sleep(std::time::Duration::from_secs(2)).await;
     assert_eq!(resizes(env, "memory"), [200, 200]);
     assert_eq!(engine.lost(), []);
-    engine.handle.kill([executor]).expect("it runs");
-    engine.handle.shutdown(Shutdown::Delete).expect("it runs");
-    wait_until("it is being deleted", TIMEOUT, async || {
+    engine
+        .handle
+        .kill([executor])
+        .expect("the fleet is running");
+    engine
+        .handle
+        .shutdown(Shutdown::Delete)
+        .expect("the fleet is running");
+    wait_until("the pod is terminating", TIMEOUT, async || {
         let current_pod = env.admin.get(&path).await;
         current_pod.is_ok_and(|pod| pod["metadata"]["deletionTimestamp"].is_string())
     })
@@ -281,8 +293,8 @@ pub async fn memory_not_grown(env: &mut TestEnv) {
         engine
             .handle
             .metric(executor, "memory", used)
-            .expect("runs");
-        wait_until("it was asked for", TIMEOUT, async || {
+            .expect("the fleet is running");
+        wait_until("a resize was requested", TIMEOUT, async || {
             !resizes(env, "not-grown").is_empty()
         })
         .await;

@@ -53,7 +53,7 @@ fn manually_scheduled_pod() -> Value {
 }
 
 fn template(pod: Value) -> PodTemplate {
-    PodTemplate::from_value(pod).expect("a good template")
+    PodTemplate::from_value(pod).expect("a valid template")
 }
 
 /// Returns a config with short retry and backoff delays.

@@ -160,7 +160,7 @@ pub async fn each_permission_needed(env: &mut TestEnv) {
         .map(|(resource, verb, ..)| (*resource, *verb))
         .chain(TESTED_ELSEWHERE)
         .collect();
-    assert_eq!(granted, known, "each right has a story here");
+    assert_eq!(granted, known, "every permission needs a test case here");
     extras::create_volumes(&env.admin, "rights", PERMISSIONS.len() * 2).await;
     for (number, (resource, verb, trigger, report)) in PERMISSIONS.iter().enumerate() {
         let mut reduced = permissions();
@@ -185,15 +185,15 @@ pub async fn owner_forbidden(env: &mut TestEnv) {
         "spec": {"replicas": 0, "selector": {"matchLabels": {"a": "driver"}}, "template": pod()}});
     driver["spec"]["template"]["metadata"] = json!({"labels": {"a": "driver"}});
     let path = format!("/apis/apps/v1/namespaces/{}/deployments", fleet.name);
-    let driver = env.admin.post(&path, &driver).await.expect("made");
+    let driver = env.admin.post(&path, &driver).await.expect("created");
     let owner = Owner::Object {
         api_version: None,
         kind: "Deployment".to_owned(),
         name: "driver".to_owned(),
     };
     let cluster = fleet.cluster(env.kubeconfig()).await;
-    let found = cluster.resolve_owner(&owner).await.expect("it may");
-    assert_eq!(driver["metadata"]["uid"], found.expect("one").uid);
+    let found = cluster.resolve_owner(&owner).await.expect("permitted");
+    assert_eq!(driver["metadata"]["uid"], found.expect("an owner").uid);
 
     let mut reduced = permissions();
     let rules = reduced.as_array_mut().expect("rules");
@@ -212,12 +212,12 @@ pub async fn log_forbidden(env: &mut TestEnv) {
     let mut logging_pod = pod();
     logging_pod["metadata"] = json!({"name": "writes"});
     let created = env.admin.post(&fleet.pods_path(), &logging_pod).await;
-    created.expect("made");
+    created.expect("created");
     let log_error = async |rules: Value| {
         let kubeconfig = env.user(USER, rules).await;
         let cluster = fleet.cluster(&kubeconfig).await;
         let log = cluster.log("writes", LogWish::default()).await;
-        log.err().expect("no kubelet has it")
+        log.err().expect("no kubelet serves this log")
     };
     let mut reduced = permissions();
     let rules = reduced.as_array_mut().expect("rules");
@@ -243,11 +243,11 @@ async fn check_without_permission(
         let mut foreign_pod = pod();
         foreign_pod["metadata"] = json!({"name": format!("{name}-exec-1-1")});
         let created = env.admin.post(&fleet.pods_path(), &foreign_pod).await;
-        created.expect("made");
+        created.expect("created");
         let claim = json!({"metadata": {"name": format!("{name}-claim-1-1")}, "spec": {
             "accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}});
         let claims = format!("/api/v1/namespaces/{name}/persistentvolumeclaims");
-        env.admin.post(&claims, &claim).await.expect("made");
+        env.admin.post(&claims, &claim).await.expect("created");
     }
     let mut config = config();
     config.ending.keep_finished = true;
@@ -267,7 +267,7 @@ async fn check_without_permission(
     }
     match trigger {
         Trigger::Starting | Trigger::NameTaken => {}
-        Trigger::Killing => engine.handle.kill([first]).expect("it runs"),
+        Trigger::Killing => engine.handle.kill([first]).expect("the fleet is running"),
         Trigger::KeepingFinished => {
             let name = first.pod_name(&fleet.name);
             let done = env.admin.finish(&fleet.name, &name, 0, "Completed").await;
@@ -276,13 +276,16 @@ async fn check_without_permission(
         Trigger::Resizing => {
             let used = 64 << 20;
             let reported = engine.handle.metric(first, "memory", used);
-            reported.expect("it runs");
+            reported.expect("the fleet is running");
         }
-        Trigger::ShuttingDown => engine.handle.shutdown(Shutdown::Delete).expect("it runs"),
+        Trigger::ShuttingDown => engine
+            .handle
+            .shutdown(Shutdown::Delete)
+            .expect("the fleet is running"),
     }
     engine
         .wait_until(
-            &format!("it says that it may not {missing}"),
+            &format!("the fleet reports that it may not {missing}"),
             TIMEOUT,
             |engine| match report {
                 Report::Finding(verb) => engine.status().findings.contains(&Finding::Refused {

@@ -21,7 +21,7 @@ pub async fn quota_full_and_freed(env: &mut TestEnv) {
     let path = "/api/v1/namespaces/quota/resourcequotas";
     let quota = json!({"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "few"},
         "spec": {"hard": {"pods": "3"}}});
-    env.admin.post(path, &quota).await.expect("made");
+    env.admin.post(path, &quota).await.expect("created");
     wait_until("the quota is counted", TIMEOUT, async || {
         let quota = env.admin.get(&format!("{path}/few")).await;
         quota.is_ok_and(|quota| quota["status"]["used"]["pods"] == "0")
@@ -31,7 +31,7 @@ pub async fn quota_full_and_freed(env: &mut TestEnv) {
     let builder = fleet_builder(&fleet, config()).group("workers", 5, template(pod()));
     let engine = Engine::start(builder, fleet.cluster(env.kubeconfig()).await);
     engine
-        .wait_until("two wait for the quota", TIMEOUT, |engine| {
+        .wait_until("two executors wait for the quota", TIMEOUT, |engine| {
             engine.unmet("workers", Unmet::Quota) == 2
                 && engine.status().groups["workers"].serving == 3
         })
@@ -41,12 +41,17 @@ pub async fn quota_full_and_freed(env: &mut TestEnv) {
         attempts.retain(|item| item.code != 201);
         attempts
     };
-    wait_until("it has tried again and again", TIMEOUT, async || {
-        let attempts = refused();
-        let lasted = attempts.first().zip(attempts.last());
-        lasted
-            .is_some_and(|(first, last)| last.requested > first.requested + Duration::from_secs(6))
-    })
+    wait_until(
+        "the creates have been retried for six seconds",
+        TIMEOUT,
+        async || {
+            let attempts = refused();
+            let lasted = attempts.first().zip(attempts.last());
+            lasted.is_some_and(|(first, last)| {
+                last.requested > first.requested + Duration::from_secs(6)
+            })
+        },
+    )
     .await;
     // The holds last 1, 2, 2 and 2 s, with at most two attempts after each.
     let attempts = refused();
@@ -62,7 +67,7 @@ pub async fn quota_full_and_freed(env: &mut TestEnv) {
     let mut pods = fleet.pods().await;
     pods.sort();
     let ids: Vec<_> = (1..=5).map(|sequence| pod_name(&fleet, sequence)).collect();
-    assert_eq!(pods, ids, "no id is lost to a refusal");
+    assert_eq!(pods, ids, "a rejected create must not use up an ID");
     assert_eq!(engine.lost(), []);
     assert_eq!(engine.status().groups["workers"].failures, 0);
     engine.shutdown(Shutdown::Delete, TIMEOUT).await;
@@ -76,11 +81,11 @@ pub async fn limit_range(env: &mut TestEnv) {
     let path = "/api/v1/namespaces/limits/limitranges";
     let range = json!({"apiVersion": "v1", "kind": "LimitRange", "metadata": {"name": "small"},
         "spec": {"limits": [{"type": "Container", "max": {"cpu": "1"}}]}});
-    env.admin.post(path, &range).await.expect("made");
+    env.admin.post(path, &range).await.expect("created");
     let mut large = pod();
     large["spec"]["containers"][0]["resources"] = json!({"requests": {"cpu": "2", "memory": "16Mi"}, "limits": {"cpu": "2", "memory": "16Mi"}});
     // The server's LimitRange cache lags slightly.
-    wait_until("it is enforced", TIMEOUT, async || {
+    wait_until("the LimitRange is enforced", TIMEOUT, async || {
         let mut probe = large.clone();
         probe["metadata"] = json!({"name": "probe"});
         let created = env.admin.post(&fleet.pods_path(), &probe).await;
@@ -98,14 +103,18 @@ pub async fn limit_range(env: &mut TestEnv) {
         .group("small", 2, template(pod()));
     let engine = Engine::start(builder, fleet.cluster(env.kubeconfig()).await);
     engine
-        .wait_until("the one backs off, the other runs", TIMEOUT, |engine| {
-            let status = engine.status();
-            let backs_off = status.groups.get("large").and_then(|large| {
-                let unmet = large.unmet.get(&Unmet::BackingOff)?;
-                unmet.until
-            });
-            backs_off.is_some() && status.groups["small"].serving == 2
-        })
+        .wait_until(
+            "one group backs off and the other runs",
+            TIMEOUT,
+            |engine| {
+                let status = engine.status();
+                let backs_off = status.groups.get("large").and_then(|large| {
+                    let unmet = large.unmet.get(&Unmet::BackingOff)?;
+                    unmet.until
+                });
+                backs_off.is_some() && status.groups["small"].serving == 2
+            },
+        )
         .await;
     engine
         .wait_until("a probe was tried", TIMEOUT, |engine| {
@@ -136,7 +145,7 @@ pub async fn limit_range(env: &mut TestEnv) {
     let backoff_ended = |notice: &Notice| matches!(notice, Notice::Backoff { until: None, .. });
     assert!(
         engine.notices().iter().any(backoff_ended),
-        "it is told that it is over"
+        "the end of the backoff must be reported"
     );
     engine.shutdown(Shutdown::Delete, TIMEOUT).await;
 }
@@ -154,7 +163,7 @@ pub async fn create_forbidden(env: &mut TestEnv) {
         why: Failure::Forbidden,
     };
     engine
-        .wait_until("it is not permitted", TIMEOUT, |engine| {
+        .wait_until("the missing permission is reported", TIMEOUT, |engine| {
             engine.unmet("workers", Unmet::NotPermitted) == 3
                 && engine.status().findings.contains(&refused)
         })
@@ -183,19 +192,23 @@ pub async fn delete_forbidden(env: &mut TestEnv) {
     engine
         .handle
         .kill([ExecutorId::new(1, 1)])
-        .expect("it runs");
+        .expect("the fleet is running");
     let refused = Finding::Refused {
         verb: "delete".into(),
         why: Failure::Forbidden,
     };
     engine
-        .wait_until("it is refused, and replaced", TIMEOUT, |engine| {
-            let status = engine.status();
-            status.findings.contains(&refused) && status.groups["workers"].serving == 2
-        })
+        .wait_until(
+            "the delete is rejected and the executor is replaced",
+            TIMEOUT,
+            |engine| {
+                let status = engine.status();
+                status.findings.contains(&refused) && status.groups["workers"].serving == 2
+            },
+        )
         .await;
     assert_eq!(fleet.pods().await.len(), 3);
-    assert_eq!(engine.lost(), [], "it is not gone");
+    assert_eq!(engine.lost(), [], "the executor still exists");
     env.user("no-delete", permissions()).await;
     engine.wait_for_target(TIMEOUT).await;
     assert_eq!(engine.lost(), [(ExecutorId::new(1, 1), Cause::Killed)]);
@@ -252,6 +265,6 @@ pub async fn malformed_pods(env: &mut TestEnv) {
     assert_eq!(
         fleet.pods().await.len(),
         malformed.len(),
-        "they are nobody's"
+        "malformed pods must not be deleted"
     );
 }

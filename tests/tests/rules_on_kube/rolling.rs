@@ -42,7 +42,7 @@ pub async fn new_template(env: &mut TestEnv) {
     engine.wait_for_target(TIMEOUT).await;
     // The watch that counts the pods may lag.
     let all_run = async || {
-        wait_until("ten run, and no others are there", TIMEOUT, async || {
+        wait_until("exactly ten pods exist and run", TIMEOUT, async || {
             (fleet.observer.running(), fleet.observer.pods()) == (10, 10)
         })
         .await;
@@ -53,9 +53,9 @@ pub async fn new_template(env: &mut TestEnv) {
         groups: second,
         ..DesiredChange::default()
     };
-    engine.handle.update(change).expect("it runs");
+    engine.handle.update(change).expect("the fleet is running");
     engine
-        .wait_until("all are replaced", TIMEOUT, |engine| {
+        .wait_until("all executors are replaced", TIMEOUT, |engine| {
             engine.lost().len() >= 10 && engine.status().at_target
         })
         .await;
@@ -67,10 +67,13 @@ pub async fn new_template(env: &mut TestEnv) {
         .collect();
     assert_eq!(lost, all);
     let (min_running, peak_live) = (fleet.observer.min_running(), fleet.observer.peak_live());
-    assert!(min_running >= 10, "only {min_running} ran at one moment");
+    assert!(
+        min_running >= 10,
+        "only {min_running} pods were running at one point"
+    );
     assert!(
         peak_live <= 12,
-        "{peak_live} at one moment: two at a time were asked for"
+        "{peak_live} pods were live at one point, but the rollout allows only two extra"
     );
     let status = engine.status();
     assert_eq!(
@@ -85,7 +88,7 @@ pub async fn new_template(env: &mut TestEnv) {
             .admin
             .get(&format!("{}/{name}", fleet.pods_path()))
             .await;
-        let pod = pod.expect("it is there");
+        let pod = pod.expect("the pod exists");
         assert_eq!(
             pod["spec"]["containers"][0]["image"],
             "registry.example/worker:2"

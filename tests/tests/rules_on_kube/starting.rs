@@ -28,7 +28,7 @@ async fn get_pod(env: &TestEnv, fleet: &Fleet, pod: &str) -> Option<Value> {
 }
 
 async fn bind_when_created(env: &TestEnv, fleet: &Fleet, pod: &str, node: &str) {
-    wait_until("the pod is there", TIMEOUT, async || {
+    wait_until("the pod exists", TIMEOUT, async || {
         get_pod(env, fleet, pod).await.is_some()
     })
     .await;
@@ -37,7 +37,7 @@ async fn bind_when_created(env: &TestEnv, fleet: &Fleet, pod: &str, node: &str) 
 
 /// Waits until the pod is terminating, then removes it as its kubelet would.
 async fn finish_deletion(env: &TestEnv, fleet: &Fleet, pod: &str) {
-    wait_until("it is being deleted", TIMEOUT, async || {
+    wait_until("the pod is terminating", TIMEOUT, async || {
         let current = get_pod(env, fleet, pod).await;
         current.is_none_or(|pod| pod["metadata"]["deletionTimestamp"].is_string())
     })
@@ -65,9 +65,11 @@ pub async fn image_never_pulls(env: &mut TestEnv) {
         bind_when_created(env, &fleet, &pod, "hand-image").await;
         for reason in ["ErrImagePull", "ImagePullBackOff"] {
             let updated = env.admin.set_waiting(&fleet.name, &pod, reason).await;
-            updated.expect("told");
+            updated.expect("the status is updated");
         }
-        let current = get_pod(env, &fleet, &pod).await.expect("it has patience");
+        let current = get_pod(env, &fleet, &pod)
+            .await
+            .expect("the pod survives until the pull timeout");
         assert_eq!(current["metadata"]["deletionTimestamp"], Value::Null);
         finish_deletion(env, &fleet, &pod).await;
     }
@@ -76,9 +78,11 @@ pub async fn image_never_pulls(env: &mut TestEnv) {
     };
     let all = [1, 2, 3].map(|sequence| (ExecutorId::new(1, sequence), failed.clone()));
     engine
-        .wait_until("all are told, and the group backs off", TIMEOUT, |engine| {
-            engine.lost() == all && engine.unmet("workers", Unmet::BackingOff) == 1
-        })
+        .wait_until(
+            "all losses are reported and the group backs off",
+            TIMEOUT,
+            |engine| engine.lost() == all && engine.unmet("workers", Unmet::BackingOff) == 1,
+        )
         .await;
     let backs_off = |notice: &Notice| matches!(notice, Notice::Backoff { until: Some(_), .. });
     assert!(engine.notices().iter().any(backs_off));
@@ -104,7 +108,7 @@ pub async fn sidecar_failed(env: &mut TestEnv) {
     env.admin
         .set_running(&fleet.name, &first)
         .await
-        .expect("runs");
+        .expect("the status is updated");
     engine.wait_for_target(TIMEOUT).await;
 
     let status = |name: &str, state: Value| json!({"name": name, "image": "i", "imageID": "", "restartCount": 0, "ready": false, "state": state});
@@ -112,11 +116,11 @@ pub async fn sidecar_failed(env: &mut TestEnv) {
     let ended = json!({"terminated": {"exitCode": 3, "reason": "Error"}});
     let statuses = json!({"containerStatuses": [status("main", running), status("logs", ended)]});
     let patched = env.admin.patch_status(&fleet.name, &first, statuses).await;
-    patched.expect("told");
+    patched.expect("the status is updated");
     finish_deletion(env, &fleet, &first).await;
     let lost = (ExecutorId::new(1, 1), Cause::AppFailed { exit_code: None });
     engine
-        .wait_until("it is lost once", TIMEOUT, |engine| {
+        .wait_until("the executor is reported as lost once", TIMEOUT, |engine| {
             engine.lost() == [lost.clone()]
         })
         .await;
@@ -125,12 +129,12 @@ pub async fn sidecar_failed(env: &mut TestEnv) {
     env.admin
         .set_running(&fleet.name, &second)
         .await
-        .expect("runs");
+        .expect("the status is updated");
     engine.wait_for_target(TIMEOUT).await;
     engine
         .handle
         .kill([ExecutorId::new(1, 2)])
-        .expect("it runs");
+        .expect("the fleet is running");
     finish_deletion(env, &fleet, &second).await;
     engine.shutdown(Shutdown::Delete, TIMEOUT).await;
 }

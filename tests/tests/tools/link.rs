@@ -44,13 +44,13 @@ async fn round_trip(client: &mut TcpStream) -> std::io::Result<usize> {
     client.write_all(b"hello").await?;
     let mut buffer = [0; 16];
     let response = timeout(TIMEOUT, client.read(&mut buffer)).await;
-    response.expect("an answer")
+    response.expect("a response")
 }
 
 /// Waits until `bytes` bytes have arrived, and returns whether no more arrive shortly afterwards.
 async fn have_arrived(arrived: &AtomicUsize, bytes: usize) -> bool {
     let count = || arrived.load(Ordering::SeqCst);
-    wait_until("they arrive", TIMEOUT, async || count() >= bytes).await;
+    wait_until("the bytes arrive", TIMEOUT, async || count() >= bytes).await;
     tokio::time::sleep(SHORT_DELAY).await;
     count() == bytes
 }

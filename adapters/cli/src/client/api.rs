@@ -186,9 +186,9 @@ impl Api {
         time_limit: Duration,
         future: impl Future<Output = Result<T, BoxError>>,
     ) -> Result<T, BoxError> {
-        let runtime = self.runtime.as_ref().ok_or("it was given up")?;
+        let runtime = self.runtime.as_ref().ok_or("the client is closed")?;
         let result = runtime.block_on(async { timeout(time_limit, future).await });
-        result.unwrap_or_else(|_| Err(format!("no answer in {time_limit:?}").into()))
+        result.unwrap_or_else(|_| Err(format!("no response within {time_limit:?}").into()))
     }
 
     async fn connect(&self) -> Result<Box<dyn Stream>, BoxError> {
@@ -234,7 +234,7 @@ impl Api {
             root_cause = source;
         }
         let hint = match self.endpoint {
-            Endpoint::Url(_) => "; is a fleet run with --listen there?",
+            Endpoint::Url(_) => "; is a fleet running with --listen at that address?",
             Endpoint::Socket(_) => "",
         };
         self.unreachable_error(&format!("{root_cause}{hint}"))
@@ -254,7 +254,7 @@ impl Api {
             200 => String::new(),
             code => format!(" ({code})"),
         };
-        self.unreachable_error(&format!("this is no control API of Evenkeel's{code}"))
+        self.unreachable_error(&format!("not an Evenkeel control API{code}"))
     }
 
     /// Converts an error response into an `ApiError`.
@@ -262,8 +262,8 @@ impl Api {
         let url = self.name();
         let problem: Value = serde_json::from_slice(body).unwrap_or_default();
         let message = match (code, problem["detail"].as_str()) {
-            (401, _) if self.token.is_some() => format!("{url} does not know this token"),
-            (401, _) => format!("{url} wants a token: --token-file names the file that has it"),
+            (401, _) if self.token.is_some() => format!("{url} rejected the token"),
+            (401, _) => format!("{url} requires a token; pass it with --token-file"),
             (_, Some(detail)) => detail.to_owned(),
             (code, None) => return self.not_an_api_error(code),
         };
@@ -315,7 +315,7 @@ impl ResponseStream<'_> {
             }
             Ok(None)
         });
-        next.map_err(|_| api.unreachable_error("the connection broke off"))
+        next.map_err(|_| api.unreachable_error("connection lost"))
     }
 }
 
@@ -329,8 +329,8 @@ async fn read_body(body: Incoming) -> Result<Bytes, BoxError> {
 /// Returns the `host:port` to connect to.
 fn address(url: &Uri) -> Result<String, BoxError> {
     if url.scheme_str() != Some("http") {
-        return Err("the control API is plain HTTP: write http://".into());
+        return Err("the control API only supports plain HTTP; use http://".into());
     }
-    let host = url.host().ok_or("there is no host in it")?;
+    let host = url.host().ok_or("the URL has no host")?;
     Ok(format!("{host}:{}", url.port_u16().unwrap_or(80)))
 }

@@ -35,7 +35,8 @@ pub fn describe(fleet: Option<&str>) -> Option<String> {
         let ids = executor_ids(&root.join(fleet), fleet)?;
         let (count, ids) = (messages::executors(ids.len() as u64), messages::ids(ids));
         Some(format!(
-            "{fleet} has left {count} running: {ids}; to end them, run its file again, then evenkeel stop {fleet} --executors delete"
+            "{fleet} left {count} running: {ids}; to terminate them, run its fleet file again, \
+             then `evenkeel stop {fleet} --executors delete`"
         ))
     });
     let descriptions: Vec<_> = descriptions.collect();

@@ -92,8 +92,10 @@ pub fn find(name: Option<&str>) -> Result<PathBuf, CliError> {
     let (fleet, number) = match name {
         Some(name) => name.split_once('.').unwrap_or((name, "")),
         None if fleets.len() > 1 => {
-            let reason = "name one before all else";
-            return Err(format!("several fleets run here: {names}; {reason}").into());
+            let reason = "specify one as the first argument";
+            return Err(
+                format!("several fleets are running on this machine: {names}; {reason}").into(),
+            );
         }
         None => (fleets.first().copied().unwrap_or_default(), ""),
     };
@@ -106,12 +108,16 @@ pub fn find(name: Option<&str>) -> Result<PathBuf, CliError> {
             let name_suffix = name.map_or(String::new(), |name| format!(" {name}"));
             let hint = leftovers::describe(name.map(|_| fleet)).unwrap_or_else(|| {
                 let hint = match names.as_str() {
-                    "" => "start one by evenkeel run".to_owned(),
-                    names => format!("there is {names}"),
+                    "" => "start one with `evenkeel run`".to_owned(),
+                    names => format!("choose a running fleet ({names})"),
                 };
-                format!("{hint}, or name the URL of a run with --listen, as http://127.0.0.1:7370")
+                format!(
+                    "{hint}, or specify the URL of a run started with --listen, e.g. \
+                     http://127.0.0.1:7370"
+                )
             });
-            let reason = format!("no fleet{name_suffix} runs on this machine as this user; {hint}");
+            let reason =
+                format!("no fleet{name_suffix} is running on this machine as this user; {hint}");
             Err(CliError(Exit::Unreachable, reason))
         }
         [run] => Ok(run.path.clone()),
@@ -124,12 +130,12 @@ pub fn find(name: Option<&str>) -> Result<PathBuf, CliError> {
                 return Ok(leader.path.clone());
             }
             let detail = match leaders.len() {
-                0 => "none of them keeps it",
-                _ => "each keeps a fleet of its own",
+                0 => "none of them holds the lease",
+                _ => "each manages a separate fleet",
             };
             let names: Vec<_> = runs.iter().map(|run| run.name_with_cluster()).collect();
-            let detail = format!("{detail}; name one: {}", names.join(", "));
-            Err(format!("{fleet} is run several times here, and {detail}").into())
+            let detail = format!("{detail}; specify one: {}", names.join(", "));
+            Err(format!("{fleet} has several runs on this machine, and {detail}").into())
         }
     }
 }

@@ -8,7 +8,7 @@ use serde::Deserialize;
 pub fn unknown_group(fleet: &FleetStatus, group: &str) -> CliError {
     let available: Vec<_> = fleet.groups.keys().map(|name| &**name).collect();
     let (fleet, available) = (&fleet.fleet, available.join(", "));
-    format!("fleet {fleet} has no group {group:?}; it has {available}").into()
+    format!("fleet {fleet} has no group {group:?}; available groups: {available}").into()
 }
 
 /// Returns whether any group of the fleet misses its target for the given reason.
@@ -33,7 +33,7 @@ impl Executors {
             .collect();
         match ids.is_empty() {
             true => String::new(),
-            false => format!("; there are {}", messages::ids(ids)),
+            false => format!("; available executors: {}", messages::ids(ids)),
         }
     }
 }

@@ -21,7 +21,8 @@ pub fn read_secret(file: &Path) -> Result<String, CliError> {
     if is_world_readable(file) {
         let name = file.display();
         print::warning(&format!(
-            "{name}: other accounts can read this token; chmod 600 {name}, and make a new one"
+            "{name}: other users can read this token; run `chmod 600 {name}` and generate a new \
+             token"
         ));
     }
     Ok(text)
@@ -30,7 +31,11 @@ pub fn read_secret(file: &Path) -> Result<String, CliError> {
 /// Reads the bearer token from the first line of a file.
 pub fn read_token(file: &Path) -> Result<String, CliError> {
     match read_secret(file)?.lines().next().unwrap_or_default().trim() {
-        "" => Err(format!("{}: there is no token in its first line", file.display()).into()),
+        "" => Err(format!(
+            "{}: the first line does not contain a token",
+            file.display()
+        )
+        .into()),
         token => Ok(token.to_owned()),
     }
 }

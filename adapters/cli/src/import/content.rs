@@ -16,7 +16,7 @@ pub enum Content {
 }
 
 /// The hint for input in an unsupported format.
-const FORMATS_HINT: &str = "evenkeel import --help says what is taken";
+const FORMATS_HINT: &str = "see `evenkeel import --help` for the supported formats";
 
 /// Detects the format of `text` and parses it. `name` is used in messages.
 pub fn detect(text: &str, name: &str) -> Result<Content, ImportError> {
@@ -26,14 +26,15 @@ pub fn detect(text: &str, name: &str) -> Result<Content, ImportError> {
     let has_settings = || lines().any(|line| line.starts_with("spark."));
     let first = lines().find(|line| !line.is_empty() && !line.starts_with('#'));
     let Some(first) = first else {
-        let message = format!("nothing is written here; {FORMATS_HINT}");
+        let message = format!("the input is empty; {FORMATS_HINT}");
         return Ok(Content::Unrecognized(Vec::new(), invalid(&message)));
     };
     let is_object = has_line_starting("apiVersion:") || has_line_starting("kind:");
     if first.starts_with(['{', '[']) || is_object && !has_line_starting("spark.") {
         let documents = file::documents(text, name).map_err(|error| match text.contains("{{") {
             true => invalid(
-                "this is a template, with {{…}} to be filled in; import what it makes, as by: helm template CHART | evenkeel import -",
+                "this is a template with unrendered {{…}} expressions; import its output \
+                 instead, e.g. helm template CHART | evenkeel import -",
             ),
             false => ImportError(error.to_string()),
         })?;
@@ -45,7 +46,7 @@ pub fn detect(text: &str, name: &str) -> Result<Content, ImportError> {
     }
     if has_line_starting("fleet:") && has_line_starting("groups:") {
         return Err(invalid(
-            "this is a fleet file already: evenkeel run takes it as it is",
+            "this is already a fleet file; pass it to `evenkeel run`",
         ));
     }
     let settings = properties::read(text, name);
@@ -58,11 +59,11 @@ pub fn detect(text: &str, name: &str) -> Result<Content, ImportError> {
     let mut all = settings.iter();
     let error = match all.find(|setting| setting.key.to_lowercase().starts_with("spark")) {
         Some(similar) => ImportError(format!(
-            "{}: {:?} is no setting of Spark's; they begin with \"spark.\", in lower case",
+            "{}: {:?} is not a Spark setting; keys must start with \"spark.\" in lower case",
             similar.origin, similar.key
         )),
         None => invalid(&format!(
-            "no line of this is a setting of Spark's, and it is nothing else that describes executors; {FORMATS_HINT}"
+            "found no Spark settings or other description of executors; {FORMATS_HINT}"
         )),
     };
     Ok(Content::Unrecognized(settings, error))
@@ -97,7 +98,8 @@ fn from_documents(documents: Vec<Value>, name: &str) -> Result<Content, ImportEr
             applications.push(application);
         } else {
             if kind.ends_with("Autoscaler") || kind.starts_with("Scaled") {
-                let reason = "it scales its own object only; write the group's target and maximum, or have your engine set them";
+                let reason = "it only scales its own target object; set the group's target and maximum in \
+                     the file or from your engine";
                 unsupported.push((kind.clone(), reason.to_owned()));
             }
             others.push(kind);
@@ -120,12 +122,21 @@ fn from_documents(documents: Vec<Value>, name: &str) -> Result<Content, ImportEr
         }
         (0, true) => {
             let kind = others.iter().find(|kind| !kind.is_empty());
-            let subject = kind.map(|kind| format!("an object of the kind {kind}"));
-            let subject = subject.unwrap_or_else(|| "this".to_owned());
-            Err(invalid(format!("{subject} describes no executors; {FORMATS_HINT}")))
+            let subject = kind.map(|kind| format!("an object of kind {kind}"));
+            let subject = subject.unwrap_or_else(|| "the input".to_owned());
+            Err(invalid(format!(
+                "{subject} describes no executors; {FORMATS_HINT}"
+            )))
         }
-        (1, false) => Err(invalid("here are an application of Spark and other executors; import them from files of their own".to_owned())),
-        (count, _) => Err(invalid(format!("here are {count} applications of Spark, and each is a fleet; import them from files of their own"))),
+        (1, false) => Err(invalid(
+            "the input contains both a Spark application and other executors; import them from \
+             separate files"
+                .to_owned(),
+        )),
+        (count, _) => Err(invalid(format!(
+            "the input contains {count} Spark applications, and each needs its own fleet; import \
+             them from separate files"
+        ))),
     }
 }
 
@@ -152,7 +163,7 @@ mod tests {
             Err(ImportError(message)) | Ok(Content::Unrecognized(_, ImportError(message))) => {
                 message
             }
-            Ok(_) => panic!("this was taken: {text}"),
+            Ok(_) => panic!("input was accepted: {text}"),
         }
     }
 
@@ -183,15 +194,15 @@ mod tests {
         for (text, expected) in [
             (
                 "kind: Service\n",
-                "f: an object of the kind Service describes no executors; evenkeel import --help",
+                "f: an object of kind Service describes no executors; see `evenkeel import --help`",
             ),
-            ("fleet: a\ngroups: {}\n", "f: this is a fleet file already"),
-            ("image: a\n", "f: no line of this is a setting of Spark's"),
-            (" \n", "f: nothing is written here; evenkeel import --help"),
-            ("# spark.executor.cores 2\n", "f: nothing is written here"),
+            ("fleet: a\ngroups: {}\n", "f: this is already a fleet file"),
+            ("image: a\n", "f: found no Spark settings"),
+            (" \n", "f: the input is empty; see `evenkeel import --help`"),
+            ("# spark.executor.cores 2\n", "f: the input is empty"),
             (
                 "Spark.executor.cores 2\n",
-                "f:1: \"Spark.executor.cores\" is no setting of Spark's",
+                "f:1: \"Spark.executor.cores\" is not a Spark setting",
             ),
             (
                 "kind: Pod\nspec: {{ .Values.spec }}\n",

@@ -50,13 +50,18 @@ fn read_classifications(entries: &[Value], name: &str, application: &mut Applica
             ("spark-defaults", Some(properties)) => read_properties(properties, name, application),
             ("spark-env", _) => application.mark_unsupported(
                 kind,
-                "a script of the cluster's machines; write its variables as spark.executorEnv.NAME",
+                "this configures a script on the cluster's machines; set its variables as \
+                 spark.executorEnv.NAME",
             ),
-            ("spark", Some(properties)) if properties.contains_key("maximizeResourceAllocation") => application.mark_unsupported(
-                "maximizeResourceAllocation",
-                "pods have the size that is written; set spark.executor.memory and spark.executor.cores",
-            ),
-            _ => application.mark_unneeded(kind, "it is for other parts of the cluster"),
+            ("spark", Some(properties))
+                if properties.contains_key("maximizeResourceAllocation") =>
+            {
+                application.mark_unsupported(
+                    "maximizeResourceAllocation",
+                    "pods have a fixed size; set spark.executor.memory and spark.executor.cores",
+                )
+            }
+            _ => application.mark_unneeded(kind, "applies to other parts of the cluster"),
         }
     }
 }
@@ -131,7 +136,7 @@ mod tests {
     use serde_json::json;
 
     fn settings(document: &Value) -> Vec<String> {
-        let application = parse(document, "f").expect("there is one");
+        let application = parse(document, "f").expect("an application");
         application
             .settings
             .iter()

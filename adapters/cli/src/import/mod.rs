@@ -47,7 +47,7 @@ impl Generated {
             let from = from.map_or(String::new(), |(_, from)| format!(" (from {from})"));
             let (field, message) = (error.field, error.what);
             ImportError(format!(
-                "{name}: no good fleet file can be made of this: {field}{from}: {message}"
+                "{name}: cannot generate a valid fleet file: {field}{from}: {message}"
             ))
         })?;
         let warnings = file.warnings.iter();
@@ -106,7 +106,7 @@ pub fn import(args: &ImportArgs) -> Result<Exit, CliError> {
     let generated = match content::detect(&text, &name)? {
         Content::Spark(application) => spark::generate(application, &args.set, &name, false),
         Content::Pods(_) if !args.set.is_empty() => Err(ImportError(format!(
-            "{name}: --set is for the settings of Spark, and there are none in this file"
+            "{name}: --set only applies to Spark settings, and this file has none"
         ))),
         Content::Pods(objects) => pods::generate(&objects, &name),
         // All settings may come from the command line.
@@ -132,7 +132,7 @@ pub fn import_spark(args: &SparkArgs) -> Result<Exit, CliError> {
         Content::Unrecognized(_, error) => return Err(error.into()),
         Content::Pods(objects) => {
             let kind = objects.first().map_or("", |object| object.kind.as_str());
-            let message = "and has no settings of Spark; use evenkeel import";
+            let message = "not a Spark application; use `evenkeel import`";
             return Err(ImportError(format!("{name}: this is a {kind}, {message}")).into());
         }
     };
@@ -167,7 +167,7 @@ fn read(path: &Path) -> Result<(String, String), CliError> {
         let name = "standard input";
         let mut bytes = Vec::new();
         let read = io::stdin().read_to_end(&mut bytes);
-        read.map_err(|error| format!("{name} can't be read: {error}"))?;
+        read.map_err(|error| format!("cannot read {name}: {error}"))?;
         return Ok((name.to_owned(), file::decoded(bytes, name)?));
     }
     Ok((path.display().to_string(), file::text(path)?))
@@ -191,9 +191,9 @@ fn write_output(text: &str, output: &OutputArgs) -> Result<Exit, CliError> {
     let message = match result {
         Ok(()) => return Ok(Exit::Success),
         Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {
-            "it is there already; name another file, or add --force".to_owned()
+            "the file already exists; choose another file or pass --force".to_owned()
         }
-        Err(error) => format!("it can't be written: {error}"),
+        Err(error) => format!("cannot write the file: {error}"),
     };
     Err(format!("{}: {message}", path.display()).into())
 }

@@ -79,23 +79,32 @@ impl Object {
         let target = match self.kind.as_str() {
             "Job" => self.import_job(spec),
             "CronJob" => {
-                self.mark_field_unsupported(spec, "schedule", "start evenkeel run at these times");
+                self.mark_field_unsupported(
+                    spec,
+                    "schedule",
+                    "schedule `evenkeel run` at these times instead",
+                );
                 self.import_job(&spec["jobTemplate"]["spec"])
             }
             "DaemonSet" => {
-                self.mark_unsupported("DaemonSet", "one pod on each node; set the target to the number of nodes, and an anti-affinity in the template");
+                self.mark_unsupported(
+                    "DaemonSet",
+                    "fleets do not run one pod per node; set the target to the number of nodes \
+                     and add an anti-affinity to the template",
+                );
                 1
             }
             _ => spec["replicas"].as_u64().unwrap_or(1),
         };
         if self.kind == "StatefulSet" {
-            let reason = "executors get new names, also in DNS, and no index";
+            let reason = "executors have no stable names, DNS entries or ordinal indexes";
             self.mark_unsupported("StatefulSet", reason);
         }
         self.mark_field_unsupported(
             spec,
             "volumeClaimTemplates",
-            "each pod gets new volumes, which end with it; write the group's claims for one that outlives it",
+            "each pod gets ephemeral volumes that are deleted with it; use the group's `claims` \
+             for a volume that outlives the pod",
         );
         for claim in items(&spec["volumeClaimTemplates"]) {
             let ephemeral = json!({"volumeClaimTemplate": {"spec": claim["spec"]}});
@@ -121,7 +130,11 @@ impl Object {
         };
         if metadata["labels"]["pod-template-hash"].is_null() {
             let controller = controller.to_owned();
-            self.mark_unsupported(&controller, "it takes pods with its labels for its own, and deletes those beyond its number; delete it before the fleet starts, or change a label");
+            self.mark_unsupported(
+                &controller,
+                "it adopts pods that match its labels and deletes the excess; delete it before \
+                 starting the fleet, or change a label",
+            );
         }
     }
 
@@ -132,7 +145,7 @@ impl Object {
             maximum: None,
             template,
         });
-        self.groups.last_mut().expect("it was just added")
+        self.groups.last_mut().expect("a group was just pushed")
     }
 
     /// Returns the parallelism of a Job, and records its unsupported fields.
@@ -140,20 +153,24 @@ impl Object {
         self.mark_field_unsupported(
             spec,
             "completions",
-            "an executor that ends with 0 is replaced; your engine, or --for, says when there is enough",
+            "an executor that exits with 0 is replaced; end the run from your engine or with --for",
         );
-        let reason = "config.max_failures says how many may fail";
+        let reason = "use config.max_failures to limit failures";
         self.mark_field_unsupported(spec, "backoffLimit", reason);
-        let reason = "the fleet ends when its run does";
+        let reason = "the fleet is shut down when its run ends";
         self.mark_field_unsupported(spec, "ttlSecondsAfterFinished", reason);
-        let reason = "write how long the fleet may run at the top of the file, as for: 2h";
+        let reason = "set a time limit at the top level of the fleet file, e.g. `for: 2h`";
         self.mark_field_unsupported(spec, "activeDeadlineSeconds", reason);
         let default = match self.kind.as_str() {
             "JobSet" => "Indexed",
             _ => "NonIndexed",
         };
         if spec["completionMode"].as_str().unwrap_or(default) == "Indexed" {
-            self.mark_unsupported("spec.completionMode", "executors have no index, and JOB_COMPLETION_INDEX is not set; EVENKEEL_EXECUTOR_NUMBER tells them apart, and is never used twice");
+            self.mark_unsupported(
+                "spec.completionMode",
+                "executors have no index and JOB_COMPLETION_INDEX is not set; use \
+                 EVENKEEL_EXECUTOR_NUMBER, which is unique and never reused",
+            );
         }
         spec["parallelism"].as_u64().unwrap_or(1)
     }
@@ -222,7 +239,8 @@ impl Object {
             (_, Some(cluster)) => format!("{cluster}-head-svc"),
             _ => {
                 return Err(format!(
-                    "the cluster of a RayJob gets a name when the job starts; import one that runs, as by: kubectl get rayjob {} -o yaml | evenkeel import -",
+                    "the cluster of a RayJob has no name until the job starts; import a running \
+                     job, e.g. kubectl get rayjob {} -o yaml | evenkeel import -",
                     self.name
                 ));
             }
@@ -259,7 +277,11 @@ impl Object {
             self.add_group(name, target, template).maximum = Some(max).filter(|max| *max < 1 << 30);
         }
         if spec["enableInTreeAutoscaling"] == true {
-            self.mark_unsupported("spec.enableInTreeAutoscaling", "Ray's autoscaler speaks to its operator; targets come from you, or by the control API");
+            self.mark_unsupported(
+                "spec.enableInTreeAutoscaling",
+                "Ray's autoscaler only works with the Ray operator; set targets in the fleet \
+                 file or through the control API",
+            );
         }
         Ok(())
     }
@@ -390,7 +412,9 @@ fn add_shared_memory(template: &mut Value) {
 /// Generates one fleet file with the groups of all objects.
 pub fn generate(objects: &[Object], name: &str) -> Result<Generated, ImportError> {
     let Some(first) = objects.first() else {
-        return Err(ImportError(format!("{name}: there is nothing in it")));
+        return Err(ImportError(format!(
+            "{name}: the input contains no objects"
+        )));
     };
     let mut doc = Document::default();
     let describe = |object: &Object| format!("{} {}", object.kind, object.name);
@@ -398,7 +422,7 @@ pub fn generate(objects: &[Object], name: &str) -> Result<Generated, ImportError
     doc.set(&path("cluster"), "kube", "");
     let namespace = first.namespace.as_deref();
     doc.set_if_some(&path("namespace"), namespace, "metadata.namespace");
-    let reason = "nothing registers; connect an engine, and leave this out";
+    let reason = "executors do not register; remove this once an engine is connected";
     doc.set(&path("config.engine"), "none", reason);
     let (mut unsupported, mut taken) = (Vec::new(), Vec::new());
     for object in objects {
@@ -406,7 +430,8 @@ pub fn generate(objects: &[Object], name: &str) -> Result<Generated, ImportError
         if object.namespace != first.namespace {
             let first = describe(first);
             return Err(ImportError(format!(
-                "{name}: {first} and {origin} are in two namespaces, and a fleet is in one; import them from files of their own"
+                "{name}: {first} and {origin} are in different namespaces, but a fleet has only \
+                 one; import them from separate files"
             )));
         }
         if object.groups.is_empty() {
@@ -433,7 +458,8 @@ pub fn generate(objects: &[Object], name: &str) -> Result<Generated, ImportError
         }
     }
     let mut text = format!(
-        "# Made by `evenkeel import` from {}. Scale down what made such pods until now, or both will run.\n",
+        "# Generated by `evenkeel import` from {}. Scale down the original workload, or both \
+         will run.\n",
         one_line(name)
     );
     text.push_str(&doc.to_yaml());

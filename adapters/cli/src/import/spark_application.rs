@@ -255,14 +255,15 @@ fn report_unused_fields(spec: &Value, application: &mut Application) {
         if list_contains(DRIVER_FIELDS, key)
             || key == "monitoring" && value["exposeExecutorMetrics"] != true
         {
-            application.mark_unneeded(&field_path, "it says nothing of executors");
+            application.mark_unneeded(&field_path, "does not affect executors");
         } else {
             let reason = match key.as_str() {
                 "monitoring" => "add the Java agent and its port to the pod template",
                 "batchScheduler" | "batchSchedulerOptions" => {
-                    "make the scheduler's own object, as a PodGroup, and name it in the pod template"
+                    "create the scheduler's own object, such as a PodGroup, and refer to it in \
+                     the pod template"
                 }
-                _ => "there is no such field in an application of the operator that is known here",
+                _ => "unknown SparkApplication field",
             };
             application.mark_unsupported(&field_path, reason);
         }
@@ -277,7 +278,7 @@ fn report_unused_fields(spec: &Value, application: &mut Application) {
     };
     for (key, _) in entries(&spec["executor"]) {
         if !is_known(key) {
-            let reason = "there is no such field of an executor; is it misspelt?";
+            let reason = "unknown executor field; check the spelling";
             application.mark_unsupported(&format!("spec.executor.{key}"), reason);
         }
     }

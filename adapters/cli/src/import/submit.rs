@@ -43,10 +43,12 @@ pub fn parse_script(text: &str, name: &str) -> Result<Application, ImportError> 
     let message = match &commands[..] {
         [words] => return build_application(words, name),
         [] => {
-            "no line of this starts an application by spark-submit; write it where a variable stands for it"
+            "no line starts an application with spark-submit; if the command is in a variable, \
+             write it out"
         }
         _ => {
-            "this starts several applications, and each is a fleet; import them from files of their own"
+            "the script starts several applications, and each needs its own fleet; import them \
+             from separate files"
         }
     };
     Err(ImportError(format!("{name}: {message}")))
@@ -70,11 +72,12 @@ fn build_application(words: &[String], name: &str) -> Result<Application, Import
             application.settings.push(setting.clone());
         } else if is_carried(&setting.key) && !setting.key.starts_with("spark.driver.") {
             return Err(ImportError(format!(
-                "{name}: {}: its value has a variable that only the script knows; write the value there, or into a copy",
+                "{name}: {}: the value contains a shell variable; replace it with the actual \
+                 value, in the script or in a copy",
                 setting.key
             )));
         } else {
-            let reason = "only the script knows its value, and executors do without";
+            let reason = "the value contains a shell variable, and executors do not need it";
             application.mark_unneeded(&setting.key, reason);
         }
     }
@@ -140,10 +143,10 @@ pub fn apply_options(words: &[String], origin: &str, application: &mut Applicati
             },
             (None, "--properties-file") => {
                 let file = value.replace(EXPANSION_MARK, "$");
-                let reason = "too, and add what is in this file with --set";
+                let reason = "as well, and add the settings from this script with --set";
                 application.mark_unsupported(option, &format!("import {file} {reason}"));
             }
-            _ => application.mark_unneeded(option, "the driver's own"),
+            _ => application.mark_unneeded(option, "only applies to the driver"),
         }
     }
     application.settings.extend(named_options);
@@ -153,7 +156,8 @@ pub fn apply_options(words: &[String], origin: &str, application: &mut Applicati
         None => drop(unknown.pop()),
     }
     for word in unknown {
-        let reason = "only the script knows what this is; if it has options for executors, add them with --set";
+        let reason = "cannot expand this shell variable; if it contains executor options, add them with \
+             --set";
         application.mark_unsupported(&word.replace(EXPANSION_MARK, "$"), reason);
     }
 }
@@ -205,9 +209,9 @@ mod tests {
     fn shell_variables_are_reported_without_leaking_values() {
         let application = |text: &str| parse(text).unwrap_or_else(|message| panic!("{message}"));
         let error = parse("spark-submit --conf \"spark.executorEnv.TOKEN=s3cret$X\" app.jar\n");
-        let error = error.expect_err("it is not known");
+        let error = error.expect_err("the value is unknown");
         assert!(
-            error.contains("a variable that only the script knows") && !error.contains("s3cret"),
+            error.contains("the value contains a shell variable") && !error.contains("s3cret"),
             "{error}"
         );
         let kept = application(
@@ -264,9 +268,8 @@ mod tests {
         }
         let hidden =
             parse("SUBMIT=$SPARK_HOME/bin/spark-submit\n$SUBMIT --executor-memory 8g app.jar\n");
-        assert!(
-            hidden
-                .is_err_and(|message| message.contains("write it where a variable stands for it"))
-        );
+        assert!(hidden.is_err_and(|message| {
+            message.contains("if the command is in a variable, write it out")
+        }));
     }
 }

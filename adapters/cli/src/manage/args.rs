@@ -9,9 +9,16 @@ use std::path::PathBuf;
 
 pub const STATUS_HELP: &str = "\
 Examples:
-  evenkeel status                               the only fleet that runs here
-  evenkeel status demo --executors              with all its executors
-  evenkeel status http://127.0.0.1:7370         a fleet that runs with --listen
+  # Show the only local fleet
+  evenkeel status
+
+  # Show the fleet demo and all of its executors
+  evenkeel status demo --executors
+
+  # Show a fleet that was started with --listen
+  evenkeel status http://127.0.0.1:7370
+
+  # Check in a script whether the fleet is at its target
   evenkeel status demo --format json | jq .at_target
 
 ";
@@ -19,18 +26,27 @@ Examples:
 pub const SCALE_USAGE: &str = "evenkeel scale [OPTIONS] [FLEET] GROUP=N...";
 pub const SCALE_HELP: &str = "\
 Examples:
-  evenkeel scale small=5                        in the only fleet that runs here
+  # Scale a group of the only local fleet
+  evenkeel scale small=5
+
+  # Scale two groups of the fleet demo
   evenkeel scale demo small=5 large=0
+
+  # Scale a fleet that was started with --listen
   evenkeel scale http://127.0.0.1:7370 small=5
 
-This lasts until the run ends: the next one begins with the targets of its file.
+The new targets last until the run ends. The next run starts with the targets
+in the fleet file.
 
 ";
 
 pub const ROLL_USAGE: &str = "evenkeel roll [OPTIONS] [FLEET] GROUP";
 pub const ROLL_HELP: &str = "\
 Examples:
-  evenkeel roll small                           in the only fleet that runs here
+  # Replace the group small in the only local fleet
+  evenkeel roll small
+
+  # Replace the group small in the fleet demo
   evenkeel roll demo small
 
 ";
@@ -38,46 +54,70 @@ Examples:
 pub const KILL_USAGE: &str = "evenkeel kill [OPTIONS] [FLEET] EXECUTOR...";
 pub const KILL_HELP: &str = "\
 Examples:
-  evenkeel kill 1-3                             in the only fleet that runs here
-  evenkeel kill demo 1-3 1-4
-  evenkeel kill demo-exec-1-3                   by the name of its pod
+  # Terminate an executor of the only local fleet
+  evenkeel kill 1-3
 
-They have the grace period of their pods to end in. The group keeps its target: `evenkeel scale` lowers it.
+  # Terminate two executors of the fleet demo
+  evenkeel kill demo 1-3 1-4
+
+  # Select an executor by its pod name
+  evenkeel kill demo-exec-1-3
+
+Executors get their pod's termination grace period to exit. The group's target
+does not change; use `evenkeel scale` to lower it.
 
 ";
 
 pub const LOGS_USAGE: &str = "evenkeel logs [OPTIONS] [FLEET] EXECUTOR";
 pub const LOGS_HELP: &str = "\
 Examples:
-  evenkeel logs 1-3                             of the only fleet that runs here
-  evenkeel logs demo 1-3 -f --tail 20           its last 20 lines, and what it writes from then on
-  evenkeel logs demo-exec-1-3                   by the name of its pod
+  # Print the logs of an executor of the only local fleet
+  evenkeel logs 1-3
 
-`evenkeel status --executors` has their ids. When an executor has ended and its pod is gone, its last lines may still be known.
+  # Print the last 20 lines, then stream new output
+  evenkeel logs demo 1-3 -f --tail 20
+
+  # Select an executor by its pod name
+  evenkeel logs demo-exec-1-3
+
+Use `evenkeel status --executors` to list executor IDs. The last lines of an
+executor may still be available after its pod is deleted.
 
 ";
 
 pub const SUSPEND_HELP: &str = "\
 Examples:
-  evenkeel suspend                              the only fleet that runs here
+  # Suspend the only local fleet
+  evenkeel suspend
+
+  # Suspend the fleet demo, then restore its executors
   evenkeel suspend demo
-  evenkeel resume demo                          brings its executors back
+  evenkeel resume demo
 
 ";
 
 pub const RESUME_HELP: &str = "\
 Examples:
-  evenkeel resume                               the only fleet that runs here
+  # Resume the only local fleet
+  evenkeel resume
+
+  # Resume the fleet demo
   evenkeel resume demo
 
-After too many failures a fleet is halted and creates nothing more: mend what fails, then let it go on.
+After too many failures, a fleet is halted and stops creating executors. Fix
+the cause of the failures, then resume the fleet.
 
 ";
 
 pub const STOP_HELP: &str = "\
 Examples:
-  evenkeel stop                                 the only fleet that runs here, as its file says
-  evenkeel stop demo --executors leave          its executors run on, and the next run adopts them
+  # Shut down the only local fleet with the policy in its fleet file
+  evenkeel stop
+
+  # Leave the executors running for the next run to adopt
+  evenkeel stop demo --executors leave
+
+  # Start the shutdown and return immediately
   evenkeel stop demo --no-wait
 
 ";
@@ -173,7 +213,7 @@ pub struct StopArgs {
     #[command(flatten)]
     pub whom: FleetSelector,
     /// Shutdown policy for the executors [default: `shutdown` in the fleet file]
-    #[arg(long, value_enum, value_name = "HOW")]
+    #[arg(long, value_enum, value_name = "POLICY")]
     pub executors: Option<ShutdownPolicy>,
     /// Return without waiting for the shutdown to finish
     #[arg(long)]

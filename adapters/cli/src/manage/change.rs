@@ -31,7 +31,9 @@ pub fn scale(args: &ScaleArgs) -> Result<Exit, CliError> {
         targets.insert(group, target);
     }
     if targets.is_empty() {
-        return Err("say which group is to have how many executors, as small=5".into());
+        return Err(
+            "no target given; specify a group and a number of executors, e.g. small=5".into(),
+        );
     }
     let (api, fleet) = selector.leader()?;
     // Check all group names before changing anything. A fleet lists no groups until its first
@@ -51,8 +53,8 @@ pub fn scale(args: &ScaleArgs) -> Result<Exit, CliError> {
         }
         let before = fleet.groups.get(&**group).map(|status| status.target);
         let before = before.filter(|before| before != target);
-        let before = before.map_or(String::new(), |before| format!(" instead of {before}"));
-        let _ = writeln!(text, "{group} is to have {}{before}", executors(*target));
+        let before = before.map_or(String::new(), |before| format!(" (was {before})"));
+        let _ = writeln!(text, "{group} scaled to {}{before}", executors(*target));
     }
     Ok(print::text(&text))
 }
@@ -70,7 +72,8 @@ fn parse_target(text: &str) -> Result<(String, u64), CliError> {
         }
         Some(parsed) => Ok(parsed),
         None => {
-            let reason = "is no group with a whole number of executors; write it as small=5";
+            let reason =
+                "is not a valid target; expected GROUP=N with a whole number, e.g. small=5";
             Err(format!("{text:?} {reason}").into())
         }
     }
@@ -88,7 +91,7 @@ pub fn roll(args: &RollArgs) -> Result<Exit, CliError> {
     api.send_json(Method::POST, &format!("groups/{group}/roll"), &Value::Null)?;
     let count = executors(status.counting);
     Ok(print::line(&format!(
-        "{group}: {count} will be replaced, one after another"
+        "{group}: {count} will be replaced, one at a time"
     )))
 }
 
@@ -100,7 +103,7 @@ pub fn suspend(selector: &FleetSelector) -> Result<Exit, CliError> {
     let current = fleet.groups.values().map(|group| group.counting).sum();
     let (name, count) = (&fleet.fleet, executors(current));
     Ok(print::line(&format!(
-        "{name} is suspended, and lets {count} go; evenkeel resume brings them back"
+        "{name} suspended, releasing {count}; run `evenkeel resume` to restore them"
     )))
 }
 
@@ -119,10 +122,16 @@ pub fn resume(selector: &FleetSelector) -> Result<Exit, CliError> {
     }
     Ok(print::line(
         &match (responses::has_unmet(&fleet, Unmet::Suspended), is_halted) {
-            (_, true) => format!("{name} was halted, and creates executors again"),
-            (true, false) => format!("{name} was suspended, and gets its executors back"),
-            (false, false) if is_unknown => format!("{name} goes on, whatever held it up"),
-            (false, false) => format!("{name} goes on: it was neither suspended nor halted"),
+            (_, true) => format!("{name} resumed: it was halted and is creating executors again"),
+            (true, false) => {
+                format!("{name} resumed: it was suspended and is restoring its executors")
+            }
+            (false, false) if is_unknown => {
+                format!("{name} resumed: its previous state is not known yet")
+            }
+            (false, false) => {
+                format!("{name} is already running: it was neither suspended nor halted")
+            }
         },
     ))
 }

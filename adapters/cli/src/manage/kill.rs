@@ -25,7 +25,7 @@ pub fn kill(args: &KillArgs) -> Result<Exit, CliError> {
         .map(|text| parse_executor(text))
         .collect::<Result<_, _>>()?;
     let Some((pod_fleet, _)) = requested.first() else {
-        return Err("say which executors are to go, as 1-3".into());
+        return Err("no executor given; specify at least one ID, e.g. 1-3".into());
     };
     selector.fleet = selector.fleet.or_else(|| pod_fleet.clone());
     let (api, fleet) = selector.leader()?;
@@ -39,7 +39,7 @@ pub fn kill(args: &KillArgs) -> Result<Exit, CliError> {
             .as_ref()
             .filter(|pod_fleet| pod_fleet[..] != **name)
         {
-            return Err(format!("{other}-exec-{id} is of another fleet than {name}").into());
+            return Err(format!("{other}-exec-{id} does not belong to fleet {name}").into());
         }
         let is_match = |candidate: &&Executor| {
             candidate.id == *id
@@ -59,7 +59,7 @@ pub fn kill(args: &KillArgs) -> Result<Exit, CliError> {
     }
     let count = executors(ids.len() as u64);
     Ok(print::line(&format!(
-        "{count} will be ended and replaced: {}",
+        "{count} will be terminated and replaced: {}",
         messages::ids(ids)
     )))
 }

@@ -41,7 +41,7 @@ pub fn logs(args: &LogsArgs) -> Result<Exit, CliError> {
             Ok(()) => {}
             // The reader closed the pipe, as `head` does.
             Err(error) if error.kind() == io::ErrorKind::BrokenPipe => break,
-            Err(error) => return Err(format!("standard output can't be written: {error}").into()),
+            Err(error) => return Err(format!("cannot write to standard output: {error}").into()),
         }
     }
     Ok(Exit::Success)

@@ -38,7 +38,7 @@ fn parse_executor(text: &str) -> Result<(Option<String>, &str), CliError> {
         None => (None, text),
     };
     if id.parse::<ExecutorId>().is_err() && id.parse::<u32>().is_err() {
-        let reason = "is no executor; write its id, as 1-3, or its pod's name";
+        let reason = "is not a valid executor; use an ID such as 1-3, or a pod name";
         return Err(format!("{text:?} {reason}").into());
     }
     Ok((fleet, id))
@@ -66,7 +66,8 @@ impl FleetSelector {
             if Instant::now() > deadline {
                 let (name, run) = (fleet.fleet, api.run_name().unwrap_or_default());
                 let reason = format!(
-                    "{name} is not kept from here: this run waits for its lease, which another has, or had until just now; {run} means this one all the same"
+                    "this run of {name} is waiting for the lease, which another controller holds \
+                     or held until recently; to address this run anyway, specify {run}"
                 );
                 return Err(reason.into());
             }
@@ -85,7 +86,7 @@ impl FleetSelector {
         let argument = argument
             .map(str::to_owned)
             .or_else(|| selector.fleet.take());
-        let argument = argument.ok_or_else(|| format!("{description} is missing; see --help"))?;
+        let argument = argument.ok_or_else(|| format!("{description} is required; see --help"))?;
         Ok((selector, argument))
     }
 }

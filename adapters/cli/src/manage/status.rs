@@ -24,8 +24,12 @@ pub fn status(args: &StatusArgs) -> Result<Exit, CliError> {
         }
         return Ok(print::line(&fleet.to_string()));
     }
-    let invalid_response =
-        |error| CliError(Exit::Failed, format!("the answer makes no sense: {error}"));
+    let invalid_response = |error| {
+        CliError(
+            Exit::Failed,
+            format!("invalid response from the control API: {error}"),
+        )
+    };
     let mut text = format_fleet(&serde_json::from_value(fleet).map_err(invalid_response)?);
     if let Some(executors) = executors {
         let parsed: Vec<Executor> = serde_json::from_value(executors).map_err(invalid_response)?;
@@ -55,7 +59,7 @@ fn format_fleet(fleet: &FleetStatus) -> String {
         let _ = writeln!(text, "Finding: {}.", messages::finding(finding));
     }
     if !fleet.at_target {
-        text += "evenkeel explain says what to do\n";
+        text += "Run `evenkeel explain` for details.\n";
     }
     text
 }
@@ -68,7 +72,7 @@ fn format_executors(executors: &[Executor]) -> String {
             state += ", registered";
         }
         if let Some(rule) = &executor.leaves_by {
-            let _ = write!(state, ", leaves by {rule}");
+            let _ = write!(state, ", terminating ({rule})");
         }
         let age = executor
             .age_ms

@@ -28,8 +28,8 @@ pub fn stop(args: &StopArgs) -> Result<Exit, CliError> {
     let name = &fleet.fleet;
     let policy = args.executors.map(Shutdown::from).or(fleet.shutdown);
     let policy = policy.ok_or_else(|| {
-        let hint = "say so by --executors delete, drain or leave";
-        format!("{name} does not say what becomes of its executors; {hint}")
+        let hint = "pass --executors delete, drain or leave";
+        format!("{name} has no default shutdown policy; {hint}")
     })?;
     // Subscribe before requesting the shutdown, so that no notice is lost.
     let notices = api.get_stream("notices")?;
@@ -47,7 +47,7 @@ pub fn stop(args: &StopArgs) -> Result<Exit, CliError> {
     if args.no_wait {
         let count = executors(progress.remaining.len() as u64);
         return Ok(print::line(&match args.format {
-            Format::Text => format!("{name} is ending, with {count} there"),
+            Format::Text => format!("{name} is shutting down with {count}"),
             Format::Json => json!({"fleet": name, "shutdown": policy}).to_string(),
         }));
     }
@@ -57,9 +57,12 @@ pub fn stop(args: &StopArgs) -> Result<Exit, CliError> {
     } = &progress;
     let exit = print::line(&match args.format {
         Format::Text if responses::has_unmet(&fleet, Unmet::NoLease) => {
-            format!("this run of {name} has ended; the fleet was not kept from here")
+            format!(
+                "this run of {name} has stopped; it did not hold the lease, so the fleet is \
+                 unchanged"
+            )
         }
-        Format::Text => format!("{name} has ended: {}", progress.summary()),
+        Format::Text => format!("{name} has stopped: {}", progress.summary()),
         Format::Json => {
             json!({"fleet": name, "shutdown": policy, "lost": lost, "left": remaining}).to_string()
         }
@@ -146,13 +149,13 @@ impl ShutdownProgress {
 
     fn summary(&self) -> String {
         let terminated = executors(self.lost.values().sum());
-        let terminated = format!("{terminated} gone ({})", messages::counts(&self.lost));
+        let terminated = format!("{terminated} terminated ({})", messages::counts(&self.lost));
         let remaining = executors(self.remaining.len() as u64);
         let remaining = match self.policy {
-            Shutdown::Leave => format!("{remaining} left to the next run"),
+            Shutdown::Leave => format!("{remaining} left running for the next run"),
             Shutdown::Delete | Shutdown::Drain => {
                 let ids = Vec::from_iter(self.remaining.iter().map(String::as_str));
-                format!("{remaining} not seen gone: {}", ids.join(", "))
+                format!("{remaining} not confirmed terminated: {}", ids.join(", "))
             }
         };
         match (self.lost.is_empty(), self.remaining.is_empty()) {
@@ -197,7 +200,8 @@ mod tests {
         progress.count_missed();
         assert_eq!(
             progress.summary(),
-            "2 executors gone (1 killed, 1 unknown), 1 executor not seen gone: 1-5"
+            "2 executors terminated (1 killed, 1 unknown), 1 executor not confirmed terminated: \
+             1-5"
         );
     }
 }

@@ -203,7 +203,7 @@ impl Reloader {
                 }
                 Some(_) => 0,
             };
-            (terminated > 0).then(|| format!("{terminated} of {group}"))
+            (terminated > 0).then(|| format!("{terminated} in {group}"))
         };
         let affected: Vec<_> = status.groups.iter().filter_map(describe_group).collect();
         let changes = self.last.changes_to(new);
@@ -211,13 +211,17 @@ impl Reloader {
         let effect = match affected.len() {
             // Executors may depend on a removed key, such as a longer timeout.
             0 if has_executors && changes.iter().any(|change| change.is_removed) => {
-                "It lacks what was there".to_owned()
+                "This removes existing keys".to_owned()
             }
             0 => return None,
-            _ => format!("This ends or replaces executors ({})", affected.join(", ")),
+            _ => format!(
+                "This terminates or replaces executors ({})",
+                affected.join(", ")
+            ),
         };
         Some(format!(
-            "{} has changed: {}. {effect}, so it takes effect when the file has been the same for {} s, or at once by kill -HUP {}",
+            "{} has changed: {}. {effect}, so it takes effect once the file has been unchanged \
+             for {} s, or immediately with `kill -HUP {}`",
             self.path.display(),
             messages::some(
                 changes.iter().map(ToString::to_string),
@@ -234,7 +238,7 @@ impl Reloader {
     fn apply(&mut self, fleet: &Handle, new: Result<Version, String>) -> Edit {
         let path = self.path.display();
         let unchanged = |reason: &str| Edit {
-            warnings: vec![format!("{reason}; the fleet stays as it is")],
+            warnings: vec![format!("{reason}; the fleet is unchanged")],
             ..Edit::default()
         };
         let mut new = match new {
@@ -265,23 +269,24 @@ impl Reloader {
             change => !IDENTITY_KEYS.contains(&change) && !immutable.contains(&change),
         });
         let message = match changes.len() {
-            0 => format!("{path} was read again: nothing has changed"),
+            0 => format!("reloaded {path}: nothing has changed"),
             _ => {
                 let changes = messages::some(
                     changes.iter().map(ToString::to_string),
                     MAX_LISTED_CHANGES,
                     ", ",
                 );
-                format!("{path} has changed, and takes effect: {changes}")
+                format!("reloaded {path}: applied {changes}")
             }
         };
         let mut problems = Vec::new();
         if !immutable.is_empty() {
-            let reason = "can't change while the fleet runs; the next start takes it";
+            let reason = "cannot change while the fleet is running; restart it to apply the change";
             problems.push(format!("{path}: {} {reason}", immutable.join(", ")));
         }
         if is_expired {
-            let reason = "the fleet has run for longer already, and goes on as before";
+            let reason =
+                "the fleet has already run for longer than this; keeping the previous time limit";
             problems.push(format!("{path}: for: {reason}"));
         }
         let known = &self.last.file.warnings;
@@ -318,13 +323,14 @@ impl Reloader {
             .filter(|key| immutable.contains(key))
             .collect();
         if !identity_changes.is_empty() {
-            let reason = "can't change while the fleet runs, and this is for another one";
+            let reason = "cannot change while the fleet is running: the file now describes a different \
+                 fleet";
             return Err(format!("{} {reason}", identity_changes.join(", ")));
         }
         if self.owned_by_driver && new.shutdown == Shutdown::Leave {
-            let reason = "the executors of this run are collected with this pod";
+            let reason = "the executors of this run are garbage-collected with this pod";
             return Err(format!(
-                "shutdown: leave takes a new start, with owner: none in the file's config: {reason}"
+                "`shutdown: leave` requires a restart with `owner: none` under `config`: {reason}"
             ));
         }
         owner(new).map(drop)
@@ -461,7 +467,7 @@ mod tests {
         ] {
             let edit = reloader.apply(fleet, Ok(Version::from_text(text)));
             assert!(edit.messages[0].ends_with(expected), "{edit:?}");
-            let status = fleet.wait_until_at_target().await.expect("gets there");
+            let status = fleet.wait_until_at_target().await.expect("fleet converges");
             assert_eq!(["a", "b"].map(|group| status.groups[group].target), targets);
         }
     }
@@ -472,14 +478,17 @@ mod tests {
         let fleet = &fleet.handle;
         let set = Version::from_text(&FILE.replace("image: i", "image: j")).spec("a");
         fleet
-            .set_group("a", set.expect("it is there"))
+            .set_group("a", set.expect("group exists"))
             .expect("runs");
-        fleet.wait_until_at_target().await.expect("gets there");
+        fleet.wait_until_at_target().await.expect("fleet converges");
         let hash = |text: &str| Version::from_text(text).file.groups["a"].template.hash();
         let text = FILE.replace("image: i", "image: i, env: {A: b}");
         reloader.apply(fleet, Ok(Version::from_text(&text)));
         tokio::time::sleep(Duration::from_secs(900)).await;
-        let listing = cluster.list(ListWish::default()).await.expect("it answers");
+        let listing = cluster
+            .list(ListWish::default())
+            .await
+            .expect("list succeeds");
         let expected = hash(&text.replace("image: i", "image: j"));
         let templates = listing.pods.iter().map(|pod| pod.labels.template);
         assert_eq!(templates.collect::<Vec<_>>(), [Some(expected); 3]);
@@ -496,7 +505,7 @@ mod tests {
         let mounts = "template: {spec: {containers: [{name: c, image: i, volumeMounts: [{name: v, mountPath: /tmp}]}]}}";
         let set = Version::from_text(&text.replace("image: i", mounts)).spec("a");
         fleet
-            .set_group("a", set.expect("it is there"))
+            .set_group("a", set.expect("group exists"))
             .expect("runs");
         let more = text.replace("target: 3", "target: 5");
         let edit = reloader.apply(
@@ -513,7 +522,7 @@ mod tests {
         );
         let edit = reloader.apply(fleet, Ok(Version::from_text(&more)));
         assert!(edit.messages[0].ends_with("groups.a.target: 5"), "{edit:?}");
-        let status = fleet.wait_until_at_target().await.expect("gets there");
+        let status = fleet.wait_until_at_target().await.expect("fleet converges");
         assert_eq!(status.groups["a"].target, 5);
     }
 
@@ -524,11 +533,11 @@ mod tests {
         tokio::time::sleep(Duration::from_secs(60)).await;
         let text = format!("{FILE}shutdown: leave\nfor: 1m\n");
         let edit = reloader.apply(fleet, Ok(Version::from_text(&text)));
+        assert!(edit.messages[0].ends_with("applied shutdown"), "{edit:?}");
         assert!(
-            edit.messages[0].ends_with("takes effect: shutdown"),
+            edit.warnings[0].contains("has already run for longer"),
             "{edit:?}"
         );
-        assert!(edit.warnings[0].contains("has run for longer"), "{edit:?}");
         assert_eq!(edit.shutdown, Some((Shutdown::Leave, None)));
         assert_eq!(fleet.usual_shutdown(), Some(Shutdown::Leave));
         let edit = reloader.apply(fleet, Ok(Version::from_text(&text.replace("1m", "2m"))));
@@ -569,12 +578,12 @@ mod tests {
         let text = FILE.replace("target: 3", "target: 1");
         let leave = text.replace("none}", "none, owner: none}") + "shutdown: leave\n";
         for (text, expected) in [
-            (text.replace("fleet: f", "fleet: g"), "fleet can't change"),
+            (text.replace("fleet: f", "fleet: g"), "fleet cannot change"),
             (
                 text.clone() + "namespace: other\n",
-                "namespace can't change",
+                "namespace cannot change",
             ),
-            (leave, "shutdown: leave takes a new start"),
+            (leave, "`shutdown: leave` requires a restart"),
         ] {
             let edit = reloader.apply(&fleet.handle, Ok(Version::from_text(&text)));
             assert!(edit.warnings[0].contains(expected), "{edit:?}");
@@ -584,6 +593,6 @@ mod tests {
             );
         }
         let status = fleet.handle.wait_until_at_target().await;
-        assert_eq!(status.expect("gets there").groups["a"].target, 3);
+        assert_eq!(status.expect("fleet converges").groups["a"].target, 3);
     }
 }

@@ -59,7 +59,7 @@ impl Source {
         let file = fs::metadata(&self.path);
         if file.is_ok_and(|file| !file.is_file() && !file.is_dir()) {
             return Err(format!(
-                "{}: this is no file that can be read again",
+                "{}: not a regular file, so it cannot be reloaded",
                 self.name
             ));
         }
@@ -220,7 +220,7 @@ impl Version {
     /// Parses a version from the text of a fleet file.
     pub fn from_text(text: &str) -> Self {
         let source = Source::new(Path::new("fleet.yaml"), None);
-        source.parse(text.to_owned()).expect("a good file")
+        source.parse(text.to_owned()).expect("valid file")
     }
 }
 

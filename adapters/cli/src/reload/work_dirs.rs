@@ -71,8 +71,8 @@ impl WorkDirs {
 fn describe_move(dir: &Path) -> String {
     let path = dir.display();
     let change = match dir.canonicalize() {
-        Ok(current) if current != dir => format!("leads to {} now", current.display()),
-        _ => "is another folder now".to_owned(),
+        Ok(current) if current != dir => format!("now resolves to {}", current.display()),
+        _ => "was replaced by another directory".to_owned(),
     };
-    format!("{path} {change}: executors that are started from now on begin there")
+    format!("{path} {change}; new executors will start there")
 }

@@ -95,11 +95,11 @@ impl WriteMode {
                 let other = dir.join("current/new");
                 put(&other, part);
                 if is_complete {
-                    fs::rename(other, file).expect("in its place");
+                    fs::rename(other, file).expect("file is renamed");
                 }
             }
             Self::Link { early } => {
-                fs::create_dir_all(dir.join("2")).expect("a folder");
+                fs::create_dir_all(dir.join("2")).expect("directory is created");
                 put(&dir.join("2/fleet.yaml"), part);
                 if early || is_complete {
                     let _ = fs::remove_file(dir.join("next"));
@@ -145,16 +145,19 @@ async fn run_seed(seed: u64) {
         .collect();
     writes.reverse();
 
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("temp dir");
     let dir = dir.path();
-    fs::create_dir(dir.join("1")).expect("a folder");
+    fs::create_dir(dir.join("1")).expect("directory is created");
     symlink("1", dir.join("current")).expect("a link");
     let file = dir.join("current/fleet.yaml");
     fs::write(&file, &old).expect("written");
 
     let (mut fleet, mut reloader, _) = start_from(&old);
     let handle = fleet.handle.clone();
-    handle.wait_until_at_target().await.expect("gets there");
+    handle
+        .wait_until_at_target()
+        .await
+        .expect("fleet converges");
     let mut groups = BTreeMap::new();
     while let Some(event) = fleet.events.try_recv() {
         if let Event::Notice(Notice::Started {
@@ -182,7 +185,7 @@ async fn run_seed(seed: u64) {
     let context = format!("seed {seed}: {mode:?} in {pieces} pieces");
     let hour = Duration::from_secs(3600);
     let status = timeout(hour, handle.wait_until_at_target()).await;
-    let status = status.expect(&context).expect("it runs");
+    let status = status.expect(&context).expect("fleet is running");
     let actual = status.groups.iter().filter(|(_, status)| status.target > 0);
     let actual = actual.map(|(group, status)| (group.to_string(), status.target));
     let expected = after
@@ -203,7 +206,8 @@ async fn run_seed(seed: u64) {
         let max_lost = old_target.saturating_sub(new_target);
         assert!(
             lost <= max_lost,
-            "{context}: {lost} of {group} have ended, not {max_lost}\n{old}\n{new}"
+            "{context}: {lost} executors of {group} were terminated, expected at most \
+             {max_lost}\n{old}\n{new}"
         );
     }
 }

@@ -49,18 +49,18 @@ pub struct RunOptions {
 }
 
 /// The reasons for a shutdown, as shown to the user.
-const TIME_LIMIT: &str = "the time is over";
+const TIME_LIMIT: &str = "time limit reached";
 const CONVERGED: &str = "at target";
-const HALTED: &str = "halted, and will not get to its target";
+const HALTED: &str = "halted before reaching its target";
 const STOPPED: &str = "stopped";
 const API_REQUEST: &str = "asked over HTTP";
-const IDLE: &str = "nobody had work";
-const ORPHANED: &str = "the program that started this is gone";
+const IDLE: &str = "idle for too long";
+const ORPHANED: &str = "the parent process exited";
 /// The reasons for abandoning a shutdown: this run has changed nothing and cannot find out which
 /// executors exist.
-const NEVER_LED: &str = "the fleet was never led from here, and the cluster can't be asked: what may be there stays as it is";
-const NEVER_LISTED: &str =
-    "the cluster does not say which executors there are: what may be there stays as it is";
+const NEVER_LED: &str = "this process never held the lease and cannot reach the cluster; any existing executors are \
+     left unchanged";
+const NEVER_LISTED: &str = "cannot list the executors; any existing executors are left unchanged";
 
 /// The state of the run loop.
 struct Run<'a> {
@@ -153,7 +153,7 @@ pub async fn run(
                     run.out_of_time = true;
                     run.begin_shutdown(TIME_LIMIT);
                 }
-                Some(_) => return run.finish(Err("the shutdown took too long, and was given up".to_owned())),
+                Some(_) => return run.finish(Err("the shutdown timed out and was abandoned".to_owned())),
             },
             _ = ticks.tick() => {
                 run.detect_shutdown();
@@ -201,7 +201,7 @@ impl Run<'_> {
             return self.begin_shutdown(STOPPED);
         }
         print::warning(&format!(
-            "what happens can't be written any more ({error}); the fleet goes on"
+            "cannot write output ({error}); the fleet keeps running"
         ));
     }
 
@@ -257,10 +257,14 @@ impl Run<'_> {
         if !std::mem::replace(&mut self.wait_reported, true) {
             let (now, executor_count) = (self.now(), self.executor_count);
             let message = match self.terminates_executors && executor_count > 0 {
-                true => format!("waiting for {} to end", messages::executors(executor_count)),
-                false => "waiting for the cluster's last answers".to_owned(),
+                true => format!(
+                    "waiting for {} to terminate",
+                    messages::executors(executor_count)
+                ),
+                false => "waiting for pending cluster requests".to_owned(),
             };
-            let message = format!("{message}; Ctrl-C ends this at once, and leaves what is there");
+            let message =
+                format!("{message}; press Ctrl-C to exit immediately without cleaning up");
             self.display(|view| view.note(now, &message));
         }
     }
@@ -378,18 +382,21 @@ mod tests {
         }
 
         fn record(&self, call: String) {
-            self.recorded.lock().expect("whole").push(call);
+            self.recorded
+                .lock()
+                .expect("lock is not poisoned")
+                .push(call);
         }
 
         fn recorded(&self) -> Vec<String> {
-            self.recorded.lock().expect("whole").clone()
+            self.recorded.lock().expect("lock is not poisoned").clone()
         }
     }
 
     #[async_trait]
     impl FleetControl for Script {
         async fn next(&mut self) -> Update {
-            let end = *self.ended.lock().expect("whole");
+            let end = *self.ended.lock().expect("lock is not poisoned");
             if let Some(end) = end {
                 if self.hangs {
                     std::future::pending::<()>().await;
@@ -404,13 +411,13 @@ mod tests {
             self.updates
                 .pop_front()
                 .map(|(_, update)| update)
-                .expect("it is there")
+                .expect("script is not empty")
         }
 
         fn shutdown(&self, policy: Shutdown) {
             self.ended
                 .lock()
-                .expect("whole")
+                .expect("lock is not poisoned")
                 .get_or_insert(Instant::now());
             self.record(format!("shutdown {policy:?}"));
         }
@@ -544,7 +551,7 @@ mod tests {
         let mut script = Script::new([(5000, at_target(true)), (20_000, at_target(false))]);
         let (exit, summary, took) = play(&options, &mut script).await;
         assert_eq!((exit, took.as_secs()), (Exit::Success, 31));
-        let summary = summary.expect("it was told");
+        let summary = summary.expect("summary was shown");
         assert_eq!(
             (summary.at_target, summary.seconds_to_target),
             (false, Some(5.0))
@@ -566,7 +573,7 @@ mod tests {
         let mut script = Script::new([(0, at_target(false)), (5000, at_target(true))]);
         let (exit, summary, took) = play(&options, &mut script).await;
         assert_eq!((exit, took.as_secs()), (Exit::Success, 6));
-        assert!(summary.expect("it was told").at_target);
+        assert!(summary.expect("summary was shown").at_target);
         assert_eq!(script.recorded(), ["shutdown Leave"]);
     }
 
@@ -575,7 +582,7 @@ mod tests {
         let (stop, stops) = unbounded_channel();
         tokio::spawn(async move {
             sleep(span).await;
-            stop.send(Stop::Requested).expect("it runs");
+            stop.send(Stop::Requested).expect("receiver is open");
         });
         stops
     }
@@ -688,8 +695,8 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn wait_message_depends_on_shutdown_policy() {
         for (shutdown, message) in [
-            (Shutdown::Delete, "waiting for 3 executors to end;"),
-            (Shutdown::Leave, "waiting for the cluster's last answers;"),
+            (Shutdown::Delete, "waiting for 3 executors to terminate;"),
+            (Shutdown::Leave, "waiting for pending cluster requests;"),
         ] {
             let group = GroupStatus {
                 by_class: BTreeMap::from([(Class::Running, 3)]),
@@ -788,7 +795,7 @@ mod tests {
             let (stop, mut stops) = unbounded_channel();
             let signals = std::iter::repeat_n(Stop::Requested, signals);
             for stops in [Stop::Orphaned].into_iter().chain(signals) {
-                stop.send(stops).expect("it runs");
+                stop.send(stops).expect("receiver is open");
             }
             let mut script = Script::new([]);
             script.hangs = expected == Exit::Interrupted;

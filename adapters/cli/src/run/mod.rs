@@ -98,8 +98,12 @@ pub fn run(args: &RunArgs, level: LevelFilter) -> Result<Exit, CliError> {
     let version = source.read()?;
     validate::print_warnings(&version.file);
     validate::warn_unused_flags(&args.kube, args.state.is_some(), version.file.cluster);
-    let runtime = runtime()
-        .map_err(|error| CliError(Exit::Failed, format!("no threads to run on: {error}")))?;
+    let runtime = runtime().map_err(|error| {
+        CliError(
+            Exit::Failed,
+            format!("cannot start the async runtime: {error}"),
+        )
+    })?;
     let result = runtime.block_on(start(args, (source, version), level));
     // Do not wait long for a credential plugin that is still running.
     runtime.shutdown_timeout(Duration::from_secs(1));
@@ -115,8 +119,12 @@ async fn start(
     // handler for.
     let (stop, mut stops) = unbounded_channel();
     let (reload_sender, reload_requests) = mpsc::channel();
-    stop::on_signals(stop.clone(), reload_sender)
-        .map_err(|error| CliError(Exit::Failed, format!("signals can't be handled: {error}")))?;
+    stop::on_signals(stop.clone(), reload_sender).map_err(|error| {
+        CliError(
+            Exit::Failed,
+            format!("cannot install signal handlers: {error}"),
+        )
+    })?;
     if args.dry_run {
         return unless_stopped(&mut stops, run_dry(args, &version.file)).await;
     }
@@ -141,7 +149,7 @@ async fn unless_stopped<T>(
     tokio::select! {
         result = future => result,
         Some(_) = stops.recv() => {
-            let reason = "stopped before the cluster has answered";
+            let reason = "interrupted before the cluster responded";
             Err(CliError(Exit::Interrupted, reason.to_owned()))
         }
     }
@@ -188,7 +196,7 @@ async fn run_dry(args: &RunArgs, file: &FleetFile) -> Result<Exit, CliError> {
     };
     let listing = listing.map_err(|reason| {
         let reason = format!(
-            "what is there can't be read: {}",
+            "cannot list the existing executors: {}",
             messages::failure(&reason)
         );
         CliError(Exit::Unreachable, reason)
@@ -215,14 +223,14 @@ async fn await_cluster<T>(
     }
     let waiting_for = waiting_for.get();
     print::info(&format!(
-        "waiting for {waiting_for} to answer; Ctrl-C ends this"
+        "waiting for {waiting_for} to respond; press Ctrl-C to cancel"
     ));
     let Some(run_for) = args.run_for.or(file.run_for) else {
         return request.await;
     };
     let remaining = Duration::from_millis(run_for.0).saturating_sub(WAIT_MESSAGE_DELAY);
     timeout(remaining, request).await.unwrap_or_else(|_| {
-        let reason = "the time is over, and the cluster has not answered";
+        let reason = "time limit reached before the cluster responded";
         Err(CliError(Exit::Unreachable, reason.to_owned()))
     })
 }
@@ -259,7 +267,9 @@ async fn run_file(
         .and_then(|listener| listener.url_for_executors(is_remote));
     let registers = file.config.engine == EngineMode::Registering;
     if listener.is_some() && advertised.is_none() && registers {
-        print::warning(&"executors are not told where the control API is: say so by --advertise");
+        print::warning(
+            &"executors will not know the URL of the control API; set it with --advertise",
+        );
     }
     let recorder = args.record.as_deref().map(open_record).transpose()?;
     let options = RunOptions {
@@ -278,11 +288,11 @@ async fn run_file(
     };
     let (record_bytes, hint) = match listener {
         Some(_) => (RECORD_BYTES, ""),
-        None => (RECORD_BYTES_LOCAL, "; with --listen it can by a URL"),
+        None => (RECORD_BYTES_LOCAL, "; use --listen to reach it by URL"),
     };
     let (socket, reason) = ControlSocket::open(&file.fleet);
     if let Some(reason) = reason {
-        let problem = "this fleet can't be found by its name here";
+        let problem = "local commands cannot find this fleet by name";
         print::info(&format!("{problem} ({reason}){hint}"));
     }
     let mut builder = Fleet::builder(file.fleet.clone())
@@ -327,7 +337,7 @@ async fn run_file(
     drop(view);
     if exit == Exit::Interrupted && executors_outlive_run {
         print::info(
-            &"ended at once: executors that were not gone run on, and the next start adopts them",
+            &"aborted: the remaining executors keep running, and the next run will adopt them",
         );
     }
     Ok(exit)
@@ -365,18 +375,22 @@ fn state_dir(args: &RunArgs, file: &FleetFile) -> Result<PathBuf, CliError> {
     let given = args.state.as_ref();
     let state = given.map(|path| resolve(path).unwrap_or_else(|| path.clone()));
     let state = state.or_else(default_dir);
-    let no_home = "there is no home folder to keep the processes' state in; name one by --state";
+    let no_home = "no home directory for the process state; specify a directory with --state";
     Ok(state.ok_or(no_home)?)
 }
 
 fn describe_machine(state: &Path) -> String {
-    format!("this machine, with its state in {}", state.display())
+    format!("this machine (state in {})", state.display())
 }
 
 fn process_backend(args: &RunArgs, file: &FleetFile) -> Result<Backend, CliError> {
     let state = state_dir(args, file)?;
-    let cluster = ProcessCluster::open(&state, &file.fleet)
-        .map_err(|error| format!("{}: {error}; --state names another folder", state.display()))?;
+    let cluster = ProcessCluster::open(&state, &file.fleet).map_err(|error| {
+        format!(
+            "{}: {error}; use --state to choose another directory",
+            state.display()
+        )
+    })?;
     Ok(Backend::new(cluster, describe_machine(&state)))
 }
 
@@ -431,7 +445,7 @@ async fn kube_backend(
     let request_timeout = Duration::from_millis(file.config.growing.request_timeout.0);
     let owner = timeout(request_timeout, cluster.resolve_owner(&owner)).await;
     let timed_out = |_| {
-        let reason = "the executors' owner could not be read: no answer in time";
+        let reason = "timed out reading the executors' owner";
         CliError(Exit::Unreachable, reason.to_owned())
     };
     let owner = owner
@@ -458,11 +472,11 @@ fn open_record(path: &Path) -> Result<Sink, CliError> {
     let is_regular = metadata.as_ref().is_none_or(Metadata::is_file);
     let has_content = metadata.is_some_and(|metadata| metadata.is_file() && metadata.len() > 0);
     if has_content && !shell::is_record(path) {
-        let reason = "it is there, and is no flight record; name another file for --record";
+        let reason = "the file exists and is not a flight record; choose another file for --record";
         return Err(path_error(reason.to_owned()));
     }
     if is_regular && File::open(path).is_ok_and(|file| is_locked(&file)) {
-        let reason = "another run writes its record there; name another file for --record";
+        let reason = "another run is recording to this file; choose another file for --record";
         return Err(path_error(reason.to_owned()));
     }
     if has_content {
@@ -470,10 +484,10 @@ fn open_record(path: &Path) -> Result<Sink, CliError> {
         let name = backup.display();
         fs::rename(path, &backup).map_err(|error| {
             path_error(format!(
-                "the record of the run before can't be kept as {name}: {error}"
+                "cannot rename the previous flight record to {name}: {error}"
             ))
         })?;
-        print::info(&format!("{name} is the record of the run before"));
+        print::info(&format!("renamed the previous flight record to {name}"));
     }
     let open = || -> io::Result<Sink> {
         let mut options = OpenOptions::new();
@@ -492,7 +506,7 @@ fn open_record(path: &Path) -> Result<Sink, CliError> {
         }
         Ok(Box::new(BufWriter::new(file)))
     };
-    open().map_err(|error| path_error(format!("the flight record can't be written: {error}")))
+    open().map_err(|error| path_error(format!("cannot write the flight record: {error}")))
 }
 
 fn is_locked(file: &File) -> bool {

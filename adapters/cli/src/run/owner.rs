@@ -18,8 +18,9 @@ pub fn owner(file: &FleetFile) -> Result<Owner, String> {
         (Some(owner), _) => Ok(owner.clone()),
         (None, None) => Ok(Owner::None),
         (None, Some(_)) if file.shutdown == Shutdown::Leave => Err(
-            "shutdown: leave does not go with owner: driver, the default in a pod: the executors would be \
-            collected with this pod; write owner: none into the file's config, or shutdown: delete"
+            "`shutdown: leave` conflicts with `owner: driver`, the default inside a pod: the \
+             executors would be garbage-collected with this pod; set `owner: none` under \
+             `config`, or use `shutdown: delete`"
                 .to_owned(),
         ),
         (None, Some(_)) => Ok(Owner::Driver),

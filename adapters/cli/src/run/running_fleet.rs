@@ -175,12 +175,12 @@ impl FleetControl for RunningFleet {
                 }
                 Some(users) = async { Some(self.users.as_mut()?.changed().await) } => match users {
                     Ok(users) => {
-                        let message = format!("the pool's users are read anew: {}", users.len());
+                        let message = format!("reloaded the pool's users: {}", users.len());
                         self.server.iter().for_each(|server| server.set_users(users.clone()));
                         return Update::Note(message);
                     }
                     Err(reason) => {
-                        let reason = format!("{reason}; the users stay as they were");
+                        let reason = format!("{reason}; keeping the previous users");
                         return self.publish(Event::Trouble(reason.into()));
                     }
                 },

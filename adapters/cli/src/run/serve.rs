@@ -45,14 +45,14 @@ impl ApiListener {
         let listen_error = |reason: &str| format!("--listen {addr}: {reason}");
         let token = args.token_file.as_deref().map(read_token).transpose()?;
         if token.is_none() && !addr.ip().is_loopback() {
-            let reason =
-                "other machines can reach this, so it needs a token: name its file by --token-file";
+            let reason = "this address is reachable from other machines and requires a token; pass \
+                 --token-file";
             return Err(listen_error(reason).into());
         }
         let listener = TcpListener::bind(addr).await;
         let listener = listener.map_err(|error| match error.kind() {
             ErrorKind::AddrInUse => {
-                listen_error("another program listens there; port 0 takes a free one")
+                listen_error("address already in use; use port 0 to pick a free port")
             }
             _ => listen_error(&error.to_string()),
         })?;
@@ -134,10 +134,11 @@ fn listen_address(args: &RunArgs, file: &FleetFile) -> Result<Option<SocketAddr>
     }
     let reason = match file.cluster {
         ClusterKind::Kube => {
-            "the pods of a pool call in by the control API: give --listen, --advertise and --token-file"
+            "pool pods connect to the control API; pass --listen, --advertise and --token-file"
         }
         _ if pools < file.groups.len() => {
-            "a fleet with pools and other groups needs --listen, and an engine for the others"
+            "a fleet with both pools and other groups requires --listen, and an engine for the \
+             other groups"
         }
         _ => return Ok(Some((Ipv4Addr::LOCALHOST, 0).into())),
     };

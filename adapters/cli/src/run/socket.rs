@@ -100,7 +100,7 @@ impl Socket {
             });
         }
         Err(io::Error::other(format!(
-            "{MAX_RUNS} runs of {fleet} are there"
+            "too many runs of {fleet} (limit {MAX_RUNS})"
         )))
     }
 
@@ -187,7 +187,7 @@ impl ControlSocket {
                 Some(Rebound {
                     listener: self.take_listener(),
                     message: (!is_present).then(|| {
-                        format!("the socket by which this fleet is found here was gone, and is made again: {path}")
+                        format!("the control socket was deleted and has been recreated: {path}")
                     }),
                 })
             }
@@ -195,7 +195,7 @@ impl ControlSocket {
             Err(reason) => {
                 self.error_reported = true;
                 let message =
-                    format!("this fleet can't be found by its name here any more: {reason}");
+                    format!("local commands can no longer find this fleet by name: {reason}");
                 Some(Rebound {
                     listener: None,
                     message: Some(message),
@@ -257,7 +257,7 @@ fn owned_dir_metadata(dir: &Path) -> io::Result<Metadata> {
     let metadata = fs::symlink_metadata(dir)?;
     match metadata.is_dir() && metadata.uid() == geteuid().as_raw() {
         true => Ok(metadata),
-        false => Err(io::Error::other("it is not a folder of this user's")),
+        false => Err(io::Error::other("not a directory owned by this user")),
     }
 }
 
@@ -286,24 +286,24 @@ mod tests {
 
     #[test]
     fn only_stale_sockets_are_taken_over() {
-        let dir = tempfile::tempdir().expect("a folder");
+        let dir = tempfile::tempdir().expect("temp dir");
         let dir = dir.path().join("evenkeel");
         let names = || {
-            let files = fs::read_dir(&dir).expect("a folder").flatten();
+            let files = fs::read_dir(&dir).expect("directory is readable").flatten();
             let mut names: Vec<_> = files.map(|entry| entry.file_name()).collect();
             names.sort();
             names
         };
         // A stale socket: its listener is closed, but its file was not removed.
-        fs::create_dir(&dir).expect("made");
+        fs::create_dir(&dir).expect("directory is created");
         drop(UnixListener::bind(dir.join("demo.sock")).expect("bound"));
         let mut first = socket(&dir, &[], None);
         let second = socket(&dir, &[], None);
         assert_eq!(names(), ["demo.2.sock", "demo.sock"]);
-        let mode = fs::metadata(&dir).expect("it is there").mode();
+        let mode = fs::metadata(&dir).expect("directory exists").mode();
         assert_eq!(mode & 0o777, 0o700);
         // Run numbers are unique across all directories.
-        let elsewhere = tempfile::tempdir().expect("a folder");
+        let elsewhere = tempfile::tempdir().expect("temp dir");
         let third = socket(elsewhere.path(), std::slice::from_ref(&dir), None);
         assert!(third.path.ends_with("demo.3.sock"));
         // A run that is shutting down keeps its number until its file is removed.
@@ -317,18 +317,19 @@ mod tests {
 
     #[test]
     fn recreated_socket_keeps_its_path_unless_taken() {
-        let dir = tempfile::tempdir().expect("a folder");
+        let dir = tempfile::tempdir().expect("temp dir");
         let dir = dir.path().join("session/evenkeel");
-        fs::create_dir_all(&dir).expect("made");
+        fs::create_dir_all(&dir).expect("directory is created");
         let first = socket(&dir, &[], None);
         let second = socket(&dir, &[], None);
         // An old socket is replaced at the same path.
         let fresh = socket(&dir, &[], Some(&second));
         assert!(!second.is_present() && fresh.path == second.path);
         drop(second);
-        assert!(fresh.is_present() && is_listening(&fresh.path).expect("an answer"));
+        assert!(fresh.is_present() && is_listening(&fresh.path).expect("check succeeds"));
         // The user's last logout also removes the directory.
-        fs::remove_dir_all(dir.parent().expect("a folder")).expect("it was there");
+        fs::remove_dir_all(dir.parent().expect("directory has a parent"))
+            .expect("directory is removed");
         let again = socket(&dir, &[], Some(&fresh));
         assert!(!fresh.is_present() && again.path == fresh.path);
         // Another run has taken the first number in the meantime.
@@ -341,19 +342,19 @@ mod tests {
 
     #[test]
     fn only_owned_directories_are_searched() {
-        let dir = tempfile::tempdir().expect("a folder");
+        let dir = tempfile::tempdir().expect("temp dir");
         assert!(owned_dir_metadata(dir.path()).is_ok());
         let link = dir.path().join("link");
-        std::os::unix::fs::symlink(dir.path(), &link).expect("made");
+        std::os::unix::fs::symlink(dir.path(), &link).expect("symlink is created");
         assert!(owned_dir_metadata(&link).is_err());
         // The check must not block on a listener whose backlog is full.
         let path = dir.path().join("full.sock");
         let full = socket2::Socket::new(Domain::UNIX, Type::STREAM, None).expect("a socket");
         full.bind(&SockAddr::unix(&path).expect("an address"))
             .expect("bound");
-        full.listen(0).expect("it listens");
+        full.listen(0).expect("listen succeeds");
         for _ in 0..3 {
-            assert!(is_listening(&path).expect("an answer"));
+            assert!(is_listening(&path).expect("check succeeds"));
         }
     }
 }

@@ -38,15 +38,16 @@ pub enum Stop {
 pub fn on_parent_exit(stop: UnboundedSender<Stop>) -> Result<(), String> {
     let input = io::stdin();
     if input.is_terminal() {
-        let reason = "standard input is a terminal, which outlives the program that started this; start this with a pipe there, and keep its other end open";
+        let reason = "standard input is a terminal, which outlives the parent process; connect it to a \
+             pipe and keep the other end open";
         return Err(reason.to_owned());
     }
     let metadata = input.as_fd().try_clone_to_owned();
     let metadata = metadata.and_then(|input| File::from(input).metadata());
-    let metadata = metadata.map_err(|error| format!("standard input can't be read: {error}"))?;
+    let metadata = metadata.map_err(|error| format!("cannot read standard input: {error}"))?;
     if !metadata.file_type().is_fifo() && !metadata.file_type().is_socket() {
-        let reason = "start this with a pipe there, and keep its other end open";
-        return Err(format!("standard input is no pipe; {reason}"));
+        let reason = "connect it to a pipe and keep the other end open";
+        return Err(format!("standard input is not a pipe; {reason}"));
     }
     thread::spawn(move || {
         // Discard the input; only the end of file matters.

@@ -200,7 +200,7 @@ mod tests {
         tally.record_status(&Status::default(), Span(13_500));
         assert!(tally.halted);
         tally.record_status(&at_target, Span(14_000));
-        assert!(tally.halted, "nobody is wanted any more");
+        assert!(tally.halted, "a target of zero does not clear the halt");
         let group = GroupStatus {
             target: 1,
             ..GroupStatus::default()
@@ -210,7 +210,7 @@ mod tests {
             ..at_target
         };
         tally.record_status(&resumed, Span(15_000));
-        assert!(!tally.halted, "it went on");
+        assert!(!tally.halted, "the fleet was resumed");
         let summary = tally.summary(true, BTreeMap::from([("create", 2)]));
         assert_eq!(
             serde_json::to_string(&summary).expect("JSON"),

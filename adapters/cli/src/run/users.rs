@@ -66,14 +66,16 @@ fn parse(path: &Path, text: &str) -> Result<Vec<PoolUser>, String> {
             [] => continue,
             [name, token] => (name, token, None),
             [name, token, limit] => (name, token, Some(limit.trim_matches(['"', '\'']))),
-            _ => return Err(line_error("write a name, a token, and if you like a limit")),
+            _ => return Err(line_error("expected NAME TOKEN [LIMIT]")),
         };
         let limit = limit.map(str::parse::<u64>).transpose().ok();
         let Some(limit) = limit.filter(|limit| *limit != Some(0)) else {
-            return Err(line_error("the limit is a whole number, at least 1"));
+            return Err(line_error("the limit must be a whole number of at least 1"));
         };
         if !token.bytes().all(|byte| byte.is_ascii_graphic()) {
-            return Err(line_error("a token has visible ASCII characters only"));
+            return Err(line_error(
+                "the token must only contain visible ASCII characters",
+            ));
         }
         if users.iter().any(|user| user.token == token) {
             return Err(line_error("an earlier line has the same token"));
@@ -92,7 +94,8 @@ mod tests {
     #[test]
     fn lines_are_parsed_and_errors_never_quote_them() {
         let read = |text: &str| parse(Path::new("users"), text);
-        let users = read("# all\n\n ada\tcanary1 '8' # first\r\nbob canary#2\n").expect("good");
+        let users =
+            read("# all\n\n ada\tcanary1 '8' # first\r\nbob canary#2\n").expect("valid file");
         let users: Vec<_> = users
             .iter()
             .map(|user| (&*user.name, &*user.token, user.limit))
@@ -102,13 +105,13 @@ mod tests {
             [("ada", "canary1", Some(8)), ("bob", "canary#2", None)]
         );
         for (text, reason) in [
-            ("canary", "users:1: write a name, a token"),
-            ("ada 8 canary", "users:1: the limit is"),
-            ("ada canary 0", "users:1: the limit is"),
-            ("ada canaryü", "users:1: a token has"),
+            ("canary", "users:1: expected NAME TOKEN"),
+            ("ada 8 canary", "users:1: the limit must be"),
+            ("ada canary 0", "users:1: the limit must be"),
+            ("ada canaryü", "users:1: the token must"),
             ("ada canary\nbob canary", "users:2: an earlier line"),
         ] {
-            let error = read(text).expect_err("refused");
+            let error = read(text).expect_err("invalid file");
             assert!(
                 error.starts_with(reason) && !error.contains("canary"),
                 "{error}"

@@ -172,8 +172,8 @@ mod tests {
             json.stopping(Span(70), Some(Shutdown::Drain), "stopped")?;
             json.end(Span(80), &Tally::default().summary(false, BTreeMap::new()))
         };
-        play(&mut json).expect("a vector takes everything");
-        let text = String::from_utf8(json.out).expect("text");
+        play(&mut json).expect("writing to a Vec cannot fail");
+        let text = String::from_utf8(json.out).expect("valid UTF-8");
         let expected = [
             r#"{"type":"action","seconds":0.01,"action":"create","claims":[],"executor":"1-1","group":"small","id":1,"template":"0000000000000abc"}"#,
             r#"{"type":"answer","seconds":0.02,"id":1,"trouble":"no clear answer: no answer in time"}"#,

@@ -174,11 +174,11 @@ pub fn listen_message(info: &RunInfo) -> Option<String> {
 /// Formats the summary of a run as lines of text.
 pub fn summary_lines(summary: &Summary) -> Vec<String> {
     let target = match (summary.at_target, summary.seconds_to_target) {
-        (true, Some(seconds)) => format!("at target, first after {seconds:.1} s"),
+        (true, Some(seconds)) => format!("at target, first reached after {seconds:.1} s"),
         (false, Some(seconds)) => {
-            format!("not at target when it was ended; was so first after {seconds:.1} s")
+            format!("not at target at shutdown; first reached it after {seconds:.1} s")
         }
-        _ => "never at target".to_owned(),
+        _ => "never reached its target".to_owned(),
     };
     let counts = |numbers: &BTreeMap<&str, u64>| match numbers.is_empty() {
         true => "none".to_owned(),
@@ -191,7 +191,7 @@ pub fn summary_lines(summary: &Summary) -> Vec<String> {
         format!("API calls: {}", counts(&summary.api_calls)),
     ];
     let findings = summary.findings.iter().map(messages::finding);
-    lines.extend(findings.map(|finding| format!("found in this run: {finding}")));
+    lines.extend(findings.map(|finding| format!("finding during this run: {finding}")));
     lines
 }
 
@@ -294,7 +294,7 @@ mod tests {
                 &Tally::default().summary(false, BTreeMap::from([("create", 2)])),
             )
         };
-        play(&mut lines).expect("a vector takes everything");
+        play(&mut lines).expect("writing to a Vec cannot fail");
         assert_eq!(
             String::from_utf8(lines.out).expect("text"),
             "    0.0s  fleet demo on the fake: 1 group, 3 executors desired
@@ -307,7 +307,7 @@ mod tests {
     1.3s  lost 1-1: app_failed, exit code 1
     2.0s  the time is over: deleting all executors
     2.1s  small 2/3 (1 starting)
-    2.5s  never at target
+    2.5s  never reached its target
     2.5s  created 0, deleted 0
     2.5s  lost: none
     2.5s  API calls: 2 create
@@ -339,9 +339,11 @@ mod tests {
             (29_500, 2, 30_000),
         ] {
             let status = backing_off(executors, until);
-            lines.status(Span(now), &status).expect("a vector");
+            lines
+                .status(Span(now), &status)
+                .expect("writing to a Vec cannot fail");
             let tick = lines.tick(Span(now + 900), &BTreeMap::new());
-            tick.expect("a vector takes everything");
+            tick.expect("writing to a Vec cannot fail");
         }
         assert_eq!(
             String::from_utf8(lines.out).expect("text"),
@@ -372,7 +374,7 @@ mod tests {
                 lines.status(Span(0), &status(1, false))?;
                 lines.failed(Span(0), "a bug")
             };
-            play(&mut lines).expect("a vector takes everything");
+            play(&mut lines).expect("writing to a Vec cannot fail");
             let text = String::from_utf8(lines.out).expect("text");
             text.lines().count()
         };

@@ -126,7 +126,7 @@ impl Live {
         }));
         rows.resize(rows.len().max(height.saturating_sub(2)), Vec::new());
         let calls = messages::counts(&self.calls);
-        let keys = "Ctrl-C or q ends the run, once more ends it at once";
+        let keys = "Ctrl-C or q to shut down, again to exit immediately";
         rows.push(vec![(TextStyle::Plain, format!("API calls: {calls}"))]);
         rows.push(vec![(TextStyle::Dim, keys.to_owned())]);
         rows
@@ -321,7 +321,7 @@ mod tests {
             evidence: Arc::new(Evidence::default()),
         };
         let result = view.event(Span(12_300), &Event::Notice(lost));
-        result.expect("it is shown nowhere");
+        result.expect("a detached view cannot fail");
         view
     }
 
@@ -342,7 +342,7 @@ mod tests {
             "",
             "",
             "API calls: 36 create, 1 list",
-            "Ctrl-C or q ends the run, once more ends it at once",
+            "Ctrl-C or q to shut down, again to exit immediately",
         ];
         let rows = view(false).rows(11);
         assert_eq!(rows.iter().map(text).collect::<Vec<_>>(), lines);

@@ -67,6 +67,6 @@ pub fn describe_shutdown(policy: Option<Shutdown>) -> &'static str {
         Some(Shutdown::Delete) => "deleting all executors",
         Some(Shutdown::Drain) => "draining all executors, then deleting them",
         Some(Shutdown::Leave) => "leaving the executors running",
-        None => "the fleet was not kept by this controller, and stays as it is",
+        None => "this controller does not hold the lease, so the fleet is unchanged",
     }
 }

@@ -80,7 +80,7 @@ impl Drop for Printer {
         let _ = self.done.recv_timeout(DRAIN_TIMEOUT);
         if self.dropped > 0 {
             print::info(&format!(
-                "{} lines were left out: nobody read them in time",
+                "dropped {} lines because the output was not read fast enough",
                 self.dropped
             ));
         }
@@ -100,7 +100,7 @@ mod tests {
             self.0.recv().map_err(|_| ErrorKind::BrokenPipe)?;
             self.1
                 .lock()
-                .expect("nobody panics")
+                .expect("lock is not poisoned")
                 .extend_from_slice(text);
             Ok(text.len())
         }
@@ -117,13 +117,13 @@ mod tests {
         let mut printer = Printer::new(SlowWriter(reads, output.clone()));
         for line in ["one\n", "two\n"] {
             printer.write_all(line.as_bytes()).expect("written");
-            printer.flush().expect("it waits for nobody");
+            printer.flush().expect("flush does not block");
         }
-        assert!(output.lock().expect("nobody panics").is_empty());
-        read.send(()).expect("it reads");
-        read.send(()).expect("it reads");
+        assert!(output.lock().expect("lock is not poisoned").is_empty());
+        read.send(()).expect("writer is running");
+        read.send(()).expect("writer is running");
         drop(printer);
-        assert_eq!(*output.lock().expect("nobody panics"), b"one\ntwo\n");
+        assert_eq!(*output.lock().expect("lock is not poisoned"), b"one\ntwo\n");
     }
 
     #[test]
@@ -131,7 +131,7 @@ mod tests {
         let (read, reads) = channel();
         let mut printer = Printer::new(SlowWriter(reads, Arc::default()));
         printer.write_all(b"one\n").expect("written");
-        printer.flush().expect("it waits for nobody");
+        printer.flush().expect("flush does not block");
         drop(read);
         let kind = loop {
             if let Err(error) = printer.flush() {

@@ -136,7 +136,7 @@ mod tests {
             TextStyle::Plain,
             "denied\u{1b}[2J\r\nby \u{9b}policy".to_owned(),
         )];
-        write_row(&mut out, &row).expect("a vector takes everything");
+        write_row(&mut out, &row).expect("writing to a Vec cannot fail");
         assert_eq!(String::from_utf8_lossy(&out), "denied [2J  by  policy");
     }
 }

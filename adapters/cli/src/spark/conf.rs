@@ -68,7 +68,13 @@ impl Conf {
         match self.resolve(&setting.value, 0) {
             Ok(value) => Some(value),
             Err(name) => {
-                self.mark_unsupported(key, &format!("${{{name}}} is known only where Spark runs; write its value with --set {key}=VALUE"));
+                self.mark_unsupported(
+                    key,
+                    &format!(
+                        "${{{name}}} is only known where Spark runs; set the value with --set \
+                     {key}=VALUE"
+                    ),
+                );
                 None
             }
         }
@@ -168,18 +174,18 @@ impl Conf {
 fn default_outcome(key: &str) -> Outcome {
     if let Some(suggestion) = table::suggest(key) {
         return Outcome::Unsupported(format!(
-            "Spark has no such key, and passes it over too; did you mean {suggestion}?"
+            "unknown key, which Spark also ignores; did you mean {suggestion}?"
         ));
     }
     let row = table::row(key);
     let note = row.map_or("", |row| row.note).replace('`', "");
     match row.map(|row| row.mapping) {
         Some(table::Mapping::Carried(_)) => {
-            Outcome::Unneeded("it has no effect beside the other settings".to_owned())
+            Outcome::Unneeded("has no effect with the other settings".to_owned())
         }
         Some(table::Mapping::Unneeded) => Outcome::Unneeded(note),
         Some(table::Mapping::Unsupported) => Outcome::Unsupported(note),
-        None => Outcome::Unneeded("it is no key of Spark's, which passes it over too".to_owned()),
+        None => Outcome::Unneeded("not a Spark key; Spark also ignores it".to_owned()),
     }
 }
 

@@ -156,14 +156,14 @@ pub fn ensure_map(value: &mut Value) -> &mut Map<String, Value> {
     if !value.is_object() {
         *value = Value::Object(Map::new());
     }
-    value.as_object_mut().expect("it was made one")
+    value.as_object_mut().expect("value is an object")
 }
 
 fn ensure_list(value: &mut Value) -> &mut Vec<Value> {
     if !value.is_array() {
         *value = Value::Array(Vec::new());
     }
-    value.as_array_mut().expect("it was made one")
+    value.as_array_mut().expect("value is an array")
 }
 
 /// Renders a value in YAML flow style, on one line.

@@ -80,19 +80,19 @@ fn set_user_variables(conf: &Conf, doc: &mut Document, container: &FieldPath) {
         if names::is_env_name(&name) {
             doc.set_env(container, &name, &value, &key);
         } else {
-            conf.mark_unsupported(&key, "this is no name for an environment variable");
+            conf.mark_unsupported(&key, "not a valid environment variable name");
         }
     }
     for (key, name, reference) in conf.with_prefix("spark.kubernetes.executor.secretKeyRef.") {
         let Some((secret, item)) = reference.split_once(':') else {
-            conf.mark_unsupported(&key, "it is to be SECRET:KEY");
+            conf.mark_unsupported(&key, "expected SECRET:KEY");
             continue;
         };
         let reference = json!({"secretKeyRef": {"name": secret, "key": item}});
         let variable = json!({"name": name, "valueFrom": reference});
         doc.upsert_named(&container.then("env"), variable, &key);
         if name == "_SPARK_AUTH_SECRET" {
-            let reason = format!("it is taken from a Secret: {key}");
+            let reason = format!("provided by a Secret: {key}");
             conf.mark_unneeded("spark.authenticate.secret", &reason);
         }
     }
@@ -118,7 +118,8 @@ fn jvm_options(conf: &Conf, application: &str) -> Vec<(String, String)> {
         if let Some(value) = conf.get(key) {
             let note = match (key, &*value) {
                 ("spark.authenticate", "true") => {
-                    "; the driver makes the secret, which your engine adds as _SPARK_AUTH_SECRET"
+                    "; the driver generates the secret, and your engine must add it as \
+                     _SPARK_AUTH_SECRET"
                 }
                 _ => "",
             };
@@ -129,7 +130,11 @@ fn jvm_options(conf: &Conf, application: &str) -> Vec<(String, String)> {
     if conf.get("spark.ssl.rpc.enabled").as_deref() == Some("true") {
         let is_password = |key: &&str| key.starts_with("spark.ssl") && key.ends_with("Password");
         for key in conf.keys().filter(is_password) {
-            conf.mark_unsupported(key, "secrets are not copied: give executors _SPARK_SSL_RPC_KEY_PASSWORD and its like from a Secret");
+            conf.mark_unsupported(
+                key,
+                "secrets are not copied; provide _SPARK_SSL_RPC_KEY_PASSWORD and related \
+                 variables from a Secret",
+            );
         }
     }
     options
@@ -144,7 +149,9 @@ fn set_ports(conf: &Conf, doc: &mut Document, container: &FieldPath) -> Result<(
     let port = |text: &str| {
         let port = text.parse::<u16>().ok();
         let valid = port.filter(|port| *port == 0 || *port >= 1024);
-        valid.ok_or_else(|| format!("{text:?} is no port; Spark takes 0, or 1024 to 65535"))
+        valid.ok_or_else(|| {
+            format!("{text:?} is not a valid port; Spark accepts 0, or 1024 to 65535")
+        })
     };
     let configured = conf.read(key, port)?.map(|port| (port, key));
     let (port, origin) = configured.unwrap_or((7079, SPARK_DEFAULT));

@@ -39,13 +39,13 @@ pub fn given_name(conf: &Conf) -> Option<(String, &'static str)> {
 /// Returns the fleet's name and a comment about its origin.
 fn name_and_origin(conf: &Conf) -> (String, String) {
     let Some((text, origin)) = given_name(conf) else {
-        let origin = "made of the settings: no application is named there";
+        let origin = "a hash of the settings, because they do not name the application";
         return (with_hash("spark", &conf.text()), origin.to_owned());
     };
     let name = fleet_name(&text);
     let note = match name == slug(&text) {
         true => "",
-        false => "; the number tells it from others like it",
+        false => "; the hash distinguishes it from similar names",
     };
     (name, format!("{origin}{note}"))
 }
@@ -128,7 +128,7 @@ fn set_fleet_config(conf: &Conf, keep_ramp: bool, doc: &mut Document) -> Result<
     if let Some(timeout) = time(key)? {
         let min = time(&delay_key)?.unwrap_or(1000).saturating_mul(5);
         let origin = match min > timeout {
-            true => format!("5 x {delay_key}, which is more than {key}"),
+            true => format!("5 x {delay_key}, which exceeds {key}"),
             false => key.to_owned(),
         };
         let max = duration(timeout.max(min));
@@ -138,10 +138,11 @@ fn set_fleet_config(conf: &Conf, keep_ramp: bool, doc: &mut Document) -> Result<
         let size = conf.read(&size_key, |text| units::number(text, 1))?;
         let every = duration(time(&delay_key)?.unwrap_or(1000));
         let ramp = json!({"fixed": {"size": size.unwrap_or(20), "every": every}});
-        let origin = "size, .delay; 20 and 1s where they are not set, as in Spark 4.2";
+        let origin = "size, .delay; the defaults are 20 and 1s, as in Spark 4.2";
         doc.set(&config.then("ramp"), ramp, &format!("{BATCH}.{origin}"));
     } else {
-        let reason = "creates go out as fast as the API server takes them, no tick is waited for; --keep-ramp keeps the batches";
+        let reason = "pods are created as fast as the API server accepts them; use --keep-ramp to keep \
+             the batches";
         conf.mark_unneeded(&size_key, reason);
         conf.mark_unneeded(&delay_key, reason);
     }
@@ -168,7 +169,11 @@ fn set_fleet_config(conf: &Conf, keep_ramp: bool, doc: &mut Document) -> Result<
     carry("failure_window", key, window)?;
     let enabled = format!("{BACKOFF}.enabled");
     if conf.read(&enabled, units::boolean)? == Some(false) {
-        conf.mark_unsupported(&enabled, "backing off can't be turned off; only startup failures are held back, one probe at a time");
+        conf.mark_unsupported(
+            &enabled,
+            "backoff cannot be disabled; it only applies to startup failures, and retries with \
+             one probe at a time",
+        );
     }
     let key = format!("{BACKOFF}.failureThreshold");
     let count = |text: &str| Ok(units::number(text, 1)?.into());
@@ -190,7 +195,8 @@ fn set_scaling(conf: &Conf, group: &FieldPath, doc: &mut Document) -> Result<(),
         let min = number("spark.dynamicAllocation.minExecutors")?.unwrap_or(0);
         let initial = number("spark.dynamicAllocation.initialExecutors")?.unwrap_or(min);
         let target = initial.max(min).max(instances.unwrap_or(0));
-        let origin = "the most of spark.dynamicAllocation.minExecutors, .initialExecutors and spark.executor.instances";
+        let origin = "the largest of spark.dynamicAllocation.minExecutors, .initialExecutors and \
+             spark.executor.instances";
         doc.set(&group.then("target"), target, origin);
         let key = "spark.dynamicAllocation.maxExecutors";
         let max = |text: &str| match text.to_lowercase().as_str() {
@@ -199,7 +205,7 @@ fn set_scaling(conf: &Conf, group: &FieldPath, doc: &mut Document) -> Result<(),
         };
         let max = conf.read(key, max)?.filter(|max| *max < 2_147_483_647);
         if let Some(max) = max.filter(|max| *max < target) {
-            let message = format!("{max} is less than the {target} that Spark would begin with");
+            let message = format!("{max} is less than the initial number of executors ({target})");
             return Err(conf.invalid(key, &message));
         }
         doc.set_if_some(&group.then("maximum"), max, key);
@@ -218,7 +224,11 @@ fn set_scaling(conf: &Conf, group: &FieldPath, doc: &mut Document) -> Result<(),
     doc.set_if_some(&group.then("max_pending"), conf.read(key, bound)?, key);
     let key = "spark.kubernetes.allocation.pods.allocator";
     if conf.get(key).is_some_and(|allocator| allocator != "direct") {
-        conf.mark_unsupported(key, "pods are always made directly: a set chooses its victims itself, and knows nothing of busy executors");
+        conf.mark_unsupported(
+            key,
+            "pods are always created directly: a StatefulSet or Deployment chooses which pods to \
+             delete, and could delete busy executors",
+        );
     }
     Ok(())
 }
@@ -264,7 +274,7 @@ fn set_roll_and_resize(
 #[allow(
     clippy::cast_possible_truncation,
     clippy::cast_sign_loss,
-    reason = "it is bounded, far below where whole numbers end"
+    reason = "the value is clamped to 0..=10000"
 )]
 fn percent(text: &str) -> Result<u64, String> {
     Ok((units::factor(text)? * 100.0).round().min(10_000.0) as u64)
@@ -275,26 +285,32 @@ fn policy(conf: &Conf, key: &'static str) -> Result<(Value, &'static str), Impor
         PEAK_JVM_OFFHEAP_MEMORY TOTAL_SHUFFLE_WRITE DISK_USED";
     let outlier = json!({"outlier": "total_duration"});
     let Some(given) = conf.get(key).map(|given| given.to_uppercase()) else {
-        return Ok((outlier, "OUTLIER, Spark's default; of one metric only"));
+        return Ok((outlier, "OUTLIER, Spark's default; uses only one metric"));
     };
     let policy = match given.as_str() {
         "ID" => "lowest_id".into(),
         "ADD_TIME" => "oldest".into(),
         "OUTLIER" => {
-            conf.mark_unsupported(key, "an outlier is looked for in one metric, the total duration, and not in eight one after another");
+            conf.mark_unsupported(
+                key,
+                "outliers are detected by total duration only, not by eight metrics in turn",
+            );
             outlier
         }
         "OUTLIER_NO_FALLBACK" => {
             conf.mark_unsupported(
                 key,
-                "where nobody is an outlier, the highest is taken; Spark then takes nobody",
+                "if there is no outlier, the executor with the highest value is replaced, \
+                 whereas Spark replaces none",
             );
             outlier
         }
         metric if METRICS.split(' ').any(|known| known == metric) => {
             json!({"highest": metric.to_lowercase()})
         }
-        other => return Err(conf.invalid(key, &format!("{other:?} is no policy of Spark's"))),
+        other => {
+            return Err(conf.invalid(key, &format!("{other:?} is not a valid Spark roll policy")));
+        }
     };
     Ok((policy, key))
 }

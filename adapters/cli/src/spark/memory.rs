@@ -44,7 +44,7 @@ pub fn compute(conf: &Conf) -> Result<Memory, ImportError> {
             clippy::cast_possible_truncation,
             clippy::cast_sign_loss,
             clippy::cast_precision_loss,
-            reason = "a float is what Spark reckons with; `as` saturates"
+            reason = "Spark computes this with floats, and `as` saturates"
         )]
         None => ((factor * heap as f64) as u64).max(min_overhead),
     };
@@ -109,10 +109,10 @@ spark.memory.offHeap.size 1g | 1024 + 384
         }
         let conf = Conf::new(properties::read("\nspark.executor.memory 4.5g", "f"));
         let Err(ImportError(line)) = compute(&conf) else {
-            panic!("this was taken");
+            panic!("invalid size was accepted");
         };
         assert!(
-            line.starts_with("f:2: spark.executor.memory: \"4.5g\" is no size"),
+            line.starts_with("f:2: spark.executor.memory: \"4.5g\" is not a valid size"),
             "{line}"
         );
     }

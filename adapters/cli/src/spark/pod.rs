@@ -62,21 +62,22 @@ fn load_template(conf: &Conf) -> Result<Option<Value>, ImportError> {
         return Ok(conf.template.clone());
     };
     if conf.template.is_some() {
-        conf.mark_unsupported(FILE, "the application has a template of its own");
+        conf.mark_unsupported(FILE, "the application has an inline template");
         return Ok(conf.template.clone());
     }
     let local = ["file://", "file:", "local://", "local:"];
     let file = local.iter().find_map(|scheme| name.strip_prefix(scheme));
     let file = file.unwrap_or(&name);
     if file.contains(":/") {
-        let reason = "can't be read from here; fetch it, and set the key to the copy";
+        let reason = "is not a local file; download it and set the key to the copy";
         conf.mark_unsupported(FILE, &format!("{name} {reason}"));
         return Ok(None);
     }
     let text = match evenkeel::file::text(Path::new(file)) {
         Ok(text) => text,
         Err(error) => {
-            conf.mark_unsupported(FILE, &format!("{file} can't be read here ({}); run this where it is, or write it into the fleet file by hand", error.what));
+            conf.mark_unsupported(FILE, &format!("cannot read {file} ({}); run the import where the file exists, or add it to the \
+                 fleet file by hand", error.what));
             return Ok(None);
         }
     };
@@ -86,7 +87,7 @@ fn load_template(conf: &Conf) -> Result<Option<Value>, ImportError> {
     let Some(mut template) = object::template_in(&value) else {
         let kind = object::kind_of(&value).map(|kind| format!("it is a {kind}"));
         let kind = kind.unwrap_or_else(|| "it has no kind".to_owned());
-        let message = format!("there is no pod template in {file}: {kind}; write a Pod");
+        let message = format!("{file} contains no pod template: {kind}; expected a Pod");
         return Err(invalid(&message));
     };
     match &mut template["spec"] {
@@ -96,7 +97,7 @@ fn load_template(conf: &Conf) -> Result<Option<Value>, ImportError> {
             .for_each(|key| drop(spec.remove(key))),
         spec @ Value::Null => *spec = json!({}),
         _ => {
-            let message = format!("{file}: its spec is no map; write a pod's spec");
+            let message = format!("{file}: `spec` is not a map; expected a pod spec");
             return Err(invalid(&message));
         }
     }
@@ -113,7 +114,7 @@ fn main_container(conf: &Conf, doc: &mut Document, spec: &FieldPath) -> usize {
         .iter()
         .position(|container| container["name"] == name.as_str())
     else {
-        let reason = "its first one is taken, as Spark does";
+        let reason = "using the first one, as Spark does";
         let reason = format!("the template has no container {name:?}; {reason}");
         conf.mark_unsupported(CONTAINER, &reason);
         return 0;
@@ -131,7 +132,11 @@ fn set_image(conf: &Conf, doc: &mut Document, paths: &PodPaths) -> Result<(), Im
         Some((name, key)) => doc.set(&image, name, key),
         None if doc.get(&image).is_some() => {}
         None => {
-            return Err(ImportError("no image is set, and Spark would not start without; add --set spark.kubernetes.container.image=NAME".to_owned()));
+            return Err(ImportError(
+                "no image is set, and Spark requires one; add --set \
+                 spark.kubernetes.container.image=NAME"
+                    .to_owned(),
+            ));
         }
     }
     let policy = conf.first(["spark.kubernetes.container.image.pullPolicy"]);
@@ -169,7 +174,7 @@ fn set_resources(conf: &Conf, doc: &mut Document, main: &FieldPath) -> Result<()
     let memory = memory::compute(conf)?;
     let amount = format!("{}Mi", memory.total);
     doc.set(&requests.then("memory"), amount.as_str(), &memory.breakdown);
-    doc.set(&limits.then("memory"), amount, "as requested");
+    doc.set(&limits.then("memory"), amount, "same as the request");
     let (cores, heap) = (count.unwrap_or(1), memory.heap);
     let origin = "as Spark sets it";
     doc.set_env(main, "SPARK_EXECUTOR_CORES", &cores.to_string(), origin);
@@ -181,7 +186,7 @@ fn set_resources(conf: &Conf, doc: &mut Document, main: &FieldPath) -> Result<()
         match rest.rsplit_once('.') {
             Some((name, "amount")) => {
                 let Some(vendor) = resource_option(name, "vendor") else {
-                    let message = "vendor is not set, and Spark would not start without";
+                    let message = "vendor is not set, and Spark requires it";
                     return Err(conf.invalid(&key, &format!("{prefix}{name}.{message}")));
                 };
                 let device = limits.then(&*format!("{vendor}/{name}"));
@@ -189,7 +194,7 @@ fn set_resources(conf: &Conf, doc: &mut Document, main: &FieldPath) -> Result<()
             }
             Some((name, "vendor")) if resource_option(name, "amount").is_some() => {}
             _ => {
-                let reason = "the engine's own: which of its devices an executor finds";
+                let reason = "device discovery is up to the engine";
                 conf.mark_unsupported(&key, reason);
             }
         }
@@ -201,13 +206,14 @@ fn set_metadata(conf: &Conf, doc: &mut Document, metadata: &FieldPath) {
     for (spark_name, field) in [("label", "labels"), ("annotation", "annotations")] {
         for (key, name, value) in conf.with_prefix(&format!("{EXECUTOR}.{spark_name}.")) {
             let reason = if !names::is_label_key(&name) {
-                "this is no key for a label or an annotation"
+                "not a valid label or annotation key"
             } else if name.starts_with("evenkeel.dev/") || name == "app.kubernetes.io/managed-by" {
                 "Evenkeel sets this itself"
             } else if field == "labels" && !names::is_label_value(&value) {
-                "this is no value for a label"
+                "not a valid label value"
             } else if value.contains("{{APP_ID}}") || value.contains("{{EXECUTOR_ID}}") {
-                "what stands in {{…}} is filled in by Spark only: annotations are the same for all executors"
+                "only Spark expands {{…}} placeholders; here, all executors have the same \
+                 annotations"
             } else {
                 doc.set(&metadata.then(field).then(&*name), value, &key);
                 continue;

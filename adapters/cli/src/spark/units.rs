@@ -20,7 +20,8 @@ pub fn time(text: &str, unit: u64) -> Result<u64, String> {
     });
     let invalid = || {
         format!(
-            "{text:?} is no length of time; Spark takes a whole number with us, ms, s, m, min, h or d, as 30s"
+            "{text:?} is not a valid duration; Spark expects a whole number with us, ms, s, m, \
+             min, h or d, e.g. 30s"
         )
     };
     let millis = micros.and_then(|micros| u64::try_from(micros / 1000).ok());
@@ -48,7 +49,10 @@ pub fn size(text: &str, unit: u64) -> Result<u64, String> {
     });
     let bytes = bytes.and_then(|bytes| u64::try_from(bytes).ok());
     bytes.ok_or_else(|| {
-        format!("{text:?} is no size; Spark takes a whole number with b, k, m, g, t or p, as 4g")
+        format!(
+            "{text:?} is not a valid size; Spark expects a whole number with b, k, m, g, t or p, \
+             e.g. 4g"
+        )
     })
 }
 
@@ -77,14 +81,14 @@ pub fn boolean(text: &str) -> Result<bool, String> {
 /// Parses a whole number that is at least `min`.
 pub fn number(text: &str, min: u64) -> Result<u64, String> {
     let number = text.parse().ok().filter(|number| *number >= min);
-    number.ok_or_else(|| format!("{text:?} is no whole number from {min}"))
+    number.ok_or_else(|| format!("{text:?} is not a whole number of at least {min}"))
 }
 
 /// Parses a finite, non-negative number.
 pub fn factor(text: &str) -> Result<f64, String> {
     let number = text.parse::<f64>().ok();
     let valid = number.filter(|number| number.is_finite() && *number >= 0.0);
-    valid.ok_or_else(|| format!("{text:?} is no number of 0 or more"))
+    valid.ok_or_else(|| format!("{text:?} is not a non-negative number"))
 }
 
 /// Splits Java options the way Spark does: a backslash only escapes the next character inside

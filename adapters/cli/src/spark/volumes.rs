@@ -23,12 +23,12 @@ pub fn add_volumes(conf: &Conf, doc: &mut Document, paths: &PodPaths) -> Result<
     let mut volume_names = BTreeSet::new();
     for (key, rest, _) in conf.with_prefix(VOLUMES) {
         if rest.starts_with("label.") || rest.starts_with("annotation.") {
-            conf.mark_unsupported(&key, "a claim has no labels or annotations of its own here");
+            conf.mark_unsupported(&key, "labels and annotations on claims are not supported");
             continue;
         }
         let mut steps = rest.splitn(3, '.').map(str::to_owned);
         let (Some(kind), Some(name), Some(_)) = (steps.next(), steps.next(), steps.next()) else {
-            return Err(conf.invalid(&key, "it is to be TYPE.NAME.OPTION"));
+            return Err(conf.invalid(&key, "expected TYPE.NAME.OPTION"));
         };
         volume_names.insert((kind, name));
     }
@@ -39,13 +39,13 @@ pub fn add_volumes(conf: &Conf, doc: &mut Document, paths: &PodPaths) -> Result<
         let volume = Volume { conf, key };
         let path = volume.required("mount.path")?;
         if let Some(other) = taken.insert(path.clone(), name.clone()) {
-            let message = format!("{other} is mounted at {path}, too; give each a path of its own");
+            let message =
+                format!("{other} is also mounted at {path}; give each volume its own path");
             return Err(conf.invalid(&volume.key("mount.path"), &message));
         }
         if kind == "persistentVolumeClaim" && volume.is_on_demand()? {
             if has_claim {
-                volume
-                    .mark_unsupported("an executor has one claim of its own, and this is another");
+                volume.mark_unsupported("only one on-demand claim per executor is supported");
             } else if volume.import_claim(&path, doc, paths)? {
                 has_claim = true;
                 rename_claim_mounts(doc, paths, &name, volume.mount(&path)?);
@@ -59,7 +59,7 @@ pub fn add_volumes(conf: &Conf, doc: &mut Document, paths: &PodPaths) -> Result<
         volume.report_unused_options();
         if kind == "persistentVolumeClaim" {
             for option in ["options.storageClass", "options.sizeLimit"] {
-                let reason = "a claim with a name of its own is to be there; none is made";
+                let reason = "a named claim must already exist; it is not created";
                 conf.mark_unsupported(&volume.key(option), reason);
             }
         }
@@ -178,9 +178,7 @@ impl Volume<'_> {
     fn required(&self, option: &str) -> Result<String, ImportError> {
         self.get(option).ok_or_else(|| {
             let key = self.key(option);
-            self.invalid(&format!(
-                "{key} is not set, and Spark would not start without"
-            ))
+            self.invalid(&format!("{key} is not set, and Spark requires it"))
         })
     }
 
@@ -227,7 +225,7 @@ impl Volume<'_> {
         let claims = paths.group.then("claims");
         let key = self.key("options.sizeLimit");
         let Some(size) = self.get("options.sizeLimit") else {
-            self.mark_unsupported("a claim is made with a size; set options.sizeLimit");
+            self.mark_unsupported("a claim requires a size; set options.sizeLimit");
             return Ok(false);
         };
         let bytes = QuantityText(size.clone()).bytes();
@@ -250,7 +248,7 @@ impl Volume<'_> {
         let wait = "spark.kubernetes.driver.waitToReusePersistentVolumeClaim";
         match switch(wait)? {
             Some(true) if !reused => {
-                let reason = "it has no effect where claims are not used again";
+                let reason = "has no effect if claims are not reused";
                 self.conf.mark_unsupported(wait, reason);
             }
             value => doc.set_if_some(&claims.then("wait"), value, wait),
@@ -290,7 +288,7 @@ impl Volume<'_> {
                 json!({"csi": {"driver": driver, "volumeAttributes": Value::Object(attributes.collect())}})
             }
             other => {
-                let message = format!("{other:?} is no type of volume that Spark knows");
+                let message = format!("{other:?} is not a volume type that Spark supports");
                 return Err(self.invalid(&message));
             }
         })
@@ -300,7 +298,7 @@ impl Volume<'_> {
     fn report_unused_options(&self) {
         for (key, option, _) in self.options() {
             if !MOUNT.contains(&&*option) && !option.starts_with("options.") {
-                let reason = "nothing here stands for it; write it into the template";
+                let reason = "no equivalent; add it to the template";
                 self.conf.mark_unsupported(&key, reason);
             }
         }

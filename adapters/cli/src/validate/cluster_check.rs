@@ -57,14 +57,14 @@ pub fn check_pods(args: &ValidateArgs, file: FleetFile) {
                 }
             }
             Ok(Err(ConnectError::NotConfigured { .. })) => {
-                failure = Some("none is configured".to_owned());
+                failure = Some("no cluster is configured".to_owned());
             }
             Ok(Err(error)) => failure = Some(error.to_string()),
             Err(RecvTimeoutError::Timeout) => {
-                failure = Some(format!("no answer within {} s", TIMEOUT.as_secs()));
+                failure = Some(format!("no response within {} s", TIMEOUT.as_secs()));
             }
             Err(RecvTimeoutError::Disconnected) => {
-                failure = Some("asking it broke off".to_owned());
+                failure = Some("the check ended unexpectedly".to_owned());
             }
         }
     }
@@ -81,7 +81,7 @@ pub fn check_pods(args: &ValidateArgs, file: FleetFile) {
 
 fn print_skipped(reason: &dyn std::fmt::Display) {
     print::info(&format!(
-        "the file was checked without the cluster's word: {reason}"
+        "the file was not checked against the cluster: {reason}"
     ));
 }
 
@@ -150,8 +150,9 @@ async fn check_template(
         && asks_for_restricted(&refused.message)
     {
         warnings.push(format!(
-            "namespace {namespace} takes only restricted pods, and so they are made restricted; write restricted: true to say so, and see \
-             that the image does not run as root"
+            "namespace {namespace} only admits restricted pods, so the pods will be created as \
+             restricted; set `restricted: true` to make this explicit, and make sure that the \
+             image does not run as root"
         ));
         result = cluster
             .dry_run(restricted.manifest(placement, placeholder_id))
@@ -160,11 +161,14 @@ async fn check_template(
     for warning in result.warnings {
         warnings.push(if restricted.is_some() && asks_for_restricted(&warning) {
             format!(
-                "namespace {namespace} asks for restricted pods, and takes others with a warning; restricted: true fits where the image does \
-                 not run as root"
+                "namespace {namespace} warns about pods that are not restricted; set \
+                 `restricted: true` if the image does not run as root"
             )
         } else {
-            format!("the server warns of its pods: {}", one_line(&warning))
+            format!(
+                "the API server warns about the pods: {}",
+                one_line(&warning)
+            )
         });
     }
     warnings.extend(
@@ -177,17 +181,17 @@ async fn check_template(
 
 fn format_rejection(refused: &Refused, namespace: &str) -> String {
     let message = match one_line(&refused.message) {
-        message if message.is_empty() => format!("it answers {}", refused.code),
+        message if message.is_empty() => format!("HTTP status {}", refused.code),
         message => message,
     };
     if message.contains("does not support dry run") {
-        format!("whether its pods are taken shows only when they are made: {message}")
+        format!("the pods cannot be validated until they are created: {message}")
     } else if asks_for_restricted(&message) {
         format!(
-            "namespace {namespace} takes only restricted pods, and refuses these; restricted: true fits, in place of run_as_root or \
-             template: {message}"
+            "namespace {namespace} only admits restricted pods and rejects these; use \
+             `restricted: true` instead of `run_as_root` or `template`: {message}"
         )
     } else {
-        format!("the server refuses its pods: {message}")
+        format!("the API server rejects the pods: {message}")
     }
 }

@@ -23,22 +23,23 @@ const HELD_BACK: [(Unmet, &str, &str); 4] = [
     (
         Unmet::Halted,
         "halted",
-        "to be made once the fleet is resumed: too many failures have halted it",
+        "to be created once the fleet is resumed: it was halted after too many failures",
     ),
     (
         Unmet::Suspended,
         "suspended",
-        "to be made once a target changes, or the fleet is resumed: nobody had work (max_idle)",
+        "to be created once a target changes or the fleet is resumed: it was suspended while \
+         idle (max_idle)",
     ),
     (
         Unmet::BackingOff,
         "backing_off",
-        "to be made one by one at first: the group backs off",
+        "to be created, one at a time at first: the group is backing off",
     ),
     (
         Unmet::MaxExecutors,
         "max_executors",
-        "to be made, as far as max_executors, max_executor_hours and max_cost allow",
+        "to be created, within the limits of max_executors, max_executor_hours and max_cost",
     ),
 ];
 
@@ -93,7 +94,7 @@ pub fn print_preview(file: &FleetFile, current: CurrentState, format: Format) ->
                 .iter()
                 .map(|(group, preview)| format_group(group, preview)),
         );
-        lines.push("a dry run: nothing was made or deleted".to_owned());
+        lines.push("dry run: nothing was created or deleted".to_owned());
     }
     let lines: String = lines.iter().map(|line| format!("{line}\n")).collect();
     print::text(&lines)
@@ -104,10 +105,10 @@ fn format_header(file: &FleetFile, current: &CurrentState) -> String {
     let holder = current.lease.as_ref();
     let holder = match holder.map(|lease| lease.as_ref().and_then(shell::keeper_of)) {
         Ok(Some(holder)) => format!(
-            "{holder} keeps it; this is what the file asks for, and not what it was told otherwise"
+            "managed by {holder}; this preview uses the file and ignores changes made at run time"
         ),
-        Ok(None) => "nobody keeps it now".to_owned(),
-        Err(error) => format!("who keeps it can't be read: {}", messages::failure(error)),
+        Ok(None) => "no controller is managing it".to_owned(),
+        Err(error) => format!("cannot read the lease holder: {}", messages::failure(error)),
     };
     format!("fleet {} on {}: {holder}", file.fleet, current.location)
 }
@@ -121,17 +122,17 @@ fn format_group(group: &Group, preview: &GroupPreview) -> String {
     };
     let mut held_back = HELD_BACK.iter();
     let delay = held_back.find(|(_, name, _)| preview.held_back == Some(*name));
-    let create_description = delay.map_or("to be made", |(.., description)| *description);
+    let create_description = delay.map_or("to be created", |(.., description)| *description);
     add(preview.create, create_description.to_owned());
     add(preview.keep, "kept".to_owned());
-    let replaced = "to be replaced, one after another: made from another template";
+    let replaced = "to be replaced one at a time: the template has changed";
     add(preview.replace, replaced.to_owned());
     for (reason, count) in &preview.release {
         add(*count, format!("to be released: {reason}"));
     }
     let excess = (preview.keep + preview.replace).saturating_sub(preview.desired);
     let excess_description =
-        "more than desired, until the engine releases them or says that they are idle";
+        "more than desired, kept until the engine releases them or reports them idle";
     add(excess, excess_description.to_owned());
     if parts.is_empty() {
         parts.push("nothing to do".to_owned());
@@ -251,7 +252,7 @@ mod tests {
 
     fn listing(pods: Vec<PodView>) -> Listing {
         Listing {
-            revision: Revision::new(1).expect("not 0"),
+            revision: Revision::new(1).expect("revision is not 0"),
             pods,
             claims: Vec::new(),
             undecodable: Vec::new(),
@@ -262,7 +263,7 @@ mod tests {
     fn only_outdated_templates_are_replaced() {
         let text =
             "fleet: f\ngroups: {a: {target: 1, image: i, fallbacks: [{resources: {cpu: 2}}]}}\n";
-        let file = file::parse(text, "f").expect("a good file");
+        let file = file::parse(text, "f").expect("valid file");
         let is_main = file.groups["a"].wish.template;
         let fallback = file.config.group("a").fallbacks[0].template;
         for (template, replace) in [
@@ -275,7 +276,7 @@ mod tests {
                 "name": "f-exec-1-1", "labels": {"executor": "1-1", "group": "a", "template": template}, "uid": "u",
                 "revision": 1, "age_ms": 60000, "phase": "Running", "node": "n", "ready": true, "sidecar_failed": false,
             });
-            let pod = serde_json::from_value(pod).expect("a pod");
+            let pod = serde_json::from_value(pod).expect("valid pod");
             let preview = &predict(&file, listing(vec![pod]), Memory::default())["a"];
             assert_eq!((preview.keep, preview.replace), (1 - replace, replace));
             assert_eq!(preview.create, 0);
@@ -285,7 +286,7 @@ mod tests {
     #[test]
     fn previous_controller_state_is_reported() {
         let text = "fleet: f\nconfig: {max_idle: 30m}\ngroups: {a: {target: 3, image: i}}\n";
-        let file = file::parse(text, "f").expect("a good file");
+        let file = file::parse(text, "f").expect("valid file");
         let listing = || listing(Vec::new());
         let halted = Memory {
             halted: true,
@@ -316,10 +317,10 @@ mod tests {
             lease,
         };
         for (lease, description) in [
-            (Ok(None), "nobody keeps it now"),
+            (Ok(None), "no controller is managing it"),
             (
                 Err(Failure::Forbidden),
-                "who keeps it can't be read: forbidden",
+                "cannot read the lease holder: forbidden",
             ),
         ] {
             assert_eq!(

@@ -34,7 +34,9 @@ pub fn print_warnings(file: &FleetFile) {
     if file.cluster == ClusterKind::Process {
         for (name, group) in &file.groups {
             if let Some(reason) = ProcessCluster::lacks(&group.template) {
-                print::warning(&format!("group {name} can't start here: {reason}"));
+                print::warning(&format!(
+                    "group {name} cannot start on this machine: {reason}"
+                ));
             }
         }
     }
@@ -52,7 +54,8 @@ pub fn warn_unused_flags(kube: &KubeArgs, has_state_flag: bool, cluster: Cluster
         if is_given && applies_to != cluster {
             let (applies_to, cluster) = (cluster_name(applies_to), cluster_name(cluster));
             print::warning(&format!(
-                "{flag} has no effect on `cluster: {cluster}`, which this fleet is for; only --cluster {applies_to} uses it"
+                "{flag} has no effect with `cluster: {cluster}`; it only applies to --cluster \
+                 {applies_to}"
             ));
         }
     }
@@ -72,5 +75,5 @@ fn summarize(file: &FleetFile) -> String {
     let groups = pluralize(file.groups.len() as u64, "group");
     let (fleet, cluster) = (&file.fleet, cluster_name(file.cluster));
     let desired = executors(desired);
-    format!("good: fleet {fleet} on {cluster}, {groups}, {desired}")
+    format!("valid: fleet {fleet} on {cluster}, {groups}, {desired}")
 }

@@ -9,7 +9,7 @@ const OTHER_CLIENT: &str = "stranger";
 
 #[allow(
     clippy::missing_errors_doc,
-    reason = "each is refused as the API server refuses it: 404 where there is no such pod"
+    reason = "every method fails as the API server does, with 404 if the pod does not exist"
 )]
 impl World {
     /// Creates a pod from a JSON manifest, as another client.

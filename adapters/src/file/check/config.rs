@@ -37,7 +37,9 @@ fn check_not_greater(
         let (value, limit) = (Duration(value), Duration(limit));
         diagnostics.error(
             config(key),
-            format!("{value} is more than {limit_key}, which is {limit}{consequence}; lower the one or raise the other"),
+            format!(
+                "{value} exceeds {limit_key} ({limit}){consequence}; lower it or raise {limit_key}"
+            ),
         );
     }
 }
@@ -45,37 +47,48 @@ fn check_not_greater(
 fn check_lease_keys(keys: &ConfigKeys, diagnostics: &mut Diagnostics) {
     let lease = keys.lease_duration;
     if lease.0 < Span::seconds(5) || !lease.0.0.is_multiple_of(1000) {
-        diagnostics.error(config("lease_duration"), format!(
-            "{lease} is no time for a lease, which is of whole seconds, at least 5s; write 15s, say"
-        ));
+        diagnostics.error(
+            config("lease_duration"),
+            format!(
+                "{lease} is not a valid lease duration: it must be whole seconds and at least 5s; \
+             use a value such as 15s"
+            ),
+        );
     } else if lease.0 > Span::seconds(86_400) {
         diagnostics.error(config("lease_duration"), format!(
-            "{lease} is too long: nobody could take over for that time; write 15s, say, and no more than 24h"
+            "{lease} is too long: it would delay a takeover by that long; use at most 24h, such \
+             as 15s"
         ));
     } else if !keys.lease && lease.0 != defaults::config().living.lease_duration {
-        diagnostics.warn(
-            config("lease_duration"),
-            "this does nothing with lease: off",
-        );
+        diagnostics.warn(config("lease_duration"), "has no effect with lease: off");
     }
 }
 
 fn check_watch_keys(keys: &ConfigKeys, diagnostics: &mut Diagnostics) {
     let idle_timeout = keys.watch_silence;
     if idle_timeout.0 > Span(0) && idle_timeout.0 < Span::seconds(75) {
-        diagnostics.warn(config("watch_idle_timeout"), format!(
-            "{idle_timeout} is under 75s: servers say something once a minute only, so that a good watch will be replaced now and then"
-        ));
+        diagnostics.warn(
+            config("watch_idle_timeout"),
+            format!(
+                "{idle_timeout} is less than 75s: the API server sends a bookmark only once a \
+             minute, so healthy watches will sometimes be restarted"
+            ),
+        );
     }
     if let Some(every) = keys.relist_every.0.filter(|every| *every < idle_timeout.0) {
-        diagnostics.warn(config("relist_every"), format!(
-            "{} is less than watch_idle_timeout, which is {idle_timeout}: the whole fleet is listed more often than a watch is doubted; raise the one or lower the other",
-            Duration(every)
-        ));
+        diagnostics.warn(
+            config("relist_every"),
+            format!(
+                "{} is less than watch_idle_timeout ({idle_timeout}), so all pods are relisted \
+             before an idle watch times out; raise it or lower watch_idle_timeout",
+                Duration(every)
+            ),
+        );
     }
     if keys.request_timeout.0 > keys.stuck_after.0 {
         diagnostics.warn(config("request_timeout"), format!(
-            "{} is more than stuck_after, which is {}: a request that may yet be answered will count as stuck; lower the one or raise the other",
+            "{} exceeds stuck_after ({}), so a request can be reported as stuck before it times \
+             out; lower it or raise stuck_after",
             keys.request_timeout, keys.stuck_after
         ));
     }
@@ -87,20 +100,31 @@ fn check_scale_up_keys(keys: &ConfigKeys, diagnostics: &mut Diagnostics) {
         (growing.image_pull_patience, growing.image_pull_timeout);
     let (start, error_timeout) = (keys.start_timeout.0, keys.image_pull_patience.0);
     match (start, error_timeout) {
-        (Some(start), Some(_)) if error_timeout == default_error_timeout && error_timeout > Some(start) => {
+        (Some(start), Some(_))
+            if error_timeout == default_error_timeout && error_timeout > Some(start) =>
+        {
             diagnostics.warn(config("start_timeout"), format!(
-                "{} is less than container_error_timeout, which is {}: an image that can't be pulled is given up as start_timeout; lower the other too, or raise this one",
+                "{} is less than container_error_timeout ({}), so image pull errors are reported \
+                 as start_timeout; raise it or lower container_error_timeout",
                 Duration(start),
                 Duration(error_timeout.unwrap_or(start))
             ));
         }
         (Some(start), Some(error_timeout)) => {
-            let consequence = ", and so would never be reached";
-            check_not_greater("container_error_timeout", error_timeout, "start_timeout", start, consequence, diagnostics);
+            let consequence = ", so it would never be reached";
+            check_not_greater(
+                "container_error_timeout",
+                error_timeout,
+                "start_timeout",
+                start,
+                consequence,
+                diagnostics,
+            );
         }
         (None, None) => diagnostics.warn(
             config("container_error_timeout"),
-            "with never, and start_timeout: never, a pod whose image can't be pulled is waited for for ever; write a time for one of them",
+            "both this key and start_timeout are never, so a pod whose image cannot be pulled \
+             stays pending forever; set one of them to a duration",
         ),
         _ => {}
     }
@@ -108,25 +132,33 @@ fn check_scale_up_keys(keys: &ConfigKeys, diagnostics: &mut Diagnostics) {
     if pull != default_pull && start.is_none() {
         diagnostics.warn(
             config("image_pull_timeout"),
-            "this does nothing with start_timeout: never, which holds for pulls too",
+            "has no effect with start_timeout: never, which also applies to image pulls",
         );
     } else if let (Some(pull), Some(start)) = (pull, start)
         && Some(pull) != default_pull
         && pull < start
     {
-        diagnostics.warn(config("image_pull_timeout"), format!(
-            "{} is less than start_timeout, which is {}: the longer one counts; raise this one or lower the other",
-            Duration(pull),
-            Duration(start)
-        ));
+        diagnostics.warn(
+            config("image_pull_timeout"),
+            format!(
+                "{} is less than start_timeout ({}), and the longer timeout applies; raise it or \
+             lower start_timeout",
+                Duration(pull),
+                Duration(start)
+            ),
+        );
     }
     let protection = keys.pending_protection;
     let is_set = protection.0 != defaults::config().shrinking.pending_protection;
     if let Some(start) = start.filter(|start| is_set && *start < protection.0) {
-        diagnostics.warn(config("pending_protection"), format!(
-            "{protection} is more than start_timeout, which is {}: what is slow to start is given up before a lower target may take it; lower the one or raise the other",
-            Duration(start)
-        ));
+        diagnostics.warn(
+            config("pending_protection"),
+            format!(
+                "{protection} exceeds start_timeout ({}), so a slow pod times out before a \
+             scale-down may delete it; lower it or raise start_timeout",
+                Duration(start)
+            ),
+        );
     }
     for (key, limit) in [
         ("max_pending", keys.max_pending),
@@ -135,18 +167,24 @@ fn check_scale_up_keys(keys: &ConfigKeys, diagnostics: &mut Diagnostics) {
         if limit.0 == Some(0) {
             diagnostics.warn(
                 config(key),
-                "with 0 nothing is ever created; leave it out for no bound",
+                "0 prevents all executors from being created; remove the key for no limit",
             );
         }
     }
     match (keys.max_pending.0, keys.max_executors.0) {
         (Some(pending), Some(executors)) if pending > executors => diagnostics.warn(
             config("max_pending"),
-            format!("{pending} is more than max_executors, which is {executors}, and so is never reached; lower it, or leave it out"),
+            format!(
+                "{pending} exceeds max_executors ({executors}), so it is never reached; lower it \
+                 or remove the key"
+            ),
         ),
         (Some(pending), _) if pending > 0 && start.is_none() => diagnostics.warn(
             config("start_timeout"),
-            format!("with never, and max_pending: {pending}, pods that never start hold its places for ever; write a time, 10m, say"),
+            format!(
+                "with never, pods that do not start count against max_pending ({pending}) \
+                 forever; use a duration such as 10m"
+            ),
         ),
         _ => {}
     }
@@ -155,7 +193,8 @@ fn check_scale_up_keys(keys: &ConfigKeys, diagnostics: &mut Diagnostics) {
     {
         let path = config("ramp").then("fixed").then("size");
         diagnostics.warn(path, format!(
-            "{} is more than max_concurrent_creates, which is {}: so many are never under way at once; lower the one or raise the other",
+            "{} exceeds max_concurrent_creates ({}), so that many creates are never in flight at \
+             once; lower it or raise max_concurrent_creates",
             ramp.size, keys.max_in_flight
         ));
     }
@@ -180,7 +219,8 @@ fn check_failure_keys(keys: &ConfigKeys, diagnostics: &mut Diagnostics) {
         && keys.backoff_after != backoff_after
     {
         diagnostics.warn(config("backoff_after"), format!(
-            "{} is more than the {max} that max_failures allows: the fleet is halted before a group backs off; lower the one or raise the other",
+            "{} exceeds max_failures ({max}), so the fleet halts before a group backs off; lower \
+             it or raise max_failures",
             keys.backoff_after
         ));
     }
@@ -193,17 +233,17 @@ fn check_engine_keys(keys: &ConfigKeys, diagnostics: &mut Diagnostics) {
         (
             "register_timeout",
             keys.register_timeout.0 != default_config.growing.register_timeout,
-            "where nobody registers",
+            "because executors do not register",
         ),
         (
             "drain_timeout",
             keys.drain_timeout.0 != default_config.shrinking.drain_timeout,
-            "where a drain is a delete",
+            "because executors are deleted without a drain",
         ),
         (
             "missing_pod_timeout",
             keys.missing_tolerance.0 != default_config.ending.missing_tolerance,
-            "where nobody registers",
+            "because executors do not register",
         ),
     ];
     match keys.engine {
@@ -214,14 +254,15 @@ fn check_engine_keys(keys: &ConfigKeys, diagnostics: &mut Diagnostics) {
             {
                 diagnostics.warn(
                     config(key),
-                    format!("this does nothing with engine: none, {reason}"),
+                    format!("has no effect with engine: none, {reason}"),
                 );
             }
         }
         EngineMode::Registering if keys.healthy_after.0 != default_config.failing.healthy_after => {
             diagnostics.warn(
                 config("healthy_after"),
-                "this does nothing with engine: registering, where an executor that registers has started well",
+                "has no effect with engine: registering, because an executor counts as healthy \
+                 once it registers",
             );
         }
         EngineMode::Registering => {}

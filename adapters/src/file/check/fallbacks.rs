@@ -21,14 +21,15 @@ pub(super) fn check_fallbacks(group: &GroupKeys, path: &FieldPath, diagnostics: 
         if fallback.after.0 == Span(0) {
             diagnostics.error(
                 path.then("after"),
-                "0 would pass over the template before it at once; write 5m, say",
+                "0 would skip the previous template immediately; use a value such as 5m",
             );
         }
         if let Some(minimum) = gang.filter(|gang| fallback.after.0 >= gang.within) {
             diagnostics.warn(
                 path.then("after"),
                 format!(
-                    "the group never gets to this: all are released after {} (minimum_timeout); write less",
+                    "this fallback is never reached, because all executors are released after \
+                     minimum_timeout ({}); use a shorter duration",
                     Duration(minimum.within)
                 ),
             );
@@ -46,7 +47,7 @@ pub(super) fn check_fallbacks(group: &GroupKeys, path: &FieldPath, diagnostics: 
         ("fallbacks_when_queued", group.fallbacks_when_queued),
     ] {
         if is_on && group.fallbacks.is_empty() {
-            diagnostics.warn(path.then(key), "this does nothing without fallbacks");
+            diagnostics.warn(path.then(key), "has no effect without fallbacks");
         }
     }
     check_minimum(group, path, diagnostics);
@@ -60,18 +61,18 @@ fn check_node_selector<'a>(
     for label in labels.filter(|label| !is_label_key(label)) {
         diagnostics.error(
             path.then("node_selector").then(label.as_str()),
-            "this is no key of a label; write one that your nodes have, as karpenter.sh/capacity-type",
+            "not a valid label key; use a label of your nodes, such as karpenter.sh/capacity-type",
         );
     }
 }
 
 fn check_minimum(group: &GroupKeys, path: &FieldPath, diagnostics: &mut Diagnostics) {
     match group.minimum {
-        Some(0) => diagnostics.warn(path.then("minimum"), "0 asks for nothing; leave it out"),
+        Some(0) => diagnostics.warn(path.then("minimum"), "0 has no effect; remove the key"),
         Some(minimum) if group.target > 0 && minimum > group.target => diagnostics.warn(
             path.then("minimum"),
             format!(
-                "{minimum} is more than target, which is {}: then all of the target are needed",
+                "{minimum} exceeds target ({}), so the target is used as the minimum",
                 group.target
             ),
         ),
@@ -80,11 +81,11 @@ fn check_minimum(group: &GroupKeys, path: &FieldPath, diagnostics: &mut Diagnost
     match group.minimum_timeout {
         Some(timeout) if timeout.0 == Span(0) => diagnostics.error(
             path.then("minimum_timeout"),
-            "0 would give every start up at once; write 10m, say",
+            "0 would abort every start immediately; use a value such as 10m",
         ),
         Some(_) if group.minimum.is_none() => diagnostics.warn(
             path.then("minimum_timeout"),
-            "this does nothing without minimum",
+            "has no effect without minimum",
         ),
         _ => {}
     }

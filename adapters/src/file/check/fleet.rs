@@ -20,24 +20,33 @@ pub(super) fn check_against_config(keys: &FleetKeys, diagnostics: &mut Diagnosti
             (group.max_pending.0, fleet_config.max_pending.0)
             && group_limit > fleet_limit
         {
-            diagnostics.error(path.then("max_pending"), format!(
-                "{group_limit} is more than config.max_pending, which is {fleet_limit}; lower the one or raise the other"
-            ));
+            diagnostics.error(
+                path.then("max_pending"),
+                format!(
+                    "{group_limit} exceeds config.max_pending ({fleet_limit}); lower it or raise \
+                 config.max_pending"
+                ),
+            );
         }
         if let (Some(group_limit), Some(fleet_limit)) =
             (group.maximum, fleet_config.max_executors.0)
             && group_limit > fleet_limit
         {
             diagnostics.warn(path.then("maximum"), format!(
-                "{group_limit} is more than config.max_executors, which is {fleet_limit}: the group will not get there; lower the one or raise the other"
+                "{group_limit} exceeds config.max_executors ({fleet_limit}), so the group cannot \
+                 reach it; lower it or raise config.max_executors"
             ));
         }
         if let (Some(minimum), Some(max)) = (group.minimum, fleet_config.max_executors.0)
             && minimum > max
         {
-            diagnostics.error(path.then("minimum"), format!(
-                "{minimum} is more than config.max_executors, which is {max}: the group would begin again and again, and never get there; lower the one or raise the other"
-            ));
+            diagnostics.error(
+                path.then("minimum"),
+                format!(
+                    "{minimum} exceeds config.max_executors ({max}), so the group would restart \
+                 forever without reaching it; lower it or raise config.max_executors"
+                ),
+            );
         }
     }
     let total_target = keys.groups.values().map(|group| group.target).sum::<u64>();
@@ -45,9 +54,13 @@ pub(super) fn check_against_config(keys: &FleetKeys, diagnostics: &mut Diagnosti
         return;
     };
     if total_target > max {
-        diagnostics.warn(config("max_executors"), format!(
-            "{max} is less than the {total_target} that the groups' targets come to: the fleet will not get there"
-        ));
+        diagnostics.warn(
+            config("max_executors"),
+            format!(
+                "{max} is less than the sum of the groups' targets ({total_target}), so the fleet \
+             cannot reach them"
+            ),
+        );
     }
     let mut replacement_keys = keys
         .groups
@@ -67,9 +80,13 @@ pub(super) fn check_against_config(keys: &FleetKeys, diagnostics: &mut Diagnosti
         .next()
         .filter(|_| total_target >= max && max > 0)
     {
-        diagnostics.warn(path, format!(
-            "config.max_executors, which is {max}, leaves no room for a replacement beside the {total_target} that the targets come to: none will ever be made; raise it"
-        ));
+        diagnostics.warn(
+            path,
+            format!(
+                "config.max_executors ({max}) leaves no headroom above the sum of the targets \
+             ({total_target}), so no replacement can be created; raise config.max_executors"
+            ),
+        );
     }
 }
 
@@ -80,15 +97,20 @@ fn check_top_level(keys: &FleetKeys, diagnostics: &mut Diagnostics) {
         && fleet_config.on_max_failures == TooMany::Halt
         && keys.run_for.is_none()
     {
-        diagnostics.warn(config("failure_window"), format!(
-            "with never, a fleet that lives for long is halted in the end, by its failure number {} (max_failures); write a time, 1h, say",
-            max.saturating_add(1)
-        ));
+        diagnostics.warn(
+            config("failure_window"),
+            format!(
+                "with never, a long-running fleet eventually halts at failure number {} \
+             (max_failures); use a duration such as 1h",
+                max.saturating_add(1)
+            ),
+        );
     }
     if keys.shutdown == Shutdown::Drain && fleet_config.drain_timeout.0 == Span(0) {
         diagnostics.warn(
             root("shutdown"),
-            "drain with config.drain_timeout: 0 deletes all at once; write delete, or a time, 5m, say",
+            "drain with config.drain_timeout: 0 deletes all executors immediately; use delete, \
+             or a timeout such as 5m",
         );
     }
 }
@@ -100,12 +122,13 @@ fn check_costs(keys: &FleetKeys, diagnostics: &mut Diagnostics) {
     if shuts_down && fleet_config.max_idle.0.is_none() {
         diagnostics.warn(
             config("on_max_idle"),
-            "this does nothing without max_idle; write that too, as 30m",
+            "has no effect without max_idle; set max_idle too, such as 30m",
         );
     } else if shuts_down && keys.shutdown == Shutdown::Leave {
         diagnostics.error(
             config("on_max_idle"),
-            "shutdown does not go with shutdown: leave: idle executors would run on, with nobody to let them go; write suspend",
+            "shutdown conflicts with shutdown: leave, because idle executors would keep running \
+             without a driver to remove them; use suspend",
         );
     } else if fleet_config.max_idle.0.is_some()
         && !shuts_down
@@ -113,7 +136,8 @@ fn check_costs(keys: &FleetKeys, diagnostics: &mut Diagnostics) {
     {
         diagnostics.warn(
             config("max_idle"),
-            "this does nothing with engine: none, where whoever runs has work; on_max_idle: shutdown ends a fleet that has no executors",
+            "has no effect with engine: none, because every running executor counts as busy; use \
+             on_max_idle: shutdown to end a fleet that has no executors",
         );
     }
     if fleet_config.max_cost.0.is_some()
@@ -121,7 +145,7 @@ fn check_costs(keys: &FleetKeys, diagnostics: &mut Diagnostics) {
     {
         diagnostics.warn(
             config("max_cost"),
-            "this does nothing where no group has a price; write one, as price: 0.25",
+            "has no effect unless a group has a price; set one, such as price: 0.25",
         );
     }
 }

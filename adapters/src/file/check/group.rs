@@ -31,8 +31,11 @@ pub(super) fn check_features(
         .as_ref()
         .is_some_and(|claims| claims.wait && !claims.reuse)
     {
-        diagnostics.error(path.then("claims").then("wait"),
-            "true does not go with reuse: false: no claim would ever come free; leave one of them out");
+        diagnostics.error(
+            path.then("claims").then("wait"),
+            "true conflicts with reuse: false, because no claim would ever become free; remove \
+             one of the two keys",
+        );
     }
     if group.pool {
         check_pool(&path.then("pool"), keys, diagnostics);
@@ -43,11 +46,13 @@ pub(super) fn check_features(
 
 fn check_pool(path: &FieldPath, keys: &ConfigKeys, diagnostics: &mut Diagnostics) {
     if keys.engine == EngineMode::None {
-        let message = "this does not go with config.engine: none, as the pool registers its executors; leave that out";
+        let message = "conflicts with config.engine: none, because pool executors must register; remove \
+             config.engine";
         diagnostics.error(path.clone(), message);
     }
     if keys.max_idle.0.is_some() {
-        let message = "with config.max_idle, a pool that nobody used for that long has no executors until its target changes";
+        let message = "with config.max_idle, a pool that is unused for that long has no executors until \
+             its target changes";
         diagnostics.warn(path.clone(), message);
     }
 }
@@ -57,20 +62,20 @@ fn check_roll(group: &GroupKeys, path: &FieldPath, diagnostics: &mut Diagnostics
     if roll.every.0 == Some(Span(0)) {
         diagnostics.error(
             path.then("every"),
-            "0 would replace executors without pause; write 1h, say, or never",
+            "0 would replace executors continuously; use a value such as 1h, or never",
         );
     }
     if roll.min_tasks > 0 && roll.every.0.is_none() {
         diagnostics.warn(
             path.then("min_tasks"),
-            "this does nothing without roll.every; write that too, or leave this out",
+            "has no effect without roll.every; set roll.every or remove this key",
         );
     }
     if group.target > 0 && u64::from(roll.at_once) > group.target && roll.every.0.is_some() {
         diagnostics.warn(
             path.then("max_surge"),
             format!(
-                "{} is more than target, which is {}: all are replaced at once; lower it",
+                "{} exceeds target ({}), so all executors are replaced at once; lower it",
                 roll.at_once, group.target
             ),
         );
@@ -79,24 +84,24 @@ fn check_roll(group: &GroupKeys, path: &FieldPath, diagnostics: &mut Diagnostics
 
 /// Rejects keys that need executor metrics, which are not reported with `engine: none`.
 fn check_metrics_unused(group: &GroupKeys, path: &FieldPath, diagnostics: &mut Diagnostics) {
-    let conflict = "does not go with config.engine: none, where nobody reports metrics";
+    let conflict = "requires metrics, which are not reported with config.engine: none";
     let policy = &group.roll.policy;
     if matches!(policy, RollPolicy::Highest(_) | RollPolicy::Outlier(_)) {
         diagnostics.error(
             path.then("roll").then("policy"),
-            format!("a metric {conflict}; write oldest or lowest_id"),
+            format!("this policy {conflict}; use oldest or lowest_id"),
         );
     }
     if group.roll.min_tasks > 0 {
         diagnostics.error(
             path.then("roll").then("min_tasks"),
-            format!("this {conflict}; leave it out"),
+            format!("this key {conflict}; remove it"),
         );
     }
     if group.resize.is_some() {
         diagnostics.error(
             path.then("resize"),
-            format!("this {conflict}; leave it out, or write config.engine: registering"),
+            format!("this key {conflict}; remove it or set config.engine: registering"),
         );
     }
 }
@@ -111,10 +116,14 @@ fn check_resize(
         return;
     };
     if resize.threshold > 99 {
-        diagnostics.error(path.then("resize").then("threshold"), format!(
-            "{} is never passed: an executor is out of memory before that; write a percentage from 1 to 99, as 90",
-            resize.threshold
-        ));
+        diagnostics.error(
+            path.then("resize").then("threshold"),
+            format!(
+                "{} can never be exceeded, because the executor runs out of memory first; use a \
+             percentage from 1 to 99, such as 90",
+                resize.threshold
+            ),
+        );
     }
     check_memory_limit("resize", resize.max, group, path, keys, diagnostics);
 }
@@ -132,20 +141,24 @@ fn check_memory_limit(
     let (limit, requirement, remedy) = match &group.template {
         Some(template) => (
             main_memory_limit(template, keys),
-            "a memory request and limit of the template's main container",
-            "write both",
+            "a memory request and limit on the template's main container",
+            "set both",
         ),
         None if group.image.is_none() && group.command.is_empty() => return,
         None => (
             group.resources.memory.clone(),
             "resources.memory",
-            "write one, as 4Gi",
+            "set it to a value such as 4Gi",
         ),
     };
     let Some(limit) = limit else {
-        diagnostics.error(path.then(key), format!(
-            "this does not go without {requirement}: an executor without a memory limit can't be given more; {remedy}"
-        ));
+        diagnostics.error(
+            path.then(key),
+            format!(
+                "requires {requirement}, because there is otherwise no memory limit to increase; \
+             {remedy}"
+            ),
+        );
         return;
     };
     if let (Some(bytes), Some(max)) = (limit.bytes().ok(), max)
@@ -154,7 +167,7 @@ fn check_memory_limit(
         diagnostics.error(
             path.then(key).then("max"),
             format!(
-                "this is less than {}, which is {}; lower the one or raise the other",
+                "must not be less than {} ({}); raise it or lower the memory limit",
                 if group.template.is_some() {
                     "the memory limit of the template's main container"
                 } else {
@@ -189,7 +202,8 @@ fn check_resource_increases(
     if group.more_disk.is_some() && !group.template.as_ref().is_some_and(has_limit) {
         diagnostics.warn(
             path.then("more_disk"),
-            "this does nothing without a disk limit in the template: a limit of ephemeral-storage, or a sizeLimit",
+            "has no effect unless the template has a disk limit: an ephemeral-storage limit or a \
+             sizeLimit",
         );
     }
 }

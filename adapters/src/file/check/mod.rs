@@ -55,19 +55,27 @@ fn config(key: &str) -> FieldPath {
 pub(super) fn check_fleet(keys: &FleetKeys, cluster: ClusterKind) -> Diagnostics {
     let mut diagnostics = Diagnostics::default();
     if !names::is_dns_label(&keys.fleet, 40) {
-        diagnostics.error(root("fleet"), format!(
-            "{:?} is no name for a fleet: at most 40 lower case letters, digits and -, with no - at either end",
-            keys.fleet
-        ));
+        diagnostics.error(
+            root("fleet"),
+            format!(
+                "{:?} is not a valid fleet name: use at most 40 lowercase letters, digits and -, \
+             with no - at either end",
+                keys.fleet
+            ),
+        );
     }
     if let Some(namespace) = keys
         .namespace
         .as_ref()
         .filter(|name| !names::is_dns_label(name, 63))
     {
-        diagnostics.error(root("namespace"), format!(
-            "{namespace:?} is no name for a namespace: at most 63 lower case letters, digits and -, with no - at either end"
-        ));
+        diagnostics.error(
+            root("namespace"),
+            format!(
+                "{namespace:?} is not a valid namespace: use at most 63 lowercase letters, digits \
+             and -, with no - at either end"
+            ),
+        );
     }
     check_zero_durations(&keys.config, &mut diagnostics);
     config::check_conflicts(&keys.config, &mut diagnostics);
@@ -76,7 +84,8 @@ pub(super) fn check_fleet(keys: &FleetKeys, cluster: ClusterKind) -> Diagnostics
         let path = root("groups").then(&**name);
         if name.is_empty() || !names::is_label_value(name) {
             diagnostics.error(path, format!(
-                "{name:?} is no name for a group: at most 63 letters, digits, -, _ and ., with a letter or digit at both ends"
+                "{name:?} is not a valid group name: use at most 63 letters, digits, -, _ and ., \
+                 with a letter or digit at both ends"
             ));
             continue;
         }
@@ -102,26 +111,28 @@ fn check_zero_durations(keys: &ConfigKeys, diagnostics: &mut Diagnostics) {
             diagnostics.error(path, format!("0 would {consequence}"));
         }
     };
-    let consequence = "give every request up at once; write 30s, say";
+    let consequence = "time out every request immediately; use a value such as 30s";
     reject_zero("request_timeout", Some(keys.request_timeout.0), consequence);
-    let consequence = "list without pause; write 5m, say";
+    let consequence = "relist pods continuously; use a value such as 5m";
     reject_zero("stuck_after", Some(keys.stuck_after.0), consequence);
-    let consequence = "forget each failure at once; write 1h, say, or raise max_failures";
+    let consequence =
+        "expire every failure immediately; use a value such as 1h, or raise max_failures";
     reject_zero("failure_window", keys.failure_window.0, consequence);
-    let consequence = "let everybody go who has done a task; write 30m, say, or never";
+    let consequence =
+        "remove all executors as soon as they are idle; use a value such as 30m, or never";
     reject_zero("max_idle", keys.max_idle.0, consequence);
-    let consequence = "give every pod up at once; write 10m, say, or never";
+    let consequence = "time out every pod immediately; use a value such as 10m, or never";
     reject_zero("start_timeout", keys.start_timeout.0, consequence);
-    let consequence = "give every executor up at once; write 10m, say, or never";
+    let consequence = "time out every executor immediately; use a value such as 10m, or never";
     reject_zero("register_timeout", keys.register_timeout.0, consequence);
-    let consequence = "forget each failure at once; write 10m, say";
+    let consequence = "expire every failure immediately; use a value such as 10m";
     reject_zero("backoff_window", Some(keys.backoff_window.0), consequence);
-    let consequence = "probe without pause; write 30s, say";
+    let consequence = "retry without any delay; use a value such as 30s";
     reject_zero("backoff_first", Some(keys.backoff_first.0), consequence);
-    let consequence = "be no bound at all; write 1m, say, or max_deletes: none";
+    let consequence = "disable the limit; use a value such as 1m, or max_deletes: none";
     let every = keys.max_deletes.0.map(|budget| budget.every);
     reject_zero("max_deletes.every", every, consequence);
-    let consequence = "leave no node out; write 10m, say, or avoid_nodes: never";
+    let consequence = "never exclude a node; use a value such as 10m, or avoid_nodes: never";
     let avoid = keys.avoid_nodes.0;
     reject_zero(
         "avoid_nodes.window",
@@ -133,18 +144,18 @@ fn check_zero_durations(keys: &ConfigKeys, diagnostics: &mut Diagnostics) {
         avoid.map(|avoid| avoid.lasts),
         consequence,
     );
-    let consequence = "knock at a full quota without pause; write 10s, say";
+    let consequence = "retry an exceeded quota without any delay; use a value such as 10s";
     reject_zero("quota_retry", Some(keys.quota_retry.0), consequence);
-    let consequence = "replace the watch without pause; write 90s, say";
+    let consequence = "restart the watch continuously; use a value such as 90s";
     reject_zero(
         "watch_idle_timeout",
         Some(keys.watch_silence.0),
         consequence,
     );
-    let consequence = "list without pause; write 5m, say, or never";
+    let consequence = "relist pods continuously; use a value such as 5m, or never";
     reject_zero("relist_every", keys.relist_every.0, consequence);
     if let RampKey::Fixed(ramp) = keys.ramp {
-        let consequence = "be no ramp at all; write 1s, say, or ramp: adaptive";
+        let consequence = "disable the rate limit; use a value such as 1s, or ramp: adaptive";
         reject_zero("ramp.fixed.every", Some(ramp.every.0), consequence);
     }
 }
@@ -152,18 +163,21 @@ fn check_zero_durations(keys: &ConfigKeys, diagnostics: &mut Diagnostics) {
 /// Checks the keys that depend on the cluster kind or on the executors' owner.
 fn check_cluster_keys(keys: &FleetKeys, cluster: ClusterKind, diagnostics: &mut Diagnostics) {
     if cluster != ClusterKind::Fake && !keys.config.lease {
-        diagnostics.error(config("lease"),
-            "off goes with cluster: fake only: elsewhere two controllers could act for one fleet; leave it out");
+        diagnostics.error(
+            config("lease"),
+            "off is only allowed with cluster: fake, because two controllers could otherwise \
+             manage the same fleet; remove the key",
+        );
     }
     if keys.shutdown == Shutdown::Leave && keys.config.owner == Some(Owner::Driver) {
-        diagnostics.error(config("owner"),
-            "driver does not go with shutdown: leave: the executors would be collected with the driver's pod; write owner: none, or shutdown: delete");
+        diagnostics.error(
+            config("owner"),
+            "driver conflicts with shutdown: leave, because the executors would be \
+             garbage-collected with the driver's pod; use owner: none or shutdown: delete",
+        );
     }
     if cluster != ClusterKind::Fake && keys.weather.is_some() {
-        diagnostics.warn(
-            root("simulation"),
-            "this is for cluster: fake only, and does nothing elsewhere",
-        );
+        diagnostics.warn(root("simulation"), "has no effect without cluster: fake");
     }
 }
 
@@ -190,7 +204,10 @@ fn check_pod_fields(
         {
             diagnostics.warn(
                 path.then("metadata").then("namespace"),
-                format!("executors are made in the fleet's namespace; write namespace: {pod_namespace} at the top of this file"),
+                format!(
+                    "ignored, because executors are created in the fleet's namespace; set \
+                     namespace: {pod_namespace} at the top level of this file"
+                ),
             );
         }
     }
@@ -198,7 +215,7 @@ fn check_pod_fields(
 }
 
 /// The warning for keys and fields that apply only to pods.
-const NO_EFFECT: &str = "this has no effect on processes, which run as the driver's user";
+const NO_EFFECT: &str = "has no effect on processes, which run as the driver's user";
 
 fn check_group(
     group: &GroupKeys,
@@ -211,7 +228,7 @@ fn check_group(
         diagnostics.error(
             path.then("maximum"),
             format!(
-                "{maximum} is less than target, which is {}; lower the target or raise the maximum",
+                "{maximum} is less than target ({}); lower the target or raise the maximum",
                 group.target
             ),
         );
@@ -219,17 +236,20 @@ fn check_group(
     if group.max_pending.0 == Some(0) {
         diagnostics.warn(
             path.then("max_pending"),
-            "with 0 nothing is ever created; leave it out for no bound",
+            "0 prevents all executors from being created; remove the key for no limit",
         );
     }
     if group.shrink == ShrinkKey::Idle && config.engine == EngineMode::None {
-        diagnostics.error(path.then("scale_down"),
-            "idle does not go with config.engine: none, where nobody says who is idle; leave it out: a smaller target is enough");
+        diagnostics.error(
+            path.then("scale_down"),
+            "idle conflicts with config.engine: none, because no engine reports idle executors; \
+             remove the key, since lowering the target is enough",
+        );
     }
     if let (Some(Duration(_)), ShrinkKey::Asked) = (group.idle_timeout, group.shrink) {
         diagnostics.warn(
             path.then("idle_timeout"),
-            "this does nothing without scale_down: idle",
+            "has no effect without scale_down: idle",
         );
     }
     group::check_features(group, path, config, diagnostics);
@@ -252,7 +272,8 @@ fn check_group(
     ];
     for (key, is_set) in pod_only_keys {
         if is_set && cluster == ClusterKind::Process {
-            let message = "there is none for processes; leave it out, or write cluster: kube";
+            let message =
+                "not supported with cluster: process; remove the key or use cluster: kube";
             diagnostics.error(path.then(key), message);
         }
     }
@@ -270,11 +291,8 @@ fn check_group(
         && let (Ok(requested), Ok(allowed)) = (request.0.parse::<Quantity>(), limit.0.parse())
         && requested > allowed
     {
-        let message = format!("{} is less than cpu, which is {}", limit.0, request.0);
-        diagnostics.error(
-            cpu_limit,
-            format!("{message}; lower the one or raise the other"),
-        );
+        let message = format!("{} is less than cpu ({})", limit.0, request.0);
+        diagnostics.error(cpu_limit, format!("{message}; raise it or lower cpu"));
     }
     let process_only_keys = [
         ("own_folder", group.own_folder),
@@ -282,50 +300,74 @@ fn check_group(
     ];
     for (key, is_set) in process_only_keys {
         if is_set && cluster != ClusterKind::Process {
-            let message = "this is for cluster: process only, and does nothing elsewhere";
+            let message = "has no effect without cluster: process";
             diagnostics.warn(path.then(key), message);
         }
     }
     let uses_pods = cluster != ClusterKind::Process;
     if let Some(dir) = &group.working_dir {
         if group.own_folder {
-            diagnostics.error(path.then("working_dir"),
-                "this does not go with own_folder, where each executor has another one; leave one of the two out");
+            diagnostics.error(
+                path.then("working_dir"),
+                "conflicts with own_folder, which gives each executor its own directory; remove \
+                 one of the two keys",
+            );
         } else if uses_pods && !dir.starts_with('/') {
             diagnostics.error(
                 path.then("working_dir"),
-                "this is a folder in the image; write its whole path, as /srv/app",
+                "must be an absolute path inside the image, such as /srv/app",
             );
         }
     }
     if let Some(grace) = group.grace_period.filter(|grace| grace.0.0 % 1000 != 0) {
         diagnostics.error(
             path.then("grace_period"),
-            format!("{grace} is no grace period, which is of whole seconds; write 30s, say"),
+            format!(
+                "{grace} is not a valid grace period: it must be whole seconds; use a value such \
+                 as 30s"
+            ),
         );
     }
     if group.restricted && group.run_as_root {
-        diagnostics.error(path.then("run_as_root"),
-            "run_as_root does not go with restricted, which is for images that need no root; leave one of the two out");
+        diagnostics.error(
+            path.then("run_as_root"),
+            "run_as_root conflicts with restricted, which requires a non-root image; remove one \
+             of the two keys",
+        );
     }
     let short_keys = group.short_keys();
     match (&group.template, short_keys.first().copied()) {
-        (Some(_), Some(key @ ("restricted" | "run_as_root"))) => diagnostics.error(path.then(key), format!(
-            "{key} does not go with template; write a securityContext into the template"
-        )),
-        (Some(_), Some(key @ "grace_period")) => diagnostics.error(path.then(key), format!(
-            "{key} does not go with template; write terminationGracePeriodSeconds into the template's spec"
-        )),
-        (Some(_), Some(key)) => diagnostics.error(path.then(key), format!(
-            "{key} does not go with template; write it into the template's container"
-        )),
+        (Some(_), Some(key @ ("restricted" | "run_as_root"))) => diagnostics.error(
+            path.then(key),
+            format!(
+                "{key} cannot be combined with template; set a securityContext in the template"
+            ),
+        ),
+        (Some(_), Some(key @ "grace_period")) => diagnostics.error(
+            path.then(key),
+            format!(
+                "{key} cannot be combined with template; set terminationGracePeriodSeconds in the \
+             template's spec"
+            ),
+        ),
+        (Some(_), Some(key)) => diagnostics.error(
+            path.then(key),
+            format!("{key} cannot be combined with template; set it in the template's container"),
+        ),
         (None, _) if cluster == ClusterKind::Process && !group.command.is_empty() => {}
-        (None, _) if cluster == ClusterKind::Process => diagnostics.error(path.clone(),
-            "no command is given, and a process has no image to run; write command: [PROGRAM, ARGUMENT]"),
-        (None, _) if group.image.is_none() && !group.command.is_empty() => diagnostics.error(path.clone(),
-            "a command alone is no pod; write image: NAME beside it, or cluster: process to run it on this machine"),
-        (None, _) if group.image.is_none() => diagnostics.error(path.clone(),
-            "neither image nor template is given; write image: NAME, or template: with a PodTemplateSpec"),
+        (None, _) if cluster == ClusterKind::Process => diagnostics.error(
+            path.clone(),
+            "command is required with cluster: process; add command: [PROGRAM, ARGUMENT]",
+        ),
+        (None, _) if group.image.is_none() && !group.command.is_empty() => diagnostics.error(
+            path.clone(),
+            "a pod needs an image as well as a command; add image: NAME, or use cluster: process \
+             to run the command on this machine",
+        ),
+        (None, _) if group.image.is_none() => diagnostics.error(
+            path.clone(),
+            "image or template is required; add image: NAME, or template: with a PodTemplateSpec",
+        ),
         _ => {}
     }
 }

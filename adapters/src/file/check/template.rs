@@ -24,7 +24,7 @@ pub(in crate::file) fn template_warnings(
     }
     let env_hint = match cluster {
         ClusterKind::Process => "",
-        ClusterKind::Fake | ClusterKind::Kube => " of env",
+        ClusterKind::Fake | ClusterKind::Kube => " in env",
     };
     let containers = template.value()["spec"]["containers"].as_array();
     for (index, container) in containers.into_iter().flatten().enumerate() {
@@ -44,7 +44,8 @@ pub(in crate::file) fn template_warnings(
         for (key, index, arg) in args.take_while(|(.., arg)| !is_script_flag(arg)) {
             if let Some((syntax, name)) = find_shell_variable(arg) {
                 let message = format!(
-                    "no shell reads this, and {syntax} stays as it is; write $({name}) for the value of that variable{env_hint}"
+                    "{syntax} is not expanded, because no shell runs this command; use $({name}) \
+                     to refer to a variable{env_hint}"
                 );
                 warnings.push((path.then(key).then(index), message));
             }

@@ -84,24 +84,27 @@ fn check_field(value: &Value, path: &FieldPath, field: &str, warnings: &mut Vec<
     let (marker, type_name) = field.split_once(':').unwrap_or((field, ""));
     let is_text = |value: &Value| value.is_string() || value.is_null();
     let (is_valid, expected) = match (marker, type_name) {
-        ("*", _) => (value.is_array(), "a list: write each entry after a -"),
+        ("*", _) => (value.is_array(), "a list; start each item with -"),
         ("%", _) => (
             value
                 .as_object()
                 .is_some_and(|map| map.values().all(is_text)),
-            "a map of names to text; put numbers, true and false in quotes",
+            "a map of strings; put numbers and booleans in quotes",
         ),
         ("#", _) => (
             value.is_i64() || value.is_u64(),
             "a whole number, without quotes",
         ),
         ("?", _) => (value.is_boolean(), "true or false, without quotes"),
-        ("~", _) => (value.is_string() || value.is_number(), "text or a number"),
-        ("", "") => (value.is_string(), "text; put it in quotes"),
+        ("~", _) => (
+            value.is_string() || value.is_number(),
+            "a string or a number",
+        ),
+        ("", "") => (value.is_string(), "a string; put the value in quotes"),
         _ => (value.is_object(), "a map of keys and values"),
     };
     if !is_valid && !value.is_null() {
-        let message = format!("the cluster will refuse this: it takes {expected}");
+        let message = format!("the API server will reject this value: expected {expected}");
         warnings.push((path.clone(), message));
     } else if let Some(items) = value.as_array() {
         let maps = items.iter().enumerate().filter(|_| !type_name.is_empty());
@@ -124,14 +127,12 @@ fn unknown_field_message(key: &str, known: &str) -> String {
         .find(|name| name.eq_ignore_ascii_case(key))
         .copied();
     let suggestion = suggestion.or_else(|| closest(key, &names));
-    let consequence = "and the cluster refuses every pod with it";
+    let consequence = "so the API server will reject the pod";
     match suggestion {
-        Some(suggestion) => {
-            format!("a pod has no such field, {consequence}; did you mean {suggestion}?")
+        Some(suggestion) => format!("unknown pod field, {consequence}; did you mean {suggestion}?"),
+        None => {
+            format!("unknown pod field, {consequence}; remove it or move it to the correct level")
         }
-        None => format!(
-            "a pod has no such field here, {consequence}; take it out, or move it to where it belongs"
-        ),
     }
 }
 
@@ -182,7 +183,8 @@ mod tests {
         assert_eq!(
             messages(&limits),
             [
-                "spec.containers[0].resources.limits: the cluster will refuse this: it takes a map of keys and values"
+                "spec.containers[0].resources.limits: the API server will reject this value: \
+                 expected a map of keys and values"
             ]
         );
     }
@@ -191,7 +193,8 @@ mod tests {
     fn list_items_are_checked() {
         let faulty = json!({"spec": {"volumes": ["data"], "securityContext": {"supplementalGroups": [1]},
             "containers": [{"name": "a", "args": ["b"], "ports": [8080]}]}});
-        let consequence = "the cluster will refuse this: it takes a map of keys and values";
+        let consequence =
+            "the API server will reject this value: expected a map of keys and values";
         assert_eq!(
             messages(&faulty),
             [
@@ -205,15 +208,35 @@ mod tests {
     fn unknown_and_mistyped_fields_are_reported() {
         let faulty = json!({"spec": {"nodeselector": {}, "toleration": [], "replicas": 2, "hostNetwork": "yes", "tolerations": {"key": "a"},
             "containers": [{"name": "a", "resource": {}, "env": [{"name": "A", "valuefrom": {}}]}]}});
-        let consequence = "and the cluster refuses every pod with it";
-        assert_eq!(messages(&faulty), [
-            format!("spec.containers[0].env[0].valuefrom: a pod has no such field, {consequence}; did you mean valueFrom?"),
-            format!("spec.containers[0].resource: a pod has no such field, {consequence}; did you mean resources?"),
-            "spec.hostNetwork: the cluster will refuse this: it takes true or false, without quotes".to_owned(),
-            format!("spec.nodeselector: a pod has no such field, {consequence}; did you mean nodeSelector?"),
-            format!("spec.replicas: a pod has no such field here, {consequence}; take it out, or move it to where it belongs"),
-            format!("spec.toleration: a pod has no such field, {consequence}; did you mean tolerations?"),
-            "spec.tolerations: the cluster will refuse this: it takes a list: write each entry after a -".to_owned(),
-        ]);
+        let consequence = "so the API server will reject the pod";
+        assert_eq!(
+            messages(&faulty),
+            [
+                format!(
+                    "spec.containers[0].env[0].valuefrom: unknown pod field, {consequence}; did you \
+                 mean valueFrom?"
+                ),
+                format!(
+                    "spec.containers[0].resource: unknown pod field, {consequence}; did you mean \
+                 resources?"
+                ),
+                "spec.hostNetwork: the API server will reject this value: expected true or false, \
+             without quotes"
+                    .to_owned(),
+                format!(
+                    "spec.nodeselector: unknown pod field, {consequence}; did you mean nodeSelector?"
+                ),
+                format!(
+                    "spec.replicas: unknown pod field, {consequence}; remove it or move it to the \
+                 correct level"
+                ),
+                format!(
+                    "spec.toleration: unknown pod field, {consequence}; did you mean tolerations?"
+                ),
+                "spec.tolerations: the API server will reject this value: expected a list; start \
+             each item with -"
+                    .to_owned(),
+            ]
+        );
     }
 }

@@ -12,7 +12,7 @@ const KEYS: [(&[&str], &str, &str); 5] = [
             "directory",
         ],
         "working_dir",
-        "write working_dir",
+        "use working_dir",
     ),
     (
         &[
@@ -22,18 +22,19 @@ const KEYS: [(&[&str], &str, &str); 5] = [
             "timeout_stop_sec",
         ],
         "grace_period",
-        "write grace_period",
+        "use grace_period",
     ),
-    (&["environment"], "env", "write env"),
+    (&["environment"], "env", "use env"),
     (
         &["env_file", "envfile", "environment_file", "envfrom"],
         "command",
-        r#"let a shell read it: command: [sh, -c, "set -a; . ./.env; exec worker"]"#,
+        r#"load the file with a shell: command: [sh, -c, "set -a; . ./.env; exec worker"]"#,
     ),
     (
         &["user", "run_as_user", "runasuser"],
         "command",
-        "processes run as the user who starts evenkeel; for pods, write a securityContext into a template",
+        "processes run as the user who starts evenkeel; for pods, set a securityContext in a \
+         template",
     ),
 ];
 

@@ -22,7 +22,7 @@ pub fn text(keys: &[&Key]) -> String {
             rule => format!("   {rule}"),
         };
         let default = match key.default {
-            Default::Required => "must be given".to_owned(),
+            Default::Required => "required".to_owned(),
             _ => format!(
                 "default: {}",
                 strip_backticks(&with_current_values(key.default_text()))
@@ -117,8 +117,8 @@ pub fn markdown() -> String {
 
 const OLDER_NAMES_HEADER: &str = "\
 \n## Older names
-These are still read, but not beside the new name in one place. Programs still get them from `evenkeel import-spark` and from
-`evenkeel config --format json`, which has the new ones in `name`. In Rust, fields have the old names.
+Old names still work, unless the same map also has the new name. They appear in the output of `evenkeel import-spark` and
+`evenkeel config --format json`, whose `name` field has the new name. Rust fields keep the old names.
 
 | old | new |
 | --- | --- |
@@ -127,16 +127,16 @@ These are still read, but not beside the new name in one place. Programs still g
 const HEADER: &str = "\
 # The keys of a fleet file
 
-`evenkeel config KEY` explains a key, and `evenkeel config --format yaml` prints a file with all of them. The [rules](rules.md) say what
+`evenkeel config KEY` explains a key, and `evenkeel config --format yaml` prints a file with all of them. The [rules](rules.md) describe what
 depends on them.
 
 - Durations are whole numbers with a unit: `500ms`, `90s`, `10m`, `1h`. Quantities are as in Kubernetes: `500m`, `2`, `1Gi`.
-- 0 means at once, or none, but never \"unlimited\"; `never` turns a time off.
+- 0 means immediately or none, never \"unlimited\"; `never` disables a timeout or interval.
 - An edited file takes effect [while the fleet runs](operating.md#change-a-running-fleet).
-- Top-level keys that begin with `x-` are yours, for example to hold YAML anchors.
-- NAME is a group's name. A key below a map counts only if the map is given.
+- Top-level keys that begin with `x-` are ignored, so they can hold YAML anchors.
+- NAME is a group's name. A nested key applies only if its map is set.
 
-This page is made from `adapters/src/file/keys/`, and a test compares them. After a change there:
+This page is generated from `adapters/src/file/keys/`, and a test compares them. After a change there:
 
 ```sh
 cargo run -p evenkeel-cli -- config --format markdown > docs/config.md

@@ -26,63 +26,63 @@ const TAKES: [(&str, &str); 10] = [
 /// Rows for the keys that are not defined with the `keys!` macro, one per line.
 const TABLE: &str = r#"
 fleet | LIVE-1 | a DNS label of at most 40 characters | must be given | demo | The fleet's name, also used for its pods and Lease.
-cluster | | `fake`, `kube` or `process` | `fake` | kube | Where executors run: simulated, in Kubernetes, or as processes of this machine. `--cluster` overrides it.
+cluster | | `fake`, `kube` or `process` | `fake` | kube | Where executors run: simulated, in Kubernetes, or as local processes. `--cluster` overrides it.
 namespace | | TEXT | the client's own, else `default` | spark | With `cluster: kube`, the namespace of the pods.
 shutdown | LIVE-4 | `delete`, `drain` or `leave` | `delete` | drain | What happens to the executors when the fleet ends: `leave` keeps them for the next driver.
 for | | DURATION | until it is stopped | 60s | How long `evenkeel run` runs the fleet.
 config | | a map | | | The fleet's settings.
 groups | GROW-1 | a map from names to groups | must be given | | Sets of identical executors.
-weather | | a map | nothing goes wrong | | With `cluster: fake`, how large and how reliable the cluster is.
+weather | | a map | nothing goes wrong | | With `cluster: fake`, the cluster's size, timing and faults.
 
-config.ramp.fixed | GROW-4 | a map | the governed ramp | {size: 5, every: 1s} | A fixed number of creates.
+config.ramp.fixed | GROW-4 | a map | the governed ramp | {size: 5, every: 1s} | A fixed create rate.
 config.ramp.fixed.size | GROW-4 | a whole number, at least 1 | must be given | 5 | Creates per group and interval.
 config.ramp.fixed.every | GROW-4 | a duration, not 0 | must be given | 1s | The interval.
-config.avoid_nodes.after | GROW-7 | a whole number, at least 1 | `3` | 5 | So many executors have failed there, or were refused, and on most other nodes fewer than half as many.
-config.avoid_nodes.within | GROW-7 | a duration, not 0 | `10m` | 1h | Within this time.
-config.avoid_nodes.lasts | GROW-7 | a duration, not 0 | `30m` | 2h | How long the node is left out.
-config.avoid_nodes.most | GROW-7 | a whole number, at least 1 | `3` | 10 | The most nodes left out at a time.
-config.max_deletes.size | SHRINK-5 | a whole number, at least 1 | must be given | 10 | The most deletions.
-config.max_deletes.every | SHRINK-5 | a duration, not 0 | must be given | 1m | In any period of this length.
-config.owner.kind | LIVE-3 | TEXT | must be given | Deployment | Its kind.
-config.owner.name | LIVE-3 | TEXT | must be given | engine | Its name.
-config.owner.api_version | LIVE-3 | TEXT | known for the usual kinds | apps/v1 | Its `apiVersion`.
+config.avoid_nodes.after | GROW-7 | a whole number, at least 1 | `3` | 5 | Failed or rejected executors that exclude a node, if most other nodes have fewer than half as many.
+config.avoid_nodes.within | GROW-7 | a duration, not 0 | `10m` | 1h | Period for counting failures.
+config.avoid_nodes.lasts | GROW-7 | a duration, not 0 | `30m` | 2h | How long the node is excluded.
+config.avoid_nodes.most | GROW-7 | a whole number, at least 1 | `3` | 10 | Maximum nodes excluded at once.
+config.max_deletes.size | SHRINK-5 | a whole number, at least 1 | must be given | 10 | Maximum deletions per period.
+config.max_deletes.every | SHRINK-5 | a duration, not 0 | must be given | 1m | The sliding period.
+config.owner.kind | LIVE-3 | TEXT | must be given | Deployment | The owner's kind.
+config.owner.name | LIVE-3 | TEXT | must be given | engine | The owner's name.
+config.owner.api_version | LIVE-3 | TEXT | known for common kinds | apps/v1 | The owner's `apiVersion`.
 
-groups.NAME | GROW-1 | a map | must be given | | A group and its name: up to 63 letters, digits, `-`, `_` and `.`.
-groups.NAME.claims.size | CLAIM | a quantity above 0: `10Gi` | must be given | 10Gi | Its size.
-groups.NAME.claims.class | CLAIM | TEXT | the cluster's default | fast | Its storage class.
-groups.NAME.claims.path | CLAIM | an absolute path | `/data` | /var/spill | Where the main container has it.
-groups.NAME.claims.reuse | CLAIM | SWITCH | `true` | false | Whether a free claim is used again, or deleted.
-groups.NAME.claims.wait | CLAIM | SWITCH | `false` | true | Whether executors wait for a free claim rather than exceed the target.
-groups.NAME.resize.threshold | SIZE | a whole number of percent, from 1 to 99 | `90` | 80 | When its metric `memory` exceeds this share of its limit.
-groups.NAME.resize.percent | SIZE | a whole number of percent, at least 1 | `10` | 25 | How much more it gets.
-groups.NAME.resize.max | SIZE | a quantity above 0: `8Gi` | no bound | 8Gi | The highest limit.
-groups.NAME.more_memory.factor | MORE | a number above 1, up to 10 | implied `1.5` | 2 | So many times its memory limit.
-groups.NAME.more_memory.max | MORE | a quantity above 0: `16Gi` | must be given | 16Gi | The highest limit.
-groups.NAME.more_disk.factor | MORE | a number above 1, up to 10 | implied `1.5` | 2 | So many times its disk limits.
-groups.NAME.more_disk.max | MORE | a quantity above 0: `100Gi` | must be given | 100Gi | The highest limit.
+groups.NAME | GROW-1 | a map | must be given | | A group. Its name has up to 63 letters, digits, `-`, `_` and `.`.
+groups.NAME.claims.size | CLAIM | a quantity above 0: `10Gi` | must be given | 10Gi | Storage size.
+groups.NAME.claims.class | CLAIM | TEXT | the cluster's default | fast | Storage class.
+groups.NAME.claims.path | CLAIM | an absolute path | `/data` | /var/spill | Mount path in the main container.
+groups.NAME.claims.reuse | CLAIM | SWITCH | `true` | false | Whether a free claim is reused instead of deleted.
+groups.NAME.claims.wait | CLAIM | SWITCH | `false` | true | Whether executors wait for a free claim once claims reach the target.
+groups.NAME.resize.threshold | SIZE | a whole number of percent, from 1 to 99 | `90` | 80 | Resize when the `memory` metric exceeds this percentage of the limit.
+groups.NAME.resize.percent | SIZE | a whole number of percent, at least 1 | `10` | 25 | Increase per resize.
+groups.NAME.resize.max | SIZE | a quantity above 0: `8Gi` | no bound | 8Gi | Maximum memory limit.
+groups.NAME.more_memory.factor | MORE | a number above 1, up to 10 | implied `1.5` | 2 | Multiplier for the memory limit.
+groups.NAME.more_memory.max | MORE | a quantity above 0: `16Gi` | must be given | 16Gi | Maximum memory limit.
+groups.NAME.more_disk.factor | MORE | a number above 1, up to 10 | implied `1.5` | 2 | Multiplier for the disk limits.
+groups.NAME.more_disk.max | MORE | a quantity above 0: `100Gi` | must be given | 100Gi | Maximum disk limit.
 groups.NAME.resources.cpu | | QUANTITY | no request | 500m | The CPU request. Spare cores may be used too.
-groups.NAME.resources.cpu_limit | | QUANTITY | no limit | 4 | The CPU limit, where a quota asks for one. Without `cpu`, Kubernetes requests as much.
-groups.NAME.resources.memory | | QUANTITY | no request, no limit | 1Gi | The memory request and limit. A process that exceeds it, with all that it started, is killed (`oom_killed`).
+groups.NAME.resources.cpu_limit | | QUANTITY | no limit | 4 | The CPU limit, for quotas that require one. Without `cpu`, it is also the request.
+groups.NAME.resources.memory | | QUANTITY | no request, no limit | 1Gi | The memory request and limit. A process tree that exceeds it is killed (`oom_killed`).
 
-weather.seed | | NUMBER | `1` | 7 | The seed of all chance.
+weather.seed | | NUMBER | `1` | 7 | Random seed.
 weather.nodes | | NUMBER | `10` | 12 | The number of nodes.
 weather.node_cpu | | QUANTITY | `16` | 8 | CPUs per node.
 weather.node_memory | | QUANTITY | `64Gi` | 32Gi | Memory per node.
-weather.node_pods | | NUMBER | `110` | 250 | The most pods per node.
-weather.schedule | | DURATION | `16ms` | 1ms | Time to schedule a pod, one after another.
-weather.start | | DURATION | `2s` | 500ms | Time from scheduled to running, give or take half.
-weather.stop | | DURATION | `1s` | 200ms | Time to end when asked, on average; at most the grace period.
-weather.crash_rate | | RATE | `0/min` | 2/min | How often a container fails or runs out of memory, over all pods.
+weather.node_pods | | NUMBER | `110` | 250 | Maximum pods per node.
+weather.schedule | | DURATION | `16ms` | 1ms | Time to schedule each pod, sequentially.
+weather.start | | DURATION | `2s` | 500ms | Time from scheduled to running, ±50%.
+weather.stop | | DURATION | `1s` | 200ms | Mean time to exit after SIGTERM, capped by the grace period.
+weather.crash_rate | | RATE | `0/min` | 2/min | How often a container fails or runs out of memory, across all pods.
 weather.node_loss | | RATE | `0/min` | 1/h | How often a node is lost.
 weather.node_return | | DURATION | `2m` | 10s | Time until a lost node is replaced.
 weather.pod_gc | | DURATION | `58s` | 3s | Time until the pods of a lost node are deleted.
 weather.evictions | | RATE | `0/min` | 1/min | How often a pod is evicted, preempted or tainted.
 weather.slow_start | | PERCENT | `0` | 5 | Pods that take ten times as long to start.
-weather.pull_errors | | PERCENT | `0` | 5 | Pods whose image can't be pulled: half of them never, the others after some attempts.
+weather.pull_errors | | PERCENT | `0` | 5 | Pods whose image pull fails: half permanently, half for a few attempts.
 weather.api_errors | | PERCENT | `0` | 1 | Requests that fail, with or without effect: 500, 503, 429 or a broken connection.
-weather.api_latency | | DURATION | `5ms` | 20ms | Time for a request, on average.
-weather.watch_drops | | RATE | `0/min` | 1/min | How often a watch is cut.
-weather.expiries | | RATE | `0/min` | 1/h | How often the API server forgets its history and ends a watch with 410.
+weather.api_latency | | DURATION | `5ms` | 20ms | Mean request latency.
+weather.watch_drops | | RATE | `0/min` | 1/min | How often a watch disconnects.
+weather.expiries | | RATE | `0/min` | 1/h | How often the API server discards its history and ends a watch with 410.
 "#;
 
 pub(super) static KEYS: LazyLock<Vec<Key>> = LazyLock::new(|| {

@@ -86,9 +86,9 @@ fn table_lists_exactly_the_accepted_keys() {
         }
         let mut doc = full.clone();
         doc.set(&format!("{map}.Q"), "1");
-        let known = names_in_error(&doc, "the keys are ")
+        let known = names_in_error(&doc, "valid keys are ")
             .or_else(|| names_in_error(&doc, "is not one of "));
-        let known = known.unwrap_or_else(|| panic!("{map} takes any key"));
+        let known = known.unwrap_or_else(|| panic!("{map} accepts any key"));
         let documented: BTreeSet<String> = all()
             .filter(|key| key.parent() == map && key.path != map)
             .map(standard_name)
@@ -107,11 +107,11 @@ fn table_lists_exactly_the_accepted_keys() {
         );
         assert!(
             missing.is_empty(),
-            "{map} takes {missing:?}, which the table lacks"
+            "{map} accepts {missing:?}, which the table does not list"
         );
         assert!(
             unexpected.is_empty(),
-            "the table has {unexpected:?} in {map}, which takes {known:?}"
+            "the table lists {unexpected:?} in {map}, which only accepts {known:?}"
         );
     }
 }
@@ -123,7 +123,11 @@ fn table_lists_every_accepted_value() {
         doc.set(key.path, "Q");
         for value in names_in_error(&doc, "is not one of ").into_iter().flatten() {
             let takes = renamed::with_current_values(key.takes);
-            assert!(takes.contains(&value), "{} takes {value} too", key.path);
+            assert!(
+                takes.contains(&value),
+                "{} also accepts {value}, which the table does not list",
+                key.path
+            );
         }
     }
 }
@@ -212,7 +216,7 @@ fn examples_differ_from_defaults() {
 fn table_rows_are_unique_and_well_formed() {
     let mut seen = BTreeSet::new();
     for key in all() {
-        assert!(seen.insert(key.path), "{} is there twice", key.path);
+        assert!(seen.insert(key.path), "{} is listed twice", key.path);
         assert!(
             !key.takes.is_empty() && key.meaning.ends_with('.'),
             "{}",
@@ -220,11 +224,11 @@ fn table_rows_are_unique_and_well_formed() {
         );
         assert!(
             !key.meaning.contains('|') && !key.takes.contains('|'),
-            "{}: a table's cell",
+            "{}: a table cell must not contain a pipe character",
             key.path
         );
         let known = key.parent().is_empty() || all().any(|above| above.path == key.parent());
-        assert!(known, "{} is in nothing", key.path);
+        assert!(known, "{} has no parent in the table", key.path);
     }
 }
 
@@ -234,7 +238,7 @@ fn skeleton_equals_minimal_file_and_has_every_key() {
     let file = parse(&text, "f").unwrap_or_else(|error| panic!("{error}\n{text}"));
     assert!(file.warnings.is_empty(), "{:?}", file.warnings);
     let minimal = "{fleet: demo, groups: {workers: {image: 'worker:2'}}}";
-    let minimal = parse(minimal, "f").expect("the least file");
+    let minimal = parse(minimal, "f").expect("the minimal file is valid");
     assert_eq!(format!("{file:?}"), format!("{minimal:?}"));
     // Uncomment one block at a time, and check that the file still decodes.
     let lines: Vec<&str> = text.lines().collect();
@@ -271,7 +275,11 @@ fn skeleton_equals_minimal_file_and_has_every_key() {
             key.path.starts_with(&format!("{}.", above.path)) && !above.example.is_empty()
         };
         let documented = key.name() == NAME || text.contains(&format!("{}:", standard_name(key)));
-        assert!(documented || all().any(above), "{} is not in it", key.path);
+        assert!(
+            documented || all().any(above),
+            "{} is missing from the skeleton",
+            key.path
+        );
     }
 }
 

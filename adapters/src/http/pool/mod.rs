@@ -48,8 +48,8 @@ const OWNER: &str = "the owner";
 /// line, or is silent for 45 s, repeat the request. Never repeat it after receiving that line.
 #[cfg_attr(feature = "openapi", utoipa::path(post, path = "/v1/executors/{id}/standby", params(("id" = String, Path,)),
     responses((status = 200, content_type = "application/x-ndjson", body = String),
-        (status = 404, body = Problem, description = "The driver does not know it, or not yet"),
-        (status = 409, body = Problem, description = "Its group is no pool"))))]
+        (status = 404, body = Problem, description = "The driver does not know the executor, or not yet"),
+        (status = 409, body = Problem, description = "The executor's group is not a pool"))))]
 pub(super) async fn standby(
     State(api): State<Api>,
     ConnectInfo(peer): ConnectInfo<Peer>,
@@ -58,7 +58,7 @@ pub(super) async fn standby(
     let id = executor_ref::id(&api, path)?;
     let snapshot = api.handle.snapshot().await?;
     let Some(executor) = snapshot.executor(id) else {
-        return Err(Problem::not_found(format!("nothing is known of {id}")));
+        return Err(Problem::not_found(format!("executor {id} not found")));
     };
     if !api.handle.is_pool(executor.group()) {
         return Err(not_a_pool(executor.group()));
@@ -100,9 +100,9 @@ pub(super) struct Hire {
 /// `keep`. To return an executor, kill it.
 #[cfg_attr(feature = "openapi", utoipa::path(post, path = "/v1/hires", request_body = Hire,
     responses((status = 200, content_type = "application/x-ndjson", body = String),
-        (status = 403, body = Problem, description = "A receipt is not this user's"),
-        (status = 409, body = Problem, description = "There is no such pool"),
-        (status = 429, body = Problem, description = "Too many requests of this user wait"))))]
+        (status = 403, body = Problem, description = "A receipt was not issued to this user"),
+        (status = 409, body = Problem, description = "The pool does not exist"),
+        (status = 429, body = Problem, description = "This user has too many pending requests"))))]
 pub(super) async fn hire(
     State(api): State<Api>,
     ConnectInfo(peer): ConnectInfo<Peer>,
@@ -131,7 +131,7 @@ pub(super) async fn hire(
     };
     if count > 0 && api.pool.read(|pool| pool.waiting(&request.user)) >= MAX_PENDING_HIRES {
         let reason = format!(
-            "{MAX_PENDING_HIRES} requests of {} wait already",
+            "too many pending requests: {} already has {MAX_PENDING_HIRES}",
             request.user
         );
         return Err(Problem::new(StatusCode::TOO_MANY_REQUESTS, reason));
@@ -153,7 +153,7 @@ fn verify_receipt(user: Option<&User>, receipt: &str) -> Result<ExecutorId, Prob
         Some(user) => user.receipts.verify(receipt.as_bytes()),
         None => receipt.parse().ok(),
     };
-    let reason = "keep: one of these is no receipt that this user was given";
+    let reason = "keep: a receipt is invalid or was not issued to this user";
     executor.ok_or_else(|| Problem::new(StatusCode::FORBIDDEN, reason))
 }
 
@@ -168,15 +168,21 @@ fn select_pool(api: &Api, name: Option<&str>) -> Result<Group, Problem> {
     let reason = match (name, &pools[..]) {
         (Some(name), _) if pools.contains(&name) => return Ok(name.into()),
         (None, [only]) => return Ok((*only).into()),
-        (_, []) => "this fleet is no pool: none of its groups says pool: true".to_owned(),
-        (Some(name), _) => format!("there is no pool {name:?}, but {}", pools.join(", ")),
-        (None, _) => format!("name one of these groups: {}", pools.join(", ")),
+        (_, []) => "this fleet has no pool: none of its groups sets `pool: true`".to_owned(),
+        (Some(name), _) => format!(
+            "pool {name:?} not found; available pools: {}",
+            pools.join(", ")
+        ),
+        (None, _) => format!(
+            "the fleet has several pools; specify one of these groups: {}",
+            pools.join(", ")
+        ),
     };
     Err(Problem::new(StatusCode::CONFLICT, reason))
 }
 
 fn not_a_pool(group: &str) -> Problem {
-    let reason = format!("group {group} is no pool: write pool: true there");
+    let reason = format!("group {group} is not a pool; set `pool: true` in its spec");
     Problem::new(StatusCode::CONFLICT, reason)
 }
 
@@ -186,9 +192,9 @@ fn launch_spec(Hire { args, env, .. }: &Hire) -> Result<Bytes, Problem> {
     let is_valid_name = |name: &String| !name.is_empty() && !name.contains(['=', '\0']);
     let mut texts = args.iter().chain(env.values());
     let reason = if !env.keys().all(is_valid_name) {
-        "env: a variable has a name, without = in it"
+        "env: variable names must not be empty or contain = or NUL"
     } else if texts.any(|text| text.contains('\0')) {
-        "args and env can't have the character NUL"
+        "args and env must not contain NUL characters"
     } else {
         return Ok(as_line(&json!({"args": args, "env": env})));
     };

@@ -39,7 +39,7 @@ pub struct Placeholders<'a> {
 }
 
 pub fn table() -> Table {
-    serde_saphyr::from_str(include_str!("cases.yaml")).expect("a good table")
+    serde_saphyr::from_str(include_str!("cases.yaml")).expect("cases.yaml is valid")
 }
 
 impl Case {
@@ -67,13 +67,14 @@ impl Case {
                 .replace("DATA", &data)
                 .replace("FOLDER", &dir.display().to_string())
         };
-        let write =
-            |name: &str, text: &str| fs::write(dir.join(name), substitute(text)).expect("written");
-        fs::create_dir_all(dir.join("bin")).expect("a folder");
-        fs::create_dir_all(dir.join("with space")).expect("a folder");
+        let write = |name: &str, text: &str| {
+            fs::write(dir.join(name), substitute(text)).expect("file is written")
+        };
+        fs::create_dir_all(dir.join("bin")).expect("directory is created");
+        fs::create_dir_all(dir.join("with space")).expect("directory is created");
         write("tok", "TOKEN\n");
         let authority = dir.join("with space/ca é.crt");
-        fs::write(authority, placeholders.authority).expect("written");
+        fs::write(authority, placeholders.authority).expect("file is written");
         let plugin_script = |version: &str| {
             let api = format!("client.authentication.k8s.io/{version}");
             format!(
@@ -88,7 +89,7 @@ impl Case {
         ] {
             write(name, &format!("#!/bin/sh\n{script}\n"));
             let mode = fs::Permissions::from_mode(0o755);
-            fs::set_permissions(dir.join(name), mode).expect("to be run");
+            fs::set_permissions(dir.join(name), mode).expect("script is made executable");
         }
         for (name, text) in &self.files {
             write(name, text);

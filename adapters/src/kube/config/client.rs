@@ -19,28 +19,28 @@ pub fn build_client(config: Config) -> Result<Client, ConnectError> {
     // nothing if one is already installed.
     #[allow(
         deprecated,
-        reason = "the newest rustls prefers another one, which kube is not built with"
+        reason = "newer rustls versions prefer another provider, which kube is not built with"
     )]
     let _ = rustls::crypto::ring::default_provider().install_default();
     // kube panics on a token that is not a valid header value.
     let user = serde_json::to_value(&config.auth_info).unwrap_or_default();
     let token = user["token"].as_str().unwrap_or_default();
     if HeaderValue::from_bytes(token.as_bytes()).is_err() {
-        let what = "the user's token has a line break, or another character that no token has";
+        let what = "the user's token contains a line break or another invalid character";
         return Err(ConnectError::Unusable { what: what.into() });
     }
     pooled_client(config).map_err(|error| {
         let what = match error {
             kube::Error::Auth(AuthError::ReadTokenFile(source, path)) => {
                 format!(
-                    "the user's token can't be read from {}: {source}",
+                    "cannot read the user's token from {}: {source}",
                     path.display()
                 )
             }
             kube::Error::Auth(_) => return ConnectError::Credentials,
             // This error's message includes the proxy URL, which may contain a password.
             kube::Error::ProxyProtocolUnsupported { .. } => {
-                "the proxy's protocol is not known".into()
+                "the proxy protocol is not supported".into()
             }
             error => transport::describe_error(&error),
         };

@@ -52,7 +52,7 @@ pub fn read(file: &Kubeconfig, name: &str) -> Result<Config, ConnectError> {
             certificates.map(|certificate| certificate.map(|certificate| certificate.to_vec()));
         let certificates: Vec<_> = Result::from_iter(certificates).unwrap_or_default();
         if certificates.is_empty() {
-            return Err(unusable(format!("{what} holds no certificate in PEM")));
+            return Err(unusable(format!("{what} contains no PEM certificate")));
         }
         config.root_cert = Some(certificates);
         // The client rereads this file every minute, as it does in a pod.
@@ -92,7 +92,7 @@ fn server_url(cluster: &Cluster, user: &User) -> Result<Uri, ConnectError> {
             && url.host().is_some_and(|host| !host.is_empty())
             && (has_scheme || url.path() == "/")
     };
-    let what = "the cluster's server is no URL as https://HOST:PORT";
+    let what = "the cluster's server is not a valid URL (expected https://HOST:PORT)";
     url.filter(is_valid).ok_or_else(|| unusable(what))
 }
 
@@ -120,7 +120,7 @@ fn auth_info(
     };
     if certificate.is_some() && key.is_none() {
         return Err(unusable(
-            "the user has a client certificate, and no key to it",
+            "the user has a client certificate but no client key",
         ));
     }
     let exec = match user.exec {
@@ -168,13 +168,13 @@ fn inline_or_file(
     if let Some(data) = data {
         let data: String = data.split_ascii_whitespace().collect();
         let bytes = STANDARD.decode(data);
-        let bytes = bytes.map_err(|_| unusable(format!("{what} is no base64")))?;
+        let bytes = bytes.map_err(|_| unusable(format!("{what} is not valid base64")))?;
         return Ok(Some(bytes));
     }
     let read = |file: &Path| {
         let unreadable = |error| {
             unusable(format!(
-                "{what} can't be read from {}: {error}",
+                "cannot read {what} from {}: {error}",
                 file.display()
             ))
         };

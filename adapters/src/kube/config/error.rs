@@ -8,15 +8,15 @@ use std::path::PathBuf;
 pub enum ConnectError {
     /// No kubeconfig or service account was found.
     #[error(
-        "no cluster is configured: there is no {looked_at}, and this is no pod with a service account; \
-         give a kubeconfig by --kubeconfig or KUBECONFIG"
+        "no cluster is configured: found no {looked_at} and no pod service account; specify a \
+         kubeconfig with --kubeconfig or KUBECONFIG"
     )]
     NotConfigured {
         /// A description of the location that was searched.
         looked_at: String,
     },
     /// A kubeconfig can't be read.
-    #[error("kubeconfig {} cannot be read: {why}", path.display())]
+    #[error("cannot read kubeconfig {}: {why}", path.display())]
     Unreadable {
         /// The file's path.
         path: PathBuf,
@@ -24,20 +24,24 @@ pub enum ConnectError {
         why: String,
     },
     /// A kubeconfig, or a file that it refers to, is invalid.
-    #[error("the kubeconfig is not usable: {what}; `kubectl config view` shows what it says")]
+    #[error("invalid kubeconfig: {what}; inspect it with `kubectl config view`")]
     Unusable {
         /// A description of the problem.
         what: String,
     },
     /// The requested context does not exist.
-    #[error("the kubeconfig has no context {name:?}; `kubectl config get-contexts` lists them")]
+    #[error(
+        "the kubeconfig has no context {name:?}; list the contexts with `kubectl config \
+         get-contexts`"
+    )]
     NoSuchContext {
         /// The context's name.
         name: String,
     },
     /// No context was given, and the kubeconfig has no current one.
     #[error(
-        "the kubeconfig has no current context; name one, or set it by `kubectl config use-context`"
+        "the kubeconfig has no current context; specify a context, or set one with `kubectl \
+         config use-context`"
     )]
     NoContext,
     /// The pod's service account can't be used.
@@ -49,7 +53,8 @@ pub enum ConnectError {
     /// The credential plugin, token file or auth provider of the kubeconfig's user returned no
     /// credentials.
     #[error(
-        "the kubeconfig's user gives no credentials: its plugin, token file or provider failed; `kubectl auth whoami` shows more"
+        "cannot get credentials for the kubeconfig's user: its plugin, token file or auth \
+         provider failed; run `kubectl auth whoami` for details"
     )]
     Credentials,
     /// The server is unreachable, or the kubeconfig's credential plugin failed.
@@ -61,7 +66,9 @@ pub enum ConnectError {
         why: String,
     },
     /// The server did not respond in time.
-    #[error("{server} did not answer within {seconds} s; is that the right cluster, and is it up?")]
+    #[error(
+        "{server} did not respond within {seconds} s; is that the right cluster, and is it up?"
+    )]
     TimedOut {
         /// The API server's address.
         server: String,
@@ -70,14 +77,15 @@ pub enum ConnectError {
     },
     /// The server rejected the credentials.
     #[error(
-        "{server} does not accept the credentials (401): they have expired or are for another cluster; log in anew"
+        "{server} rejected the credentials (401): they have expired or are for another cluster; \
+         log in again"
     )]
     Unauthorized {
         /// The API server's address.
         server: String,
     },
     /// The server responded, but is not a Kubernetes API server.
-    #[error("{server} answers, but not as a Kubernetes API server does (HTTP {code})")]
+    #[error("{server} responded, but does not appear to be a Kubernetes API server (HTTP {code})")]
     NotKubernetes {
         /// The server's address.
         server: String,
@@ -94,7 +102,9 @@ fn unreachable_message(server: &str, reason: &str) -> String {
             )
         }
         false => {
-            format!("the kubeconfig's credential plugin {server:?} gives no credentials: {reason}")
+            format!(
+                "the kubeconfig's credential plugin {server:?} returned no credentials: {reason}"
+            )
         }
     }
 }

@@ -196,7 +196,9 @@ impl Kubeconfig {
                 }
                 read => read.map_err(|error| unreadable(error.to_string()))?,
             };
-            let text = decode_text(bytes).ok_or_else(|| unreadable("it is no text".to_owned()))?;
+            let text = decode_text(bytes).ok_or_else(|| {
+                unreadable("the file is not valid UTF-8 or UTF-16 text".to_owned())
+            })?;
             let options = serde_saphyr::options! {
                 duplicate_keys: DuplicateKeyPolicy::LastWins,
                 with_snippet: false,
@@ -205,7 +207,7 @@ impl Kubeconfig {
             let parts: Vec<Option<Self>> = serde_saphyr::from_multiple_with_options(&text, options)
                 .map_err(|error| {
                     let line = error.location().map(|at| format!(" (line {})", at.line()));
-                    let what = format!("it is no kubeconfig{}", line.unwrap_or_default());
+                    let what = format!("not a valid kubeconfig{}", line.unwrap_or_default());
                     ConnectError::Unusable {
                         what: format!("{}: {what}", path.display()),
                     }
@@ -270,7 +272,7 @@ impl Kubeconfig {
             .iter()
             .find(|entry| entry.name == context.cluster);
         let cluster = cluster.ok_or_else(|| ConnectError::Unusable {
-            what: format!("the context's cluster {:?} is not in it", context.cluster),
+            what: format!("the context's cluster {:?} is not defined", context.cluster),
         })?;
         Ok((context, &cluster.cluster))
     }
@@ -302,7 +304,8 @@ impl Plugin {
             Some(mode) => {
                 return Err(ConnectError::Unusable {
                     what: format!(
-                        "the user's plugin has the interactiveMode {mode:?}; it is Never, IfAvailable or Always"
+                        "the user's credential plugin has invalid interactiveMode {mode:?}; \
+                         expected Never, IfAvailable or Always"
                     ),
                 });
             }

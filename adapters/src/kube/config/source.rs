@@ -147,7 +147,7 @@ fn kubeconfig_files(
     }
     let (files, looked_at): (Vec<_>, _) = match (&env.kubeconfig, &env.home) {
         (Some(list), _) => {
-            let description = format!("file of those that KUBECONFIG lists ({})", list.display());
+            let description = format!("file listed in KUBECONFIG ({})", list.display());
             let listed = std::env::split_paths(list).filter(|path| !path.as_os_str().is_empty());
             (listed.collect(), description)
         }

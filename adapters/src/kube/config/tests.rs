@@ -55,7 +55,7 @@ async fn kubeconfig_cases_match_kubectl() {
     };
     let mut mismatches = Vec::new();
     for case in table().cases {
-        let dir = tempfile::tempdir().expect("a folder");
+        let dir = tempfile::tempdir().expect("temp directory is created");
         let outcome = outcome(case.write(dir.path(), &placeholders), server).await;
         let message = outcome.unwrap_or_else(|error| {
             let message = error.to_string();
@@ -96,7 +96,7 @@ fn read(options: &KubeOptions, env: &Environment) -> Result<Config, ConnectError
 }
 
 fn temp_kubeconfig(text: &str) -> (tempfile::TempDir, PathBuf) {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("temp directory is created");
     let path = dir.path().join("k");
     std::fs::write(&path, text).expect("written");
     (dir, path)
@@ -112,7 +112,7 @@ fn namespace_comes_from_options_then_context_then_default() {
             context: context.map(str::to_owned),
             namespace: namespace.map(str::to_owned),
         };
-        let config = read(&options, &env).expect("found");
+        let config = read(&options, &env).expect("config loads");
         assert!(!config.default_retry && config.read_timeout.is_none());
         config.default_namespace
     };
@@ -156,7 +156,10 @@ fn errors_name_the_cause_without_leaking_secrets() {
     std::fs::write(&path, "users: [{name: me, user: {token: very-secret: x").expect("written");
     let error = read(&KubeOptions::default(), &env).expect_err("broken");
     assert!(!format!("{error} {error:?}").contains("very-secret"));
-    assert!(error.to_string().contains("no kubeconfig"), "{error}");
+    assert!(
+        error.to_string().contains("not a valid kubeconfig"),
+        "{error}"
+    );
 }
 
 #[tokio::test]
@@ -170,10 +173,10 @@ async fn rotated_certificate_changes_the_config() {
     };
     let renew = |text: &str| std::fs::write(dir.path().join("c"), text).expect("written");
     renew("first");
-    let original = LoadedConfig::load(&options).await.expect("found");
+    let original = LoadedConfig::load(&options).await.expect("config loads");
     let is_same = async || {
         let loaded = original.reload(true, true).await;
-        loaded.expect("found").is_equivalent(&original)
+        loaded.expect("config reloads").is_equivalent(&original)
     };
     assert!(is_same().await);
     renew("second");
@@ -194,22 +197,25 @@ async fn token_file_takes_precedence_and_is_reread() {
     };
     let file = dir.path().join("t");
     std::fs::write(&file, "first\n").expect("written");
-    let first = LoadedConfig::load(&options).await.expect("found");
+    let first = LoadedConfig::load(&options).await.expect("config loads");
     assert_eq!(token(&first).as_deref(), Some("first"));
-    let due = first.refresh_at().expect("it is read again") - first.loaded_at;
+    let due = first.refresh_at().expect("a refresh is scheduled") - first.loaded_at;
     assert_eq!((due.get_seconds(), first.expires_at()), (60, None));
 
     std::fs::write(&file, "second\n").expect("written");
-    let second = first.reload(true, false).await.expect("found");
+    let second = first.reload(true, false).await.expect("config reloads");
     assert_eq!(token(&second).as_deref(), Some("second"));
     // Some setups delete the token file after it has been read.
     std::fs::write(&path, user.replace("token: expired, ", "")).expect("written");
-    std::fs::remove_file(&file).expect("it is there");
-    let kept = second.reload(true, false).await.expect("found");
+    std::fs::remove_file(&file).expect("token file is removed");
+    let kept = second.reload(true, false).await.expect("config reloads");
     assert!(kept.is_equivalent(&second) && kept.client().await.is_ok());
-    let refused = second.reload(false, false).await.expect("found");
+    let refused = second.reload(false, false).await.expect("config reloads");
     let message = refused.client().await.err().expect("no token").to_string();
-    assert!(message.contains("token can't be read from"), "{message}");
+    assert!(
+        message.contains("cannot read the user's token from"),
+        "{message}"
+    );
 }
 
 #[tokio::test]
@@ -220,7 +226,7 @@ async fn token_with_invalid_header_characters_is_an_error() {
         kubeconfig: Some(path),
         ..KubeOptions::default()
     };
-    let loaded = LoadedConfig::load(&options).await.expect("found");
+    let loaded = LoadedConfig::load(&options).await.expect("config loads");
     let error = loaded.client().await.err().expect("no client");
     let message = error.to_string();
     assert!(
@@ -237,7 +243,7 @@ fn reload_uses_the_original_source() {
         ..env_outside_cluster(Some(&path), dir.path())
     };
     let new_source = || ConfigSource::new(&KubeOptions::default(), &env);
-    let mut in_file = new_source().expect("a place");
+    let mut in_file = new_source().expect("source is found");
     let namespace = |source: &mut ConfigSource| {
         let config = source.read();
         config.map(|config| config.default_namespace)
@@ -250,13 +256,13 @@ fn reload_uses_the_original_source() {
     .expect("written");
     assert_eq!(namespace(&mut in_file), Ok("work".to_owned()));
 
-    std::fs::remove_file(&path).expect("it is there");
+    std::fs::remove_file(&path).expect("kubeconfig is removed");
     let missing = namespace(&mut in_file);
     assert!(
         matches!(missing, Err(ConnectError::Unreadable { .. })),
         "{missing:?}"
     );
-    let mut in_pod = new_source().expect("a place");
+    let mut in_pod = new_source().expect("source is found");
     std::fs::write(&path, FILE).expect("written");
     let none = namespace(&mut in_pod);
     assert!(

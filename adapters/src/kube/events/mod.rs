@@ -193,8 +193,8 @@ impl Writer {
         if let Outcome::Refused(Refusal::NotPermitted(_) | Refusal::Forbidden(_)) = outcome
             && let Some(warning_tx) = self.warning_tx.take()
         {
-            let message = "Events that say why the fleet is not well can't be written: that needs create and patch on events in \
-                events.k8s.io";
+            let message = "cannot write Events about the fleet's problems: this requires permission to \
+                 create and patch events in events.k8s.io";
             // The receiver may have been dropped.
             let _ = warning_tx.try_send(message.to_owned());
         }

@@ -100,7 +100,7 @@ impl Throttle {
         }
         if self.recovery_due_at().is_some_and(|at| at <= now) {
             self.recovery_pending = false;
-            let note = "all that was wrong is over";
+            let note = "all problems are resolved";
             due.push((RECOVERED.to_owned(), note.to_owned()));
         }
         due

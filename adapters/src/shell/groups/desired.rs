@@ -42,7 +42,8 @@ pub(in crate::shell) struct DesiredState {
 pub enum GroupError {
     /// The group's name is not a valid label value.
     #[error(
-        "{0:?} is no group name: it must be a label value (at most 63 of a-z, A-Z, 0-9, -, _ and ., with a letter or digit at both ends)"
+        "{0:?} is not a valid group name: it must be a label value (at most 63 of a-z, A-Z, 0-9, \
+         -, _ and ., with a letter or digit at both ends)"
     )]
     Name(String),
     /// The group's pods cannot mount their claims at the configured path.

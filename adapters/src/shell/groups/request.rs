@@ -100,7 +100,7 @@ impl RequestMaker {
             }
             Action::CreateClaim { name, group } => {
                 let claims = config.group(group).claims.as_ref();
-                let claims = claims.ok_or_else(|| invalid(group, "it uses no claims"))?;
+                let claims = claims.ok_or_else(|| invalid(group, "claims are not configured"))?;
                 let manifest = claim_manifest(&self.pod_context(group, None), name, claims);
                 let name = name.clone();
                 Request::CreateClaim { name, manifest }
@@ -151,21 +151,21 @@ impl RequestMaker {
                 let path = path.map_or(CLAIM_PATH, String::as_str).to_owned();
                 Some(ClaimMount { claim, path })
             }
-            _ => return Err(invalid(group, "an executor uses one claim")),
+            _ => return Err(invalid(group, "an executor can use only one claim")),
         };
         let context = self.pod_context(group, claim);
         let manifest = catch_template_panic(group, executor, || {
             self.templates
                 .manifest_with_extras(&context, template, executor, extras)
         })?;
-        manifest.ok_or_else(|| invalid(group, &format!("no template has the hash {template:016x}")))
+        manifest.ok_or_else(|| invalid(group, &format!("no template with hash {template:016x}")))
     }
 
     /// Returns the group's newest template, instantiated for `executor`.
     fn newest_template(&self, executor: ExecutorId, group: &Group) -> Result<PodTemplate, Refusal> {
         let newest_template = self.templates.newest(group);
         let template = newest_template.and_then(|hash| self.templates.get(hash));
-        let template = template.ok_or_else(|| invalid(group, "it has no template"))?;
+        let template = template.ok_or_else(|| invalid(group, "no template is defined"))?;
         catch_template_panic(group, executor, || template.of(executor))
     }
 
@@ -206,7 +206,7 @@ fn catch_template_panic<T>(
     make: impl FnOnce() -> T,
 ) -> Result<T, Refusal> {
     catch_unwind(AssertUnwindSafe(make)).map_err(|_| {
-        let reason = format!("the template's function panicked for {executor}");
+        let reason = format!("the template function panicked for executor {executor}");
         invalid(group, &reason)
     })
 }
@@ -222,7 +222,7 @@ mod tests {
         let container = json!({"name": "main", "image": "i", "resources": resources});
         let template = PodTemplate::from_value(json!({"spec": {"containers": [container]}}));
         let mut templates = Templates::new();
-        templates.insert("small", template.expect("a good template"));
+        templates.insert("small", template.expect("template is valid"));
         let mut config = defaults::config();
         let mut group = defaults::group();
         group.claims = Some(Claims {
@@ -268,14 +268,17 @@ mod tests {
         assert_eq!(resize(both(1000, 1000), "small"), Ok((5000, 5000)));
         assert_eq!(resize(both(1000, 3000), "small"), Ok((3000, 5000)));
         assert_eq!(resize(maker(json!({})), "small"), Ok((5000, 5000)));
-        let unknown = Refusal::Invalid("group other: it has no template".into());
+        let unknown = Refusal::Invalid("group other: no template is defined".into());
         assert_eq!(resize(both(1, 1), "other"), Err(unknown));
     }
 
     #[test]
     fn claim_is_mounted_at_the_configured_path() {
         let mut maker = maker(json!({}));
-        let template = maker.templates.newest("small").expect("it has one");
+        let template = maker
+            .templates
+            .newest("small")
+            .expect("the group has a template");
         let create = |maker: &mut RequestMaker, claims: Vec<Name>| {
             let action = Action::Create {
                 executor: ExecutorId::new(1, 1),
@@ -298,7 +301,7 @@ mod tests {
         maker.claim_paths.insert("small".into(), "/scratch".into());
         assert_eq!(create(&mut maker, one()), Ok("/scratch".into()));
         let two = create(&mut maker, vec!["a".into(), "b".into()]);
-        let expected = Refusal::Invalid("group small: an executor uses one claim".into());
+        let expected = Refusal::Invalid("group small: an executor can use only one claim".into());
         assert_eq!(two, Err(expected));
     }
 
@@ -315,7 +318,7 @@ mod tests {
             create("small"),
             Ok(Request::CreateClaim { manifest, .. }) if manifest.contains("1Gi")
         ));
-        let expected = Refusal::Invalid("group other: it uses no claims".into());
+        let expected = Refusal::Invalid("group other: claims are not configured".into());
         assert_eq!(create("other"), Err(expected));
     }
 }

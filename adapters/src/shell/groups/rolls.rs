@@ -151,7 +151,7 @@ mod tests {
     #[test]
     fn oldest_rollouts_are_dropped_to_fit_the_annotation() {
         let spec = json!({"spec": {"containers": [{"name": "a", "image": "i"}]}});
-        let template = Template::from(PodTemplate::from_value(spec).expect("a good template"));
+        let template = Template::from(PodTemplate::from_value(spec).expect("template is valid"));
         let name = |n: u32| Group::from(format!("{n:063}"));
         let mut rolls = Rolls::default();
         for n in (0..600).rev() {
@@ -161,7 +161,7 @@ mod tests {
         rolls.write(&mut annotations);
         let text = &annotations[ROLLS_ANNOTATION];
         assert!((MAX_ANNOTATION_BYTES / 2..=MAX_ANNOTATION_BYTES).contains(&text.len()));
-        let written: Rolls = serde_json::from_str(text).expect("whole");
+        let written: Rolls = serde_json::from_str(text).expect("annotation is valid JSON");
         assert_eq!(written.0.get(&name(0)), rolls.0.get(&name(0)));
         assert_eq!(written.0.get(&name(599)), None);
         Rolls::default().write(&mut annotations);

@@ -129,7 +129,7 @@ pub(in crate::shell) mod tests {
     };
 
     fn wall(seconds: i64) -> Timestamp {
-        Timestamp::from_second(1_900_000_000 + seconds).expect("a moment")
+        Timestamp::from_second(1_900_000_000 + seconds).expect("timestamp is valid")
     }
 
     pub fn backoff(since: u64) -> BackoffMemory {
@@ -201,7 +201,7 @@ pub(in crate::shell) mod tests {
                 (MAX_ANNOTATION_BYTES / 4..=MAX_ANNOTATION_BYTES).contains(&text.len()),
                 "{case}"
             );
-            let restored = parse(text, wall(0)).expect("whole");
+            let restored = parse(text, wall(0)).expect("checkpoint parses");
             assert_eq!(restored.halted, memory.halted);
             let total_usage = |memory: &Memory| {
                 let mut all = memory.past;
@@ -209,9 +209,17 @@ pub(in crate::shell) mod tests {
                 groups.for_each(|group| all.add(group.usage));
                 all
             };
-            assert_eq!(total_usage(&restored), total_usage(memory), "the sum stays");
+            assert_eq!(
+                total_usage(&restored),
+                total_usage(memory),
+                "total usage is preserved"
+            );
             let newest = |memory: &Memory| memory.startup_failures.last().cloned();
-            assert_eq!(newest(&restored), newest(memory), "the oldest are left out");
+            assert_eq!(
+                newest(&restored),
+                newest(memory),
+                "the oldest failures are dropped"
+            );
         }
     }
 

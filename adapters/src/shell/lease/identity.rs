@@ -81,7 +81,7 @@ impl Identity {
         let (name, _) = machine.split_once(':').unwrap_or((machine, ""));
         let ours = self.pid_scope.as_deref();
         if ours.is_some() && pid_scope_of(machine) == ours {
-            return format!("process {pid} of this machine");
+            return format!("process {pid} on this machine");
         }
         match name.strip_prefix(POD_PREFIX) {
             Some(uid) => format!("the driver in the pod with UID {uid}"),
@@ -204,16 +204,18 @@ mod tests {
         assert_ne!(identity, other);
         assert!(
             !identity.knows_dead(&other.to_string()),
-            "it is of this very process"
+            "the holder is the current process"
         );
     }
 
     #[test]
     fn exited_process_is_dead() {
         let identity = Identity::of_this_process(None);
-        let mut child = std::process::Command::new("true").spawn().expect("runs");
+        let mut child = std::process::Command::new("true")
+            .spawn()
+            .expect("child spawns");
         let pid = child.id();
-        child.wait().expect("ends");
+        child.wait().expect("child exits");
         let dead = Identity {
             pid,
             ..identity.clone()
@@ -225,7 +227,7 @@ mod tests {
         };
         assert!(
             identity.knows_dead(&reused.to_string()),
-            "the pid is another process's by now"
+            "the PID was reused by another process"
         );
     }
 
@@ -241,7 +243,7 @@ mod tests {
     fn holder_in_another_pid_scope_is_not_known_dead() {
         let identity = Identity::of_this_process(None);
         let gone = format!("{}/4194305/77.0", identity.machine);
-        assert!(identity.knows_dead(&gone), "no process has that number");
+        assert!(identity.knows_dead(&gone), "no process has that PID");
         let another_container = holder_with_replaced(&identity, &pid_namespace(), "4026530000");
         let another_boot = holder_with_replaced(&identity, &boot_id(), "another");
         let from_version_0_1 =
@@ -263,21 +265,23 @@ mod tests {
 
     #[test]
     fn zombie_is_dead_although_its_pid_exists() {
-        let mut child = std::process::Command::new("true").spawn().expect("runs");
+        let mut child = std::process::Command::new("true")
+            .spawn()
+            .expect("child spawns");
         let pid = child.id();
         while Stat::of(pid).ok().is_some_and(|stat| stat.is_alive) {
             std::thread::yield_now();
         }
-        let start = Stat::of(pid).expect("nobody has waited for it").start;
+        let start = Stat::of(pid).expect("the child has not been reaped").start;
         assert!(is_gone(pid, &start));
         assert!(pid_exists(pid) && !pid_exists(4_194_305));
-        child.wait().expect("ends");
+        child.wait().expect("child exits");
     }
 
     #[test]
     fn holder_description_locates_the_process() {
         let identity = Identity::of_this_process(None);
-        let here = format!("process {} of this machine", std::process::id());
+        let here = format!("process {} on this machine", std::process::id());
         assert_eq!(identity.describe_holder(&identity.to_string()), here);
         assert_eq!(
             identity.describe_holder("other:boot/7/2.0"),

@@ -456,7 +456,7 @@ mod tests {
     const LEASE_DURATION: Span = Span::seconds(15);
 
     fn wall(seconds: i64) -> Timestamp {
-        Timestamp::from_second(1_900_000_000 + seconds).expect("a moment")
+        Timestamp::from_second(1_900_000_000 + seconds).expect("timestamp is valid")
     }
 
     /// An in-memory API server that stores one Lease.
@@ -496,7 +496,7 @@ mod tests {
                 }
             };
             self.revision += 1;
-            let revision = Revision::new(self.revision).expect("not 0");
+            let revision = Revision::new(self.revision).expect("revision is nonzero");
             self.lease = Some(Lease {
                 uid: "u".into(),
                 revision,
@@ -511,7 +511,7 @@ mod tests {
             now: Time,
             operation: LeaseWish,
         ) -> LeaseNews {
-            let at = wall(i64::try_from(now.0 / 1000).expect("small"));
+            let at = wall(i64::try_from(now.0 / 1000).expect("time fits in i64"));
             let mut step = keeper.begin(now, at, operation);
             loop {
                 match step {
@@ -602,7 +602,12 @@ mod tests {
     fn lease_without_duration_uses_our_duration() {
         let (mut store, mut first, mut second) = (Store::default(), keeper(), keeper());
         store.operation(&mut first, Time(0), LeaseWish::Take);
-        store.lease.as_mut().expect("taken").spec.duration_s = 0;
+        store
+            .lease
+            .as_mut()
+            .expect("lease was acquired")
+            .spec
+            .duration_s = 0;
         for (at, is_acquired) in [(0, false), (14_999, false), (15_000, true)] {
             let result = store.operation(&mut second, Time(at), LeaseWish::Take);
             assert_eq!(
@@ -634,9 +639,9 @@ mod tests {
         let (mut store, mut keeper) = (Store::default(), keeper());
         store.operation(&mut keeper, Time(0), LeaseWish::Take);
         let LeaseStep::Ask(request) = keeper.begin(Time(5000), wall(5), renew(1)) else {
-            panic!("asks")
+            panic!("expected a request")
         };
-        store.lease(request).expect("lands");
+        store.lease(request).expect("write succeeds");
         let lost = keeper.answered(
             Time(9000),
             wall(9),
@@ -786,11 +791,11 @@ mod tests {
             memory,
         };
         let LeaseStep::Ask(_) = keeper.begin(Time(5000), wall(5), operation) else {
-            panic!("asks")
+            panic!("expected a request")
         };
         let too_large = Err(LeaseError::Failed(Failure::Server(422)));
         let LeaseStep::Ask(again) = keeper.answered(Time(5000), wall(5), too_large) else {
-            panic!("asks again")
+            panic!("expected a retry")
         };
         let renewed = keeper.answered(Time(5000), wall(5), store.lease(again));
         let until = Time(20_000);
@@ -808,7 +813,10 @@ mod tests {
             store.operation(&mut first, Time(15_001), LeaseWish::Remove),
             LeaseNews::Gone
         );
-        assert!(store.lease.is_some(), "it is the other's");
+        assert!(
+            store.lease.is_some(),
+            "the other holder's lease must remain"
+        );
         assert_eq!(
             store.operation(&mut second, Time(15_002), LeaseWish::Remove),
             LeaseNews::Gone

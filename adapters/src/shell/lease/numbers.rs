@@ -122,8 +122,8 @@ struct State {
     without_lease: bool,
 }
 
-const EXHAUSTED_MESSAGE: &str =
-    "all executors' numbers below 2^31 are given; delete the fleet's Lease, and they begin anew";
+const EXHAUSTED_MESSAGE: &str = "all executor numbers below 2^31 have been used; delete the fleet's Lease to restart the \
+     numbering";
 
 impl Numbers {
     /// Records the numbering that is now stored in the Lease.
@@ -240,12 +240,17 @@ mod tests {
             numbers.mark_in_use();
             numbers.update_for_renewal(incarnation, &mut numbering);
             numbers.set_persisted(numbering.clone());
-            assigned
-                .extend((1..=3).map(|nth| numbers.assign(id(incarnation, nth)).expect("a number")));
+            assigned.extend((1..=3).map(|nth| {
+                numbers
+                    .assign(id(incarnation, nth))
+                    .expect("a number is available")
+            }));
             match end {
                 "leave" => numbers.update_for_release(&mut numbering),
                 "delete" => {
-                    numbering = numbers.final_numbering(numbering).expect("there were some")
+                    numbering = numbers
+                        .final_numbering(numbering)
+                        .expect("numbers were assigned")
                 }
                 _ => {}
             }
@@ -290,13 +295,15 @@ mod tests {
         numbering.begin(1);
         numbering.begin(4);
         for executor in [id(1, 1), id(1, RESERVE_SIZE), id(4, 1), id(4, 77)] {
-            let number = numbering.number_of(executor).expect("it has one");
+            let number = numbering
+                .number_of(executor)
+                .expect("executor has a number");
             assert_eq!(numbering.executor(number), Some(executor));
         }
         assert_eq!(
             numbering.number_of(id(1, RESERVE_SIZE + 1)),
             None,
-            "it would be another's"
+            "the number belongs to the next incarnation"
         );
         assert_eq!(
             (numbering.number_of(id(2, 1)), numbering.executor(0)),
@@ -316,13 +323,13 @@ mod tests {
         assert_eq!(
             numbers.assign(next),
             Err(Refusal::TooLate),
-            "it is not written yet"
+            "the reservation is not persisted yet"
         );
         numbers.set_persisted(numbering);
         assert_eq!(
             numbers.executor(RESERVE_SIZE + 1),
             None,
-            "nobody has it yet"
+            "the number is not assigned yet"
         );
         assert_eq!(numbers.assign(next), Ok(RESERVE_SIZE + 1));
         assert_eq!(numbers.executor(RESERVE_SIZE + 1), Some(next));

@@ -141,17 +141,18 @@ pub struct Replayed {
 #[derive(Debug, thiserror::Error)]
 pub enum ReplayError {
     /// The record cannot be read.
-    #[error("it can't be read: {0}")]
+    #[error("cannot read the record: {0}")]
     Unreadable(#[from] io::Error),
     /// The record is empty.
-    #[error("it is empty; a flight record begins with a line that has the fleet's config")]
+    #[error("the record is empty; its first line must contain the fleet's config")]
     Empty,
     /// The first line is not a flight record header.
-    #[error("line 1: this is no flight record: {0}")]
+    #[error("line 1: not a flight record: {0}")]
     NoRecord(serde_json::Error),
     /// The record was written by a version that uses a different format.
     #[error(
-        "line 1: it has format {found}, and this version reads format {FORMAT}; replay it with evenkeel {version}"
+        "line 1: the record has format {found}, but this version reads format {FORMAT}; replay \
+         it with evenkeel {version}"
     )]
     OtherFormat {
         /// The record's format number.

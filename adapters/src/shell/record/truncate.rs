@@ -28,7 +28,7 @@ pub(in crate::shell) fn truncate_refusal(input: &mut Input) {
             end -= 1;
         }
         let (prefix, total) = (&message[..end], message.len());
-        *message = Name::from(format!("{prefix}… ({total} bytes; the rest is left out)"));
+        *message = Name::from(format!("{prefix}… (truncated from {total} bytes)"));
     }
 }
 
@@ -57,6 +57,6 @@ mod tests {
         assert_eq!(truncated(typical.clone()), typical);
         let long = truncated("ü".repeat(1 << 20));
         assert!(long.starts_with("üü") && long.len() < MAX_MESSAGE_BYTES + 100);
-        assert!(long.ends_with("ü… (2097152 bytes; the rest is left out)"));
+        assert!(long.ends_with("ü… (truncated from 2097152 bytes)"));
     }
 }

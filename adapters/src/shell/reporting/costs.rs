@@ -58,12 +58,15 @@ impl CostReporter {
         let keys = limit_keys(&config.costs);
         match (budget, remaining) {
             (BudgetState::Exhausted, _) if self.budget < budget => {
-                messages.push(format!("no more executors are made: {keys} is used up"));
+                messages.push(format!(
+                    "no more executors will be created: {keys} has been reached"
+                ));
             }
             (BudgetState::Low, Some(remaining)) if self.budget < budget => {
                 let minutes = remaining.0.div_ceil(60_000);
                 messages.push(format!(
-                    "at this pace {keys} is used up in {minutes} min; then no more executors are made"
+                    "at the current rate, {keys} will be reached in {minutes} min; no more \
+                     executors will be created after that"
                 ));
             }
             _ => {}
@@ -89,15 +92,18 @@ fn limit_keys(costs: &Costs) -> &'static str {
 
 fn idle_message(costs: &Costs) -> String {
     let seconds = costs.max_idle.unwrap_or_default().0 / 1000;
-    format!("nobody had work for {seconds}s (max_idle); it goes on when a target changes")
+    format!(
+        "no executor had work for {seconds}s (max_idle); the fleet resumes when a target changes"
+    )
 }
 
 /// Returns the message for a shutdown caused by `max_idle`, or `None` if the fleet is not
 /// configured to shut down when idle.
 pub(in crate::shell) fn idle_shutdown_message(costs: &Costs) -> Option<String> {
     let seconds = costs.max_idle?.0 / 1000;
-    matches!(costs.on_max_idle, AtRest::End(_))
-        .then(|| format!("the fleet ends: nobody had work for {seconds}s (max_idle)"))
+    matches!(costs.on_max_idle, AtRest::End(_)).then(|| {
+        format!("the fleet is shutting down: no executor had work for {seconds}s (max_idle)")
+    })
 }
 
 /// Adds an explanation to `Suspended` and `MaxExecutors` when a cost limit is the cause. Both can
@@ -110,7 +116,7 @@ pub(in crate::shell) fn explain(
 ) {
     let now = snapshot.now();
     let exhausted = snapshot.spent_out_at(config).is_some_and(|at| at <= now);
-    let exhausted = exhausted.then(|| format!("{} is used up", limit_keys(&config.costs)));
+    let exhausted = exhausted.then(|| format!("{} has been reached", limit_keys(&config.costs)));
     let asleep = snapshot.is_asleep().then(|| idle_message(&config.costs));
     for (unmet, message) in [(Unmet::Suspended, asleep), (Unmet::MaxExecutors, exhausted)] {
         let Some(message) = message else { continue };

@@ -35,18 +35,18 @@ impl From<String> for Trouble {
 }
 
 /// Emitted once, after the first pod is rejected for lacking a restricted security context.
-pub(in crate::shell) const RESTRICTED_PODS_MESSAGE: &str = "only restricted pods are taken here: groups without a security key have theirs made so from now on; \
-    restricted: true says so from the start";
+pub(in crate::shell) const RESTRICTED_PODS_MESSAGE: &str = "this namespace accepts only restricted pods: from now on, groups without a security key get \
+     restricted pods; set restricted: true to apply this from the start";
 
 /// The reason reported when a Lease request returns 404.
-const NO_NAMESPACE: &str = "its namespace does not exist";
+const NO_NAMESPACE: &str = "the namespace does not exist";
 
 /// Names of the operations that are retried. The last one reads the existing object after a create
 /// hit a name conflict (GROW-3).
 const LISTING: &str = "listing the pods";
 const WATCHING: &str = "watching the pods";
 const LEASE: &str = "keeping the lease";
-const READING_CONFLICT: &str = "looking at what has a name of ours";
+const READING_CONFLICT: &str = "reading the conflicting object";
 
 #[derive(Debug, Default)]
 pub(in crate::shell) struct Diagnostics {
@@ -99,8 +99,9 @@ impl Diagnostics {
         if self.lease_holder.as_ref() == Some(&holder) {
             return None;
         }
-        let message =
-            format!("{holder} keeps this fleet; this controller takes over when that one ends");
+        let message = format!(
+            "{holder} holds this fleet's lease; this controller will take over when it stops"
+        );
         self.lease_holder = Some(holder);
         Some(Event::Trouble(message.into()))
     }
@@ -116,7 +117,7 @@ impl Diagnostics {
                     (LEASE, Failure::Server(404)) => NO_NAMESPACE.to_owned(),
                     _ => describe_failure(failure),
                 };
-                format!("{operation} failed: {reason}; it is tried again")
+                format!("{operation} failed: {reason}; retrying")
             }
             None => {
                 self.failing.remove(operation);
@@ -134,15 +135,17 @@ impl Diagnostics {
 /// Returns a human-readable description of `failure`.
 pub(in crate::shell) fn describe_failure(failure: &Failure) -> String {
     match failure {
-        Failure::Unreachable => "the cluster can't be reached".to_owned(),
-        Failure::TimedOut => "no answer in time".to_owned(),
-        Failure::Server(code) => format!("the server answered {code}"),
-        Failure::Forbidden => "it is forbidden (RBAC)".to_owned(),
+        Failure::Unreachable => "the cluster is unreachable".to_owned(),
+        Failure::TimedOut => "the request timed out".to_owned(),
+        Failure::Server(code) => format!("the server returned status {code}"),
+        Failure::Forbidden => "access is forbidden (RBAC)".to_owned(),
         Failure::Unauthorized => "the credentials were not accepted".to_owned(),
-        Failure::Throttled => "the server asked for a pause".to_owned(),
-        Failure::Undecodable => "the answer made no sense, or was too long".to_owned(),
-        Failure::RevisionTooNew => "the server is behind".to_owned(),
-        Failure::Expired => "what was asked for is forgotten".to_owned(),
+        Failure::Throttled => "the server is throttling requests".to_owned(),
+        Failure::Undecodable => "the response was invalid or too large".to_owned(),
+        Failure::RevisionTooNew => {
+            "the server has not reached the requested resource version".to_owned()
+        }
+        Failure::Expired => "the requested resource version has expired".to_owned(),
     }
 }
 
@@ -154,10 +157,10 @@ mod tests {
     #[test]
     fn runbook_lists_every_diagnostic() {
         let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/operating.md");
-        let page = std::fs::read_to_string(page).expect("the page");
+        let page = std::fs::read_to_string(page).expect("docs page is readable");
         let (message, _) = RESTRICTED_PODS_MESSAGE
             .split_once(": ")
-            .expect("what follows");
+            .expect("message has a colon");
         assert!(page.contains(&format!("`{message}`")), "{message}");
         assert!(page.contains(&format!("`{NO_NAMESPACE}`")));
         let all = [LISTING, WATCHING, LEASE, READING_CONFLICT];
@@ -175,12 +178,12 @@ mod tests {
         for (operation, failure) in all.iter().cycle().zip(&failures) {
             let message = Diagnostics::default().update(operation, Some(failure));
             let Some(Event::Trouble(message)) = message else {
-                panic!("{operation:?} is not told");
+                panic!("{operation:?} was not reported");
             };
             let message = message.to_string();
             let message = message
-                .strip_suffix("; it is tried again")
-                .expect("what follows");
+                .strip_suffix("; retrying")
+                .expect("message has the retry suffix");
             for part in message.split(": ") {
                 assert!(page.contains(&format!("`{part}`")), "{part}");
             }
@@ -198,7 +201,7 @@ mod tests {
         let failed = || Input::Lease(LeaseNews::Failed(Failure::Forbidden));
         let (operation, first) = (
             Some("keeping the lease"),
-            report(failed()).expect("it is new"),
+            report(failed()).expect("the first failure is reported"),
         );
         assert_eq!((first.0, first.1), (operation, false));
         assert_eq!(report(failed()), None);
@@ -221,7 +224,7 @@ mod tests {
         assert!(diagnostics.on_input(&failed).is_some());
         assert!(
             diagnostics.on_watch_opened().is_some(),
-            "nothing has changed yet"
+            "opening the watch is reported even before its first event"
         );
         assert!(diagnostics.on_watch_opened().is_none());
     }

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 /// The reason shown for a gang that was released and is waiting to retry.
 pub(in crate::shell) const GANG_RELEASED: &str =
-    "too few executors were ready for minimum_timeout, and so all were released (minimum)";
+    "too few executors became ready within minimum_timeout, so all were released (minimum)";
 
 /// Tracks the last reported fallbacks and gang releases, so that each change is reported once.
 #[derive(Debug, Default)]
@@ -35,7 +35,7 @@ impl FallbackReporter {
         let recovered = self.fallbacks.keys();
         let recovered = recovered.filter(|group| !fallbacks.contains_key(*group));
         messages.extend(recovered.map(|group| {
-            format!("group {group}: new executors are made from its own template again (fallbacks)")
+            format!("group {group}: new executors use the primary template again (fallbacks)")
         }));
         self.fallbacks = fallbacks;
         let to_owned = |(group, until): (&Group, Time)| (group.clone(), until);
@@ -44,7 +44,7 @@ impl FallbackReporter {
             if self.released_gangs.get(group) != Some(until) {
                 let seconds = until.since(snapshot.now()).0.div_ceil(1000);
                 messages.push(format!(
-                    "group {group}: {GANG_RELEASED}; it begins again in {seconds}s"
+                    "group {group}: {GANG_RELEASED}; retrying in {seconds}s"
                 ));
             }
         }

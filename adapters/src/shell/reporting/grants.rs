@@ -36,15 +36,18 @@ impl GrantReporter {
 fn describe(grant: Grant) -> String {
     let memory = grant.memory.map(|bytes| {
         let size = binary(bytes);
-        format!("{size} of memory, since others ran out of it (more_memory)")
+        format!("{size} of memory, because earlier executors ran out of memory (more_memory)")
     });
     let disk = grant.disk.map(|percent| {
         let times = f64::from(percent) / 100.0;
-        format!("{times} times the disk of their template, since others filled it (more_disk)")
+        format!(
+            "{times} times the template's disk space, because earlier executors ran out of disk \
+             (more_disk)"
+        )
     });
     let increases: Vec<String> = memory.into_iter().chain(disk).collect();
     match increases.is_empty() {
-        true => "what their template says again".to_owned(),
+        true => "the template's resources again".to_owned(),
         false => increases.join(", and "),
     }
 }

@@ -133,12 +133,12 @@ const COUNTERS: &str = "
 evenkeel_executors_started_total Executors that were first seen running
 evenkeel_executors_lost_total Executors that ended, by cause
 evenkeel_drains_total Executors that the engine was asked to drain
-evenkeel_halts_total How often the failure budget was spent
+evenkeel_halts_total Times the failure budget was exhausted
 evenkeel_api_requests_total Requests sent to the cluster, by verb
 ";
 const GAUGES: &str = "
 evenkeel_at_target 1 while every group is at its target
-evenkeel_findings Things that are not as they should be
+evenkeel_findings Number of current findings (detected problems)
 evenkeel_executors_desired Each group's target
 evenkeel_executors_current Executors that count towards the target
 evenkeel_executors_ready Executors that count towards the target and are registered with the engine (engine: none: running); \
@@ -147,8 +147,8 @@ evenkeel_executors_wanted Older name of evenkeel_executors_desired
 evenkeel_executors_counting Older name of evenkeel_executors_current
 evenkeel_executors_serving Older name of evenkeel_executors_ready
 evenkeel_failures Failures within failure_window
-evenkeel_executors Executors that are not gone, by class
-evenkeel_unmet Executors that a group is short of, or has too many, by reason
+evenkeel_executors Existing executors, by class
+evenkeel_unmet Executors below or above a group's target, by reason
 ";
 
 fn describe() {
@@ -227,9 +227,12 @@ mod tests {
     fn docs_name_the_metrics_crate_version() {
         let manifest = include_str!("../../../Cargo.toml").lines();
         let mut versions = manifest.filter_map(|line| line.strip_prefix("metrics = "));
-        let version = versions.next().expect("a dependency").trim_matches('"');
+        let version = versions
+            .next()
+            .expect("metrics is a dependency")
+            .trim_matches('"');
         let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/operating.md");
-        let page = std::fs::read_to_string(page).expect("the page");
+        let page = std::fs::read_to_string(page).expect("docs page is readable");
         assert!(page.contains(&format!("version {version} of")), "{version}");
     }
 
@@ -238,10 +241,10 @@ mod tests {
         let recorder = TestRecorder::default();
         let _recorder = set_default_local_recorder(&recorder);
         let spec = json!({"spec": {"containers": [{"name": "main", "image": "worker:1"}]}});
-        let template = PodTemplate::from_value(spec).expect("a good template");
+        let template = PodTemplate::from_value(spec).expect("template is valid");
         let cluster = FakeCluster::new(World::new(WorldConfig::default()), "demo");
         let builder = Fleet::builder("demo").group("a", 3, template);
-        let mut fleet = builder.start(Arc::new(cluster)).expect("starts");
+        let mut fleet = builder.start(Arc::new(cluster)).expect("fleet starts");
         // No executor registers, so the group stays below its target.
         tokio::time::sleep(Duration::from_secs(60)).await;
         let gauges = [
@@ -252,8 +255,11 @@ mod tests {
         for gauge in gauges {
             assert!(!recorder.nonzero_with_prefix(gauge).is_empty(), "{gauge}");
         }
-        fleet.handle.shutdown(Shutdown::Leave).expect("it runs");
-        fleet.finished().await.expect("an orderly end");
+        fleet
+            .handle
+            .shutdown(Shutdown::Leave)
+            .expect("fleet is running");
+        fleet.finished().await.expect("fleet shuts down cleanly");
         let created = recorder.nonzero_with_prefix("evenkeel_api_requests_total demo create");
         // Three pods and the Lease.
         assert!(created.into_values().eq([4]));

@@ -294,7 +294,7 @@ impl PendingReasons {
         }
         for (group, executors) in &state.short_lived {
             let lifetime = state.short_life.unwrap_or_default().0 / 1000;
-            let message = format!("ended with exit code 0 within {lifetime}s (short_life)");
+            let message = format!("exited with code 0 within {lifetime}s (short_life)");
             add(group, Unmet::BackingOff, *executors, false, message);
         }
         for (group, failures) in &state.failed {
@@ -386,7 +386,8 @@ pub(in crate::shell) async fn monitor_pending(
     }
 }
 
-const EVENTS_FORBIDDEN_MESSAGE: &str = "why executors hang can't be read from their Events: that needs list on events in events.k8s.io";
+const EVENTS_FORBIDDEN_MESSAGE: &str = "cannot read Events to explain why executors are stuck: this requires permission to list \
+     events in events.k8s.io";
 
 #[derive(Default)]
 struct Monitor {

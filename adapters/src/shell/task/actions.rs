@@ -59,7 +59,7 @@ impl PendingAction {
 impl Task {
     pub(in crate::shell) fn execute(&mut self, id: ActionId, not_after: Time, action: Action) {
         // Use the same log target as the action's result.
-        tracing::debug!(target: "evenkeel::shell::task", id = id.0, ?action, "begun");
+        tracing::debug!(target: "evenkeel::shell::task", id = id.0, ?action, "action started");
         self.pending_reasons.on_action_started(id, &action);
         let (extras, mut attempt) = (self.extras(&action), Attempt::Final);
         if let (
@@ -192,7 +192,8 @@ impl Task {
         let before = std::mem::replace(&mut self.excluded_nodes, nodes.to_vec());
         let new = nodes.iter().filter(|node| !before.contains(node));
         self.emit_diagnostics(new.map(|node| format!(
-            "node {node} gets no new executors for a while: others keep failing there, and do well elsewhere (avoid_nodes)"
+            "node {node} is temporarily excluded for new executors: executors keep failing there \
+             but succeed on other nodes (avoid_nodes)"
         )));
     }
 }

@@ -78,7 +78,7 @@ impl Clock {
     /// Simulates a machine suspension of the given duration.
     #[cfg(test)]
     pub fn suspend(&self, duration: Duration) {
-        let millis = u64::try_from(duration.as_millis()).expect("not that long");
+        let millis = u64::try_from(duration.as_millis()).expect("duration fits in u64");
         self.suspended_ms.fetch_add(millis, Ordering::Relaxed);
     }
 }
@@ -112,6 +112,10 @@ mod tests {
         assert_eq!(clock.now(), Time(63_000));
         let in_two_seconds = Instant::now() + Duration::from_secs(2);
         assert_eq!(clock.instant_of(Time(65_000)), Some(in_two_seconds));
-        assert_eq!(clock.instant_of(Time(1)), Some(clock.start), "it is over");
+        assert_eq!(
+            clock.instant_of(Time(1)),
+            Some(clock.start),
+            "a past time maps to the start"
+        );
     }
 }

@@ -96,7 +96,9 @@ pub(in crate::shell) async fn sync_annotations(
                 // GROW-4: the API server may be overloaded, so wait for the next sync.
                 Outcome::Refused(Refusal::Throttled { .. }) | Outcome::Unclear(_) => break,
                 // The next sync retries, unless the pod is gone.
-                other => tracing::debug!(%id, ?other, "its marks for autoscalers can't be changed"),
+                other => {
+                    tracing::debug!(%id, ?other, "cannot update the pod's autoscaler annotations")
+                }
             }
         }
     }

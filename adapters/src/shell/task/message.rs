@@ -9,7 +9,7 @@ use tokio::sync::{mpsc, oneshot};
 
 #[allow(
     clippy::large_enum_variant,
-    reason = "nearly all are inputs, and none is kept for long"
+    reason = "nearly all messages are inputs, and they are short-lived"
 )]
 pub(in crate::shell) enum Message {
     /// An input for the controller.

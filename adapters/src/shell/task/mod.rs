@@ -303,7 +303,7 @@ impl Task {
             self.emit(event);
         }
         if let Input::Answered { action, outcome } = &input {
-            tracing::debug!(id = action.0, ?outcome, "answered");
+            tracing::debug!(id = action.0, ?outcome, "action completed");
             self.pending_reasons.on_action_completed(*action, outcome);
             if self.emit_actions {
                 let (id, outcome) = (*action, outcome.clone());
@@ -356,7 +356,7 @@ impl Task {
 
     fn report_record_error(&self, written: io::Result<()>) {
         let describe =
-            |error| format!("the flight record can't be written, and ends here: {error}");
+            |error| format!("cannot write the flight record, so recording has stopped: {error}");
         self.emit_diagnostics(written.err().map(describe));
     }
 
@@ -372,7 +372,7 @@ impl Task {
         match &event {
             Event::Notice(notice) => {
                 self.meter.notice(notice);
-                tracing::info!(?notice, "told");
+                tracing::info!(?notice, "notice emitted");
             }
             Event::Trouble(diagnostic) => tracing::warn!("{diagnostic}"),
             Event::Action { .. } | Event::Answer { .. } => {}
@@ -400,7 +400,7 @@ impl Task {
                 }
             }
             Output::Lease(wish) => {
-                tracing::debug!(?wish, "lease");
+                tracing::debug!(?wish, "lease operation started");
                 self.start_lease_operation(wish);
             }
             Output::Notice(notice) => {
@@ -593,30 +593,32 @@ mod tests {
     async fn controller_does_not_act_after_suspend_until_it_holds_the_lease() {
         let cluster = FakeCluster::new(World::new(WorldConfig::default()), "demo");
         let spec = json!({"spec": {"containers": [{"name": "main", "image": "worker:1"}]}});
-        let template = PodTemplate::from_value(spec).expect("a good template");
+        let template = PodTemplate::from_value(spec).expect("template is valid");
         let config = Config {
             engine: EngineMode::None,
             ..crate::defaults::config()
         };
         let builder = Fleet::builder("demo").config(config);
         let fleet = builder.group("a", 2, template);
-        let fleet = fleet.start(Arc::new(cluster.clone())).expect("starts");
+        let fleet = fleet
+            .start(Arc::new(cluster.clone()))
+            .expect("fleet starts");
         let reached = fleet.handle.wait_until_at_target().await;
-        reached.expect("gets there");
+        reached.expect("fleet reaches its target");
 
         fleet.handle.clock.suspend(Duration::from_secs(60));
         cluster.world(|world| {
             let mut api = world.api("another driver");
-            let lease = api.get_lease("evenkeel-demo").expect("it is held");
+            let lease = api.get_lease("evenkeel-demo").expect("lease is held");
             let spec = LeaseSpec {
                 holder: Some("another:boot:1/1/1.0".to_owned()),
                 transitions: 2,
                 ..lease.spec
             };
             api.replace_lease("evenkeel-demo", &lease.uid, lease.revision, &spec)
-                .expect("taken");
+                .expect("lease is replaced");
         });
-        fleet.handle.scale("a", 5).expect("runs");
+        fleet.handle.scale("a", 5).expect("fleet is running");
         tokio::time::sleep(Duration::from_secs(14)).await;
         assert_eq!(cluster.world(|world| world.pods().count()), 2);
         let status = fleet.handle.status().borrow().clone();
@@ -626,7 +628,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn state_of_removed_groups_is_dropped() {
         let spec = json!({"spec": {"containers": [{"name": "main", "image": "worker:1"}]}});
-        let template = PodTemplate::from_value(spec).expect("a good template");
+        let template = PodTemplate::from_value(spec).expect("template is valid");
         let cluster = FakeCluster::new(World::new(WorldConfig::default()), "demo");
         let config = Config {
             engine: EngineMode::None,
@@ -634,7 +636,7 @@ mod tests {
         };
         let builder = Fleet::builder("demo").config(config);
         let builder = builder.group("first", 0, template.clone());
-        let fleet = builder.start(Arc::new(cluster)).expect("starts");
+        let fleet = builder.start(Arc::new(cluster)).expect("fleet starts");
         let handle = &fleet.handle;
         let known = || {
             let desired = lock(&handle.desired);
@@ -655,19 +657,29 @@ mod tests {
         };
         for group in ["first", "job-1", "job-2"] {
             let spec = GroupSpec::new(template.clone()).config(with_claims.clone());
-            handle.set_group(group, spec.target(1)).expect("runs");
-            handle.wait_until_at_target().await.expect("gets there");
-            handle.remove_group(group).expect("runs");
-            assert!(known().contains(&group.to_owned()), "its executors leave");
+            handle
+                .set_group(group, spec.target(1))
+                .expect("fleet is running");
+            handle
+                .wait_until_at_target()
+                .await
+                .expect("fleet reaches its target");
+            handle.remove_group(group).expect("fleet is running");
+            assert!(
+                known().contains(&group.to_owned()),
+                "the group is kept while its executors terminate"
+            );
             tokio::time::sleep(Duration::from_secs(120)).await;
         }
         assert_eq!(known(), ["first", "first"]);
         // The controller still has the removed group's config. Re-adding the group must overwrite
         // it, or the controller would wait for a claim that is never created.
         let again = handle.add_group("job-1", 1, template);
-        again.expect("runs");
+        again.expect("fleet is running");
         let reached = handle.wait_until_at_target();
         let in_time = tokio::time::timeout(Duration::from_secs(600), reached).await;
-        in_time.expect("in time").expect("runs");
+        in_time
+            .expect("target is reached before the timeout")
+            .expect("fleet is running");
     }
 }

@@ -43,7 +43,7 @@ impl Task {
             self.tasks.spawn(async move {
                 let owned = cluster.own(&owner).await;
                 if let Err(why) = &owned {
-                    tracing::warn!(?why, "not all executors have their owner");
+                    tracing::warn!(?why, "cannot set the owner reference on all executors");
                 }
                 TaskResult::OwnerSet(owned.is_ok())
             });
@@ -89,7 +89,8 @@ impl Task {
             Ok(Some(owner)) => {
                 if owner != known {
                     self.emit_diagnostics([format!(
-                        "{description} was made anew, and owns new executors"
+                        "{description} was recreated; new executors reference the new object as \
+                         their owner"
                     )]);
                     lock(&self.handle.desired).requests_mut().owner = Some(owner);
                     self.owner_state.all_owned = false;
@@ -98,11 +99,13 @@ impl Task {
             }
             Ok(None) if self.owner_state.missing_reason.is_none() => {
                 let reason = format!("there is no {description} {}", Refusal::NO_OWNER);
-                self.emit_diagnostics([format!("{reason}: none are made until there is")]);
+                self.emit_diagnostics([format!(
+                    "{reason}: no executors are created until it exists"
+                )]);
                 self.owner_state.missing_reason = Some(reason.into());
             }
             Ok(None) => {}
-            Err(why) => tracing::warn!(?why, "the executors' owner can't be read again"),
+            Err(why) => tracing::warn!(?why, "cannot re-read the executors' owner"),
         }
         if self.owner_state.missing_reason.is_some() {
             self.read_owner(RECHECK_INTERVAL);

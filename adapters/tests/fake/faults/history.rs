@@ -41,7 +41,11 @@ fn ground_truth_includes_events_lost_from_watches() {
     let events = summarize(&drain(&mut world, id));
     assert_eq!(events, [("MODIFIED", n + 2), ("DELETED", n + 3)]);
     world.forget_history();
-    assert_eq!(changes(&world, n), all, "the API server has forgotten");
+    assert_eq!(
+        changes(&world, n),
+        all,
+        "ground truth outlives the API server's history"
+    );
     let late = watch(&mut world, "", n);
     assert_eq!(summarize(&drain(&mut world, late)), [("ERROR", 410)]);
 }
@@ -82,17 +86,21 @@ fn lagging_server_returns_stale_list() {
     };
     let old = listing_at(&mut world, early).expect("remembered");
     assert_eq!((old.revision.get(), names(&old)), (early, vec!["a".into()]));
-    assert_eq!(old.pods[0].node, None, "it was not bound yet");
+    assert_eq!(old.pods[0].node, None, "the pod was not bound yet");
     assert!(old.pods[0].age_ms >= 10_000, "the clock is not behind");
     let now = world.revision();
     let new = listing_at(&mut world, now).expect("now");
     assert_eq!(world.listing(FLEET, ListWish::default()), Ok(new.clone()));
     assert_eq!(names(&new), ["b"]);
-    assert_eq!(listing_at(&mut world, now + 1), None, "it is still to come");
+    assert_eq!(
+        listing_at(&mut world, now + 1),
+        None,
+        "the revision is in the future"
+    );
     world.forget_history();
     assert!(
         listing_at(&mut world, early).is_some(),
-        "another server's cache"
+        "another server may still have it cached"
     );
     assert_eq!(world.calls(FLEET)["list"], 4);
 }
@@ -104,7 +112,7 @@ fn stale_list_includes_stale_claims() {
     world
         .api("test")
         .create_claim(&claim("c", FLEET))
-        .expect("made");
+        .expect("created");
     let created = world.revision();
     world.api("test").delete_claim("c").expect("deleted");
     advance_ms(&mut world, 1_000);

@@ -23,15 +23,27 @@ fn failed_image_pull_is_retried_with_backoff() {
     );
     advance_ms(&mut world, 3_600_000);
     assert_eq!(phase(&world, "a"), "Pending");
-    assert_eq!(phase(&world, "before"), "Running", "that has its image");
+    assert_eq!(
+        phase(&world, "before"),
+        "Running",
+        "this pod already has its image"
+    );
     world.set_start_trouble(None);
     create(&mut world, "later");
     advance_ms(&mut world, 600_000);
     assert_eq!(phase(&world, "later"), "Running");
-    assert_eq!(phase(&world, "a"), "Pending", "it is not healed by that");
+    assert_eq!(
+        phase(&world, "a"),
+        "Pending",
+        "clearing the fault does not heal affected pods"
+    );
     world.heal_starts();
     advance_ms(&mut world, 310_000);
-    assert_eq!(phase(&world, "a"), "Running", "at the latest in 5 minutes");
+    assert_eq!(
+        phase(&world, "a"),
+        "Running",
+        "the pull is retried within 5 minutes"
+    );
 }
 
 #[test]
@@ -56,11 +68,15 @@ fn container_creation_is_retried_until_healed() {
         let n = world.revision();
         advance_ms(&mut world, 600_000);
         assert_eq!(waiting_reason(&world, "a").as_deref(), Some(reason));
-        assert_eq!(world.revision(), n, "nothing new is nothing to write");
+        assert_eq!(
+            world.revision(),
+            n,
+            "an unchanged status is not written again"
+        );
         world.delete_as_stranger("a").expect("deleted");
         create(&mut world, "b");
         advance_ms(&mut world, 60_000);
-        assert!(world.pod("a").is_none(), "it can be deleted all the while");
+        assert!(world.pod("a").is_none(), "a waiting pod can be deleted");
         world.heal();
         advance_ms(&mut world, 15_000);
         assert_eq!(phase(&world, "b"), "Running");

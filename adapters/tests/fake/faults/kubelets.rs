@@ -23,7 +23,7 @@ fn a_rejected_pod_has_failed_at_once_and_never_had_a_container() {
         world.set_rejection(Some(rejection), None);
         create(&mut world, "a");
         advance_ms(&mut world, 100);
-        let pod = world.pod("a").expect("there");
+        let pod = world.pod("a").expect("the object exists");
         assert!(pod.spec.node_name.is_some(), "the scheduler had bound it");
         assert_eq!(pod.status.phase, "Failed");
         assert_eq!(pod.status.reason.as_deref(), Some(reason));
@@ -32,7 +32,7 @@ fn a_rejected_pod_has_failed_at_once_and_never_had_a_container() {
         assert!(pod.status.container_statuses.is_empty());
         assert!(pod.status.conditions.is_empty());
         let taken: u32 = world.nodes().values().map(|node| node.pods_taken).sum();
-        assert_eq!(taken, 0, "its room is free");
+        assert_eq!(taken, 0, "the rejected pod uses no capacity");
         world.set_rejection(None, None);
         create(&mut world, "b");
         advance_ms(&mut world, 10_000);
@@ -82,7 +82,7 @@ fn never_ready_pod_still_runs() {
     world.set_never_ready(true);
     create(&mut world, "a");
     advance_ms(&mut world, 10_000);
-    let pod = world.pod("a").expect("there");
+    let pod = world.pod("a").expect("the object exists");
     assert_eq!(pod.status.phase, "Running");
     assert!(state(&world, "a", 0).running.is_some());
     assert!(!pod.status.container_statuses[0].ready);
@@ -90,17 +90,21 @@ fn never_ready_pod_still_runs() {
     assert_eq!(condition(pod, "Ready"), unready);
     world.set_never_ready(false);
     advance_ms(&mut world, 600_000);
-    let still = world.pod("a").expect("there");
+    let still = world.pod("a").expect("the object exists");
     assert_eq!(condition(still, "Ready"), unready);
-    world.set_ready("a", true).expect("there");
-    let ready = world.pod("a").expect("there").clone();
+    world.set_ready("a", true).expect("the object exists");
+    let ready = world.pod("a").expect("the object exists").clone();
     assert_eq!(condition(&ready, "Ready"), Some(("True", None)));
     assert!(ready.status.container_statuses[0].ready);
-    world.set_ready("a", true).expect("there");
-    assert_eq!(*world.pod("a").expect("there"), ready, "said once");
-    world.set_ready("a", false).expect("there");
+    world.set_ready("a", true).expect("the object exists");
+    assert_eq!(
+        *world.pod("a").expect("the object exists"),
+        ready,
+        "an unchanged status is not written again"
+    );
+    world.set_ready("a", false).expect("the object exists");
     world.heal();
-    let healed = world.pod("a").expect("there");
+    let healed = world.pod("a").expect("the object exists");
     assert_eq!(condition(healed, "Ready"), Some(("True", None)));
 }
 

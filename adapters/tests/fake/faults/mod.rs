@@ -41,5 +41,5 @@ fn condition<'a>(pod: &'a Pod, kind: &str) -> Option<(&'a str, Option<&'a str>)>
 /// The node of a pod.
 fn node(world: &World, pod: &str) -> String {
     let node = world.pod(pod).expect(pod).spec.node_name.clone();
-    node.expect("it is on a node")
+    node.expect("the pod is scheduled")
 }

@@ -14,7 +14,10 @@ fn pod_on_silent_node(name: &str) -> (World, String) {
     let mut world = running(name);
     let node = node(&world, name);
     assert!(world.silence_node(&node));
-    assert!(!world.silence_node(&node), "it is silent already");
+    assert!(
+        !world.silence_node(&node),
+        "the node is already unreachable"
+    );
     (world, node)
 }
 
@@ -73,7 +76,7 @@ fn the_pods_of_an_unreachable_node_are_not_ready_after_50_s_and_deleted_after_35
     assert_eq!(disruption(&terminating), Some("DeletionByTaintManager"));
     assert!(terminating.metadata.deletion_timestamp.is_some());
     advance_ms(&mut world, 3_600_000);
-    assert_eq!(pod(&world, "a"), terminating, "and there it stays");
+    assert_eq!(pod(&world, "a"), terminating, "the pod stays terminating");
     world.return_node(&node);
     advance_ms(&mut world, 60_000);
     assert!(world.pod("a").is_none());
@@ -86,7 +89,7 @@ fn pods_keep_running_if_node_returns_in_time() {
     advance_ms(&mut world, 200_000);
     assert!(world.return_node(&node));
     let back = pod(&world, "a");
-    assert_eq!(back.status, initial.status, "it is ready again");
+    assert_eq!(back.status, initial.status, "the pod is ready again");
     advance_ms(&mut world, 3_600_000);
     assert_eq!(pod(&world, "a"), back, "that outage is over");
     world.silence_node(&node);
@@ -94,7 +97,7 @@ fn pods_keep_running_if_node_returns_in_time() {
     assert_eq!(
         condition(&pod(&world, "a"), "Ready"),
         Some(("False", None)),
-        "the next one counts anew"
+        "the timeout restarts for the next outage"
     );
 }
 
@@ -129,7 +132,11 @@ fn scheduler_notices_unreachable_node_with_delay() {
     create(&mut world, "early");
     advance_ms(&mut world, 60_000);
     assert_eq!(node(&world, "early"), &*names[0]);
-    assert_eq!(phase(&world, "early"), "Pending", "nobody starts it");
+    assert_eq!(
+        phase(&world, "early"),
+        "Pending",
+        "no kubelet starts the pod"
+    );
     create(&mut world, "late");
     advance_ms(&mut world, 1_000);
     let actual = pod(&world, "late").status.conditions[0].message.clone();

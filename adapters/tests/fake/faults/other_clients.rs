@@ -17,7 +17,7 @@ fn other_client_can_create_pod_with_fleet_labels() {
     ] {
         let mut all = vec![(labels::FLEET, FLEET), (labels::GROUP, "small")];
         all.extend(executor.map(|id| (labels::EXECUTOR, id)));
-        world.create_labelled(name, &all).expect("made");
+        world.create_labelled(name, &all).expect("created");
     }
     let listing = world.listing(FLEET, ListWish::default()).expect("listed");
     let seen = listing.pods.iter();
@@ -66,15 +66,21 @@ fn a_finalizer_holds_a_pod_until_it_is_removed() {
     let mut world = running("a");
     world.add_finalizer("a", "example.com/hold").expect("added");
     let n = world.revision();
-    world.add_finalizer("a", "example.com/hold").expect("there");
-    assert_eq!(world.revision(), n, "it is there already");
+    world
+        .add_finalizer("a", "example.com/hold")
+        .expect("the object exists");
+    assert_eq!(world.revision(), n, "the finalizer is already present");
     world.delete_as_stranger("a").expect("deleted");
     advance_ms(&mut world, 600_000);
     let held = world.pod("a").expect("held").clone();
     assert_eq!(held.status.phase, "Failed");
     assert_eq!(held.metadata.deletion_grace_period_seconds, Some(0));
     world.delete_by_force("a").expect("200");
-    assert_eq!(*world.pod("a").expect("held"), held, "not even by force");
+    assert_eq!(
+        *world.pod("a").expect("held"),
+        held,
+        "a forced delete does not bypass the finalizer"
+    );
     let late = world.add_finalizer("a", "example.com/more");
     assert_eq!(late.map_err(|refused| refused.code), Err(422));
     let response = world.remove_finalizer("a", "example.com/hold");

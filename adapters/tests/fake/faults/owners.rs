@@ -5,7 +5,7 @@ use evenkeel::fake::World;
 
 fn create_owned(world: &mut World, name: &str, owners: &[&str]) {
     let text = owned(&manifest(name), owners);
-    world.create_as_stranger(&text).expect("made");
+    world.create_as_stranger(&text).expect("created");
 }
 
 fn owners(world: &World, name: &str) -> Vec<String> {
@@ -26,7 +26,7 @@ fn pod_is_collected_with_its_last_owner() {
     assert_eq!(
         owners(&world, "a"),
         ["two"],
-        "the garbage collector strikes out who is gone"
+        "the garbage collector removes the reference to the deleted owner"
     );
     assert_eq!(world.revision(), n + 1);
     assert_eq!(phase(&world, "a"), "Running");

@@ -58,7 +58,11 @@ fn persistent_fault_lasts_until_cleared() {
     world.fail_next(list.0, list.1, Fault::unavailable());
     let failures = [(); 3].map(|()| world.listing(FLEET, ListWish::default()).err());
     let expected = [Failure::Server(503), Failure::Throttled, Failure::Throttled];
-    assert_eq!(failures, expected.map(Some), "what is next comes first");
+    assert_eq!(
+        failures,
+        expected.map(Some),
+        "a one-shot fault precedes a persistent one"
+    );
     create(&mut world, "a");
     world.set_fault(list.0, list.1, None);
     assert!(world.listing(FLEET, ListWish::default()).is_ok());

@@ -13,8 +13,8 @@ fn a_container_that_is_restarted_in_place_is_seen_terminated_in_between() {
     let exit = Exit::with_code(1);
     world
         .restart_container("a", &exit, Span::seconds(10))
-        .expect("there");
-    let pod = world.pod("a").expect("there");
+        .expect("the object exists");
+    let pod = world.pod("a").expect("the object exists");
     assert_eq!(pod.status.phase, "Running");
     let unready = Some(("False", Some("ContainersNotReady")));
     assert_eq!(condition(pod, "Ready"), unready);
@@ -22,7 +22,7 @@ fn a_container_that_is_restarted_in_place_is_seen_terminated_in_between() {
     assert_eq!(ended.exit_code, 1);
     let uid = pod.metadata.uid.clone();
     advance_ms(&mut world, 10_000);
-    let pod = world.pod("a").expect("there");
+    let pod = world.pod("a").expect("the object exists");
     assert_eq!((&pod.metadata.uid, &*pod.status.phase), (&uid, "Running"));
     let status = &pod.status.container_statuses[0];
     assert!(status.state.running.is_some() && status.ready);
@@ -38,7 +38,7 @@ fn pod_deleted_during_restart_delay_is_not_restarted() {
     let exit = Exit::with_code(1);
     world
         .restart_container("a", &exit, Span::seconds(10))
-        .expect("there");
+        .expect("the object exists");
     world.delete_as_stranger("a").expect("deleted");
     advance_ms(&mut world, 5_000);
     assert!(world.pod("a").is_none());
@@ -59,6 +59,6 @@ fn a_sidecar_keeps_its_pod_running_after_the_main_container_has_ended() {
     assert_eq!(phase(&world, "a"), "Running");
     assert!(state(&world, "a", 0).terminated.is_some());
     assert!(state(&world, "a", 1).running.is_some());
-    let pod = world.pod("a").expect("there");
+    let pod = world.pod("a").expect("the object exists");
     assert_eq!(condition(pod, "Ready").map(|ready| ready.0), Some("False"));
 }

@@ -28,13 +28,17 @@ fn restore_discards_changes_after_backup() {
     assert_eq!(summarize(&drain(&mut world, open)), [("CLOSED", 0)]);
     assert!(
         world.revision() < last,
-        "revisions are counted on from there"
+        "revisions continue from the backup"
     );
     let resumed = watch(&mut world, "", backup);
     assert_eq!(summarize(&drain(&mut world, resumed)), [("ERROR", 410)]);
     let ahead = watch(&mut world, "", last);
     create(&mut world, "c");
-    assert_eq!(drain(&mut world, ahead), [], "silent until that is reached");
+    assert_eq!(
+        drain(&mut world, ahead),
+        [],
+        "a watch from a future revision is silent until that revision is reached"
+    );
     let again = world.listing(FLEET, ListWish::default()).expect("listed");
     assert!(again.revision > listing.revision && again.revision.get() < last);
     advance_ms(&mut world, 10_000);
@@ -66,20 +70,32 @@ fn kubelets_report_actual_state_after_restore() {
 
     assert!(world.restore(backup));
     assert!(names(&world) == ["fails", "forced", "starts", "stops"]);
-    assert_eq!(phase(&world, "fails"), "Running", "so the backup says");
+    assert_eq!(
+        phase(&world, "fails"),
+        "Running",
+        "the phase comes from the backup"
+    );
     advance_ms(&mut world, 5_000);
     assert_eq!(phase(&world, "fails"), "Failed");
     let code = state(&world, "fails", 0).terminated.expect("ended");
     assert_eq!(code.exit_code, 3);
     for name in ["forced", "stops"] {
-        assert_eq!(phase(&world, name), "Running", "they are run again");
-        let pod = world.pod(name).expect("there");
+        assert_eq!(
+            phase(&world, name),
+            "Running",
+            "the restored pods run again"
+        );
+        let pod = world.pod(name).expect("the object exists");
         assert!(pod.metadata.deletion_timestamp.is_none());
     }
 
     assert!(early.restore(backup));
     advance_ms(&mut early, 5_000);
-    assert_eq!(phase(&early, "stops"), "Failed", "it was being stopped");
+    assert_eq!(
+        phase(&early, "stops"),
+        "Failed",
+        "the pod was being stopped"
+    );
     assert!(early.restore(bound));
     advance_ms(&mut early, 60_000);
     assert_eq!(phase(&early, "starts"), "Running");
@@ -91,23 +107,31 @@ fn pod_unbound_in_backup_is_scheduled_again() {
     let mut world = world();
     create(&mut world, "a");
     let backup = world.revision();
-    let uid = world.pod("a").expect("there").metadata.uid.clone();
+    let uid = world
+        .pod("a")
+        .expect("the object exists")
+        .metadata
+        .uid
+        .clone();
     advance_ms(&mut world, 10_000);
     assert!(world.restore(backup));
     assert_eq!(phase(&world, "a"), "Pending");
-    assert_eq!(world.pod("a").expect("there").spec.node_name, None);
+    assert_eq!(
+        world.pod("a").expect("the object exists").spec.node_name,
+        None
+    );
     advance_ms(&mut world, 10_000);
-    let pod = world.pod("a").expect("there");
+    let pod = world.pod("a").expect("the object exists");
     assert_eq!((&pod.metadata.uid, &*pod.status.phase), (&uid, "Running"));
     let changes = world.changes_after(backup).count();
-    assert_eq!(changes, 3, "bound, made, started: once");
+    assert_eq!(changes, 3, "bound, created and started, once each");
 }
 
 #[test]
 fn leases_and_claims_are_restored_too() {
     let mut world = world();
     let created = world.lease(FLEET, &LeaseRequest::Create(lease("me", 1)));
-    let created = created.expect("made").expect("shown");
+    let created = created.expect("created").expect("shown");
     let backup = world.revision();
     let replaced = world.lease(
         FLEET,
@@ -121,7 +145,7 @@ fn leases_and_claims_are_restored_too() {
     world
         .api("test")
         .create_claim(&claim("c", FLEET))
-        .expect("made");
+        .expect("created");
     assert!(world.restore(backup));
     let restored = world.lease(FLEET, &LeaseRequest::Get);
     assert_eq!(restored, Ok(Some(created)));
@@ -133,7 +157,7 @@ fn owners_and_uids_are_restored() {
     let mut world = world();
     let driver = create(&mut world, "driver").metadata.uid.clone();
     let text = owned(&manifest("a"), &[&driver]);
-    world.create_as_stranger(&text).expect("made");
+    world.create_as_stranger(&text).expect("created");
     advance_ms(&mut world, 10_000);
     let backup = world.revision();
     world.delete_by_force("driver").expect("deleted");
@@ -141,9 +165,9 @@ fn owners_and_uids_are_restored() {
     assert_eq!(names(&world), Vec::<&str>::new());
     assert!(world.restore(backup));
     advance_ms(&mut world, 60_000);
-    assert_eq!(names(&world), ["a", "driver"], "its owner is there again");
+    assert_eq!(names(&world), ["a", "driver"], "the owner exists again");
     assert_eq!(
-        Uid::from(&*world.pod("driver").expect("there").metadata.uid),
+        Uid::from(&*world.pod("driver").expect("the object exists").metadata.uid),
         Uid::from(&*driver)
     );
     world.delete_by_force("driver").expect("deleted");

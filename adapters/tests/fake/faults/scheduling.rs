@@ -11,8 +11,12 @@ fn pods_wait_while_all_nodes_are_cordoned() {
         create(&mut world, name);
     }
     advance_ms(&mut world, 600_000);
-    assert_eq!(phase(&world, "a"), "Running", "what is there stays");
-    let pod = world.pod("b").expect("there");
+    assert_eq!(
+        phase(&world, "a"),
+        "Running",
+        "cordoning does not affect running pods"
+    );
+    let pod = world.pod("b").expect("the object exists");
     let unschedulable = Some(("False", Some("Unschedulable")));
     assert_eq!(condition(pod, "PodScheduled"), unschedulable);
     let actual = pod.status.conditions[0].message.as_deref();
@@ -47,15 +51,18 @@ fn held_pod_does_not_block_other_pods() {
     create(&mut world, "b");
     advance_ms(&mut world, 600_000);
     assert_eq!(phase(&world, "b"), "Running");
-    let pod = world.pod("a").expect("there");
-    assert_eq!(*pod, created, "nothing is said of it");
+    let pod = world.pod("a").expect("the object exists");
+    assert_eq!(*pod, created, "the held pod's status is unchanged");
     world.release_scheduling("a");
     advance_ms(&mut world, 10_000);
     assert_eq!(phase(&world, "a"), "Running");
     world.hold_scheduling("a");
     world.delete_as_stranger("a").expect("deleted");
     advance_ms(&mut world, 60_000);
-    assert!(world.pod("a").is_none(), "what is on a node ends as any");
+    assert!(
+        world.pod("a").is_none(),
+        "a hold does not affect a scheduled pod"
+    );
 }
 
 #[test]

@@ -39,7 +39,7 @@ fn webhook_mutates_every_created_pod() {
     }));
     let created = world.execute(FLEET, &create_request("a"));
     assert!(matches!(created, Outcome::Done { .. }));
-    let pod = Arc::clone(world.pod("a").expect("made"));
+    let pod = Arc::clone(world.pod("a").expect("created"));
     assert_eq!(containers(&pod), ["istio-proxy", "main"]);
     assert_eq!(pod.metadata.labels["mesh"], "on");
     assert_eq!(pod.metadata.labels[labels::FLEET], FLEET);
@@ -49,7 +49,11 @@ fn webhook_mutates_every_created_pod() {
     advance_ms(&mut world, 10_000);
     assert_eq!(phase(&world, "a"), "Running");
     let listing = world.listing(FLEET, ListWish::default()).expect("listed");
-    assert_eq!(listing.pods.len(), 1, "its labels are still ours");
+    assert_eq!(
+        listing.pods.len(),
+        1,
+        "the pod still has the fleet's labels"
+    );
     world.set_webhook(None);
     let plain = create(&mut world, "b");
     assert_eq!(containers(&plain), ["main"]);
@@ -63,7 +67,11 @@ fn webhook_additions_are_validated() {
     assert_eq!((refused.code, &*refused.reason), (422, "Invalid"));
     world.set_webhook(Some(Webhook::with_sidecar("main")));
     let pod = create(&mut world, "a");
-    assert_eq!(containers(&pod), ["main"], "there is one already");
+    assert_eq!(
+        containers(&pod),
+        ["main"],
+        "a container with that name already exists"
+    );
     // A memory quota requires every container to have a memory request.
     world.set_webhook(Some(Webhook::with_sidecar("istio-proxy")));
     world.set_quota(Some(Quota {

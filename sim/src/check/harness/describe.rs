@@ -19,8 +19,8 @@ pub fn variant_name(value: &impl Serialize) -> String {
 pub(super) fn describe_input(input: &Input) -> String {
     match input {
         Input::Wake => "time has passed".to_owned(),
-        Input::Relist => "a listing is wanted".to_owned(),
-        Input::Desired(_) => "the engine changes what it wants".to_owned(),
+        Input::Relist => "relist requested".to_owned(),
+        Input::Desired(_) => "engine changed the desired state".to_owned(),
         Input::Engine(report) => format!("engine: {report:?}"),
         Input::Lease(event) => match event {
             LeaseNews::Held { incarnation, .. } => {
@@ -38,7 +38,7 @@ pub(super) fn describe_input(input: &Input) -> String {
         Input::Listed {
             outcome: Err(failure),
             ..
-        } => format!("the listing failed: {failure:?}"),
+        } => format!("list failed: {failure:?}"),
         Input::Watched { event, .. } => match event {
             WatchEvent::Seen(view) => {
                 format!(
@@ -48,22 +48,18 @@ pub(super) fn describe_input(input: &Input) -> String {
                     describe_pod(view)
                 )
             }
-            WatchEvent::Left(view) => format!("left at {}: {}", view.revision, view.name),
+            WatchEvent::Left(view) => format!("removed at {}: {}", view.revision, view.name),
             event => format!("watch: {event:?}"),
         },
         Input::Answered { action, outcome } => {
-            format!(
-                "action {} answered: {}",
-                action.0,
-                describe_outcome(outcome)
-            )
+            format!("action {} result: {}", action.0, describe_outcome(outcome))
         }
     }
 }
 
 fn describe_pod(view: &PodView) -> String {
     let suffix = if view.deleting.is_some() {
-        ", going"
+        ", terminating"
     } else {
         ""
     };
@@ -73,8 +69,8 @@ fn describe_pod(view: &PodView) -> String {
 fn describe_outcome(outcome: &Outcome) -> String {
     match outcome {
         Outcome::Done { .. } => "done".to_owned(),
-        Outcome::Exists(Some(_)) => "there is one of that name".to_owned(),
-        Outcome::Exists(None) => "there was one of that name, and is no more".to_owned(),
+        Outcome::Exists(Some(_)) => "already exists".to_owned(),
+        Outcome::Exists(None) => "already existed, but has since been deleted".to_owned(),
         Outcome::Absent => "not found".to_owned(),
         Outcome::Changed => "conflict".to_owned(),
         Outcome::Refused(refusal) => format!("refused, {refusal:?}"),

@@ -282,7 +282,7 @@ impl Harness {
                 event: deliver_event,
             }),
             None if self.silent => {
-                let description = "an event that nobody sees: the watch is silent";
+                let description = "event dropped: the watch is silent";
                 self.add_trace_entry("in", description.to_owned(), None);
                 Ok(())
             }
@@ -323,7 +323,11 @@ impl Harness {
             self.list_is_forced = false;
         }
         let Some(pending) = self.pending_list.take() else {
-            self.add_trace_entry("in", "a listing that nobody asked for".to_owned(), None);
+            self.add_trace_entry(
+                "in",
+                "list dropped: the controller did not request one".to_owned(),
+                None,
+            );
             return Ok(());
         };
         let revision = revision.unwrap_or_else(|| self.cluster.next_revision());
@@ -489,7 +493,9 @@ impl Harness {
                 self.observed.finding.insert(finding_name);
                 (description, None)
             }
-            Notice::Cleared(finding) => (format!("over: finding {}", variant_name(finding)), None),
+            Notice::Cleared(finding) => {
+                (format!("cleared finding {}", variant_name(finding)), None)
+            }
             Notice::Halted => {
                 self.observed.halt = true;
                 ("halted".to_owned(), Some("FAIL-1".to_owned()))
@@ -500,7 +506,7 @@ impl Harness {
                         let remaining = at.since(self.local_time());
                         format!("group {group} backs off, next probe in {} ms", remaining.0)
                     }
-                    None => format!("group {group} backs off no more"),
+                    None => format!("group {group} is no longer in backoff"),
                 };
                 (description, Some("FAIL-2".to_owned()))
             }

@@ -48,7 +48,7 @@ async fn delete_claim(stage: &dyn Stage, number: u32) -> Outcome {
             return outcome;
         }
     }
-    panic!("it is always too late");
+    panic!("the claim delete timed out on every attempt");
 }
 
 async fn list_with_claims(stage: &dyn Stage) -> Listing {
@@ -56,7 +56,7 @@ async fn list_with_claims(stage: &dyn Stage) -> Listing {
         claims: true,
         ..ListWish::default()
     };
-    stage.cluster().list(options).await.expect("a listing")
+    stage.cluster().list(options).await.expect("a list")
 }
 
 pub(super) async fn created_claim_is_listed_with_its_fields(stage: &dyn Stage) {
@@ -135,7 +135,7 @@ pub(super) async fn foreign_claim_is_not_deleted(stage: &dyn Stage) {
     stage.create_claim(&claim(1, "other").to_string()).await;
     assert_eq!(delete_claim(stage, 1).await, Outcome::Absent);
     let taken = create_claim(stage, &claim(1, FLEET)).await;
-    assert_eq!(taken, Outcome::Exists(None), "it is still there");
+    assert_eq!(taken, Outcome::Exists(None), "the claim must still exist");
 }
 
 pub(super) async fn terminating_claim_is_not_reused(stage: &dyn Stage) {

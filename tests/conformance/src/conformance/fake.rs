@@ -31,7 +31,7 @@ impl FakeStage {
     /// Panics if the directory is unusable.
     #[must_use]
     pub fn of_processes(state: &Path) -> Self {
-        let machine = ProcessCluster::cordoned(state, FLEET).expect("a folder");
+        let machine = ProcessCluster::cordoned(state, FLEET).expect("a usable state directory");
         Self {
             cluster: machine.store().clone(),
             cluster_for: Box::new(move |fleet| Arc::new(machine.for_fleet(fleet))),

@@ -67,7 +67,7 @@ pub(super) fn expect_done(outcome: &Outcome) -> (Uid, Revision) {
             revision: Some(revision),
             uid: Some(uid),
         } => (uid.clone(), *revision),
-        other => panic!("not done: {other:?}"),
+        other => panic!("expected Done, got {other:?}"),
     }
 }
 
@@ -98,7 +98,7 @@ pub(super) async fn list(stage: &dyn Stage) -> Listing {
         .cluster()
         .list(ListWish::default())
         .await
-        .expect("a listing")
+        .expect("a list")
 }
 
 pub(super) fn names(listing: &Listing) -> Vec<String> {
@@ -153,7 +153,7 @@ impl Watch {
         async move {
             match self.next().await {
                 WatchEvent::Seen(view) => view,
-                other => panic!("{caller}: not seen: {other:?}"),
+                other => panic!("{caller}: expected Seen, got {other:?}"),
             }
         }
     }
@@ -164,7 +164,7 @@ impl Watch {
         async move {
             match self.next().await {
                 WatchEvent::Left(view) => view,
-                other => panic!("{caller}: not left: {other:?}"),
+                other => panic!("{caller}: expected Left, got {other:?}"),
             }
         }
     }

@@ -40,7 +40,7 @@ pub(super) async fn only_the_fleets_own_pods_are_listed(stage: &dyn Stage) {
         .cluster_of("other")
         .list(ListWish::default())
         .await
-        .expect("a listing");
+        .expect("a list");
     assert_eq!(names(&others), ["other-exec-1-1"]);
 }
 
@@ -56,7 +56,7 @@ pub(super) async fn finished_pods_are_listed_only_with_all(stage: &dyn Stage) {
             ..ListWish::default()
         })
         .await
-        .expect("a listing");
+        .expect("a list");
     assert_eq!(names(&all), [name(1), name(2)]);
     let marked = all
         .pods

@@ -39,7 +39,7 @@ pub(super) async fn requests_to_unreachable_server_are_not_sent(stage: &dyn Stag
     assert_eq!(
         sent(&cluster.calls()),
         sent(&before),
-        "what is not sent is not counted"
+        "requests that were not sent must not be counted"
     );
     stage.reachable(true).await;
     assert_eq!(names(&list(stage).await), [name(1)]);

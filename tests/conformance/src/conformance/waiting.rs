@@ -10,7 +10,10 @@ const GATED: &str = "queued behind a scheduling gate";
 /// The message is available once the pod has been listed.
 async fn pending_reason(stage: &dyn Stage) -> (bool, String) {
     list(stage).await;
-    let pending = stage.cluster().waits_for(&name(1)).expect("it waits");
+    let pending = stage
+        .cluster()
+        .waits_for(&name(1))
+        .expect("the pod is pending");
     (pending.unscheduled, pending.says)
 }
 

@@ -54,7 +54,7 @@ const SCRIPTS: &[(&str, Script)] = &[
     ("container-restarts", |world, pod| {
         advance(world, 20);
         let restarted = world.restart_container(pod, &Exit::with_code(42), Span::seconds(1));
-        restarted.expect("it is there");
+        restarted.expect("the pod exists");
         run_then_exit(world, pod, Exit::with_code(0));
     }),
     ("delete-and-fails", |world, pod| {
@@ -91,7 +91,7 @@ const SCRIPTS: &[(&str, Script)] = &[
     }),
     ("disk-pressure", |world, pod| {
         advance(world, 20);
-        world.evict_by_kubelet(pod).expect("it is there");
+        world.evict_by_kubelet(pod).expect("the pod exists");
     }),
     ("drained", |world, pod| {
         disrupt(world, pod, Disruption::Eviction)
@@ -120,7 +120,7 @@ const SCRIPTS: &[(&str, Script)] = &[
             finalizers: Some(Vec::new()),
             ..Patch::default()
         };
-        world.api("test").patch(pod, &none).expect("it is there");
+        world.api("test").patch(pod, &none).expect("the pod exists");
     }),
     ("gated", |world, pod| {
         advance(world, 20);
@@ -163,7 +163,7 @@ const SCRIPTS: &[(&str, Script)] = &[
     }),
     ("memory-pressure", |world, pod| {
         advance(world, 20);
-        world.evict_by_kubelet(pod).expect("it is there");
+        world.evict_by_kubelet(pod).expect("the pod exists");
     }),
     ("never-ready", |world, _| world.set_never_ready(true)),
     ("no-longer-wanted", |world, pod| {
@@ -243,12 +243,12 @@ const SCRIPTS: &[(&str, Script)] = &[
     ("rejected-by-affinity", |world, pod| {
         world.set_rejection(Some(Rejection::NodeAffinity), None);
         let bound = world.api("test").bind(pod, "node-1");
-        bound.expect("it is there");
+        bound.expect("the pod exists");
     }),
     ("rejected-by-node", |world, pod| {
         world.set_rejection(Some(Rejection::OutOfCpu), None);
         let bound = world.api("test").bind(pod, "node-1");
-        bound.expect("it is there");
+        bound.expect("the pod exists");
     }),
     ("resize-deferred", |world, pod| {
         advance(world, 20);
@@ -257,7 +257,7 @@ const SCRIPTS: &[(&str, Script)] = &[
         let spec = json!({"containers": [container], "restartPolicy": "Never"});
         let filler = json!({"metadata": {"name": "filler"}, "spec": spec});
         let created = world.create_as_stranger(&filler.to_string());
-        created.expect("there is room");
+        created.expect("the filler pod is created");
         advance(world, 20);
         resize(world, pod, 40 << 30);
         advance(world, 20);
@@ -300,7 +300,7 @@ fn advance(world: &mut World, seconds: u64) {
 /// Lets the pod run for a while, then exits a container.
 fn run_then_exit(world: &mut World, pod: &str, exit: Exit) {
     advance(world, 20);
-    world.end_container(pod, &exit).expect("it is there");
+    world.end_container(pod, &exit).expect("the pod exists");
 }
 
 /// Lets the pod run for a while, then terminates it like the `nth` example of the termination kind
@@ -308,14 +308,14 @@ fn run_then_exit(world: &mut World, pod: &str, exit: Exit) {
 fn run_then_terminate_as(world: &mut World, pod: &str, end: &str, nth: usize) {
     advance(world, 20);
     let row = TABLE.iter().find(|row| row.name == end);
-    let example = &row.expect("an end").examples[nth];
-    world.end_as(pod, example).expect("it is there");
+    let example = &row.expect("a known termination kind").examples[nth];
+    world.end_as(pod, example).expect("the pod exists");
 }
 
 /// Terminates the pod with the termination kind `end` while its containers are being created.
 fn fail_start_as(world: &mut World, pod: &str, end: &str) {
     let has_containers = |world: &World| {
-        let pod = world.pod(pod).expect("it is there");
+        let pod = world.pod(pod).expect("the pod exists");
         !pod.status.container_statuses.is_empty()
     };
     while !has_containers(world) {
@@ -323,8 +323,8 @@ fn fail_start_as(world: &mut World, pod: &str, end: &str) {
         world.advance(now.after(Span(10)));
     }
     let row = TABLE.iter().find(|row| row.name == end);
-    let example = &row.expect("an end").examples[0];
-    world.end_as(pod, example).expect("it is there");
+    let example = &row.expect("a known termination kind").examples[0];
+    world.end_as(pod, example).expect("the pod exists");
 }
 
 fn in_sidecar(exit: Exit) -> Exit {
@@ -340,17 +340,21 @@ fn delete(world: &mut World, pod: &str, grace: Option<u32>) {
     world
         .api("test")
         .delete(pod, &options)
-        .expect("it is there");
+        .expect("the pod exists");
 }
 
 fn disrupt(world: &mut World, pod: &str, disruption: Disruption) {
     advance(world, 20);
-    world.disrupt(pod, disruption).expect("it is there");
+    world.disrupt(pod, disruption).expect("the pod exists");
 }
 
 fn node_of(world: &World, pod: &str) -> Name {
-    let pod = world.pod(pod).expect("it is there");
-    pod.spec.node_name.as_deref().expect("it has one").into()
+    let pod = world.pod(pod).expect("the pod exists");
+    pod.spec
+        .node_name
+        .as_deref()
+        .expect("the pod has a node")
+        .into()
 }
 
 fn resize(world: &mut World, pod: &str, memory: u64) {
@@ -360,7 +364,10 @@ fn resize(world: &mut World, pod: &str, memory: u64) {
         request: memory,
         limit: memory,
     };
-    world.api("test").resize(pod, &resize).expect("it is there");
+    world
+        .api("test")
+        .resize(pod, &resize)
+        .expect("the pod exists");
 }
 
 /// Returns the exit code with which the trace's containers exit when they are stopped.
@@ -422,7 +429,7 @@ fn fake_reproduces_the_recorded_traces() {
         let has_script = SCRIPTS.iter().any(|(item, _)| item == name);
         assert!(
             has_script != UNSUPPORTED.contains(&&**name),
-            "{name} is in both lists, or in none"
+            "{name} must be in exactly one of the two lists"
         );
     }
     let mut mismatches = Vec::new();
@@ -430,7 +437,7 @@ fn fake_reproduces_the_recorded_traces() {
         let (_, trace) = recorded
             .iter()
             .find(|(item, _)| item == name)
-            .expect("it was recorded");
+            .expect("a recorded trace");
         let real = dedup_states(
             trace
                 .steps

@@ -125,13 +125,13 @@ impl Driver {
     fn start(state: &Path) -> Self {
         let runtime = Runtime::new().expect("a runtime");
         let startup = async {
-            let cluster = ProcessCluster::open(state, FLEET).expect("a folder");
+            let cluster = ProcessCluster::open(state, FLEET).expect("a usable state directory");
             // The previous driver may still be shutting down.
             while cluster.kept_by().is_some() {
                 tokio::time::sleep(Duration::from_millis(10)).await;
             }
             let listing = cluster.list(ListWish::default()).await;
-            (cluster, listing.expect("an answer").revision.0.get())
+            (cluster, listing.expect("a list").revision.0.get())
         };
         let (cluster, since) = runtime.block_on(startup);
         Self {
@@ -225,7 +225,7 @@ fn run_on_process(name: &str, trace: &PodTrace) -> Option<PodTrace> {
     if script.windows(2).any(deletes_without_driver) {
         return None;
     }
-    let state = tempfile::tempdir().expect("a folder");
+    let state = tempfile::tempdir().expect("a temporary directory");
     let state = state.path();
     let pod = id().pod_name(FLEET);
     let (mut driver, mut steps) = (Some(Driver::start(state)), Vec::new());
@@ -260,7 +260,7 @@ fn run_on_process(name: &str, trace: &PodTrace) -> Option<PodTrace> {
                 steps.extend(driver.take().into_iter().flat_map(Driver::stop))
             }
             (ScriptCommand::StartDriver, _) => driver = Some(Driver::start(state)),
-            (_, None) => panic!("{name}: no driver is there"),
+            (_, None) => panic!("{name}: no driver is running"),
         }
     }
     steps.extend(driver.into_iter().flat_map(Driver::stop));

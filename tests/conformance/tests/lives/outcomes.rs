@@ -135,7 +135,7 @@ impl Reader {
                     false => WatchEvent::Seen(pod),
                 },
             },
-            (None, None) => panic!("neither a listing nor a watch is wanted"),
+            (None, None) => panic!("the controller has requested neither a list nor a watch"),
         };
         self.handle(input);
         let class = self.class();
@@ -166,7 +166,7 @@ fn pod_view(trace: &PodTrace, nth: usize, step: &Step) -> PodView {
     ];
     let fleet_labels = fleet_labels.map(|(key, value)| (key.to_owned(), value));
     pod.metadata.labels = std::sync::Arc::new(fleet_labels.into());
-    view(&pod, FLEET, TIMESTAMP.parse().expect("a moment")).expect("a view")
+    view(&pod, FLEET, TIMESTAMP.parse().expect("a timestamp")).expect("a view")
 }
 
 /// Returns the table row for a trace.
@@ -201,7 +201,7 @@ fn replay(trace: &PodTrace) -> (Vec<String>, Reader) {
             Some(ContainerView::Running) | None => String::new(),
         };
         let class = match reader.observe(view, step.gone) {
-            Some(class) => json!(class).as_str().expect("a word").to_owned(),
+            Some(class) => json!(class).as_str().expect("a string").to_owned(),
             None => "gone".to_owned(),
         };
         let state = match (&*class, &*main) {
@@ -306,7 +306,7 @@ fn tables_match_the_library() {
         let path = path.display();
         assert!(
             stored == table,
-            "{path}, now otherwise:\n{}",
+            "{path} is out of date; new lines:\n{}",
             changed.join("\n")
         );
     }
@@ -339,7 +339,7 @@ fn every_pod_that_never_runs_has_an_explanation() {
 }
 
 #[test]
-#[ignore = "writes the tables anew"]
+#[ignore = "regenerates the tables"]
 fn keep() {
     for (path, table) in tables() {
         std::fs::write(path, table).expect("written");
