@@ -10,11 +10,11 @@
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
-    <!-- The oldest one: what is compiled against it runs on all of Spark 4. -->
+    <!-- The oldest supported version, so that the jar runs on every Spark 4 release. -->
     <spark.version>4.0.2</spark.version>
   </properties>
 
-  <!-- All of these are in Spark's own jars folder. Only what the compiler looks at is fetched. -->
+  <!-- Spark provides all of these in its jars directory. Only the artifacts needed to compile are fetched. -->
   <dependencies>
     <dependency>
       <groupId>org.apache.spark</groupId>

@@ -1,12 +1,12 @@
-# Scheduler, executors and client are the same program, so one image does for all:
+# The scheduler, the executors and the client are one binary, so they share one image:
 #
-#   docker build -t registry.example/ballista:1 -f examples/ballista/Dockerfile FOLDER
+#   docker build -t registry.example/ballista:1 -f examples/ballista/Dockerfile DIR
 #
-# FOLDER has the program, as `ballista`, and the folder `tables`, which a query has made below `--folder`.
+# DIR must contain the binary, named `ballista`, and the `tables` directory that a query generates under `--folder`.
 FROM debian:bookworm-slim
 COPY ballista /
 COPY tables /data/tables
 USER 1000
-# Shuffle files are below the folder that an executor begins in.
+# Executors write shuffle files under their working directory.
 WORKDIR /tmp
 ENTRYPOINT ["/ballista", "--folder", "/data"]

@@ -1,4 +1,4 @@
-"""The ten words that are most frequent in a text: an ordinary Spark program, which knows nothing of where it runs."""
+"""Prints the ten most frequent words in a text. This is an ordinary Spark application with nothing specific to Evenkeel."""
 
 import sys
 

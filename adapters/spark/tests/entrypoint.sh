@@ -1,5 +1,6 @@
 #!/bin/bash
-# Does with an executor's variables what the entry point of Spark's images does, and runs everything else as it is.
+# Starts an executor from its environment variables like the entry point of Spark's images. Runs other commands
+# unchanged.
 [[ ${1-} == executor ]] || exec "$@"
 mapfile -t options < <(env | grep '^SPARK_JAVA_OPT_' | sort -t_ -k4 -n | cut -d= -f2-)
 exec java "${options[@]}" "-Xms$SPARK_EXECUTOR_MEMORY" "-Xmx$SPARK_EXECUTOR_MEMORY" -cp "$SPARK_HOME/jars/*" \

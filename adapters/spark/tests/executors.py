@@ -1,15 +1,15 @@
-"""Asks Spark for executors in each way that it has, and says what came of it."""
+"""Requests and removes executors through each of Spark's APIs, and prints one line per passed check."""
 
 import time
 from pathlib import Path
 
-from helpers import until
+from helpers import wait_until
 from py4j.protocol import Py4JJavaError
 from pyspark.resource import ExecutorResourceRequests, ResourceProfileBuilder, TaskResourceRequests
 from pyspark.sql import SparkSession
 
 
-def begin(**settings):
+def start_session(**settings):
     builder = SparkSession.builder.appName("executors")
     for key, value in settings.items():
         builder = builder.config("spark." + key.replace("_", "."), value)
@@ -17,22 +17,22 @@ def begin(**settings):
 
 
 def executors(sc):
-    every = sc._jsc.sc().statusStore().executorList(True)
-    every = [every.apply(at) for at in range(every.size())]
-    return sorted(int(row.id()) for row in every if row.id() != "driver")
+    summaries = sc._jsc.sc().statusStore().executorList(True)
+    summaries = [summaries.apply(index) for index in range(summaries.size())]
+    return sorted(int(row.id()) for row in summaries if row.id() != "driver")
 
 
 def wait_for(sc, count):
-    until = time.time() + 60
+    deadline = time.time() + 60
     while len(executors(sc)) != count:
-        assert time.time() < until, f"there are executors {executors(sc)}, not {count}"
+        assert time.time() < deadline, f"expected {count} executors, found {executors(sc)}"
         time.sleep(0.1)
     time.sleep(1)
-    assert len(executors(sc)) == count, f"it did not stay at {count}: {executors(sc)}"
+    assert len(executors(sc)) == count, f"the executor count did not stay at {count}: {executors(sc)}"
     return executors(sc)
 
 
-spark = begin(executor_instances=1)
+spark = start_session(executor_instances=1)
 sc = spark.sparkContext
 scala = sc._jsc.sc()
 first = wait_for(sc, 1)
@@ -43,12 +43,12 @@ assert wait_for(sc, 1) == two[1:]
 assert scala.killAndReplaceExecutor(str(two[1]))
 time.sleep(1)
 third = wait_for(sc, 1)
-assert third[0] > two[1], f"{third} follows {two}"
-print("asked for and killed")
+assert third[0] > two[1], f"the replacement {third} should have a higher id than {two}"
+print("executors were requested and killed")
 spark.stop()
 
 options = Path("options").absolute()
-spark = begin(
+spark = start_session(
     executor_extraJavaOptions=f"@{options}", executor_instances=0, dynamicAllocation_enabled="true", dynamicAllocation_maxExecutors=2,
     dynamicAllocation_executorIdleTimeout="2s", dynamicAllocation_shuffleTracking_timeout="2s",
 )  # fmt: skip
@@ -56,35 +56,35 @@ sc = spark.sparkContext
 wait_for(sc, 0)
 
 
-def work():
-    """Whether there are executors for it; else why not."""
+def try_job():
+    """Runs a job. Returns False if it is aborted because executors cannot start."""
     try:
         return sc.range(0, 1000, numSlices=8).map(lambda i: time.sleep(0.002) or i).sum() == 499500
-    except Py4JJavaError as why:
-        assert "Executors can't start: " in str(why), why
+    except Py4JJavaError as error:
+        assert "Executors can't start: " in str(error), error
         return False
 
 
-assert not work(), "they have no options"
+assert not try_job(), "executors should not start without their options file"
 options.touch()
-until(work)
-print("came when they could")
+wait_until(try_job)
+print("executors started once the options file existed")
 assert executors(sc)
 wait_for(sc, 0)
-print("came with the work, and went with it")
+print("executors scaled up and down with the load")
 
-more = ExecutorResourceRequests().cores(1).memory("700m")
-profile = ResourceProfileBuilder().require(more).require(TaskResourceRequests().cpus(1)).build
-
-
-def heap(_):
-    """The option of the executor, which is above this worker."""
-    process = "self"
-    while "-Xmx" not in (words := open(f"/proc/{process}/cmdline").read()):
-        process = open(f"/proc/{process}/stat").read().rsplit(")", 1)[1].split()[1]
-    return [word for word in words.split("\0") if word.startswith("-Xmx")]
+requests = ExecutorResourceRequests().cores(1).memory("700m")
+profile = ResourceProfileBuilder().require(requests).require(TaskResourceRequests().cpus(1)).build
 
 
-assert sc.range(0, 1, numSlices=1).withResources(profile).map(heap).collect() == [["-Xmx700m"]]
-print("had the memory of their profile")
+def heap_options(_):
+    """Returns the -Xmx options of the executor JVM, which is an ancestor of this Python worker."""
+    pid = "self"
+    while "-Xmx" not in (cmdline := open(f"/proc/{pid}/cmdline").read()):
+        pid = open(f"/proc/{pid}/stat").read().rsplit(")", 1)[1].split()[1]
+    return [arg for arg in cmdline.split("\0") if arg.startswith("-Xmx")]
+
+
+assert sc.range(0, 1, numSlices=1).withResources(profile).map(heap_options).collect() == [["-Xmx700m"]]
+print("executors had the memory of their profile")
 spark.stop()

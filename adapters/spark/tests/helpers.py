@@ -1,4 +1,4 @@
-"""What the programs here ask of Spark, of Evenkeel and of this machine."""
+"""Helpers with which the test applications query Spark, Evenkeel and the local processes."""
 
 import json
 import os
@@ -11,28 +11,28 @@ from pathlib import Path
 from pyspark.sql import SparkSession
 
 
-def begin(**settings):
+def start_context(**settings):
     builder = SparkSession.builder.appName("test")
     for key, value in settings.items():
         builder = builder.config("spark." + key.replace("_", "."), value)
     return builder.getOrCreate().sparkContext
 
 
-def until(what):
-    end = time.time() + 150  # machines may have much to do
-    while not (found := what()):
-        assert time.time() < end, "that never came"
+def wait_until(condition):
+    deadline = time.time() + 150  # generous, because the machine may be under load
+    while not (found := condition()):
+        assert time.time() < deadline, "timed out waiting for the condition"
         time.sleep(0.1)
     return found
 
 
 def get(url):
-    with urllib.request.urlopen(url) as answer:
-        return answer.read().decode()
+    with urllib.request.urlopen(url) as response:
+        return response.read().decode()
 
 
 def executors(sc):
-    """What Spark's UI says of them, by their ids."""
+    """Returns the executors that the Spark UI's REST API lists, keyed by id."""
     rows = json.loads(get(f"{sc.uiWebUrl}/api/v1/applications/{sc.applicationId}/allexecutors"))
     return {row["id"]: row for row in rows if row["id"] != "driver"}
 
@@ -41,8 +41,11 @@ def active(sc):
     return sorted((id for id, row in executors(sc).items() if row["isActive"]), key=int)
 
 
-def hold(sc, tasks):
-    """Begins a job, and returns when each executor has a task of it. They end when the function returned is called, which gives their sum."""
+def start_blocked_job(sc, tasks):
+    """Starts a job whose tasks block, and waits until every executor runs one of them.
+
+    Returns a function that unblocks the tasks and returns the job's result.
+    """
     gate, sums = Path(f"gate-{uuid.uuid4()}").absolute(), []
 
     def wait(number):
@@ -52,30 +55,30 @@ def hold(sc, tasks):
 
     job = threading.Thread(target=lambda: sums.append(sc.range(0, tasks, numSlices=tasks).map(wait).sum()), daemon=True)
     job.start()
-    until(lambda: all(sc._jsc.sc().taskScheduler().isExecutorBusy(id) for id in active(sc)))
+    wait_until(lambda: all(sc._jsc.sc().taskScheduler().isExecutorBusy(id) for id in active(sc)))
 
-    def end():
+    def finish():
         gate.touch()
         job.join()
-        assert sums, "the job has failed"
+        assert sums, "the job failed"
         return sums[0]
 
-    return end
+    return finish
 
 
 def release(sc, id):
-    """Has Evenkeel let that executor go, and returns when Spark has heard of it."""
-    tell(sc, f"/v1/executors/{id}/release")
-    until(lambda: sc._jsc.sc().schedulerBackend().executorsPendingDecommission().contains(id))
+    """Asks Evenkeel to release the executor, and waits until Spark starts to decommission it."""
+    post(sc, f"/v1/executors/{id}/release")
+    wait_until(lambda: sc._jsc.sc().schedulerBackend().executorsPendingDecommission().contains(id))
 
 
-def tell(sc, path, body=None):
-    """Tells Evenkeel something, as an operator would."""
+def post(sc, path, body=None):
+    """Sends a POST request to the control API, as an operator would."""
     request(sc, path, json.dumps(body).encode() if body else b"")
 
 
-def ask(sc, path):
-    """Asks Evenkeel something."""
+def get_json(sc, path):
+    """Sends a GET request to the control API and returns the parsed response."""
     return json.loads(request(sc, path))
 
 
@@ -83,32 +86,32 @@ def request(sc, path, data=None):
     token = Path(sc.getConf().get("spark.evenkeel.token.file")).read_text()
     url = sc.getConf().get("spark.evenkeel.url") + path
     headers = {"Authorization": f"Bearer {token}", "Content-Type": "application/json"}
-    with urllib.request.urlopen(urllib.request.Request(url, data, headers)) as answer:
-        return answer.read().decode()
+    with urllib.request.urlopen(urllib.request.Request(url, data, headers)) as response:
+        return response.read().decode()
 
 
-def file(sc):
-    """The fleet file, as the plug-in has written it when it started Evenkeel last."""
+def fleet_file(sc):
+    """Returns the fleet file that the plugin wrote when it last started Evenkeel."""
     return json.loads(Path(sc.getConf().get("spark.evenkeel.token.file")).with_name("fleet.json").read_text())
 
 
-def process(sc, id):
-    """The process of that executor."""
-    return find("java", f"--executor-id\0{id}", f"--app-id\0{sc.applicationId}")
+def executor_pid(sc, id):
+    """Returns the PID of the executor, or None."""
+    return find_process("java", f"--executor-id\0{id}", f"--app-id\0{sc.applicationId}")
 
 
-def evenkeel(sc):
-    """The process of the command."""
-    return find("evenkeel", sc.getConf().get("spark.evenkeel.token.file"))
+def evenkeel_pid(sc):
+    """Returns the PID of the evenkeel process, or None."""
+    return find_process("evenkeel", sc.getConf().get("spark.evenkeel.token.file"))
 
 
-def find(program, *words):
-    """The process of that program with all these words."""
+def find_process(program, *args):
+    """Returns the PID of a process that runs the program with all these arguments, or None."""
     for file in Path("/proc").glob("[0-9]*/cmdline"):
         try:
-            line = file.read_text(errors="replace")
+            cmdline = file.read_text(errors="replace")
         except OSError:
-            continue  # it has ended
-        if Path(line.split("\0")[0]).name.startswith(program) and all(f"\0{word}\0" in line for word in words):
+            continue  # the process has exited
+        if Path(cmdline.split("\0")[0]).name.startswith(program) and all(f"\0{arg}\0" in cmdline for arg in args):
             return int(file.parent.name)
     return None

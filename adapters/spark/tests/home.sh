@@ -1,5 +1,5 @@
 #!/bin/sh
-# home.sh VERSION FOLDER: lays PySpark out there as `pip install` does, without the minute that it takes to make a wheel.
+# home.sh VERSION DIR: unpacks PySpark into DIR with the layout of `pip install`, but skips the minute-long wheel build.
 set -eu
 version=$1 home=$2
 [ ! -e "$home/done" ] || exit 0

@@ -1,7 +1,7 @@
-"""A pool of Spark's executors on this machine; and as a program, how soon they work beside cold ones, all in one run.
+"""Runs a local pool of Spark executors. As a script, compares the startup time of pooled and cold executors in one run.
 
-`spark-submit --master local --jars JAR pool.py ROUNDS JAR`, with the command evenkeel on PATH. The first round doesn't count: the driver's own
-Java loads its classes then, and keeps them for cold executors.
+Usage: `spark-submit --master local --jars JAR pool.py ROUNDS JAR`, with evenkeel on PATH. An extra first round is
+discarded: it warms up the driver's JVM and creates the class archive for cold executors.
 """
 
 import contextlib
@@ -20,56 +20,56 @@ EXECUTORS = 4
 
 @contextlib.contextmanager
 def pool(command, jar, size):
-    """Runs one. Its name, and a function that waits until that many executors wait there, and gives their ids."""
+    """Runs a pool. Yields its name and a function that waits for `size` idle executors and returns their ids."""
     name = f"warm-{uuid.uuid4().hex[:8]}"
     submit = [f"{os.environ['SPARK_HOME']}/bin/spark-submit", "--driver-memory", "1g", str(Path(jar).absolute()), "wave"]
     group = {"target": size, "pool": True, "command": submit, "own_folder": True, "inherit_env": ["SPARK_HOME", "JAVA_HOME"]}
     group["env"] = {"PYSPARK_PYTHON": sys.executable}
 
-    def waiting():
-        end = time.monotonic() + 300
+    def wait_for_idle():
+        deadline = time.monotonic() + 300
         while True:
             status = subprocess.run([command, "status", name, "--executors", "--format", "json"], capture_output=True, check=False)
             executors = json.loads(status.stdout or "{}").get("executors", [])
-            ids = [it["id"] for it in executors if it["registered"] and it["counting"] and "hired_by" not in it]
+            ids = [executor["id"] for executor in executors if executor["registered"] and executor["counting"] and "hired_by" not in executor]
             if len(ids) == size:
                 return ids
-            assert time.monotonic() < end, status
+            assert time.monotonic() < deadline, status
             time.sleep(0.3)
 
-    with tempfile.TemporaryDirectory() as folder:
-        Path(folder, "pool.json").write_text(json.dumps({"fleet": name, "cluster": "process", "groups": {"spark": group}}))
-        words = [command, "run", "pool.json", "--state", "state", "--with-parent"]
-        with subprocess.Popen(words, cwd=folder, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL):
-            yield name, waiting
+    with tempfile.TemporaryDirectory() as directory:
+        Path(directory, "pool.json").write_text(json.dumps({"fleet": name, "cluster": "process", "groups": {"spark": group}}))
+        args = [command, "run", "pool.json", "--state", "state", "--with-parent"]
+        with subprocess.Popen(args, cwd=directory, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL):
+            yield name, wait_for_idle
 
 
 def measure(master):
-    """The seconds from the request until the first task of Python's is done, and until one is on each executor."""
+    """Returns the seconds from the request until the first Python task finishes, and until one has finished on every executor."""
     from pyspark import SparkConf, SparkContext
 
     conf = SparkConf().setMaster(master).set("spark.executor.instances", 0).set("spark.executor.cores", 1)
     sc = SparkContext(conf=conf.set("spark.scheduler.minRegisteredResourcesRatio", 0).set("spark.ui.enabled", "false"))
-    began = time.monotonic()
+    start = time.monotonic()
     sc._jsc.sc().requestExecutors(EXECUTORS)
     sc.parallelize([1], 1).map(abs).collect()
-    first = time.monotonic() - began
+    first = time.monotonic() - start
     while sc._jsc.sc().getExecutorIds().size() < EXECUTORS:
         time.sleep(0.02)
     sc.parallelize(range(EXECUTORS), EXECUTORS).map(abs).collect()
-    each = time.monotonic() - began
+    all_executors = time.monotonic() - start
     sc.stop()
-    return first, each
+    return first, all_executors
 
 
 if __name__ == "__main__":
-    with pool("evenkeel", sys.argv[2], EXECUTORS) as (name, waiting):
-        took = {"process": [], f"pool/{name}": []}
+    with pool("evenkeel", sys.argv[2], EXECUTORS) as (name, wait_for_idle):
+        durations = {"process": [], f"pool/{name}": []}
         for _ in range(int(sys.argv[1]) + 1):
-            for place, times in took.items():
-                waiting()
-                times.append(measure(f"spark+evenkeel://{place}"))
-                print(place, *(f"{it:.2f}" for it in times[-1]), flush=True)
-    for nth, what in enumerate(("the first task", "a task on each")):
-        cold, warm = (statistics.median(it[nth] for it in times[1:]) for times in took.values())
-        print(f"{what}: cold {cold:.2f} s, warm {warm:.2f} s: {cold / warm:.1f} times as fast")
+            for location, times in durations.items():
+                wait_for_idle()
+                times.append(measure(f"spark+evenkeel://{location}"))
+                print(location, *(f"{sample:.2f}" for sample in times[-1]), flush=True)
+    for index, label in enumerate(("the first task", "a task on each")):
+        cold, warm = (statistics.median(sample[index] for sample in times[1:]) for times in durations.values())
+        print(f"{label}: cold {cold:.2f} s, warm {warm:.2f} s: {cold / warm:.1f} times as fast")

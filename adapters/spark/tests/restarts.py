@@ -1,35 +1,35 @@
-"""Evenkeel is killed beside a program, and ended: what was asked of it before, and meanwhile, still comes."""
+"""Kills Evenkeel and checks that requests made before and during its restart take effect. Then shuts down the fleet."""
 
 import os
 import signal
 import time
 
-from helpers import active, begin, evenkeel, hold, process, release, tell, until
+from helpers import active, evenkeel_pid, executor_pid, post, release, start_blocked_job, start_context, wait_until
 
-sc = begin(executor_instances=2, ui_enabled="true", ui_port=0)
-until(lambda: len(active(sc)) == 2)
+sc = start_context(executor_instances=2, ui_enabled="true", ui_port=0)
+wait_until(lambda: len(active(sc)) == 2)
 first, second = active(sc)
 
-end = hold(sc, 2)
+finish = start_blocked_job(sc, 2)
 release(sc, first)
-before = evenkeel(sc)
+before = evenkeel_pid(sc)
 os.kill(before, signal.SIGKILL)
-until(lambda: evenkeel(sc) not in (None, before))
-assert end() == 1
-until(lambda: first not in active(sc) and len(active(sc)) == 2 and not process(sc, first))
-print("released the executor that was to go before")
+wait_until(lambda: evenkeel_pid(sc) not in (None, before))
+assert finish() == 1
+wait_until(lambda: first not in active(sc) and len(active(sc)) == 2 and not executor_pid(sc, first))
+print("a release requested before the restart took effect")
 
-os.kill(evenkeel(sc), signal.SIGKILL)
+os.kill(evenkeel_pid(sc), signal.SIGKILL)
 assert sc._jsc.sc().killExecutor(second)
-until(lambda: not process(sc, second) and len(active(sc)) == 1)
-print("killed the one that was to go meanwhile")
+wait_until(lambda: not executor_pid(sc, second) and len(active(sc)) == 1)
+print("a kill requested during the restart took effect")
 
-tell(sc, "/v1/fleet/shutdown", {"executors": "delete"})
+post(sc, "/v1/fleet/shutdown", {"executors": "delete"})
 try:
     sc.range(0, 10, numSlices=2).map(lambda i: time.sleep(1) or i).sum()
-    raise SystemExit("there are executors")
-except Exception as why:
-    assert "The fleet was ended (asked over HTTP)" in str(why), why
-assert not evenkeel(sc)
-print("ended the jobs with the fleet")
+    raise SystemExit("the job succeeded although the fleet was shut down")
+except Exception as error:
+    assert "The fleet was shut down (asked over HTTP)" in str(error), error
+assert not evenkeel_pid(sc)
+print("shutting down the fleet aborted the job")
 sc.stop()

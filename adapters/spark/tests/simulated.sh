@@ -1,8 +1,9 @@
 #!/bin/sh
-# The command evenkeel, with a simulated cluster in place of pods or processes: what is asked of it can be seen, and nothing runs.
-for word; do
+# Runs evenkeel with a simulated cluster instead of pods or processes, so that tests can inspect its configuration
+# without running executors.
+for arg; do
   shift
-  case $word in kube | process) word=fake ;; esac
-  set -- "$@" "$word"
+  case $arg in kube | process) arg=fake ;; esac
+  set -- "$@" "$arg"
 done
 exec "$EVENKEEL_BIN" "$@"

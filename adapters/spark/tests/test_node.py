@@ -1,6 +1,6 @@
-"""Spark's own examples in real pods, whose executors are killed at random: `tests/node/up.sh python3 -m unittest test_node`.
+"""Runs Spark's examples in real pods and kills executors at random: `tests/node/up.sh python3 -m unittest test_node`.
 
-It needs SPARK_HOME and EVENKEEL_BIN, and what tests/node needs.
+Requires SPARK_HOME, EVENKEEL_BIN, and the prerequisites of tests/node.
 """
 
 import json
@@ -25,26 +25,26 @@ TEMPLATE = {
 }
 
 
-def kubectl(*words, given=None):
-    done = subprocess.run(["kubectl", "-n", NAMESPACE, *words], input=given, capture_output=True, text=True)
-    assert done.returncode == 0, done.stderr
-    return done.stdout
+def kubectl(*args, stdin=None):
+    result = subprocess.run(["kubectl", "-n", NAMESPACE, *args], input=stdin, capture_output=True, text=True)
+    assert result.returncode == 0, result.stderr
+    return result.stdout
 
 
 def pods(selector=""):
     return json.loads(kubectl("get", "pods", "-o", "json", *(["-l", selector] if selector else [])))["items"]
 
 
-def until(what, seconds=200):
-    end = time.monotonic() + seconds
-    while not (found := what()):
-        assert time.monotonic() < end, "that never came:\n" + kubectl("get", "pods", "-o", "wide")
+def wait_until(condition, seconds=200):
+    deadline = time.monotonic() + seconds
+    while not (found := condition()):
+        assert time.monotonic() < deadline, "timed out waiting for the condition:\n" + kubectl("get", "pods", "-o", "wide")
         time.sleep(0.2)
     return found
 
 
-def driver(name, line):
-    """A pod that runs that, as a Job would make it."""
+def driver(name, command):
+    """Returns a driver pod that runs the shell command, like the pod of a Job."""
     return {
         "apiVersion": "v1",
         "kind": "Pod",
@@ -52,18 +52,18 @@ def driver(name, line):
         "spec": {
             "serviceAccountName": "driver",
             "restartPolicy": "Never",
-            "containers": [{"name": "driver", "image": "spark:1", "args": ["bash", "-c", line]}],
+            "containers": [{"name": "driver", "image": "spark:1", "args": ["bash", "-c", command]}],
         },
     }
 
 
 def submit(example, settings):
-    words = ["spark-submit", "--master", "spark+evenkeel://kube", "--jars", "/opt/spark/evenkeel-spark.jar"]
+    args = ["spark-submit", "--master", "spark+evenkeel://kube", "--jars", "/opt/spark/evenkeel-spark.jar"]
     for key, value in settings.items():
-        words += ["--conf", f"spark.{key}={value}"]
+        args += ["--conf", f"spark.{key}={value}"]
     program, *arguments = example
-    line = " ".join([*words, f"/opt/spark/examples/{program}", *arguments]).replace("spark-submit", "/opt/spark/bin/spark-submit", 1)
-    return f"{line} 2> /tmp/log || {{ status=$?; cat /tmp/log; exit $status; }}"
+    command = " ".join([*args, f"/opt/spark/examples/{program}", *arguments]).replace("spark-submit", "/opt/spark/bin/spark-submit", 1)
+    return f"{command} 2> /tmp/log || {{ status=$?; cat /tmp/log; exit $status; }}"
 
 
 class OnANode(unittest.TestCase):
@@ -73,18 +73,18 @@ class OnANode(unittest.TestCase):
         kubectl("apply", "-f", str(HERE.parents[2] / "examples/kubernetes/driver-rights.yaml"))
         subprocess.run([HERE / "image.sh", "spark:1"], check=True)
 
-    def right(self, example):
-        """What the same example prints on the driver alone, in order."""
+    def expected_output(self, example):
+        """Returns the sorted output of the example in local mode."""
         home = Path(os.environ["SPARK_HOME"])
         path = os.pathsep.join(map(str, [home / "python", *(home / "python/lib").glob("py4j*.zip")]))
-        words = [home / "bin/spark-submit", "--master", "local[2]", "--conf", "spark.ui.enabled=false", home / "examples" / example[0]]
-        words += [word.replace("/opt/spark", str(home)) for word in example[1:]]
+        args = [home / "bin/spark-submit", "--master", "local[2]", "--conf", "spark.ui.enabled=false", home / "examples" / example[0]]
+        args += [arg.replace("/opt/spark", str(home)) for arg in example[1:]]
         env = {**os.environ, "PYTHONPATH": path, "PYSPARK_PYTHON": sys.executable, "SPARK_LOCAL_IP": "127.0.0.1"}
-        return sorted(subprocess.run(words, env=env, check=True, capture_output=True, text=True).stdout.splitlines())
+        return sorted(subprocess.run(args, env=env, check=True, capture_output=True, text=True).stdout.splitlines())
 
-    def test_examples_survive_what_happens_to_their_executors(self):
+    def test_examples_survive_executor_loss(self):
         kubectl("create", "configmap", "template", f"--from-literal=pod.yaml={json.dumps(TEMPLATE)}")
-        chance = random.Random(os.environ.get("SEED", "1"))
+        rng = random.Random(os.environ.get("SEED", "1"))
         for number, example in enumerate(EXAMPLES):
             with self.subTest(example[0]):
                 name = f"driver-{number}"
@@ -98,47 +98,48 @@ class OnANode(unittest.TestCase):
                 pod = driver(name, submit(example, settings))
                 pod["spec"]["volumes"] = [{"name": "template", "configMap": {"name": "template"}}]
                 pod["spec"]["containers"][0]["volumeMounts"] = [{"name": "template", "mountPath": "/template"}]
-                kubectl("create", "-f", "-", given=json.dumps(pod))
-                killed, uid = [], None
+                kubectl("create", "-f", "-", stdin=json.dumps(pod))
+                killed = []
                 while (phase := pods("role=driver")[number]["status"].get("phase")) not in ("Succeeded", "Failed"):
-                    time.sleep(chance.uniform(0.5, 3))
+                    time.sleep(rng.uniform(0.5, 3))
                     running = [
                         pod
                         for pod in pods("evenkeel.dev/fleet")
                         if pod["status"].get("phase") == "Running" and "deletionTimestamp" not in pod["metadata"]
                     ]
                     for pod in running:
-                        self.check(pod, name)
-                    old = [pod["metadata"]["name"] for pod in running if pod["metadata"]["name"] not in killed]
-                    # The first as soon as both are there: a short program may be over soon after.
-                    if len(old) == 2 and len(killed) < 4 and (not killed or self.works(old)):
-                        victim = chance.choice(old)
+                        self.check_pod(pod, name)
+                    candidates = [pod["metadata"]["name"] for pod in running if pod["metadata"]["name"] not in killed]
+                    # Kill the first executor as soon as both are running, because a short example may finish soon
+                    # after.
+                    if len(candidates) == 2 and len(killed) < 4 and (not killed or self.has_finished_task(candidates)):
+                        victim = rng.choice(candidates)
                         killed.append(victim)
-                        self.end(chance.choice(["killed", "deleted", "evicted"]), victim)
-                said = kubectl("logs", name)
-                self.assertEqual(phase, "Succeeded", said)
-                self.assertTrue(killed, "it was over before one could be killed")
-                self.assertEqual(sorted(said.splitlines()), self.right(example))
-                print(example[0], "was right though", len(killed), "executors were ended", flush=True)
-        until(lambda: not pods("evenkeel.dev/fleet"), 20)
+                        self.terminate(rng.choice(["killed", "deleted", "evicted"]), victim)
+                output = kubectl("logs", name)
+                self.assertEqual(phase, "Succeeded", output)
+                self.assertTrue(killed, "the example finished before an executor could be killed")
+                self.assertEqual(sorted(output.splitlines()), self.expected_output(example))
+                print(example[0], "gave the correct output although", len(killed), "executors were terminated", flush=True)
+        wait_until(lambda: not pods("evenkeel.dev/fleet"), 20)
 
-    def works(self, executors):
-        """Whether one of them has run a task."""
+    def has_finished_task(self, executors):
+        """Returns whether any of the executors has finished a task."""
         return any("Finished task" in kubectl("logs", name, "-c", "spark") for name in executors)
 
-    def end(self, how, name):
-        if how == "killed":
-            line = f"kill -9 $(processes {name} spark -n {NAMESPACE})"
-            subprocess.run(["bash", "-c", line], check=False)
-        elif how == "deleted":
+    def terminate(self, method, name):
+        if method == "killed":
+            command = f"kill -9 $(processes {name} spark -n {NAMESPACE})"
+            subprocess.run(["bash", "-c", command], check=False)
+        elif method == "deleted":
             kubectl("delete", "pod", name, "--wait=false")
         else:
             eviction = {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": name}}
             path = f"/api/v1/namespaces/{NAMESPACE}/pods/{name}/eviction"
-            kubectl("create", "--raw", path, "-f", "-", given=json.dumps(eviction))
+            kubectl("create", "--raw", path, "-f", "-", stdin=json.dumps(eviction))
 
-    def check(self, pod, driver):
-        """It is what the settings and the template say, and the driver's own."""
+    def check_pod(self, pod, driver):
+        """Checks that the pod matches the settings and the template, and is owned by the driver."""
         (owner,) = pod["metadata"]["ownerReferences"]
         self.assertEqual((owner["kind"], owner["name"]), ("Pod", driver))
         self.assertEqual(pod["metadata"]["labels"]["team"], "of-the-settings")

@@ -1,4 +1,4 @@
-"""A cluster whose webhook for pods is away: jobs wait for it. Where there is no right to make pods, they end with the reason."""
+"""Checks that jobs wait while a pod admission webhook is down, and are aborted with the reason if creating pods is forbidden."""
 
 import json
 import threading
@@ -6,23 +6,23 @@ import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
-from helpers import ask, begin, until
+from helpers import get_json, start_context, wait_until
 from py4j.protocol import Py4JJavaError
 
-REFUSALS = {
-    "away": (500, "InternalError", 'Internal error occurred: failed calling webhook "a.b": the server is not there'),
-    "not allowed": (403, "Forbidden", 'pods is forbidden: User "u" cannot create resource "pods" in API group "" in the namespace "default"'),
+REJECTIONS = {
+    "webhook down": (500, "InternalError", 'Internal error occurred: failed calling webhook "a.b": the server is not there'),
+    "forbidden": (403, "Forbidden", 'pods is forbidden: User "u" cannot create resource "pods" in API group "" in the namespace "default"'),
 }
-now = "away"
+mode = "webhook down"
 
 
 class Server(BaseHTTPRequestHandler):
-    """As much of an API server as it takes: it has no pods, keeps what else it is given, and takes no pod."""
+    """A minimal API server that has no pods, rejects every new pod, and stores all other objects."""
 
     protocol_version = "HTTP/1.1"
-    kept = {}
+    objects = {}
 
-    def answer(self, status, body):
+    def respond(self, status, body):
         data = json.dumps(body).encode()
         self.send_response(status)
         self.send_header("Content-Type", "application/json")
@@ -30,8 +30,8 @@ class Server(BaseHTTPRequestHandler):
         self.end_headers()
         self.wfile.write(data)
 
-    def refuse(self, code, reason, message):
-        self.answer(code, {"kind": "Status", "apiVersion": "v1", "status": "Failure", "code": code, "reason": reason, "message": message})
+    def reject(self, code, reason, message):
+        self.respond(code, {"kind": "Status", "apiVersion": "v1", "status": "Failure", "code": code, "reason": reason, "message": message})
 
     def do_GET(self):
         path, _, query = self.path.partition("?")
@@ -42,33 +42,33 @@ class Server(BaseHTTPRequestHandler):
             self.end_headers()
             time.sleep(600)
         elif path.endswith("/version"):
-            self.answer(200, {"major": "1", "minor": "33", "gitVersion": "v1.33.0"})
-        elif path in self.kept:
-            self.answer(200, self.kept[path])
+            self.respond(200, {"major": "1", "minor": "33", "gitVersion": "v1.33.0"})
+        elif path in self.objects:
+            self.respond(200, self.objects[path])
         elif path.rsplit("/", 1)[1] in ("pods", "events", "persistentvolumeclaims", "leases"):
-            self.answer(200, {"kind": "List", "apiVersion": "v1", "metadata": {"resourceVersion": "1"}, "items": []})
+            self.respond(200, {"kind": "List", "apiVersion": "v1", "metadata": {"resourceVersion": "1"}, "items": []})
         else:
-            self.refuse(404, "NotFound", "not found")
+            self.reject(404, "NotFound", "not found")
 
     def do_POST(self):
-        given = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
         path = self.path.partition("?")[0]
         if path.endswith("/pods"):
-            self.refuse(*REFUSALS[now])
+            self.reject(*REJECTIONS[mode])
             return
-        given["metadata"].update(uid="u", resourceVersion="1", creationTimestamp="2026-01-01T00:00:00Z")
-        self.kept[f"{path}/{given['metadata'].get('name')}"] = given
-        self.answer(201, given)
+        body["metadata"].update(uid="u", resourceVersion="1", creationTimestamp="2026-01-01T00:00:00Z")
+        self.objects[f"{path}/{body['metadata'].get('name')}"] = body
+        self.respond(201, body)
 
     def do_PUT(self):
-        given = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
-        self.kept[self.path.partition("?")[0]] = given
-        self.answer(200, given)
+        body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        self.objects[self.path.partition("?")[0]] = body
+        self.respond(200, body)
 
     def do_DELETE(self):
         self.rfile.read(int(self.headers.get("Content-Length") or 0))
-        self.kept.pop(self.path.partition("?")[0], None)
-        self.answer(200, {"kind": "Status", "apiVersion": "v1", "status": "Success"})
+        self.objects.pop(self.path.partition("?")[0], None)
+        self.respond(200, {"kind": "Status", "apiVersion": "v1", "status": "Success"})
 
     def log_message(self, *_):
         pass
@@ -82,25 +82,25 @@ cluster = {"name": "c", "cluster": {"server": f"http://127.0.0.1:{server.server_
 config = {"apiVersion": "v1", "kind": "Config", "current-context": "c", "clusters": [cluster], "contexts": [context], "users": [{"name": "u", "user": {}}]}
 Path("kubeconfig").write_text(json.dumps(config))
 
-sc = begin(executor_instances=0, dynamicAllocation_enabled="true")
-ends = []
+sc = start_context(executor_instances=0, dynamicAllocation_enabled="true")
+errors = []
 
 
 def work():
     try:
         sc.range(0, 1, numSlices=1).collect()
-    except Py4JJavaError as why:
-        ends.append(str(why))
+    except Py4JJavaError as error:
+        errors.append(str(error))
 
 
 job = threading.Thread(target=work, daemon=True)
 job.start()
-until(lambda: "not_permitted" in ask(sc, "/v1/fleet")["groups"]["executors"]["unmet"])
+wait_until(lambda: "not_permitted" in get_json(sc, "/v1/fleet")["groups"]["executors"]["unmet"])
 job.join(40)
-assert not ends, ends
-print("waited for the webhook")
-now = "not allowed"
+assert not errors, errors
+print("the job waited for the webhook")
+mode = "forbidden"
 job.join(150)
-assert ends and "Executors can't start: " in ends[0] and "cannot create resource" in ends[0], ends
-print("ended the job where no pod may be made")
+assert errors and "Executors can't start: " in errors[0] and "cannot create resource" in errors[0], errors
+print("the job was aborted because creating pods is forbidden")
 sc.stop()

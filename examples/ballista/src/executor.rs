@@ -1,4 +1,4 @@
-//! An executor: Ballista's own, under the id that Evenkeel gave it.
+//! Runs a standard Ballista executor with the id that Evenkeel assigned.
 
 use crate::Outcome;
 use ballista_core::config::TaskSchedulingPolicy;
@@ -9,18 +9,19 @@ use std::{
     sync::Arc,
 };
 
-/// How many tasks it runs at a time.
+/// The number of tasks that an executor runs concurrently.
 pub(crate) const TASKS: u64 = 2;
 
 pub(crate) async fn run() -> Outcome {
-    let told = |name| env::var(name).map_err(|_| format!("{name} is not set"));
-    let scheduler: SocketAddr = told("EVENKEEL_URL")?.parse()?;
-    // As it reaches the scheduler, others reach it.
-    let here = TcpStream::connect(scheduler)?.local_addr()?.ip();
-    let free_port = || Ok::<_, std::io::Error>(TcpListener::bind((here, 0))?.local_addr()?.port());
+    let required_env = |name| env::var(name).map_err(|_| format!("{name} is not set"));
+    let scheduler: SocketAddr = required_env("EVENKEEL_URL")?.parse()?;
+    // Listen on the local address that routes to the scheduler, which peers can reach too.
+    let local_ip = TcpStream::connect(scheduler)?.local_addr()?.ip();
+    let free_port =
+        || Ok::<_, std::io::Error>(TcpListener::bind((local_ip, 0))?.local_addr()?.port());
     let config = ExecutorProcessConfig {
-        executor_id: told("EVENKEEL_EXECUTOR_ID")?,
-        bind_host: here.to_string(),
+        executor_id: required_env("EVENKEEL_EXECUTOR_ID")?,
+        bind_host: local_ip.to_string(),
         port: free_port()?,
         grpc_port: free_port()?,
         scheduler_host: scheduler.ip().to_string(),
@@ -28,7 +29,7 @@ pub(crate) async fn run() -> Outcome {
         vcores: usize::try_from(TASKS)?,
         task_scheduling_policy: TaskSchedulingPolicy::PushStaged,
         work_dir: Some(env::current_dir()?.display().to_string()),
-        // When five in a row fail, it ends.
+        // The executor exits after five consecutive heartbeats fail.
         executor_heartbeat_interval_seconds: 5,
         ..ExecutorProcessConfig::default()
     };

@@ -1,4 +1,4 @@
-//! What Ballista knows of its executors, and what Evenkeel hears of that.
+//! Wraps Ballista's cluster state to report executor events to Evenkeel.
 
 use ballista_core::serde::{protobuf::ExecutorHeartbeat, scheduler::*};
 use ballista_core::{JobId, error::Result};
@@ -7,25 +7,29 @@ use ballista_scheduler::{config::TaskDistributionPolicy, state::task_manager::Jo
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
-/// Ballista's own state. Evenkeel hears who registers and who is lost, and who is leaving gets no
-/// new tasks.
+/// Ballista's in-memory cluster state, extended to report registrations and failures to Evenkeel
+/// and to keep new tasks off executors that are being removed.
 pub(crate) struct Executors {
-    pub known: InMemoryClusterState,
+    pub inner: InMemoryClusterState,
     pub fleet: evenkeel::Handle,
 }
 
 #[async_trait::async_trait]
 impl ClusterState for Executors {
-    async fn register_executor(&self, who: ExecutorMetadata, what: ExecutorData) -> Result<()> {
-        let id = who.id.parse();
-        self.known.register_executor(who, what).await?;
-        // A fleet that has ended has no use for this; nor for what follows.
+    async fn register_executor(
+        &self,
+        metadata: ExecutorMetadata,
+        data: ExecutorData,
+    ) -> Result<()> {
+        let id = metadata.id.parse();
+        self.inner.register_executor(metadata, data).await?;
+        // Errors are ignored here and below: a fleet that has stopped needs no reports.
         let _ = id.map(|id| self.fleet.registered(id));
         Ok(())
     }
     async fn remove_executor(&self, id: &str) -> Result<()> {
         let _ = id.parse().map(|id| self.fleet.failed(id, "no heartbeat"));
-        self.known.remove_executor(id).await
+        self.inner.remove_executor(id).await
     }
     async fn bind_schedulable_tasks(
         &self,
@@ -40,34 +44,34 @@ impl ClusterState for Executors {
         for job in jobs.values() {
             crate::repair::forget_stale_files(&mut *job.execution_graph.write().await)?;
         }
-        self.known
+        self.inner
             .bind_schedulable_tasks(policy, jobs, Some(alive))
             .await
     }
 
-    // The rest is as Ballista has it.
+    // The remaining methods delegate to Ballista unchanged.
     async fn unbind_tasks(&self, slots: Vec<ExecutorSlot>) -> Result<()> {
-        self.known.unbind_tasks(slots).await
+        self.inner.unbind_tasks(slots).await
     }
-    async fn save_executor_metadata(&self, who: ExecutorMetadata) -> Result<()> {
-        self.known.save_executor_metadata(who).await
+    async fn save_executor_metadata(&self, metadata: ExecutorMetadata) -> Result<()> {
+        self.inner.save_executor_metadata(metadata).await
     }
     async fn get_executor_metadata(&self, id: &str) -> Result<ExecutorMetadata> {
-        self.known.get_executor_metadata(id).await
+        self.inner.get_executor_metadata(id).await
     }
     async fn registered_executor_metadata(&self) -> Vec<ExecutorMetadata> {
-        self.known.registered_executor_metadata().await
+        self.inner.registered_executor_metadata().await
     }
     async fn save_executor_heartbeat(&self, heartbeat: ExecutorHeartbeat) -> Result<()> {
-        self.known.save_executor_heartbeat(heartbeat).await
+        self.inner.save_executor_heartbeat(heartbeat).await
     }
     fn executor_heartbeats(&self) -> HashMap<String, ExecutorHeartbeat> {
-        self.known.executor_heartbeats()
+        self.inner.executor_heartbeats()
     }
     fn get_executor_heartbeat(&self, id: &str) -> Option<ExecutorHeartbeat> {
-        self.known.get_executor_heartbeat(id)
+        self.inner.get_executor_heartbeat(id)
     }
     async fn cluster_state_events(&self) -> Result<ClusterStateEventStream> {
-        self.known.cluster_state_events().await
+        self.inner.cluster_state_events().await
     }
 }

@@ -1,9 +1,8 @@
-//! A Ballista scheduler that has its executors kept by Evenkeel: they come with the tasks, and go
-//! after them.
+//! A Ballista scheduler whose executors are managed by Evenkeel and scale with the load.
 //!
-//! `scheduler` serves any Ballista client. `query` is one, for TPC-H's tables, which it makes.
-//! Executors are processes of this machine, or with `--image IMAGE` pods; they run this same
-//! program.
+//! `scheduler` serves any Ballista client. `query` is a client that generates the TPC-H tables and
+//! queries them. Executors run this same binary, as local processes or, with `--image IMAGE`, as
+//! pods.
 
 mod executor;
 mod executors;
@@ -17,13 +16,13 @@ use std::{net::SocketAddr, path::PathBuf};
 
 type Outcome = Result<(), Box<dyn std::error::Error>>;
 
-/// Runs SQL with Ballista, on executors that Evenkeel keeps
+/// Run SQL with Ballista on executors that Evenkeel manages
 #[derive(Debug, Parser)]
 struct Cli {
     /// The scheduler's address
     #[arg(long, global = true, default_value = "127.0.0.1:50050")]
     address: SocketAddr,
-    /// Where the tables are, and what is known of executors that are processes
+    /// Directory for the tables and the state of local executor processes
     #[arg(long, global = true, default_value = "target/ballista")]
     folder: PathBuf,
     #[command(subcommand)]
@@ -32,21 +31,21 @@ struct Cli {
 
 #[derive(Debug, Subcommand)]
 enum Role {
-    /// Schedule what clients ask for, until Ctrl-C
+    /// Run the scheduler until Ctrl-C
     Scheduler {
-        /// The most executors at a time
-        #[arg(long = "executors", default_value_t = 4)]
-        most: u64,
-        /// Run executors as pods of this image, which has this program as /ballista
+        /// Maximum number of executors
+        #[arg(long = "executors", value_name = "N", default_value_t = 4)]
+        max_executors: u64,
+        /// Run executors as pods of this image, which must contain this binary at /ballista
         #[arg(long)]
         image: Option<String>,
     },
-    /// Run a query on TPC-H's tables, and print its rows
+    /// Run a query on the TPC-H tables and print the result
     Query {
-        /// One of TPC-H's queries where none is given
+        /// SQL query to run (default: TPC-H query 5)
         #[arg(default_value = include_str!("revenue.sql"), hide_default_value = true)]
         sql: String,
-        /// Run it in this process, without a scheduler
+        /// Run the query in this process, without a scheduler
         #[arg(long)]
         here: bool,
     },
@@ -59,7 +58,10 @@ async fn main() -> Outcome {
     let cli = Cli::parse();
     let (address, folder) = (cli.address, &*cli.folder);
     match cli.role {
-        Role::Scheduler { most, image } => scheduler::run(address, folder, most, image).await,
+        Role::Scheduler {
+            max_executors,
+            image,
+        } => scheduler::run(address, folder, max_executors, image).await,
         Role::Query { sql, here } => query::run(&sql, (!here).then_some(address), folder).await,
         Role::Executor => executor::run().await,
     }

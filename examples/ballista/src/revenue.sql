@@ -1,4 +1,4 @@
--- Query 5 of TPC-H: what customers in Asia bought in 1994 from suppliers of their own country.
+-- TPC-H query 5: revenue in 1994 from customers in Asia who bought from suppliers in their own country.
 select n_name, sum(l_extendedprice * (1 - l_discount)) as revenue
 from lineitem
 join orders on o_orderkey = l_orderkey

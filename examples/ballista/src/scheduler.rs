@@ -1,4 +1,4 @@
-//! The scheduler: Ballista's own, beside a fleet of executors that follows its tasks.
+//! Runs a standard Ballista scheduler and a fleet of executors that scales with its tasks.
 
 use crate::{Outcome, executor::TASKS, executors::Executors};
 use ballista_core::serde::protobuf::scheduler_grpc_server::SchedulerGrpc;
@@ -26,7 +26,7 @@ use std::{net::SocketAddr, path::Path, sync::Arc, time::Duration};
 
 const FLEET: &str = "ballista";
 const EXECUTORS: &str = "executors";
-/// An executor without tasks stays for so long. A client has as much time to fetch its rows.
+/// How long an idle executor is kept. This is also how long a client has to fetch its results.
 const IDLE: Span = Span::seconds(10);
 
 type Scheduler = SchedulerServer<LogicalPlanNode, PhysicalPlanNode>;
@@ -34,7 +34,7 @@ type Scheduler = SchedulerServer<LogicalPlanNode, PhysicalPlanNode>;
 pub(crate) async fn run(
     address: SocketAddr,
     folder: &Path,
-    most: u64,
+    max_executors: u64,
     image: Option<String>,
 ) -> Outcome {
     let (cluster, owner, program): (Arc<dyn Cluster>, _, _) = match image {
@@ -51,15 +51,15 @@ pub(crate) async fn run(
     let image = image.as_deref().unwrap_or("none");
     let container = json!({"name": "executor", "image": image, "command": [program, "executor"]});
     let template = PodTemplate::from_value(json!({
-        // A process has its shuffle files in the folder that it begins in: they go with it.
+        // A process writes shuffle files to its own working directory, which is deleted with it.
         "metadata": {"annotations": {labels::OWN_FOLDER: "true"}},
         "spec": {"containers": [container]},
     }))?;
     let mut config = evenkeel::defaults::config();
     config.other_groups.shrink = Shrink::Idle { timeout: IDLE };
-    // Who is let go stays for as long as others need its files.
+    // A draining executor stays for as long as other executors need its files.
     config.shrinking.drain_timeout = Span::seconds(3600);
-    // There is nobody to resume a service that has halted.
+    // Back off instead of halting, because no operator would resume this service.
     config.failing.on_max_failures = TooMany::BackOff;
     let (fleet, mut events, ended) = Fleet::builder(FLEET)
         .config(config)
@@ -73,9 +73,9 @@ pub(crate) async fn run(
         external_host: address.ip().to_string(),
         bind_port: address.port(),
         scheduling_policy: TaskSchedulingPolicy::PushStaged,
-        // A stage begins anew when files that it reads are lost: that is no fault of the query.
+        // A stage restarts when its input files are lost, which should not fail the query.
         stage_max_failures: 100,
-        // With the adaptive planner of version 55, such a job would never end.
+        // With the adaptive planner of Ballista 55, a job with a restarted stage never finishes.
         override_session_builder: Some(Arc::new(|config| {
             default_session_builder(config.with_ballista_adaptive_query_planner(false))
         })),
@@ -83,26 +83,26 @@ pub(crate) async fn run(
     });
     let jobs = BallistaCluster::new_from_config(&config).await?.job_state();
     let executors = Executors {
-        known: InMemoryClusterState::default(),
+        inner: InMemoryClusterState::default(),
         fleet: fleet.clone(),
     };
     let ballista = BallistaCluster::new(Arc::new(executors), jobs);
     let scheduler: Scheduler = create_scheduler(ballista, config).await?;
     let mut service = tokio::spawn(start_grpc_service(address, scheduler.clone()));
 
-    let autoscaler = Autoscaler::new(TASKS).at_most(most);
-    // A new executor has its first task after a second or so.
+    let autoscaler = Autoscaler::new(TASKS).at_most(max_executors);
+    // A new executor takes about a second to start its first task.
     let mut autoscaler = autoscaler.start_up(Span::seconds(1)).idle(IDLE);
     let mut tick = tokio::time::interval(Duration::from_millis(200));
     loop {
         tokio::select! {
             _ = tick.tick() => {
-                let (load, needed) = look(&scheduler).await;
-                // A fleet that has ended is heard of below.
+                let (load, needed) = current_load(&scheduler).await;
+                // If the fleet has stopped, the next branch handles that.
                 let _ = autoscaler.follow(&fleet, EXECUTORS, load, &needed).await;
             }
             event = events.recv() => match event {
-                Some(Event::Notice(notice)) => hears(notice, &scheduler).await?,
+                Some(Event::Notice(notice)) => handle_notice(notice, &scheduler).await?,
                 Some(_) => {}
                 None => return Ok(ended.await?),
             },
@@ -112,8 +112,8 @@ pub(crate) async fn run(
     }
 }
 
-/// What there is to do, and who has a part in it.
-async fn look(scheduler: &Scheduler) -> (Load, Needed) {
+/// Returns the current task load and the executors that running jobs still need.
+async fn current_load(scheduler: &Scheduler) -> (Load, Needed) {
     let (mut load, mut needed) = (Load::default(), Needed::new());
     let jobs = scheduler.state.task_manager.get_running_job_cache();
     for job in jobs.values() {
@@ -122,15 +122,15 @@ async fn look(scheduler: &Scheduler) -> (Load, Needed) {
         let stages = job.stages().values();
         for task in stages.filter_map(ExecutionStage::task_infos).flatten() {
             let executor = match &task.task_status {
-                Status::Running(it) => {
+                Status::Running(status) => {
                     load.running += u64::from(task.vcores_consumed);
-                    &it.executor_id
+                    &status.executor_id
                 }
-                // Others may read its files until the job has ended.
-                Status::Successful(it) => {
+                // Other executors may read this task's shuffle files until the job finishes.
+                Status::Successful(status) => {
                     load.done += 1;
                     load.took.0 += task.end_exec_time.saturating_sub(task.start_exec_time) as u64;
-                    &it.executor_id
+                    &status.executor_id
                 }
                 Status::Failed(_) => continue,
             };
@@ -140,7 +140,7 @@ async fn look(scheduler: &Scheduler) -> (Load, Needed) {
     (load, needed)
 }
 
-async fn hears(notice: Notice, scheduler: &Scheduler) -> Outcome {
+async fn handle_notice(notice: Notice, scheduler: &Scheduler) -> Outcome {
     match notice {
         Notice::Started { executor, .. } => eprintln!("started {executor}"),
         Notice::Lost {
@@ -151,7 +151,7 @@ async fn hears(notice: Notice, scheduler: &Scheduler) -> Outcome {
                 executor_id: executor.to_string(),
                 reason: cause.name().to_owned(),
             });
-            // What it has not finished is done by others, and what others still need of it.
+            // Ballista reschedules the executor's unfinished tasks and recomputes its lost output.
             scheduler.executor_stopped(lost).await?;
         }
         _ => {}

@@ -1,4 +1,4 @@
-//! TPC-H's tables at scale 0.1, made where they are missing.
+//! The TPC-H tables at scale factor 0.1, generated on first use.
 
 use crate::Outcome;
 use datafusion::prelude::{CsvReadOptions, SessionContext};
@@ -8,10 +8,10 @@ use tpchgen_arrow::*;
 
 macro_rules! tables {
     ($($name:literal $rows:ident $line:ident $columns:ident)*) => {
-        /// Queries find them by their names.
+        /// Registers the tables with the context, and generates any that are missing.
         pub(crate) async fn add_to(context: &SessionContext, folder: &Path) -> Outcome {
             fs::create_dir_all(folder)?;
-            // Executors begin in other folders.
+            // Use an absolute path, because executors have different working directories.
             let folder = folder.canonicalize()?;
             $(
                 let path = folder.join(concat!($name, ".csv"));
@@ -38,7 +38,7 @@ tables! {
     "supplier" SupplierGenerator SupplierCsv SupplierArrow
 }
 
-/// All of it, or no file of that name.
+/// Writes the file atomically, so that readers never see a partial table.
 fn write(path: &Path, rows: impl Iterator<Item = impl Display>) -> std::io::Result<()> {
     let unfinished = path.with_extension(std::process::id().to_string());
     let mut file = std::io::BufWriter::new(fs::File::create(&unfinished)?);

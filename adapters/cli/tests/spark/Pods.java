@@ -25,14 +25,14 @@ import org.apache.spark.util.Utils;
 import scala.Option;
 import scala.jdk.javaapi.CollectionConverters;
 
-/** Prints the executor's pod that Spark's own code makes of each application in a file, as JSON. make.sh runs it. */
+/** Prints, as JSON, the executor pod that Spark itself builds for each application in a file. Run by make.sh. */
 final class Pods {
   private static final String TEMPLATE = "spark.kubernetes.executor.podTemplateFile";
 
   public static void main(String[] args) throws Exception {
     Map<String, Object> pods = new LinkedHashMap<>();
-    var nowhere = new ConfigBuilder().withMasterUrl("http://127.0.0.1:1").withNamespace("default").build();
-    try (KubernetesClient client = new KubernetesClientBuilder().withConfig(nowhere).build()) {
+    var unreachable = new ConfigBuilder().withMasterUrl("http://127.0.0.1:1").withNamespace("default").build();
+    try (KubernetesClient client = new KubernetesClientBuilder().withConfig(unreachable).build()) {
       for (String part : Files.readString(Path.of(args[0])).split("(?m)^## ")) {
         String[] application = part.split("\n", 2);
         if (application.length == 2 && !application[0].isBlank() && !application[0].startsWith("#")) {
@@ -43,18 +43,18 @@ final class Pods {
     ObjectMapper mapper = new ObjectMapper().configure(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS, true);
     for (Map.Entry<String, Object> pod : pods.entrySet()) {
       System.out.println((pod.getKey().equals(pods.keySet().iterator().next()) ? "{" : ",") + mapper.writeValueAsString(pod.getKey())
-          + ": " + lasting(mapper.writeValueAsString(pod.getValue())));
+          + ": " + normalize(mapper.writeValueAsString(pod.getValue())));
     }
     System.out.println("}");
   }
 
-  /** Without what is another each time. */
-  private static String lasting(String pod) {
+  /** Replaces the values that differ between runs with fixed placeholders. */
+  private static String normalize(String pod) {
     return pod.replaceAll("spark-[0-9a-f]{8}-[0-9a-f-]{27}", "spark-UUID").replaceAll("spark-exec-[0-9a-f]{16}-conf-map", "spark-exec-conf-map")
         .replaceAll("[0-9a-f]{64}", "SECRET");
   }
 
-  /** As in cluster mode: the driver's own settings come from Spark's steps for the driver. */
+  /** Builds the pod as in cluster mode, where Spark's driver feature steps produce the driver's settings. */
   private static Pod pod(String name, String settings, KubernetesClient client) throws Exception {
     Path file = Files.createTempFile("application", ".conf");
     Files.writeString(file, settings);
@@ -65,9 +65,9 @@ final class Pods {
     MainAppResource main = name.startsWith("python")
         ? new PythonMainAppResource("local:///app.py") : new JavaMainAppResource(Option.apply("local:///app.jar"));
     var driver = KubernetesConf.createDriverConf(conf.clone(), "APP", main, "Main", new String[0], Option.empty());
-    var made = new KubernetesDriverBuilder().buildFromFeatures(driver, client);
+    var driverSpec = new KubernetesDriverBuilder().buildFromFeatures(driver, client);
     String template = conf.get(TEMPLATE, "");
-    CollectionConverters.asJava(made.systemProperties()).forEach(conf::set);
+    CollectionConverters.asJava(driverSpec.systemProperties()).forEach(conf::set);
     if (!template.isEmpty()) {
       conf.set(TEMPLATE, template);
     }

@@ -1,5 +1,6 @@
 #!/bin/sh
-# make.sh [VERSION]: makes pods.json anew: the executors' pods that this version of Spark makes of applications.conf. It takes Java 17.
+# make.sh [VERSION]: regenerates pods.json, the executor pods that this Spark version builds from applications.conf.
+# Requires Java 17.
 set -eu
 cd "$(dirname "$0")"
 version=${1:-4.3.0}

@@ -20,13 +20,16 @@ import org.apache.spark.scheduler.TaskSchedulerImpl;
 import scala.Tuple2;
 import scala.collection.mutable.HashMap;
 
-/** Gives Spark's tests on Evenkeel the executors that their {@code local-cluster[workers,cores,memory]} has. */
+/**
+ * Runs Spark's tests on Evenkeel with the executors that their {@code local-cluster[workers,cores,memory]} master would
+ * provide.
+ */
 public final class SuiteMaster implements ExternalClusterManager {
-  private static final Pattern WORDS = Pattern.compile("spark\\+suite\\[\\s*(\\d+)\\s*,\\s*(\\d+)\\s*,\\s*\\d+\\s*]");
+  private static final Pattern MASTER_PATTERN = Pattern.compile("spark\\+suite\\[\\s*(\\d+)\\s*,\\s*(\\d+)\\s*,\\s*\\d+\\s*]");
 
   @Override
   public boolean canCreate(String master) {
-    return WORDS.matcher(master).matches();
+    return MASTER_PATTERN.matcher(master).matches();
   }
 
   @Override
@@ -36,50 +39,54 @@ public final class SuiteMaster implements ExternalClusterManager {
 
   @Override
   public SchedulerBackend createSchedulerBackend(SparkContext sc, String master, TaskScheduler scheduler) {
-    Matcher words = WORDS.matcher(master);
-    words.matches();
+    Matcher matcher = MASTER_PATTERN.matcher(master);
+    matcher.matches();
     SparkConf conf = sc.conf();
-    conf.setIfMissing("spark.executor.cores", words.group(2));
-    int fit = Integer.parseInt(words.group(2)) / conf.getInt("spark.executor.cores", 1);
-    String all = String.valueOf(Integer.parseInt(words.group(1)) * Math.max(1, fit));
+    conf.setIfMissing("spark.executor.cores", matcher.group(2));
+    int executorsPerWorker = Integer.parseInt(matcher.group(2)) / conf.getInt("spark.executor.cores", 1);
+    String total = String.valueOf(Integer.parseInt(matcher.group(1)) * Math.max(1, executorsPerWorker));
     conf.setIfMissing(conf.getBoolean("spark.dynamicAllocation.enabled", false)
-        ? "spark.dynamicAllocation.maxExecutors" : "spark.executor.instances", all);
-    // As on local-cluster, a context waits for no executor: tests add their listeners after it is made.
+        ? "spark.dynamicAllocation.maxExecutors" : "spark.executor.instances", total);
+    // As on local-cluster, the context does not wait for executors, because tests add their listeners after creating
+    // it.
     conf.setIfMissing("spark.scheduler.minRegisteredResourcesRatio", "0");
-    // And executors ask each other for blocks, as if each had a machine of its own.
+    // Executors fetch blocks from each other over the network, as if each ran on its own machine.
     conf.setIfMissing("spark.shuffle.readHostLocalDisk", "false");
-    // The devices that workers have are those that executors find.
+    // Executors discover the devices that the test configured for workers.
     for (Tuple2<String, String> setting : conf.getAllWithPrefix("spark.worker.resource.")) {
       if (setting._1().endsWith(".discoveryScript")) {
         conf.setIfMissing("spark.executor.resource." + setting._1(), setting._2());
       }
     }
-    renewProfile(sc);
-    note();
+    rebuildDefaultProfile(sc);
+    logMarker();
     return new EvenkeelBackend((TaskSchedulerImpl) scheduler, sc, "process");
   }
 
-  /** Says in the suite's log that Evenkeel has a part in this test, also where the test keeps what its programs write to itself. */
-  private static void note() {
+  /**
+   * Writes a marker to the suite's log to show that this test uses Evenkeel. This works even if the test captures the
+   * output of its subprocesses.
+   */
+  private static void logMarker() {
     try {
       Files.writeString(Path.of(System.getenv("SUITE_LOG")), "===== ON EVENKEEL =====\n", StandardOpenOption.APPEND);
-    } catch (IOException why) {
-      throw new UncheckedIOException(why);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
-  /** Spark has made the usual executors' profile before it asked for a master, and so without these settings. */
-  private static void renewProfile(SparkContext sc) {
+  /** Rebuilds the default resource profile, which Spark created before the settings above were applied. */
+  private static void rebuildDefaultProfile(SparkContext sc) {
     ResourceProfile profile = ResourceProfile$.MODULE$.reInitDefaultProfile(sc.conf());
     ResourceProfileManager manager = sc.resourceProfileManager();
     try {
       field("defaultProfile").set(manager, profile);
       @SuppressWarnings("unchecked")
-      var all = (HashMap<Object, ResourceProfile>) field("resourceProfileIdToResourceProfile").get(manager);
-      all.update(profile.id(), profile);
-      profile.limitingResource(sc.conf()); // checks it, as the manager does with each
-    } catch (ReflectiveOperationException why) {
-      throw new IllegalStateException(why);
+      var profiles = (HashMap<Object, ResourceProfile>) field("resourceProfileIdToResourceProfile").get(manager);
+      profiles.update(profile.id(), profile);
+      profile.limitingResource(sc.conf()); // Validates the profile, as the manager does for every profile.
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException(e);
     }
   }
 

@@ -4,7 +4,7 @@
   <groupId>dev.evenkeel</groupId>
   <artifactId>spark-suites</artifactId>
   <version>0.1.0</version>
-  <name>Spark's own tests, compiled, and what they need</name>
+  <name>Spark's compiled test suites and their dependencies</name>
 
   <properties>
     <spark.version>4.0.2</spark.version>

@@ -1,10 +1,12 @@
-"""Runs Spark's own tests of clusters on Evenkeel: what Spark publishes of them, compiled, with another master in place of `local-cluster`.
+"""Runs Spark's published, compiled cluster tests on Evenkeel by replacing their `local-cluster` master.
 
-`run.py FOLDER [SUITE...]` keeps what it needs in that folder, and runs these suites (`DistributedSuite`, `scheduler.BarrierTaskContextSuite`),
-else all that start a local cluster. `SUITE:WORDS` is those of its tests that have the words in their names. EVENKEEL_BIN names the command.
+`run.py DIR [SUITE...]` caches its dependencies in DIR and runs the given suites, such as `DistributedSuite` or
+`scheduler.BarrierTaskContextSuite`. The default is all suites that start a local cluster. `SUITE:TEXT` selects the
+tests whose names contain TEXT. EVENKEEL_BIN is the path of the evenkeel binary.
 
-`known.txt` has the tests that can't pass here, with the reasons. They run only where words name them, as some leave a context behind that fails
-all after them. Any other that fails is tried on `local-cluster` itself, and unless it fails there, too, the exit status is 1.
+`known.txt` lists the tests that cannot pass on Evenkeel, with reasons. They run only if selected by `SUITE:TEXT`,
+because some leak a context that makes all later tests fail. Any other failing test is rerun on `local-cluster`. The
+exit status is 1 unless it fails there too.
 """
 
 import hashlib
@@ -25,71 +27,71 @@ from typing import NamedTuple
 HERE = Path(__file__).resolve().parent
 JAR = HERE.parents[1] / "target/evenkeel-spark.jar"
 LOCAL = b"local-cluster["
-CHANGES = {
-    # It begins as the plug-in's own masters do, so Spark takes it for what it takes them for.
+REPLACEMENTS = {
+    # The replacement has the same prefix as the plugin's master URLs, so Spark treats it the same way.
     LOCAL: b"spark+suite[",
-    # Some look at what only the class above both has.
+    # Some tests only use members of the superclass that both backends share.
     b"scheduler/cluster/StandaloneSchedulerBackend": b"scheduler/cluster/CoarseGrainedSchedulerBackend",
 }
-# This suite looks for the first executor as "0". Ids begin at 1 here, as on Kubernetes and YARN.
+# This suite expects the first executor to have id "0". On Evenkeel, ids start at 1, as on Kubernetes and YARN.
 FIRST_IS_ZERO = "org.apache.spark.ExternalShuffleServiceSuite"
-# The bytes after its tag that a constant of a class has; texts have a length of their own.
-SIZES = {3: 4, 4: 4, 5: 8, 6: 8, 7: 2, 8: 2, 9: 4, 10: 4, 11: 4, 12: 4, 15: 3, 16: 2, 17: 4, 18: 4, 19: 2, 20: 2}
-TEXT, LONG, DOUBLE = 1, 5, 6
+# The size in bytes of each constant pool entry after its tag. UTF-8 entries carry their own length.
+CONSTANT_SIZES = {3: 4, 4: 4, 5: 8, 6: 8, 7: 2, 8: 2, 9: 4, 10: 4, 11: 4, 12: 4, 15: 3, 16: 2, 17: 4, 18: 4, 19: 2, 20: 2}
+UTF8, LONG, DOUBLE = 1, 5, 6
 ABSTRACT = 0x400
 SPARK = "org.apache.spark."
-OPEN = """java.lang java.lang.invoke java.lang.reflect java.io java.net java.nio java.util java.util.concurrent java.util.concurrent.atomic
+OPENED_PACKAGES = """java.lang java.lang.invoke java.lang.reflect java.io java.net java.nio java.util java.util.concurrent java.util.concurrent.atomic
     jdk.internal.ref sun.nio.ch sun.nio.cs sun.security.action sun.util.calendar"""
-# Hundreds of Java machines live for seconds each, and would spend most of them in compiling.
-BRIEF = "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:-UsePerfData"
-MOST_SECONDS = 1800
+# Hundreds of JVMs run for a few seconds each, and would otherwise spend most of that time on JIT compilation.
+SHORT_LIVED_JVM_OPTIONS = "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:-UsePerfData"
+TIMEOUT_SECONDS = 1800
 
 
-class Class(NamedTuple):
+class ClassFile(NamedTuple):
     """A compiled class."""
 
-    #: With other words in its constants.
-    changed: bytes
+    #: The bytecode with REPLACEMENTS applied to its string constants.
+    patched: bytes
     parent: str
     is_abstract: bool
 
 
 class Outcome(NamedTuple):
-    """What came of a suite."""
+    """The result of running a suite."""
 
-    #: Why each test failed; None: it passed.
+    #: The failure message of each test, or None if it passed.
     tests: dict[str, str | None]
-    #: The tests in which Evenkeel ran.
+    #: The tests that used Evenkeel.
     with_fleet: set[str]
-    #: Why it did not come to its end; None: it did.
-    broken: str | None
+    #: Why the suite did not run to completion, or None if it did.
+    abort_reason: str | None
 
 
-def read(name: str, code: bytes) -> Class:
-    def number(data: bytes, at: int) -> int:
-        return int.from_bytes(data[at : at + 2], "big")
+def patch_class(name: str, code: bytes) -> ClassFile:
+    def read_u16(data: bytes, offset: int) -> int:
+        return int.from_bytes(data[offset : offset + 2], "big")
 
-    constants, at = [b""], 10
-    while len(constants) < number(code, 8):
-        tag = code[at]
-        if tag == TEXT:
-            end = at + 3 + number(code, at + 1)
-            text = code[at + 3 : end]
-            for old, new in CHANGES.items():
+    constants, offset = [b""], 10
+    while len(constants) < read_u16(code, 8):
+        tag = code[offset]
+        if tag == UTF8:
+            end = offset + 3 + read_u16(code, offset + 1)
+            text = code[offset + 3 : end]
+            for old, new in REPLACEMENTS.items():
                 text = text.replace(old, new)
             if text == b"0" and name.startswith(FIRST_IS_ZERO):
                 text = b"1"
-            constants.append(bytes([TEXT]) + len(text).to_bytes(2, "big") + text)
+            constants.append(bytes([UTF8]) + len(text).to_bytes(2, "big") + text)
         else:
-            end = at + 1 + SIZES[tag]
-            constants += [code[at:end], b""] if tag in (LONG, DOUBLE) else [code[at:end]]
-        at = end
-    parent = constants[number(constants[number(code, at + 4)], 1)][3:].decode().replace("/", ".")
-    return Class(code[:10] + b"".join(constants) + code[at:], parent, bool(number(code, at) & ABSTRACT))
+            end = offset + 1 + CONSTANT_SIZES[tag]
+            constants += [code[offset:end], b""] if tag in (LONG, DOUBLE) else [code[offset:end]]
+        offset = end
+    parent = constants[read_u16(constants[read_u16(code, offset + 4)], 1)][3:].decode().replace("/", ".")
+    return ClassFile(code[:10] + b"".join(constants) + code[offset:], parent, bool(read_u16(code, offset) & ABSTRACT))
 
 
-def contents(jars: Path) -> Iterator[tuple[str, bytes]]:
-    """The files in Spark's jars of tests; of two with one name, that of its core."""
+def test_jar_entries(jars: Path) -> Iterator[tuple[str, bytes]]:
+    """Yields the files in Spark's test jars. If a name occurs twice, the file from spark-core wins."""
     seen = set()
     for jar in sorted(jars.glob("*-tests.jar"), key=lambda jar: "spark-core" not in jar.name):
         with zipfile.ZipFile(jar) as files:
@@ -99,120 +101,121 @@ def contents(jars: Path) -> Iterator[tuple[str, bytes]]:
                     yield name, files.read(name)
 
 
-def lay_out(folder: Path) -> list[str]:
-    """Puts the tests' classes into jars, and their other files, which they open by their paths, into a folder. Names the suites."""
+def unpack_tests(directory: Path) -> list[str]:
+    """Repacks the test classes into jars, and extracts the other files, which tests open by path. Returns the suite names."""
     classes, local = {}, set()
-    with zipfile.ZipFile(folder / "tests.jar", "w") as tests, zipfile.ZipFile(folder / "changed.jar", "w") as changed:
-        for name, data in contents(folder / "jars"):
+    with zipfile.ZipFile(directory / "tests.jar", "w") as tests, zipfile.ZipFile(directory / "changed.jar", "w") as patched:
+        for name, data in test_jar_entries(directory / "jars"):
             if name.endswith(".class"):
                 tests.writestr(name, data)
                 dotted = name.removesuffix(".class").replace("/", ".")
-                classes[dotted] = read(dotted, data)
-                if classes[dotted].changed != data:
-                    changed.writestr(name, classes[dotted].changed)
+                classes[dotted] = patch_class(dotted, data)
+                if classes[dotted].patched != data:
+                    patched.writestr(name, classes[dotted].patched)
                 if LOCAL in data:
                     local.add(dotted.split("$")[0])
             else:
-                (folder / "files" / name).parent.mkdir(parents=True, exist_ok=True)
-                (folder / "files" / name).write_bytes(data)
-        subprocess.run(["javac", "-proc:none", "-d", folder / "master", "-cp", f"{folder}/jars/*:{JAR}", *HERE.glob("*.java")], check=True)
-        for file in (folder / "master").rglob("*.class"):
-            changed.write(file, file.relative_to(folder / "master"))
-        changed.writestr(f"META-INF/services/{SPARK}scheduler.ExternalClusterManager", f"{SPARK}scheduler.cluster.evenkeel.SuiteMaster\n")
+                (directory / "files" / name).parent.mkdir(parents=True, exist_ok=True)
+                (directory / "files" / name).write_bytes(data)
+        subprocess.run(["javac", "-proc:none", "-d", directory / "master", "-cp", f"{directory}/jars/*:{JAR}", *HERE.glob("*.java")], check=True)
+        for file in (directory / "master").rglob("*.class"):
+            patched.write(file, file.relative_to(directory / "master"))
+        patched.writestr(f"META-INF/services/{SPARK}scheduler.ExternalClusterManager", f"{SPARK}scheduler.cluster.evenkeel.SuiteMaster\n")
 
-    def starts_one(name: str) -> bool:
-        return name in local or name in classes and starts_one(classes[name].parent)
+    def starts_cluster(name: str) -> bool:
+        return name in local or name in classes and starts_cluster(classes[name].parent)
 
-    return sorted(name.removeprefix(SPARK) for name, it in classes.items() if name.endswith("Suite") and not it.is_abstract and starts_one(name))
+    return sorted(name.removeprefix(SPARK) for name, class_file in classes.items() if name.endswith("Suite") and not class_file.is_abstract and starts_cluster(name))
 
 
-def prepare(folder: Path) -> list[str]:
-    """Has there what the suites need; their names."""
-    sources = b"".join((HERE / name).read_bytes() for name in ("pom.xml", "SuiteMaster.java", "Others.java", "run.py"))
-    names = folder / f"suites-{hashlib.sha256(sources).hexdigest()[:16]}.txt"
+def prepare(directory: Path) -> list[str]:
+    """Downloads and unpacks the suites unless they are cached, and returns their names."""
+    sources = b"".join((HERE / name).read_bytes() for name in ("pom.xml", "SuiteMaster.java", "RunExcept.java", "run.py"))
+    names = directory / f"suites-{hashlib.sha256(sources).hexdigest()[:16]}.txt"
     if not names.exists():
-        for old in folder.glob("suites-*.txt"):
+        for old in directory.glob("suites-*.txt"):
             old.unlink()
         for part in ("jars", "files", "master", "cache"):
-            shutil.rmtree(folder / part, ignore_errors=True)
-        subprocess.run(["mvn", "-q", "-B", "-f", HERE / "pom.xml", "dependency:copy-dependencies", f"-DoutputDirectory={folder}/jars"], check=True)
-        names.write_text("\n".join(lay_out(folder)))
+            shutil.rmtree(directory / part, ignore_errors=True)
+        subprocess.run(["mvn", "-q", "-B", "-f", HERE / "pom.xml", "dependency:copy-dependencies", f"-DoutputDirectory={directory}/jars"], check=True)
+        names.write_text("\n".join(unpack_tests(directory)))
     return names.read_text().split()
 
 
-def home(folder: Path, on_evenkeel: bool) -> Path:
-    """A folder with the two scripts of Spark's that the suites call, for these classes."""
-    jars = sorted(jar for jar in (folder / "jars").glob("*.jar") if not jar.name.endswith("-tests.jar"))
-    # The folder is last: Java keeps no loaded classes of what comes after one, and executors would start slowly.
-    path = [*([folder / "changed.jar", JAR] if on_evenkeel else []), folder / "tests.jar", *jars, folder / "files"]
-    place = folder / ("evenkeel" if on_evenkeel else "local-cluster")
-    words = ["java", "-Xmx2g", *(f"--add-opens=java.base/{name}=ALL-UNNAMED" for name in OPEN.split()), "-cp", os.pathsep.join(map(str, path))]
-    words += [f"-Dspark.{setting}" for setting in ("testing=1", "ui.enabled=false", "driver.host=127.0.0.1", f"test.home={place}")]
-    (place / "bin").mkdir(parents=True, exist_ok=True)
-    for name, more in {"spark-class": [], "spark-submit": [f"{SPARK}deploy.SparkSubmit"]}.items():
-        (place / "bin" / name).write_text(f'#!/bin/sh\nexec {shlex.join(words + more)} "$@"\n')
-        (place / "bin" / name).chmod(0o755)
-    return place
+def create_home(directory: Path, on_evenkeel: bool) -> Path:
+    """Creates a Spark home with the two scripts that the suites call, using the test class path."""
+    jars = sorted(jar for jar in (directory / "jars").glob("*.jar") if not jar.name.endswith("-tests.jar"))
+    # The directory comes last, because the JVM does not archive classes that follow a directory on the class path, and
+    # executors would start slowly.
+    path = [*([directory / "changed.jar", JAR] if on_evenkeel else []), directory / "tests.jar", *jars, directory / "files"]
+    home = directory / ("evenkeel" if on_evenkeel else "local-cluster")
+    args = ["java", "-Xmx2g", *(f"--add-opens=java.base/{name}=ALL-UNNAMED" for name in OPENED_PACKAGES.split()), "-cp", os.pathsep.join(map(str, path))]
+    args += [f"-Dspark.{setting}" for setting in ("testing=1", "ui.enabled=false", "driver.host=127.0.0.1", f"test.home={home}")]
+    (home / "bin").mkdir(parents=True, exist_ok=True)
+    for name, extra_args in {"spark-class": [], "spark-submit": [f"{SPARK}deploy.SparkSubmit"]}.items():
+        (home / "bin" / name).write_text(f'#!/bin/sh\nexec {shlex.join(args + extra_args)} "$@"\n')
+        (home / "bin" / name).chmod(0o755)
+    return home
 
 
-def run(place: Path, suite: str, choice: Sequence[str], but: Sequence[str] = ()) -> Outcome:
-    """Runs the suite in that home: the tests that those options of ScalaTest's choose, or all but some."""
-    report, log = place / f"TEST-{SPARK}{suite}.xml", place / f"{suite}.log"
+def run(home: Path, suite: str, filters: Sequence[str], excluded: Sequence[str] = ()) -> Outcome:
+    """Runs the suite in the given Spark home, with either ScalaTest filter options or a list of excluded tests."""
+    report, log = home / f"TEST-{SPARK}{suite}.xml", home / f"{suite}.log"
     report.unlink(missing_ok=True)
     log.unlink(missing_ok=True)
-    runner = [f"{SPARK}scheduler.cluster.evenkeel.Others", SPARK + suite, *but, "--"] if but else ["org.scalatest.tools.Runner"]
-    words = [f"{place}/bin/spark-class", *runner, "-oWD", "-u", str(place), "-s", SPARK + suite, *choice]
-    # Many of them take no settings from outside.
-    commands = os.pathsep.join([str(Path(os.environ["EVENKEEL_BIN"]).resolve().parent), os.environ["PATH"]])
-    env = {**os.environ, "PATH": commands, "JAVA_TOOL_OPTIONS": BRIEF, "XDG_CACHE_HOME": str(place.parent / "cache")}
+    runner = [f"{SPARK}scheduler.cluster.evenkeel.RunExcept", SPARK + suite, *excluded, "--"] if excluded else ["org.scalatest.tools.Runner"]
+    args = [f"{home}/bin/spark-class", *runner, "-oWD", "-u", str(home), "-s", SPARK + suite, *filters]
+    # Put evenkeel on PATH, because many tests ignore external Spark settings.
+    search_path = os.pathsep.join([str(Path(os.environ["EVENKEEL_BIN"]).resolve().parent), os.environ["PATH"]])
+    env = {**os.environ, "PATH": search_path, "JAVA_TOOL_OPTIONS": SHORT_LIVED_JVM_OPTIONS, "XDG_CACHE_HOME": str(home.parent / "cache")}
     env |= {"SPARK_TESTING": "1", "SPARK_LOCAL_IP": "127.0.0.1", "SPARK_SCALA_VERSION": "2.13", "SUITE_LOG": str(log)}
-    env.pop("SPARK_HOME", None)  # executors would have its classes in place of the tests'
+    env.pop("SPARK_HOME", None)  # otherwise executors would load its classes instead of the tests'
     with open(log, "a") as out:
         try:
-            subprocess.run(words, env=env, cwd=place, stdin=subprocess.DEVNULL, stdout=out, stderr=out, timeout=MOST_SECONDS, check=False)
+            subprocess.run(args, env=env, cwd=home, stdin=subprocess.DEVNULL, stdout=out, stderr=out, timeout=TIMEOUT_SECONDS, check=False)
         except subprocess.TimeoutExpired:
-            return Outcome({}, set(), f"it took over {MOST_SECONDS} s")
+            return Outcome({}, set(), f"timed out after {TIMEOUT_SECONDS} s")
     if not report.exists():
-        return Outcome({}, set(), "it ended without a report")
+        return Outcome({}, set(), "the suite exited without a report")
     tests: dict[str, str | None] = {}
     for test in xml.parse(report).iter("testcase"):
-        bad = next((what for what in test if what.tag in ("failure", "error")), None)
+        failure = next((child for child in test if child.tag in ("failure", "error")), None)
         if test.find("skipped") is None:
-            tests[test.get("name", "")] = None if bad is None else ((bad.get("message") or "").strip() or "it failed").splitlines()[0]
-    said = log.read_text(errors="replace")
-    parts = re.split(r"^===== FINISHED \S+: '(.*)' =====$", said, flags=re.MULTILINE)
+            tests[test.get("name", "")] = None if failure is None else ((failure.get("message") or "").strip() or "no failure message").splitlines()[0]
+    output = log.read_text(errors="replace")
+    parts = re.split(r"^===== FINISHED \S+: '(.*)' =====$", output, flags=re.MULTILINE)
     with_fleet = {name for part, name in zip(parts[::2], parts[1::2]) if "===== ON EVENKEEL =====" in part}
-    return Outcome(tests, with_fleet, "it was aborted" if "ABORTED ***" in said else None)
+    return Outcome(tests, with_fleet, "the suite was aborted" if "ABORTED ***" in output else None)
 
 
 def main() -> int:
-    folder = Path(sys.argv[1]).resolve()
-    every = prepare(folder)
-    here, usual = home(folder, on_evenkeel=True), home(folder, on_evenkeel=False)
+    directory = Path(sys.argv[1]).resolve()
+    all_suites = prepare(directory)
+    evenkeel_home, baseline_home = create_home(directory, on_evenkeel=True), create_home(directory, on_evenkeel=False)
     rows = [line.split(" | ") for line in (HERE / "known.txt").read_text().splitlines() if line and not line.startswith("#")]
-    choices: dict[str, list[str]] = {}
-    for suite, _, words in (given.partition(":") for given in sys.argv[2:] or every):
-        choices.setdefault(suite, []).extend(["-z", words] if words else [])
+    filters_by_suite: dict[str, list[str]] = {}
+    for suite, _, text in (selector.partition(":") for selector in sys.argv[2:] or all_suites):
+        filters_by_suite.setdefault(suite, []).extend(["-z", text] if text else [])
     count: Counter[str] = Counter()
-    for suite, choice in choices.items():
-        began = time.monotonic()
-        known = [] if choice else [test for its, test, _ in rows if its == suite]
-        tests, with_fleet, broken = run(here, suite, choice, known)
-        passed = {name for name, why in tests.items() if why is None}
-        print(f"{suite}: {len(passed)} of {len(tests)} passed in {time.monotonic() - began:.0f} s, {len(passed & with_fleet)} with a fleet", flush=True)
+    for suite, filters in filters_by_suite.items():
+        start = time.monotonic()
+        known = [] if filters else [test for row_suite, test, _ in rows if row_suite == suite]
+        tests, with_fleet, abort_reason = run(evenkeel_home, suite, filters, known)
+        passed = {name for name, failure in tests.items() if failure is None}
+        print(f"{suite}: {len(passed)} of {len(tests)} passed in {time.monotonic() - start:.0f} s, {len(passed & with_fleet)} with a fleet", flush=True)
         count.update({"passed": len(passed), "with a fleet": len(passed & with_fleet), "known": len(known)})
-        # Words that no test has any more would make a choice shorter, and nobody would know.
-        unmet = [words for words in choice[1::2] if not any(words in name for name in tests)]
-        if broken or unmet:
+        # Fail if a filter no longer matches any test, because coverage would otherwise shrink unnoticed.
+        unmatched = [text for text in filters[1::2] if not any(text in name for name in tests)]
+        if abort_reason or unmatched:
             count["failed"] += 1
-            print(f"  failed: {broken or f'no test has the words {unmet}'}; see {here}/{suite}.log", flush=True)
-        bad = [name for name in tests if name not in passed]
-        there = run(usual, suite, [word for name in bad for word in ("-t", name)]).tests if bad else {}
-        for name in bad:
-            kind = "as on local-cluster" if there.get(name) else "failed"
+            print(f"  failed: {abort_reason or f'no test name contains {unmatched}'}; see {evenkeel_home}/{suite}.log", flush=True)
+        failed = [name for name in tests if name not in passed]
+        baseline = run(baseline_home, suite, [arg for name in failed for arg in ("-t", name)]).tests if failed else {}
+        for name in failed:
+            kind = "as on local-cluster" if baseline.get(name) else "failed"
             count[kind] += 1
             print(f"  {kind}: {name} | {tests[name]}", flush=True)
-    print(f"{count['passed']} passed, {count['with a fleet']} of them with a fleet; {count['known']} are left out by known.txt,", end=" ")
+    print(f"{count['passed']} passed, {count['with a fleet']} of them with a fleet; {count['known']} are excluded by known.txt,", end=" ")
     print(f"{count['as on local-cluster']} fail on local-cluster as well, {count['failed']} failed")
     return 1 if count["failed"] or not count["with a fleet"] else 0
 

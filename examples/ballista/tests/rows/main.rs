@@ -1,7 +1,8 @@
-//! Executors come for a query and go after it, and the rows are right, whoever is killed meanwhile.
+//! Checks that executors scale up for a query and down after it, and that the results are correct
+//! even if executors are killed during the query.
 //!
-//! `cargo test` has them as processes. As pods, once that is built: `../../tests/node/up.sh -n 2
-//! cargo test -- --ignored`.
+//! `cargo test` runs executors as processes. After that build, run them as pods with
+//! `../../tests/node/up.sh -n 2 cargo test -- --ignored`.
 
 mod pods;
 mod processes;
@@ -15,9 +16,9 @@ use std::{
 };
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_ballista-evenkeel");
-/// How often all of it is done; `BALLISTA_RUNS` says another number.
+/// The default number of runs. `BALLISTA_RUNS` overrides it.
 const RUNS: u64 = 10;
-/// TPC-H's query 13, how many customers have how many orders: several stages, and soon done.
+/// TPC-H query 13, the distribution of customers by order count. It is fast but has several stages.
 const QUERY: &str = "
     select orders, count(*) as customers
     from (
@@ -28,45 +29,45 @@ const QUERY: &str = "
     )
     group by orders
     order by customers desc, orders desc";
-/// What nothing here takes.
-const PATIENCE: Duration = Duration::from_secs(300);
+/// An upper bound that no step of a passing test reaches.
+const TIMEOUT: Duration = Duration::from_secs(300);
 
-/// A scheduler that listens, and its executors.
+/// A running scheduler and its executors.
 trait Scheduler {
-    /// The client, which takes the query as its last argument.
+    /// Returns the client command, which takes the query as its last argument.
     fn client(&self) -> Command;
-    /// The executors that are there, in any state.
+    /// Returns the existing executors, in any state.
     fn executors(&self) -> Vec<String>;
-    /// Whether it ran, and is killed.
+    /// Kills the executor. Returns `false` if it was not running.
     fn kill(&self, executor: &str) -> bool;
-    /// What it has written so far.
-    fn told(&self) -> String;
-    /// Ends it. Nothing must have gone wrong with it.
-    fn end(self);
+    /// Returns the scheduler's log so far.
+    fn logs(&self) -> String;
+    /// Stops the scheduler and asserts that it has not failed.
+    fn shut_down(self);
 }
 
 #[test]
-fn the_rows_are_right_though_processes_are_killed() {
+fn results_are_correct_when_processes_are_killed() {
     let expected = rows_without_executors();
-    rows_are_right(&expected, processes::Process::start);
+    check_results_under_kills(&expected, processes::Process::start);
 }
 
 #[test]
 #[ignore = "needs the cluster of tests/node/up.sh"]
-fn the_rows_are_right_though_pods_are_killed() {
+fn results_are_correct_when_pods_are_killed() {
     let expected = rows_without_executors();
     pods::prepare();
-    rows_are_right(&expected, pods::Deployment::start);
+    check_results_under_kills(&expected, pods::Deployment::start);
 }
 
-/// Where the tables are.
-fn folder() -> &'static Path {
+/// Returns the directory that holds the tables.
+fn data_dir() -> &'static Path {
     Path::new(env!("CARGO_TARGET_TMPDIR"))
 }
 
 fn program() -> Command {
     let mut program = Command::new(PROGRAM);
-    program.arg("--folder").arg(folder());
+    program.arg("--folder").arg(data_dir());
     program
 }
 
@@ -74,54 +75,73 @@ fn random(below: u64) -> u64 {
     RandomState::new().hash_one(0) % below
 }
 
-/// This makes the tables, too.
+/// Runs the query in a single process to get the expected result. Also generates the tables.
 fn rows_without_executors() -> String {
-    let here = program().args(["query", "--here", QUERY]).output();
-    let rows = String::from_utf8(here.expect("it runs").stdout).expect("text");
-    // Below the names, and above the frame, that is what customers have who have ordered nothing.
+    let output = program().args(["query", "--here", QUERY]).output();
+    let rows = String::from_utf8(output.expect("the query should run").stdout)
+        .expect("the output should be UTF-8");
+    // Sanity check: the result has the row for customers without orders.
     assert!(rows.contains("| 0      | 5"), "{rows}");
     rows
 }
 
-fn rows_are_right<S: Scheduler>(expected: &str, start: fn() -> S) {
-    let runs = std::env::var("BALLISTA_RUNS").map_or(RUNS, |runs| runs.parse().expect("a number"));
+fn check_results_under_kills<S: Scheduler>(expected: &str, start: fn() -> S) {
+    let runs = std::env::var("BALLISTA_RUNS").map_or(RUNS, |runs| {
+        runs.parse().expect("BALLISTA_RUNS should be a number")
+    });
     let mut killed = 0;
     for run in 1..=runs {
         let scheduler = start();
         assert_eq!(scheduler.executors(), Vec::<String>::new());
-        let began = Instant::now();
+        let started_at = Instant::now();
         let query = scheduler.client().arg(QUERY).stdout(Stdio::piped()).spawn();
-        let mut query = query.expect("it starts");
-        let (mut struck, most) = (Vec::new(), 1 + random(4) as usize);
-        while query.try_wait().expect("it is ours").is_none() {
-            if began.elapsed() > PATIENCE {
+        let mut query = query.expect("the client should start");
+        let (mut victims, max_kills) = (Vec::new(), 1 + random(4) as usize);
+        while query
+            .try_wait()
+            .expect("failed to poll the client")
+            .is_none()
+        {
+            if started_at.elapsed() > TIMEOUT {
                 let _ = query.kill();
                 panic!(
-                    "run {run}: no rows without {struck:?}\n{}",
-                    scheduler.told()
+                    "run {run}: the query timed out after killing {victims:?}\n{}",
+                    scheduler.logs()
                 );
             }
-            let mut there = scheduler.executors();
-            there.retain(|executor| !struck.contains(executor));
-            if struck.len() < most && !there.is_empty() {
-                let one = there.swap_remove(random(there.len() as u64) as usize);
-                struck.extend(scheduler.kill(&one).then_some(one));
+            let mut candidates = scheduler.executors();
+            candidates.retain(|executor| !victims.contains(executor));
+            if victims.len() < max_kills && !candidates.is_empty() {
+                let victim = candidates.swap_remove(random(candidates.len() as u64) as usize);
+                victims.extend(scheduler.kill(&victim).then_some(victim));
             }
             sleep(Duration::from_millis(200 + random(2500)));
         }
-        let rows = query.wait_with_output().expect("it has ended").stdout;
-        let took = began.elapsed();
+        let rows = query
+            .wait_with_output()
+            .expect("failed to read the output")
+            .stdout;
+        let took = started_at.elapsed();
         let rows = String::from_utf8_lossy(&rows);
-        assert_eq!(rows, expected, "{}", scheduler.told());
+        assert_eq!(rows, expected, "{}", scheduler.logs());
         while !scheduler.executors().is_empty() {
-            let in_time = began.elapsed() < PATIENCE;
-            assert!(in_time, "some executors stay\n{}", scheduler.told());
+            let in_time = started_at.elapsed() < TIMEOUT;
+            assert!(
+                in_time,
+                "executors were not scaled down\n{}",
+                scheduler.logs()
+            );
             sleep(Duration::from_millis(500));
         }
-        let (gone, struck) = (began.elapsed(), struck.len() as u64);
-        scheduler.end();
-        println!("run {run}: {struck} killed, rows after {took:.1?}, nobody left after {gone:.1?}");
-        killed += struck;
+        let (scaled_down, kills) = (started_at.elapsed(), victims.len() as u64);
+        scheduler.shut_down();
+        println!(
+            "run {run}: {kills} killed, rows after {took:.1?}, scaled to zero after {scaled_down:.1?}"
+        );
+        killed += kills;
     }
-    assert!(killed >= runs, "only {killed} were killed in {runs} runs");
+    assert!(
+        killed >= runs,
+        "only {killed} executors were killed in {runs} runs"
+    );
 }

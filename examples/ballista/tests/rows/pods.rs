@@ -1,30 +1,32 @@
-//! Scheduler and executors as pods of real nodes, by the commands at the head of scheduler.yaml.
+//! Runs the scheduler and executors as pods on real nodes, with the commands from the header of
+//! scheduler.yaml.
 
-use crate::{PROGRAM, Scheduler, folder, random};
+use crate::{PROGRAM, Scheduler, data_dir, random};
 use std::process::{Command, Output};
 
-/// The image that the Dockerfile makes, and the scheduler's rights.
+/// Builds the equivalent of the Dockerfile's image, and grants the scheduler its permissions.
 pub(crate) fn prepare() {
-    // `image` comes first: it fails outside of the tests' cluster, where kubectl would ask another.
-    says(&format!(
-        r#"cd "${{CLUSTER:?run this by way of tests/node/up.sh}}"
+    // Run `image` first: it fails outside the test cluster, where kubectl would contact another
+    // cluster.
+    run(&format!(
+        r#"cd "${{CLUSTER:?run this under tests/node/up.sh}}"
         mkdir -p context/root/data
         cp '{PROGRAM}' context/ballista
         cp -r '{}/tables' context/root/data
         image registry.example/ballista:1 context/ballista context/root --user 1000 --workdir /tmp -- /ballista
         rm -r context"#,
-        folder().display()
+        data_dir().display()
     ));
-    says("kubectl create namespace engines");
-    says("kubectl apply -f ../kubernetes/driver-rights.yaml");
+    run("kubectl create namespace engines");
+    run("kubectl apply -f ../kubernetes/driver-rights.yaml");
 }
 
 pub(crate) struct Deployment;
 
 impl Deployment {
     pub(crate) fn start() -> Self {
-        says("kubectl apply -f scheduler.yaml");
-        says("kubectl rollout status -n engines deployment/ballista --timeout 5m");
+        run("kubectl apply -f scheduler.yaml");
+        run("kubectl rollout status -n engines deployment/ballista --timeout 5m");
         Self
     }
 }
@@ -39,42 +41,42 @@ impl Scheduler for Deployment {
     }
 
     fn executors(&self) -> Vec<String> {
-        let pods = says("kubectl get pods -n engines -l evenkeel.dev/fleet=ballista -o name");
+        let pods = run("kubectl get pods -n engines -l evenkeel.dev/fleet=ballista -o name");
         pods.lines().map(|pod| pod.replace("pod/", "")).collect()
     }
 
-    /// As the kernel does it, or as one who drains its node.
+    /// Sends SIGKILL like the OOM killer, or deletes the pod like a node drain.
     fn kill(&self, pod: &str) -> bool {
-        let how = match random(3) {
+        let kill_command = match random(3) {
             0 => format!("kubectl delete pod {pod} -n engines --wait=false"),
             _ => "kill -9 $running".to_owned(),
         };
         let running = format!("running=$(processes {pod} executor -n engines)");
-        let killed = shell(&format!(r#"{running} && [ "$running" ] && {how}"#));
+        let killed = shell(&format!(r#"{running} && [ "$running" ] && {kill_command}"#));
         killed.status.success()
     }
 
-    fn told(&self) -> String {
-        says("kubectl logs -n engines deployment/ballista; kubectl get pods -n engines -o wide")
+    fn logs(&self) -> String {
+        run("kubectl logs -n engines deployment/ballista; kubectl get pods -n engines -o wide")
     }
 
-    fn end(self) {
+    fn shut_down(self) {
         let restarts = "jsonpath={..containerStatuses[0].restartCount}";
-        let restarts = says(&format!("kubectl get pods -n engines -o '{restarts}'"));
-        assert_eq!(restarts, "0", "{}", self.told());
-        says("kubectl delete -f scheduler.yaml --cascade=foreground --timeout 5m");
+        let restarts = run(&format!("kubectl get pods -n engines -o '{restarts}'"));
+        assert_eq!(restarts, "0", "{}", self.logs());
+        run("kubectl delete -f scheduler.yaml --cascade=foreground --timeout 5m");
     }
 }
 
-fn shell(lines: &str) -> Output {
-    let output = Command::new("bash").args(["-euc", lines]).output();
-    output.expect("there is a shell")
+fn shell(script: &str) -> Output {
+    let output = Command::new("bash").args(["-euc", script]).output();
+    output.expect("bash should start")
 }
 
-/// What these lines write, which must not fail.
-fn says(lines: &str) -> String {
-    let output = shell(lines);
+/// Runs the script, asserts that it succeeds, and returns its standard output.
+fn run(script: &str) -> String {
+    let output = shell(script);
     let errors = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.success(), "{lines}: {errors}");
-    String::from_utf8(output.stdout).expect("text")
+    assert!(output.status.success(), "{script}: {errors}");
+    String::from_utf8(output.stdout).expect("the output should be UTF-8")
 }

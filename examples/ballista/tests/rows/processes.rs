@@ -1,6 +1,6 @@
-//! Scheduler and executors as processes of this machine.
+//! Runs the scheduler and executors as local processes.
 
-use crate::{PATIENCE, Scheduler, folder, program};
+use crate::{Scheduler, TIMEOUT, data_dir, program};
 use std::{
     fs,
     net::{SocketAddr, TcpListener, TcpStream},
@@ -18,19 +18,23 @@ pub(crate) struct Process {
 
 impl Process {
     pub(crate) fn start() -> Self {
-        // What a run that failed has left would be adopted.
-        let _ = fs::remove_dir_all(folder().join("executors"));
+        // Remove the state of a failed earlier run, whose executors would otherwise be adopted.
+        let _ = fs::remove_dir_all(data_dir().join("executors"));
         let port = TcpListener::bind("127.0.0.1:0").and_then(|free| free.local_addr());
-        let address = port.expect("a free port");
+        let address = port.expect("a port should be free");
         let child = program()
             .args(["--address", &address.to_string(), "scheduler"])
-            .stderr(fs::File::create(folder().join(LOG)).expect("a file"))
+            .stderr(fs::File::create(data_dir().join(LOG)).expect("failed to create the log"))
             .spawn();
-        let child = child.expect("it starts");
-        let (process, began) = (Self { child, address }, Instant::now());
+        let child = child.expect("the scheduler should start");
+        let (process, started_at) = (Self { child, address }, Instant::now());
         while TcpStream::connect(address).is_err() {
-            let in_time = began.elapsed() < PATIENCE;
-            assert!(in_time, "it does not listen\n{}", process.told());
+            let in_time = started_at.elapsed() < TIMEOUT;
+            assert!(
+                in_time,
+                "the scheduler is not listening\n{}",
+                process.logs()
+            );
             sleep(Duration::from_millis(50));
         }
         process
@@ -44,42 +48,42 @@ impl Scheduler for Process {
         client
     }
 
-    /// By the numbers of their process groups.
+    /// Identifies executors by their process group ids.
     fn executors(&self) -> Vec<String> {
-        let pods = fs::read_dir(folder().join("executors/pods"));
+        let pods = fs::read_dir(data_dir().join("executors/pods"));
         let pods = pods.into_iter().flatten().flatten();
-        let told = pods.filter_map(|pod| fs::read_to_string(pod.path().join("process")).ok());
-        let pid = |told: String| {
-            let rest = told.split_once("\"pid\":")?.1.trim_start();
+        let records = pods.filter_map(|pod| fs::read_to_string(pod.path().join("process")).ok());
+        let pid = |record: String| {
+            let rest = record.split_once("\"pid\":")?.1.trim_start();
             let end = rest.find(|c: char| !c.is_ascii_digit())?;
             Some(rest[..end].to_owned())
         };
-        told.filter_map(pid).collect()
+        records.filter_map(pid).collect()
     }
 
     fn kill(&self, executor: &str) -> bool {
         signal("-KILL", &format!("-{executor}"))
     }
 
-    fn told(&self) -> String {
-        fs::read_to_string(folder().join(LOG)).expect("its lines")
+    fn logs(&self) -> String {
+        fs::read_to_string(data_dir().join(LOG)).expect("failed to read the log")
     }
 
-    fn end(mut self) {
+    fn shut_down(mut self) {
         assert!(signal("-INT", &self.child.id().to_string()));
-        let ended = self.child.wait().expect("it ends");
-        assert!(ended.success(), "{ended}\n{}", self.told());
+        let status = self.child.wait().expect("the scheduler should exit");
+        assert!(status.success(), "{status}\n{}", self.logs());
     }
 }
 
 impl Drop for Process {
-    /// After a failure. Its executors end when they miss it.
+    /// Cleans up after a failed test. The executors exit when they lose the scheduler.
     fn drop(&mut self) {
         let _ = (self.child.kill(), self.child.wait());
     }
 }
 
-fn signal(name: &str, to: &str) -> bool {
-    let status = Command::new("kill").args([name, "--", to]).status();
+fn signal(name: &str, target: &str) -> bool {
+    let status = Command::new("kill").args([name, "--", target]).status();
     status.is_ok_and(|status| status.success())
 }

@@ -1,8 +1,9 @@
-"""Has PySpark loaded before an executor of a pool is hired: that takes longer than all else until its first task.
+"""Preloads PySpark before a pool executor is hired, because this import dominates the time to the first task.
 
-`python -m evenkeel_daemon --wait SOCKET [MODULE...]` loads it, and waits. Spark later starts this module in place of `pyspark.daemon`. That
-process hands its pipes and variables over to the one that waits, which becomes the daemon; if that is another Python, or taken, it is the
-daemon itself.
+`python -m evenkeel_daemon --wait SOCKET [MODULE...]` imports PySpark and waits. Spark later starts this module instead
+of `pyspark.daemon`. That second process hands its pipes and environment to the waiting process, which becomes the
+daemon. If the waiting process uses a different interpreter or is already in use, the second process runs the daemon
+itself.
 """
 
 import json
@@ -12,17 +13,17 @@ import select
 import socket
 import sys
 
-#: Where the one that waits is found.
+#: The environment variable that holds the socket path of the waiting process.
 SOCKET = "EVENKEEL_PYTHON_SOCKET"
 PIPES = [0, 1, 2]
 
 
-def kind() -> list[object]:
-    """What two Pythons must have in common for one to stand for the other."""
+def interpreter_key() -> list[object]:
+    """Returns the properties that must match for one Python process to substitute for another."""
     return [sys.prefix, sys.version, os.environ.get("PYTHONHASHSEED")]
 
 
-def daemon() -> None:
+def run_daemon() -> None:
     runpy.run_module("pyspark.daemon", run_name="__main__", alter_sys=True)
 
 
@@ -33,40 +34,40 @@ def wait(path: str, modules: list[str]) -> None:
         listener.bind(path)
         listener.listen()
         print("ready", flush=True)
-        # Its input closes with the executor.
+        # Standard input is closed when the executor exits.
         while 0 not in select.select([0, listener], [], [])[0]:
             caller = listener.accept()[0]
             pipes = socket.recv_fds(caller, 1, len(PIPES))[1]
-            told = json.loads(caller.makefile("rb").readline())
-            if told["kind"] == kind():
+            request = json.loads(caller.makefile("rb").readline())
+            if request["interpreter"] == interpreter_key():
                 break
             for pipe in [*pipes, caller.detach()]:
                 os.close(pipe)
         else:
             return
-    for pipe, place in zip(pipes, PIPES):
-        os.dup2(pipe, place)
+    for pipe, target_fd in zip(pipes, PIPES):
+        os.dup2(pipe, target_fd)
         os.close(pipe)
-    os.environ.update(told["env"])
-    sys.argv, sys.path[:] = told["argv"], told["path"]
+    os.environ.update(request["env"])
+    sys.argv, sys.path[:] = request["argv"], request["path"]
     caller.sendall(b"\n")
-    daemon()
+    run_daemon()
 
 
 def hand_over(path: str) -> bool:
-    """Whether the one that waits has taken over; it is over by then."""
-    told = {"kind": kind(), "env": dict(os.environ), "argv": sys.argv, "path": sys.path}
-    with socket.socket(socket.AF_UNIX) as waiter:
+    """Hands over to the waiting process and blocks until it exits. Returns False if the handover fails."""
+    request = {"interpreter": interpreter_key(), "env": dict(os.environ), "argv": sys.argv, "path": sys.path}
+    with socket.socket(socket.AF_UNIX) as connection:
         try:
-            waiter.connect(path)
-            socket.send_fds(waiter, [b"\n"], PIPES)
-            waiter.sendall(json.dumps(told).encode() + b"\n")
-            if not waiter.recv(1):
+            connection.connect(path)
+            socket.send_fds(connection, [b"\n"], PIPES)
+            connection.sendall(json.dumps(request).encode() + b"\n")
+            if not connection.recv(1):
                 return False
         except OSError:
             return False
-        # Spark takes the end of this process for the daemon's.
-        waiter.recv(1)
+        # Stay alive as long as the daemon, because Spark treats this process's exit as the daemon's.
+        connection.recv(1)
         return True
 
 
@@ -74,4 +75,4 @@ if __name__ == "__main__":
     if sys.argv[1:2] == ["--wait"]:
         wait(sys.argv[2], sys.argv[3:])
     elif not hand_over(os.environ[SOCKET]):
-        daemon()
+        run_daemon()

@@ -8,37 +8,40 @@ import java.nio.file.Path;
 import org.apache.spark.SparkConf;
 import org.apache.spark.SparkException;
 
-/** Finds the command {@code evenkeel}. */
+/** Locates the {@code evenkeel} binary. */
 final class Binary {
   private static final String SETTING = "spark.evenkeel.command";
 
   private Binary() {}
 
-  /** The one that the setting names, the first on PATH, or the one in a jar, which is put into the folder. */
-  static String find(SparkConf conf, Path folder) throws SparkException, IOException {
+  /**
+   * Returns the configured binary, else the first one on PATH, else the one bundled in a jar, which is extracted to
+   * {@code dir}.
+   */
+  static String find(SparkConf conf, Path dir) throws SparkException, IOException {
     if (conf.contains(SETTING)) {
-      String named = conf.get(SETTING);
-      if (Files.isExecutable(Path.of(named)) && !Files.isDirectory(Path.of(named))) {
-        return Path.of(named).toAbsolutePath().toString();
+      String configured = conf.get(SETTING);
+      if (Files.isExecutable(Path.of(configured)) && !Files.isDirectory(Path.of(configured))) {
+        return Path.of(configured).toAbsolutePath().toString();
       }
-      throw new SparkException(SETTING + ": " + named + " is no program that can be run");
+      throw new SparkException(SETTING + ": " + configured + " is not an executable file");
     }
     String path = System.getenv().getOrDefault("PATH", "");
-    for (String place : path.split(File.pathSeparator)) {
-      Path file = Path.of(place, "evenkeel");
+    for (String pathEntry : path.split(File.pathSeparator)) {
+      Path file = Path.of(pathEntry, "evenkeel");
       if (Files.isExecutable(file) && !Files.isDirectory(file)) {
         return file.toAbsolutePath().toString();
       }
     }
-    try (InputStream packed = Binary.class.getResourceAsStream("/evenkeel")) {
-      if (packed == null) {
-        throw new SparkException("The command evenkeel is neither on PATH nor in a jar: install it, or say where it is"
+    try (InputStream bundled = Binary.class.getResourceAsStream("/evenkeel")) {
+      if (bundled == null) {
+        throw new SparkException("Cannot find the evenkeel binary on PATH or in a jar: install it, or specify its location"
             + " with --conf " + SETTING + "=/path/to/evenkeel");
       }
-      Path file = folder.resolve("evenkeel");
-      Files.copy(packed, file);
+      Path file = dir.resolve("evenkeel");
+      Files.copy(bundled, file);
       if (!file.toFile().setExecutable(true)) {
-        throw new SparkException(file + " can't be made executable");
+        throw new SparkException("Cannot make " + file + " executable");
       }
       return file.toString();
     }

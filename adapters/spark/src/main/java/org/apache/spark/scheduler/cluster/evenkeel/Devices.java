@@ -12,53 +12,59 @@ import org.apache.spark.resource.ResourceUtils;
 import scala.Option;
 import scala.jdk.javaapi.CollectionConverters;
 
-/** The devices of this machine, such as GPUs. By itself each executor would take all that it finds; here each has its own. */
+/**
+ * The devices of this machine, such as GPUs. By default every executor would use all devices that it discovers, so each
+ * is assigned its own.
+ */
 final class Devices {
-  /** What Spark calls an executor where it speaks of devices. */
+  /** The component name of executors in Spark's resource settings. */
   static final String COMPONENT = "spark.executor";
 
-  /** What an executor of a profile needs of one kind, and all addresses that there are. */
-  private record Kind(long amount, List<String> addresses) {}
+  /** One resource type: the amount that each executor of a profile needs, and all available addresses. */
+  private record Resource(long amount, List<String> addresses) {}
 
   private final SparkConf conf;
-  private final Path folder;
-  private final Map<Integer, Map<String, Kind>> found = new ConcurrentHashMap<>();
+  private final Path dir;
+  private final Map<Integer, Map<String, Resource>> byProfile = new ConcurrentHashMap<>();
 
-  /** Who has which is kept in that folder. */
-  Devices(SparkConf conf, Path folder) {
+  /** Device assignments are tracked by lock files in {@code dir}. */
+  Devices(SparkConf conf, Path dir) {
     this.conf = conf;
-    this.folder = folder;
+    this.dir = dir;
   }
 
-  private Map<String, Kind> of(ResourceProfile profile) {
-    return found.computeIfAbsent(profile.id(), id -> {
-      Map<String, Kind> kinds = new LinkedHashMap<>();
-      var all = ResourceUtils.getOrDiscoverAllResourcesForResourceProfile(Option.empty(), COMPONENT, profile, conf);
-      // A profile of tasks only has the usual executors' devices.
-      var wanted = CollectionConverters.asJava(profile.getCustomExecutorResources());
-      CollectionConverters.asJava(all).forEach((name, devices) -> kinds.put(name,
-          new Kind(wanted.get(name).amount(), List.of(devices.addresses()))));
-      return kinds;
+  private Map<String, Resource> discover(ResourceProfile profile) {
+    return byProfile.computeIfAbsent(profile.id(), id -> {
+      Map<String, Resource> resources = new LinkedHashMap<>();
+      var discovered = ResourceUtils.getOrDiscoverAllResourcesForResourceProfile(Option.empty(), COMPONENT, profile, conf);
+      // A task-only profile uses the devices of the default executors.
+      var requests = CollectionConverters.asJava(profile.getCustomExecutorResources());
+      CollectionConverters.asJava(discovered).forEach((name, devices) -> resources.put(name,
+          new Resource(requests.get(name).amount(), List.of(devices.addresses()))));
+      return resources;
     });
   }
 
-  /** How many executors of that profile they are enough for. */
-  int most(ResourceProfile profile) {
-    return of(profile).values().stream().mapToInt(kind -> (int) (kind.addresses.size() / Math.max(1, kind.amount))).min()
+  /** Returns the maximum number of executors of this profile for which there are enough devices. */
+  int maxExecutors(ResourceProfile profile) {
+    return discover(profile).values().stream().mapToInt(resource -> (int) (resource.addresses.size() / Math.max(1, resource.amount))).min()
         .orElse(Integer.MAX_VALUE);
   }
 
-  /** What comes before the executor's own class, so that it finds its own devices; nothing where it needs none. */
-  List<String> words(ResourceProfile profile) {
-    List<String> words = new ArrayList<>();
-    of(profile).forEach((name, kind) -> {
-      words.addAll(List.of(name, String.valueOf(kind.amount), String.valueOf(kind.addresses.size())));
-      words.addAll(kind.addresses);
+  /**
+   * Returns the main class and arguments that start an executor through {@link DeviceLauncher}, or an empty list if the
+   * profile needs no devices.
+   */
+  List<String> launcherArgs(ResourceProfile profile) {
+    List<String> args = new ArrayList<>();
+    discover(profile).forEach((name, resource) -> {
+      args.addAll(List.of(name, String.valueOf(resource.amount), String.valueOf(resource.addresses.size())));
+      args.addAll(resource.addresses);
     });
-    if (!words.isEmpty()) {
-      words.addAll(0, List.of(WithDevices.class.getName(), folder.toString()));
-      words.add(WithDevices.END);
+    if (!args.isEmpty()) {
+      args.addAll(0, List.of(DeviceLauncher.class.getName(), dir.toString()));
+      args.add(DeviceLauncher.END);
     }
-    return words;
+    return args;
   }
 }

@@ -56,52 +56,55 @@ import scala.jdk.javaapi.FutureConverters;
 import scala.runtime.AbstractPartialFunction;
 import scala.runtime.BoxedUnit;
 
-/** Tells Evenkeel how many executors Spark wants, and Spark what becomes of them. */
+/** Scheduler backend that forwards Spark's executor requests to Evenkeel and reports executor events back to Spark. */
 final class EvenkeelBackend extends CoarseGrainedSchedulerBackend implements Fleet.Driver {
   private static final Logger LOG = LoggerFactory.getLogger(EvenkeelBackend.class);
-  /** As many failures as Evenkeel can count to. */
-  private static final int MANY = 1 << 30;
+  /** The highest failure limit that Evenkeel supports. */
+  private static final int MAX_FAILURE_LIMIT = 1 << 30;
 
   private final TaskSchedulerImpl scheduler;
   private final SparkContext sc;
-  private final String place;
+  private final String masterLocation;
   private final String application;
   private final Groups groups;
-  private final Handle handle;
-  /** What was said of executors that started, by their numbers, which are their ids in Spark. */
-  private final Map<String, JsonNode> started = new ConcurrentHashMap<>();
-  /** Those that have registered, and are not known to be gone. */
-  private final Set<String> known = ConcurrentHashMap.newKeySet();
-  /** Those that are gone, and why. */
-  private final Map<String, String> lost = new ConcurrentHashMap<>();
-  /** Those that are to go, until they are gone, and how: {@code release} or {@code kill}. */
-  private final Map<String, String> leaving = new ConcurrentHashMap<>();
+  private final LauncherHandle handle;
+  /** The {@code started} notice of each executor, keyed by executor number, which is the executor's id in Spark. */
+  private final Map<String, JsonNode> startNotices = new ConcurrentHashMap<>();
+  /** Executors that have registered and have not been reported lost. */
+  private final Set<String> registeredIds = ConcurrentHashMap.newKeySet();
+  /** The loss reason of each lost executor. */
+  private final Map<String, String> lossReasons = new ConcurrentHashMap<>();
+  /** Executors that are being removed, with the operation that removes them: {@code release} or {@code kill}. */
+  private final Map<String, String> pendingRemovals = new ConcurrentHashMap<>();
   private final AtomicBoolean stopping = new AtomicBoolean();
-  /** All that is said to Evenkeel is said here, in Spark's order. Spark may wait for that while it locks its scheduler. */
-  private final ExecutorService speaker = ThreadUtils.newDaemonSingleThreadExecutor("evenkeel-speaker");
-  /** What is looked at again after a while, and what locks the scheduler. */
-  private final ScheduledExecutorService watcher = ThreadUtils.newDaemonSingleThreadScheduledExecutor("evenkeel-watcher");
-  private int first;
-  private Executors executors;
-  private Room room;
+  /**
+   * Sends all updates to Evenkeel in the order in which Spark issued them. Spark may wait for this thread while it
+   * holds the scheduler lock.
+   */
+  private final ExecutorService requestThread = ThreadUtils.newDaemonSingleThreadExecutor("evenkeel-requests");
+  /** Runs periodic and delayed checks, and any work that takes the scheduler lock. */
+  private final ScheduledExecutorService monitorThread = ThreadUtils.newDaemonSingleThreadScheduledExecutor("evenkeel-monitor");
+  private int initialExecutors;
+  private ExecutorProvider provider;
+  private Capacity capacity;
   private Fleet fleet;
 
-  EvenkeelBackend(TaskSchedulerImpl scheduler, SparkContext sc, String place) {
+  EvenkeelBackend(TaskSchedulerImpl scheduler, SparkContext sc, String masterLocation) {
     super(scheduler, sc.env().rpcEnv());
     this.scheduler = scheduler;
     this.sc = sc;
     this.groups = new Groups(scheduler, sc);
-    this.handle = new Handle(sc);
-    this.place = place;
-    this.application = unique(sc.appName());
+    this.handle = new LauncherHandle(sc);
+    this.masterLocation = masterLocation;
+    this.application = uniqueFleetName(sc.appName());
   }
 
-  /** The application's name as a fleet and its pods can have it, and what makes it the only one. */
-  private static String unique(String name) {
-    String words = name.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9]+", "-").replaceAll("^-+", "");
-    String start = words.substring(0, Math.min(words.length(), 24)).replaceAll("-+$", "");
-    long moment = System.currentTimeMillis() * 1000 + ThreadLocalRandom.current().nextInt(1000);
-    return (start.isEmpty() ? "spark" : start) + "-" + Long.toString(moment, 36);
+  /** Converts the application name into a valid fleet and pod name, and appends a unique suffix. */
+  private static String uniqueFleetName(String name) {
+    String slug = name.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9]+", "-").replaceAll("^-+", "");
+    String prefix = slug.substring(0, Math.min(slug.length(), 24)).replaceAll("-+$", "");
+    long suffix = System.currentTimeMillis() * 1000 + ThreadLocalRandom.current().nextInt(1000);
+    return (prefix.isEmpty() ? "spark" : prefix) + "-" + Long.toString(suffix, 36);
   }
 
   @Override
@@ -113,98 +116,102 @@ final class EvenkeelBackend extends CoarseGrainedSchedulerBackend implements Fle
   public void start() {
     super.start();
     try {
-      String beside = Path.of(sc.env().driverTmpDir().get()).getParent().toString();
-      Path folder = Utils.createTempDir(beside, "evenkeel").toPath();
-      String binary = Binary.find(conf(), folder);
+      String localDir = Path.of(sc.env().driverTmpDir().get()).getParent().toString();
+      Path dir = Utils.createTempDir(localDir, "evenkeel").toPath();
+      String binary = Binary.find(conf(), dir);
       Launch launch = new Launch(sc, application);
-      executors = executors(launch, folder, binary);
-      allowProfiles();
-      Group usual = groups.of(sc.resourceProfileManager().defaultResourceProfile());
-      usual.made = executors.group(usual.profile);
-      Logs.show(sc, this::log, lost::get);
-      fleet = new Fleet(this, folder, binary, executors.options());
+      provider = createProvider(launch, dir, binary);
+      enableStageLevelScheduling();
+      Group defaultGroup = groups.getOrCreate(sc.resourceProfileManager().defaultResourceProfile());
+      defaultGroup.spec = provider.group(defaultGroup.profile);
+      LogServlet.attach(sc, this::logFile, lossReasons::get);
+      fleet = new Fleet(this, dir, binary, provider.options());
       fleet.start();
-    } catch (SparkException | IOException why) {
-      throw sneak(why);
+    } catch (SparkException | IOException e) {
+      throw sneakyThrow(e);
     }
-    watcher.scheduleWithFixedDelay(() -> look(status -> {
-      groups.giveUp(status);
-      groups.explain(status);
-      if (groups.kept().stream().anyMatch(group -> group.made.has("roll"))) {
-        Metrics.of(sc).forEach((id, metrics) -> tell("/v1/executors/" + id + "/metrics", metrics));
+    monitorThread.scheduleWithFixedDelay(() -> withGroupStatus(status -> {
+      groups.abortIfStartsFail(status);
+      groups.reportShortfalls(status);
+      if (groups.active().stream().anyMatch(group -> group.spec.has("roll"))) {
+        Metrics.of(sc).forEach((id, metrics) -> postAsync("/v1/executors/" + id + "/metrics", metrics));
       }
     }), 10, 10, TimeUnit.SECONDS);
-    first = SchedulerBackendUtils.getInitialTargetExecutorNumber(conf(), SchedulerBackendUtils.DEFAULT_NUMBER_EXECUTORS());
-    room = new Room(conf(), executors, first);
-    // By the base class, which counts on from there.
-    requestTotalExecutors(new scala.collection.immutable.Map.Map1<>(Groups.DEFAULT_PROFILE, first),
+    initialExecutors = SchedulerBackendUtils.getInitialTargetExecutorNumber(conf(), SchedulerBackendUtils.DEFAULT_NUMBER_EXECUTORS());
+    capacity = new Capacity(conf(), provider, initialExecutors);
+    // Go through the base class, which applies later requests relative to this total.
+    requestTotalExecutors(new scala.collection.immutable.Map.Map1<>(Groups.DEFAULT_PROFILE, initialExecutors),
         scala.collection.immutable.Map$.MODULE$.empty(), scala.collection.immutable.Map$.MODULE$.empty());
-    handle.runs(application);
+    handle.reportRunning(application);
   }
 
-  /** What the master names. */
-  private Executors executors(Launch launch, Path folder, String binary) throws SparkException, IOException {
-    String[] words = place.replaceAll("/+$", "").split("/", 2);
-    return switch (words.length > 1 ? words[0] + "/" : words[0]) {
-      case "process" -> new Processes(launch, folder);
-      case "kube" -> new Pods(launch, binary);
-      case "pool/" -> new Hired(launch, folder, binary, words[1]);
-      default -> throw new SparkException("There is no master " + EvenkeelClusterManager.SCHEME + place
-          + ": executors are processes (spark+evenkeel://process) or pods (spark+evenkeel://kube), or are hired from a pool"
-          + " (spark+evenkeel://pool/NAME)");
+  /** Creates the provider that the master URL selects. */
+  private ExecutorProvider createProvider(Launch launch, Path dir, String binary) throws SparkException, IOException {
+    String[] parts = masterLocation.replaceAll("/+$", "").split("/", 2);
+    return switch (parts.length > 1 ? parts[0] + "/" : parts[0]) {
+      case "process" -> new ProcessExecutors(launch, dir);
+      case "kube" -> new PodExecutors(launch, binary);
+      case "pool/" -> new PoolExecutors(launch, dir, binary, parts[1]);
+      default -> throw new SparkException("Unknown master URL " + EvenkeelClusterManager.SCHEME + masterLocation
+          + ": use spark+evenkeel://process for local processes, spark+evenkeel://kube for pods,"
+          + " or spark+evenkeel://pool/NAME for a pool");
     };
   }
 
-  /** Spark's methods declare no exceptions, and throw them. */
+  /** Throws a checked exception without declaring it, as Spark's Scala methods do. */
   @SuppressWarnings("unchecked")
-  private static <E extends Throwable> RuntimeException sneak(Throwable why) throws E {
-    throw (E) why;
+  private static <E extends Throwable> RuntimeException sneakyThrow(Throwable error) throws E {
+    throw (E) error;
   }
 
-  /** Stage-level scheduling: Spark looks at the master's name only, and knows no other that has it. */
-  private void allowProfiles() {
+  /**
+   * Enables stage-level scheduling by reflection. Spark decides on support from the master URL alone, and only
+   * recognizes its built-in masters.
+   */
+  private void enableStageLevelScheduling() {
     try {
       var field = sc.resourceProfileManager().getClass().getDeclaredField("isStandaloneOrLocalCluster");
       field.setAccessible(true);
       field.setBoolean(sc.resourceProfileManager(), true);
-    } catch (ReflectiveOperationException | RuntimeException why) {
-      LOG.info("This version of Spark has no stage-level scheduling here: {}", why.toString());
+    } catch (ReflectiveOperationException | RuntimeException e) {
+      LOG.info("Cannot enable stage-level scheduling on this version of Spark: {}", e.toString());
     }
   }
 
-  private Path log(String id) {
-    JsonNode begun = started.get(id);
-    return begun == null ? null : executors.log(begun.path("executor").asText());
+  private Path logFile(String id) {
+    JsonNode startNotice = startNotices.get(id);
+    return startNotice == null ? null : provider.logFile(startNotice.path("executor").asText());
   }
 
   @Override
-  public JsonNode file() {
+  public JsonNode fleetFile() {
     try {
-      ObjectNode file = executors.fleet();
+      ObjectNode file = provider.fleetSettings();
       file.put("fleet", application);
       ObjectNode config = file.withObject("/config");
-      // Nobody would resume a fleet that is halted, and later jobs may do well.
+      // Back off instead of halting: no operator would resume the fleet, and later jobs may succeed.
       config.put("on_max_failures", "back_off");
-      // Bad queries are Spark's to judge, which counts the failures of each task: good ones after them find executors.
-      config.putIfAbsent("max_failures", IntNode.valueOf(Math.min(MANY, conf().getInt("spark.executor.maxNumFailures", MANY))));
-      // One more than make a node be left out: the next one may do well on another.
+      // Spark already limits failures per task. Queries that crash executors must not leave later queries without any.
+      config.putIfAbsent("max_failures",
+          IntNode.valueOf(Math.min(MAX_FAILURE_LIMIT, conf().getInt("spark.executor.maxNumFailures", MAX_FAILURE_LIMIT))));
+      // One more than the number of failures that excludes a node, so that the next attempt can use another node.
       config.putIfAbsent("backoff_after", IntNode.valueOf(4));
-      // Spark lets tasks end however long they take; where a time is set for that, it sees to it itself.
+      // Spark lets running tasks finish however long they take, and enforces any configured time limit itself.
       config.putIfAbsent("drain_timeout", TextNode.valueOf("8760h"));
-      ObjectNode all = file.putObject("groups");
-      for (Group group : groups.kept()) {
-        all.set(group.name(), group.made.deepCopy().put("target", group.target));
+      ObjectNode groupSpecs = file.putObject("groups");
+      for (Group group : groups.active()) {
+        groupSpecs.set(group.name(), group.spec.deepCopy().put("target", group.target));
       }
       return file;
-    } catch (SparkException | IOException why) {
-      throw sneak(why);
+    } catch (SparkException | IOException e) {
+      throw sneakyThrow(e);
     }
   }
 
   @Override
-  public void at(String url, Path token) {
-    LOG.info("Evenkeel keeps the executors; its dashboard is at {}, with the token in {}", url, token);
-    // For programs, and for the page Environment of Spark's UI.
+  public void onListening(String url, Path token) {
+    LOG.info("Evenkeel manages the executors; its dashboard is at {}, with the token in {}", url, token);
+    // Expose both to the application and on the Environment page of the Spark UI.
     conf().set("spark.evenkeel.url", url).set("spark.evenkeel.token.file", token.toString());
   }
 
@@ -215,38 +222,38 @@ final class EvenkeelBackend extends CoarseGrainedSchedulerBackend implements Fle
 
   @Override
   public boolean sufficientResourcesRegistered() {
-    return totalRegisteredExecutors().get() >= first * minRegisteredRatio();
+    return totalRegisteredExecutors().get() >= initialExecutors * minRegisteredRatio();
   }
 
   @Override
   public boolean isReady() {
     Group group = groups.get(Groups.DEFAULT_PROFILE);
     if (group != null && group.failure != null) {
-      throw sneak(new SparkException(group.failure));
+      throw sneakyThrow(new SparkException(group.failure));
     }
     return super.isReady();
   }
 
   @Override
   public Future<Object> doRequestTotalExecutors(scala.collection.immutable.Map<ResourceProfile, Object> totals) {
-    Map<ResourceProfile, Integer> wanted = room.of(CollectionConverters.asJava(totals));
-    return say(() -> {
-      for (Map.Entry<ResourceProfile, Integer> total : wanted.entrySet()) {
-        Group group = groups.of(total.getKey());
+    Map<ResourceProfile, Integer> targets = capacity.limit(CollectionConverters.asJava(totals));
+    return submit(() -> {
+      for (Map.Entry<ResourceProfile, Integer> total : targets.entrySet()) {
+        Group group = groups.getOrCreate(total.getKey());
         int target = total.getValue();
         if (group.target == target) {
           continue;
         }
-        if (group.made == null) {
-          add(group, target);
+        if (group.spec == null) {
+          addGroup(group, target);
         } else {
-          int before = group.target;
+          int previous = group.target;
           group.target = target;
           try {
-            fleet.ask("PUT", "/v1/groups/" + group.name(), Fleet.JSON.createObjectNode().put("target", target));
-          } catch (IOException why) {
-            group.target = before; // or the next wish for as many would be taken for said
-            throw why;
+            fleet.call("PUT", "/v1/groups/" + group.name(), Fleet.JSON.createObjectNode().put("target", target));
+          } catch (IOException e) {
+            group.target = previous; // Otherwise a retry with the same target would be skipped.
+            throw e;
           }
         }
       }
@@ -254,37 +261,38 @@ final class EvenkeelBackend extends CoarseGrainedSchedulerBackend implements Fle
     });
   }
 
-  /** Has Evenkeel keep executors of another profile. Where it can't, the jobs that want them end with the reason. */
-  private void add(Group group, int target) throws InterruptedException {
+  /** Adds the group of a new resource profile to the fleet. On failure, aborts the jobs that need the profile. */
+  private void addGroup(Group group, int target) throws InterruptedException {
     try {
-      ObjectNode made = executors.group(group.profile);
-      fleet.ask("PUT", "/v1/groups/" + group.name(), made.deepCopy().put("target", target));
+      ObjectNode spec = provider.group(group.profile);
+      fleet.call("PUT", "/v1/groups/" + group.name(), spec.deepCopy().put("target", target));
       group.target = target;
-      group.made = made;
+      group.spec = spec;
       group.failure = null;
-    } catch (SparkException | IOException why) {
-      String failure = "There can't be executors of resource profile " + group.profile.id() + ": " + why.getMessage();
-      watcher.execute(() -> groups.abort(group, failure));
+    } catch (SparkException | IOException e) {
+      String failure = "Cannot create executors for resource profile " + group.profile.id() + ": " + e.getMessage();
+      monitorThread.execute(() -> groups.abort(group, failure));
     }
   }
 
   @Override
   public Future<Object> doKillExecutors(Seq<String> executorIds) {
-    List<String> all = new ArrayList<>(CollectionConverters.asJava(executorIds));
-    for (String id : all) {
-      // Of whom Spark hears nothing any more it replaces this way, and then charges the tasks. As on Kubernetes, that is said first, and not
-      // their fault: mostly the node is gone.
+    List<String> ids = new ArrayList<>(CollectionConverters.asJava(executorIds));
+    for (String id : ids) {
+      // Spark also calls this method to replace an executor whose heartbeats timed out, and would then count the loss
+      // against its tasks. Like the Kubernetes backend, report the loss first as not caused by the application: usually
+      // the node is gone.
       if (!executorsPendingToRemove().get(id).contains(true)) {
-        removeExecutor(id, new ExecutorExited(-1, false, "Evenkeel: replaced, as it was no longer heard of, or somebody asked for it"));
+        removeExecutor(id, new ExecutorExited(-1, false, "Evenkeel: executor replaced after a heartbeat timeout or on request"));
       }
     }
-    return say(() -> {
-      for (String id : all) {
-        leaving.put(id, "kill");
+    return submit(() -> {
+      for (String id : ids) {
+        pendingRemovals.put(id, "kill");
         try {
-          fleet.ask("POST", "/v1/executors/" + id + "/kill", null);
-        } catch (Fleet.Refused refused) {
-          LOG.info("Executor {} can't be killed: {}", id, refused.getMessage());
+          fleet.call("POST", "/v1/executors/" + id + "/kill", null);
+        } catch (Fleet.ApiException refused) {
+          LOG.info("Cannot kill executor {}: {}", id, refused.getMessage());
           removeExecutor(id, ExecutorKilled$.MODULE$);
         }
       }
@@ -292,50 +300,50 @@ final class EvenkeelBackend extends CoarseGrainedSchedulerBackend implements Fle
     });
   }
 
-  private Future<Object> say(Callable<Object> what) {
-    CompletableFuture<Object> said = new CompletableFuture<>();
-    speaker.execute(() -> {
+  private Future<Object> submit(Callable<Object> task) {
+    CompletableFuture<Object> result = new CompletableFuture<>();
+    requestThread.execute(() -> {
       try {
-        said.complete(what.call());
-      } catch (Exception why) {
-        said.completeExceptionally(why);
+        result.complete(task.call());
+      } catch (Exception e) {
+        result.completeExceptionally(e);
       }
     });
-    return FutureConverters.asScala(said);
+    return FutureConverters.asScala(result);
   }
 
-  /** Says something that nobody waits for. */
-  private void tell(String path, JsonNode body) {
+  /** Sends a POST request to the control API without waiting for the response. */
+  private void postAsync(String path, JsonNode body) {
     if (stopping.get()) {
       return;
     }
-    speaker.execute(() -> {
+    requestThread.execute(() -> {
       try {
-        fleet.ask("POST", path, body);
-      } catch (IOException why) {
-        LOG.debug("{} {}: {}", path, body, why.getMessage());
-      } catch (InterruptedException why) {
+        fleet.call("POST", path, body);
+      } catch (IOException e) {
+        LOG.debug("{} {}: {}", path, body, e.getMessage());
+      } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
       }
     });
   }
 
-  private void registered(String id) {
-    known.add(id);
-    executors.registered();
+  private void onRegistered(String id) {
+    registeredIds.add(id);
+    provider.onRegistered();
     Group group = groups.get(getExecutorResourceProfileId(id));
     if (group != null) {
-      group.started();
+      group.onExecutorStarted();
     }
-    tell("/v1/executors/" + id + "/registered", null);
+    postAsync("/v1/executors/" + id + "/registered", null);
   }
 
   @Override
   public boolean isExecutorExcluded(String id, String host) {
-    return lost.containsKey(id) || super.isExecutorExcluded(id, host);
+    return lossReasons.containsKey(id) || super.isExecutorExcluded(id, host);
   }
 
-  /** Tokens for Hadoop's services that ask for them, as Kerberos does. */
+  /** Provides delegation tokens for Hadoop services that require them, for example with Kerberos. */
   @Override
   public Option<HadoopDelegationTokenManager> createTokenManager() {
     return Option.apply(new HadoopDelegationTokenManager(conf(), sc.hadoopConfiguration(), driverEndpoint()));
@@ -347,28 +355,31 @@ final class EvenkeelBackend extends CoarseGrainedSchedulerBackend implements Fle
   }
 
   private final class Endpoint extends DriverEndpoint {
-    /** Tells Evenkeel who registers. Spark's listeners would say it, too, but not where there is much to say: then it drops some. */
+    /**
+     * Reports registrations to Evenkeel. A Spark listener would be unreliable, because the listener bus drops events
+     * under load.
+     */
     @Override
     public PartialFunction<Object, BoxedUnit> receiveAndReply(RpcCallContext context) {
-      PartialFunction<Object, BoxedUnit> answers = super.receiveAndReply(context);
+      PartialFunction<Object, BoxedUnit> delegate = super.receiveAndReply(context);
       return new AbstractPartialFunction<>() {
         @Override
         public boolean isDefinedAt(Object message) {
-          return answers.isDefinedAt(message);
+          return delegate.isDefinedAt(message);
         }
 
         @Override
-        public <M, R> R applyOrElse(M message, Function1<M, R> otherwise) {
-          R answer = answers.applyOrElse(message, otherwise);
-          if (message instanceof RegisterExecutor one && has(one.executorId())) {
-            registered(one.executorId());
+        public <M, R> R applyOrElse(M message, Function1<M, R> fallback) {
+          R result = delegate.applyOrElse(message, fallback);
+          if (message instanceof RegisterExecutor registration && isRegistered(registration.executorId())) {
+            onRegistered(registration.executorId());
           }
-          return answer;
+          return result;
         }
       };
     }
 
-    /** Waits for Evenkeel to say why an executor is gone, before it is. */
+    /** Defers the removal of a disconnected executor until Evenkeel reports the cause of the loss. */
     @Override
     public void onDisconnected(RpcAddress address) {
       Option<String> found = addressToExecutorId().get(address);
@@ -377,92 +388,99 @@ final class EvenkeelBackend extends CoarseGrainedSchedulerBackend implements Fle
       }
       String id = found.get();
       if (executorsPendingDecommission().contains(id)) {
-        // It was to go anyway, and its tasks are not to wait until its machine is known to be gone.
-        EvenkeelBackend.this.removeExecutor(id, new ExecutorDecommission(Option.empty(), "Evenkeel: it went before it was done"));
-        tell("/v1/executors/" + id + "/drained", null);
+        // The executor was being removed anyway, so its tasks need not wait until the node is confirmed lost.
+        EvenkeelBackend.this.removeExecutor(id,
+            new ExecutorDecommission(Option.empty(), "Evenkeel: executor disconnected while it was draining"));
+        postAsync("/v1/executors/" + id + "/drained", null);
       } else if (disableExecutor(id)) {
-        leaving.put(id, "kill");
-        ObjectNode why = Fleet.JSON.createObjectNode().put("reason", "its connection to the driver is closed");
-        tell("/v1/executors/" + id + "/failed", why.put("within_ms", 5000));
-        watcher.schedule(() -> giveUp(id), 7, TimeUnit.SECONDS);
+        pendingRemovals.put(id, "kill");
+        ObjectNode body = Fleet.JSON.createObjectNode().put("reason", "the executor disconnected from the driver");
+        postAsync("/v1/executors/" + id + "/failed", body.put("within_ms", 5000));
+        monitorThread.schedule(() -> removeDisconnected(id), 7, TimeUnit.SECONDS);
       }
     }
   }
 
   @Override
-  public void hear(JsonNode notice) {
+  public void onNotice(JsonNode notice) {
     String id = notice.path("number").asText();
     switch (notice.path("notice").asText()) {
       case "started" -> {
-        started.put(id, notice);
+        startNotices.put(id, notice);
         if (notice.path("adopted").asBoolean()) {
-          repeat(id);
+          resendState(id);
         }
       }
       case "drain" -> drain(id, notice.path("rule").asText());
       case "refuse" -> removeExecutor(id, ExecutorKilled$.MODULE$);
-      case "lost" -> lost(id, new Loss(notice));
+      case "lost" -> onLost(id, new ExecutorLoss(notice));
       case "backoff" -> {
-        groups.named(notice.path("group")).forEach(group -> group.backsOff = notice.hasNonNull("until"));
-        watcher.execute(() -> look(groups::giveUp));
+        groups.named(notice.path("group")).forEach(group -> group.inBackoff = notice.hasNonNull("until"));
+        monitorThread.execute(() -> withGroupStatus(groups::abortIfStartsFail));
       }
       case "halted" -> {
-        groups.all().forEach(group -> group.backsOff = true);
-        watcher.execute(() -> look(groups::giveUp));
+        groups.all().forEach(group -> group.inBackoff = true);
+        monitorThread.execute(() -> withGroupStatus(groups::abortIfStartsFail));
       }
       default -> LOG.debug("{}", notice);
     }
   }
 
-  /** Says anew what an Evenkeel that was started again can't know of an executor: that it has registered, or is to go. */
-  private void repeat(String id) {
-    if (has(id)) {
-      tell("/v1/executors/" + id + "/registered", null);
+  /**
+   * Resends the state that a restarted Evenkeel has lost: whether the executor has registered, and whether it is being
+   * removed.
+   */
+  private void resendState(String id) {
+    if (isRegistered(id)) {
+      postAsync("/v1/executors/" + id + "/registered", null);
     }
-    String how = leaving.get(id);
-    if (how != null) {
-      tell("/v1/executors/" + id + "/" + how, null);
+    String operation = pendingRemovals.get(id);
+    if (operation != null) {
+      postAsync("/v1/executors/" + id + "/" + operation, null);
     }
   }
 
-  private boolean has(String id) {
+  private boolean isRegistered(String id) {
     return CollectionConverters.asJava(getExecutorIds()).contains(id);
   }
 
-  /** A pod that somebody deletes may take its time to go; its tasks are not to wait for that. */
-  private void giveUp(String id) {
-    String why = "its connection to the driver is closed, and it is being deleted";
-    if (!stopping.get() && has(id) && lost.putIfAbsent(id, why) == null) {
-      removeExecutor(id, new ExecutorExited(-1, false, "Evenkeel: " + why));
+  /**
+   * Removes a disconnected executor whose loss has not been reported yet. A deleted pod can take long to terminate, and
+   * its tasks should not wait for that.
+   */
+  private void removeDisconnected(String id) {
+    String reason = "the executor disconnected from the driver and is being deleted";
+    if (!stopping.get() && isRegistered(id) && lossReasons.putIfAbsent(id, reason) == null) {
+      removeExecutor(id, new ExecutorExited(-1, false, "Evenkeel: " + reason));
     }
   }
 
-  private void lost(String id, Loss loss) {
-    JsonNode begun = started.remove(id);
-    leaving.remove(id);
-    if (lost.put(id, loss.text) != null) {
-      return; // It was given up before.
+  private void onLost(String id, ExecutorLoss loss) {
+    JsonNode startNotice = startNotices.remove(id);
+    pendingRemovals.remove(id);
+    if (lossReasons.put(id, loss.description) != null) {
+      return; // The executor was already removed after it disconnected.
     }
-    boolean registered = known.remove(id);
-    if (has(id)) {
+    boolean registered = registeredIds.remove(id);
+    if (isRegistered(id)) {
       removeExecutor(id, loss.reason);
     } else if (!registered && loss.reason != ExecutorKilled$.MODULE$) {
-      LOG.warn("Executor {} could not start: {}", id, loss.text);
-      List<Group> its = groups.named(begun == null ? MissingNode.getInstance() : begun.path("group"));
-      its.forEach(group -> group.trouble = loss.text);
-      if (its.stream().anyMatch(group -> group.backsOff)) {
-        watcher.execute(() -> look(groups::giveUp));
+      LOG.warn("Executor {} could not start: {}", id, loss.description);
+      List<Group> affected = groups.named(startNotice == null ? MissingNode.getInstance() : startNotice.path("group"));
+      affected.forEach(group -> group.lastStartError = loss.description);
+      if (affected.stream().anyMatch(group -> group.inBackoff)) {
+        monitorThread.execute(() -> withGroupStatus(groups::abortIfStartsFail));
       }
     }
   }
 
-  /** Has somebody look at what Evenkeel says of each group. */
-  private void look(Consumer<JsonNode> who) {
+  /** Fetches the status of all groups and passes it to the consumer. */
+  private void withGroupStatus(Consumer<JsonNode> consumer) {
     try {
-      who.accept(fleet.ask("GET", "/v1/fleet", null).path("groups"));
-    } catch (IOException | RuntimeException why) {
-      LOG.debug("The fleet's status could not be read", why);
-    } catch (InterruptedException why) {
+      consumer.accept(fleet.call("GET", "/v1/fleet", null).path("groups"));
+    } catch (IOException | RuntimeException e) {
+      LOG.debug("Failed to read the fleet status", e);
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
@@ -470,56 +488,62 @@ final class EvenkeelBackend extends CoarseGrainedSchedulerBackend implements Fle
   @Override
   public void reviveOffers() {
     super.reviveOffers();
-    groups.endHopeless();
+    groups.abortUnschedulableJobs();
   }
 
-  /** It gets no more tasks; with spark.decommission.enabled it moves its blocks, and ends by itself. */
+  /**
+   * Stops scheduling tasks on the executor. With spark.decommission.enabled, the executor migrates its blocks and exits
+   * on its own.
+   */
   private void drain(String id, String rule) {
-    leaving.putIfAbsent(id, "release");
-    decommissionExecutor(id, new ExecutorDecommissionInfo("Evenkeel lets it go (" + rule + ")", Option.empty()), false, false);
+    pendingRemovals.putIfAbsent(id, "release");
+    decommissionExecutor(id, new ExecutorDecommissionInfo("Evenkeel is draining the executor (" + rule + ")", Option.empty()), false, false);
     if (!conf().getBoolean("spark.decommission.enabled", false)) {
-      drained(id);
+      reportDrainedWhenIdle(id);
     }
   }
 
-  private void drained(String id) {
+  private void reportDrainedWhenIdle(String id) {
     if (!stopping.get() && isNeeded(id)) {
-      watcher.schedule(() -> drained(id), 100, TimeUnit.MILLISECONDS);
+      monitorThread.schedule(() -> reportDrainedWhenIdle(id), 100, TimeUnit.MILLISECONDS);
     } else {
-      tell("/v1/executors/" + id + "/drained", null);
+      postAsync("/v1/executors/" + id + "/drained", null);
     }
   }
 
-  /** Whether it works, or the driver still fetches results from it: those are tasks of which the scheduler no longer knows. */
+  /**
+   * Returns whether the executor is running tasks or the driver is still fetching results from it. The scheduler no
+   * longer counts an executor as busy during such fetches.
+   */
   private boolean isNeeded(String id) {
     synchronized (scheduler) {
-      return scheduler.isExecutorBusy(id) || all(scheduler.rootPool())
+      return scheduler.isExecutorBusy(id) || taskSets(scheduler.rootPool())
           .flatMap(tasks -> CollectionConverters.asJava(tasks.taskInfos()).values().stream())
           .anyMatch(task -> task.running() && task.executorId().equals(id));
     }
   }
 
-  /** Its task sets. Spark's own list of them lacks those that have no more tasks to start. */
-  private static Stream<TaskSetManager> all(Schedulable pool) {
-    return pool instanceof TaskSetManager tasks ? Stream.of(tasks) : pool.schedulableQueue().stream().flatMap(EvenkeelBackend::all);
+  /** Returns all task sets in the pool. Spark's own list omits task sets that have no pending tasks. */
+  private static Stream<TaskSetManager> taskSets(Schedulable pool) {
+    return pool instanceof TaskSetManager tasks ? Stream.of(tasks) : pool.schedulableQueue().stream().flatMap(EvenkeelBackend::taskSets);
   }
 
   @Override
-  public void adopted() {
-    ArrayNode all = Fleet.JSON.createArrayNode();
-    // By their ids: who has which number may not be known yet.
+  public void onRestarted() {
+    ArrayNode ids = Fleet.JSON.createArrayNode();
+    // Use Evenkeel's executor ids, because the restarted process may not know the executor numbers yet.
     for (String id : CollectionConverters.asJava(getExecutorIds())) {
-      JsonNode begun = started.get(id);
-      if (begun != null) {
-        all.add(begun.path("executor").asText());
+      JsonNode startNotice = startNotices.get(id);
+      if (startNotice != null) {
+        ids.add(startNotice.path("executor").asText());
       }
     }
-    tell("/v1/executors", Fleet.JSON.createObjectNode().set("registered", all));
+    postAsync("/v1/executors", Fleet.JSON.createObjectNode().set("registered", ids));
   }
 
   @Override
-  public void gone(String why) {
-    groups.all().forEach(group -> groups.abort(group, why));
+  public void onTerminated(String reason) {
+    groups.all().forEach(group -> groups.abort(group, reason));
   }
 
   @Override
@@ -528,17 +552,17 @@ final class EvenkeelBackend extends CoarseGrainedSchedulerBackend implements Fle
       return;
     }
     if (fleet != null) {
-      fleet.end();
+      fleet.beginShutdown();
     }
     try {
       super.stop();
     } finally {
       if (fleet != null) {
-        fleet.awaitEnd(Duration.ofMinutes(1));
+        fleet.awaitExit(Duration.ofMinutes(1));
       }
-      speaker.shutdownNow();
-      watcher.shutdownNow();
-      handle.end(SparkAppHandle.State.FINISHED);
+      requestThread.shutdownNow();
+      monitorThread.shutdownNow();
+      handle.reportFinalState(SparkAppHandle.State.FINISHED);
     }
   }
 }

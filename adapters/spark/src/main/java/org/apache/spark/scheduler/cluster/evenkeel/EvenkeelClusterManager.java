@@ -6,9 +6,11 @@ import org.apache.spark.scheduler.SchedulerBackend;
 import org.apache.spark.scheduler.TaskScheduler;
 import org.apache.spark.scheduler.TaskSchedulerImpl;
 
-/** What Spark finds for the masters {@code spark+evenkeel://process}, {@code …://kube} and {@code …://pool/NAME}. */
+/**
+ * The cluster manager for the master URLs {@code spark+evenkeel://process}, {@code …://kube} and {@code …://pool/NAME}.
+ */
 public final class EvenkeelClusterManager implements ExternalClusterManager {
-  /** It begins with "spark", as spark-submit takes no master otherwise. */
+  /** The scheme starts with "spark" because spark-submit would reject the master URL otherwise. */
   static final String SCHEME = "spark+evenkeel://";
 
   @Override

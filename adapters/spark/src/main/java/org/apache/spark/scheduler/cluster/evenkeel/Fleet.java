@@ -27,32 +27,32 @@ import org.apache.spark.SparkException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The command {@code evenkeel run}, which is started again where it dies, and its control API. */
+/** Runs {@code evenkeel run} as a child process, restarts it if it dies, and calls its control API. */
 final class Fleet {
-  /** What a fleet needs of the driver. */
+  /** Callbacks from the fleet to the Spark driver. */
   interface Driver {
-    /** The fleet file, as things stand now. */
-    JsonNode file();
+    /** Returns the fleet file for the current desired state. */
+    JsonNode fleetFile();
 
-    /** The control API is there. */
-    void at(String url, Path token);
+    /** Called when the control API is listening. */
+    void onListening(String url, Path token);
 
-    /** Something happened. */
-    void hear(JsonNode notice);
+    /** Called for each notice from the fleet. */
+    void onNotice(JsonNode notice);
 
-    /** The command was started again, and has adopted the executors. */
-    void adopted();
+    /** Called after the process has been restarted and has adopted the executors. */
+    void onRestarted();
 
-    /** It won't be started again. */
-    void gone(String why);
+    /** Called when the process has exited and will not be restarted. */
+    void onTerminated(String reason);
   }
 
-  /** The control API's refusal. */
-  static final class Refused extends IOException {
+  /** An error response from the control API. */
+  static final class ApiException extends IOException {
     private static final long serialVersionUID = 1;
     final int status;
 
-    Refused(int status, String detail) {
+    ApiException(int status, String detail) {
       super(detail);
       this.status = status;
     }
@@ -60,8 +60,8 @@ final class Fleet {
 
   static final ObjectMapper JSON = new ObjectMapper();
   private static final Logger LOG = LoggerFactory.getLogger(Fleet.class);
-  /** So often within a minute it may die. */
-  private static final int LIVES = 5;
+  /** The process is not restarted once it has been started this many times within a minute. */
+  private static final int MAX_STARTS_PER_MINUTE = 5;
 
   private final HttpClient http = HttpClient.newBuilder()
       .version(HttpClient.Version.HTTP_1_1)
@@ -75,109 +75,111 @@ final class Fleet {
   private final Deque<Long> starts = new ArrayDeque<>();
   private volatile Process process;
   private volatile String url;
-  private volatile boolean ending;
-  /** Why somebody else ends the fleet, in the command's words. */
-  private volatile String ended;
+  private volatile boolean stopping;
+  /** The reason that Evenkeel reported for a shutdown that this driver did not request, or null. */
+  private volatile String stopReason;
 
-  /** Keeps its files in that folder, which is for the user's eyes only. */
-  Fleet(Driver driver, Path folder, String binary, List<String> options) throws IOException {
+  /** Stores the fleet file and the token in {@code dir}, which must be private to the user. */
+  Fleet(Driver driver, Path dir, String binary, List<String> options) throws IOException {
     this.driver = driver;
     byte[] random = new byte[32];
     new SecureRandom().nextBytes(random);
     token = HexFormat.of().formatHex(random);
-    Path secret = folder.resolve("token");
-    file = folder.resolve("fleet.json");
-    for (Path own : List.of(secret, file)) {
-      Files.createFile(own, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+    Path tokenFile = dir.resolve("token");
+    file = dir.resolve("fleet.json");
+    for (Path privateFile : List.of(tokenFile, file)) {
+      Files.createFile(privateFile, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
     }
-    Files.writeString(secret, token);
-    // In a session of its own, a Ctrl-C in Spark's shell ends the job only, and not the fleet.
+    Files.writeString(tokenFile, token);
+    // Use a separate session, so that Ctrl-C in the Spark shell cancels only the job and does not stop the fleet.
     if (Stream.of("/usr/bin/setsid", "/bin/setsid").anyMatch(path -> Files.isExecutable(Path.of(path)))) {
       command.add("setsid");
     }
-    command.addAll(List.of(binary, "run", file.toString(), "--listen", "127.0.0.1:0", "--token-file", secret.toString(),
+    command.addAll(List.of(binary, "run", file.toString(), "--listen", "127.0.0.1:0", "--token-file", tokenFile.toString(),
         "--format", "json", "--with-parent"));
     command.addAll(options);
   }
 
-  /** Starts the command, and returns when it runs the fleet; or says why it doesn't. */
+  /**
+   * Starts the process and returns once it runs the fleet. Throws with the process's error output if it fails to start.
+   */
   synchronized void start() throws SparkException {
     starts.add(System.nanoTime());
     try {
-      JSON.writeValue(file.toFile(), driver.file());
+      JSON.writeValue(file.toFile(), driver.fleetFile());
       Process process = new ProcessBuilder(command).start();
       this.process = process;
-      Deque<String> said = new ArrayDeque<>();
-      Thread errors = thread("errors", () -> forward(process.errorReader(), said));
+      Deque<String> stderrTail = new ArrayDeque<>();
+      Thread stderrReader = startDaemon("errors", () -> forwardStderr(process.errorReader(), stderrTail));
       BufferedReader lines = process.inputReader();
       String first = lines.readLine();
       if (first == null) {
         int status = process.waitFor();
-        errors.join(1000);
-        synchronized (said) {
-          throw new SparkException("Evenkeel could not start (status " + status + "): " + String.join("\n", said));
+        stderrReader.join(1000);
+        synchronized (stderrTail) {
+          throw new SparkException("Evenkeel could not start (exit status " + status + "): " + String.join("\n", stderrTail));
         }
       }
       url = JSON.readTree(first).path("url").asText();
-      Thread told = thread("lines", () -> read(lines));
-      String here = url;
-      thread("notices", () -> listen(process, here));
-      process.onExit().thenRunAsync(() -> died(told));
-      driver.at(url, file.resolveSibling("token"));
-    } catch (IOException why) {
-      throw new SparkException("Evenkeel could not start: " + why.getMessage(), why);
-    } catch (InterruptedException why) {
+      Thread stdoutReader = startDaemon("lines", () -> readStdout(lines));
+      String apiUrl = url;
+      startDaemon("notices", () -> streamNotices(process, apiUrl));
+      process.onExit().thenRunAsync(() -> onProcessExit(stdoutReader));
+      driver.onListening(url, file.resolveSibling("token"));
+    } catch (IOException e) {
+      throw new SparkException("Evenkeel could not start: " + e.getMessage(), e);
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new SparkException("Interrupted while Evenkeel started", why);
+      throw new SparkException("Interrupted while starting Evenkeel", e);
     }
   }
 
-  /** The command has ended, and that thread reads what it said last. */
-  private void died(Thread told) {
+  /** Restarts the process if appropriate. First waits for {@code stdoutReader} to consume the final output. */
+  private void onProcessExit(Thread stdoutReader) {
     try {
-      told.join(1000);
+      stdoutReader.join(1000);
       synchronized (this) {
-        if (ending) {
+        if (stopping) {
           return;
         }
-        if (ended != null) {
-          throw new SparkException("The fleet was ended (" + ended + ")");
+        if (stopReason != null) {
+          throw new SparkException("The fleet was shut down (" + stopReason + ")");
         }
-        LOG.warn("Evenkeel ended with status {}; it is started again, and the executors go on", process.exitValue());
+        LOG.warn("Evenkeel exited with status {}; restarting it while the executors keep running", process.exitValue());
         while (!starts.isEmpty() && System.nanoTime() - starts.peek() > TimeUnit.MINUTES.toNanos(1)) {
           starts.remove();
         }
-        if (starts.size() >= LIVES) {
-          throw new SparkException("Evenkeel ended " + LIVES + " times within a minute");
+        if (starts.size() >= MAX_STARTS_PER_MINUTE) {
+          throw new SparkException("Evenkeel exited " + MAX_STARTS_PER_MINUTE + " times within a minute");
         }
         start();
       }
-      driver.adopted();
-    } catch (SparkException | RuntimeException why) {
-      driver.gone(why.getMessage());
-    } catch (InterruptedException why) {
+      driver.onRestarted();
+    } catch (SparkException | RuntimeException e) {
+      driver.onTerminated(e.getMessage());
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
-  private void read(BufferedReader lines) throws IOException {
+  private void readStdout(BufferedReader lines) throws IOException {
     for (String line = lines.readLine(); line != null; line = lines.readLine()) {
       if (line.contains("\"type\":\"stopping\"")) {
-        JsonNode told = JSON.readTree(line);
-        // Executors that are left running are for the next run.
-        if (!told.path("shutdown").asText().equals("leave")) {
-          ended = told.path("why").asText();
+        JsonNode json = JSON.readTree(line);
+        // A shutdown that leaves the executors running is followed by a restart, which adopts them.
+        if (!json.path("shutdown").asText().equals("leave")) {
+          stopReason = json.path("why").asText();
         }
       }
     }
   }
 
-  private static void forward(BufferedReader lines, Deque<String> said) throws IOException {
+  private static void forwardStderr(BufferedReader lines, Deque<String> stderrTail) throws IOException {
     for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-      synchronized (said) {
-        said.add(line);
-        if (said.size() > 20) {
-          said.remove();
+      synchronized (stderrTail) {
+        stderrTail.add(line);
+        if (stderrTail.size() > 20) {
+          stderrTail.remove();
         }
       }
       if (line.startsWith("error")) {
@@ -188,34 +190,34 @@ final class Fleet {
     }
   }
 
-  private void listen(Process process, String url) throws InterruptedException {
-    String last = "0";
-    while (process.isAlive() && !ending) {
-      HttpRequest request = request(url + "/v1/notices").header("Last-Event-ID", last).build();
+  private void streamNotices(Process process, String url) throws InterruptedException {
+    String lastEventId = "0";
+    while (process.isAlive() && !stopping) {
+      HttpRequest request = request(url + "/v1/notices").header("Last-Event-ID", lastEventId).build();
       try (Stream<String> lines = http.send(request, BodyHandlers.ofLines()).body()) {
-        for (Iterator<String> all = lines.iterator(); all.hasNext();) {
-          String line = all.next();
+        for (Iterator<String> iterator = lines.iterator(); iterator.hasNext();) {
+          String line = iterator.next();
           if (line.startsWith("id:")) {
-            last = line.substring(3).strip();
+            lastEventId = line.substring(3).strip();
           } else if (line.startsWith("data:")) {
-            hear(line.substring(5));
+            onNotice(line.substring(5));
           }
         }
-      } catch (IOException | java.io.UncheckedIOException why) {
-        LOG.debug("The notices were cut off", why);
+      } catch (IOException | java.io.UncheckedIOException e) {
+        LOG.debug("The notice stream was interrupted", e);
       }
       Thread.sleep(50);
     }
   }
 
-  private void hear(String notice) {
-    if (ending) {
+  private void onNotice(String notice) {
+    if (stopping) {
       return;
     }
     try {
-      driver.hear(JSON.readTree(notice));
-    } catch (IOException | RuntimeException why) {
-      LOG.warn("A notice could not be followed: {}", notice, why);
+      driver.onNotice(JSON.readTree(notice));
+    } catch (IOException | RuntimeException e) {
+      LOG.warn("Failed to handle a notice: {}", notice, e);
     }
   }
 
@@ -223,86 +225,86 @@ final class Fleet {
     return HttpRequest.newBuilder(URI.create(url)).header("Authorization", "Bearer " + token);
   }
 
-  /** Asks the control API; while the command is started again, for as long as that takes. */
-  JsonNode ask(String method, String path, JsonNode body) throws IOException, InterruptedException {
-    long until = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
+  /** Calls the control API. Retries connection errors for up to a minute, to cover a restart of the process. */
+  JsonNode call(String method, String path, JsonNode body) throws IOException, InterruptedException {
+    long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
     while (true) {
       try {
-        return once(method, path, body);
-      } catch (Refused refused) {
+        return send(method, path, body);
+      } catch (ApiException refused) {
         throw refused;
-      } catch (IOException why) {
-        if (ending || ended != null || System.nanoTime() > until) {
-          throw why;
+      } catch (IOException e) {
+        if (stopping || stopReason != null || System.nanoTime() > deadline) {
+          throw e;
         }
         Thread.sleep(50);
       }
     }
   }
 
-  private JsonNode once(String method, String path, JsonNode body) throws IOException, InterruptedException {
+  private JsonNode send(String method, String path, JsonNode body) throws IOException, InterruptedException {
     HttpRequest.BodyPublisher publisher =
         body == null ? BodyPublishers.noBody() : BodyPublishers.ofString(body.toString());
     HttpRequest request = request(url + path).timeout(Duration.ofSeconds(30))
         .header("Content-Type", "application/json").method(method, publisher).build();
-    HttpResponse<String> answer = http.send(request, BodyHandlers.ofString());
-    JsonNode told = answer.body().isEmpty() ? JSON.nullNode() : JSON.readTree(answer.body());
-    if (answer.statusCode() >= 400) {
-      throw new Refused(answer.statusCode(), told.path("detail").asText(answer.body()));
+    HttpResponse<String> response = http.send(request, BodyHandlers.ofString());
+    JsonNode json = response.body().isEmpty() ? JSON.nullNode() : JSON.readTree(response.body());
+    if (response.statusCode() >= 400) {
+      throw new ApiException(response.statusCode(), json.path("detail").asText(response.body()));
     }
-    return told;
+    return json;
   }
 
-  /** Begins to delete all executors. */
-  void end() {
+  /** Starts deleting all executors. */
+  void beginShutdown() {
     if (url == null) {
-      return; // It has never run.
+      return; // The process never started.
     }
-    ending = true;
+    stopping = true;
     try {
       synchronized (this) {
         if (!process.isAlive()) {
-          if (ended != null) {
+          if (stopReason != null) {
             return;
           }
-          start(); // The executors of one that has just died are to go, too.
+          start(); // The process has just died; restart it so that its executors are deleted too.
         }
       }
-      once("POST", "/v1/fleet/shutdown", JSON.createObjectNode().put("executors", "delete"));
-    } catch (IOException | SparkException | RuntimeException why) {
-      LOG.warn("Evenkeel could not be told to end the executors: {}", why.getMessage());
-    } catch (InterruptedException why) {
+      send("POST", "/v1/fleet/shutdown", JSON.createObjectNode().put("executors", "delete"));
+    } catch (IOException | SparkException | RuntimeException e) {
+      LOG.warn("Failed to request the deletion of the executors: {}", e.getMessage());
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
-  /** Waits until they are gone. */
-  void awaitEnd(Duration most) {
+  /** Waits until the executors are deleted and the process has exited, or until the timeout. */
+  void awaitExit(Duration timeout) {
     if (process == null) {
       return;
     }
     try {
-      if (!process.waitFor(most.toMillis(), TimeUnit.MILLISECONDS)) {
-        LOG.warn("Evenkeel still deletes executors after {} s, and goes on with it", most.toSeconds());
+      if (!process.waitFor(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
+        LOG.warn("Evenkeel is still deleting executors after {} s and will continue in the background", timeout.toSeconds());
       }
       process.getOutputStream().close();
-    } catch (IOException why) {
-      LOG.debug("Its pipe is closed already", why);
-    } catch (InterruptedException why) {
+    } catch (IOException e) {
+      LOG.debug("Evenkeel's standard input is already closed", e);
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
-  private interface Work {
+  private interface IoTask {
     void run() throws IOException, InterruptedException;
   }
 
-  private static Thread thread(String name, Work work) {
+  private static Thread startDaemon(String name, IoTask task) {
     Thread thread = new Thread(() -> {
       try {
-        work.run();
-      } catch (IOException | InterruptedException why) {
-        LOG.debug("{} ended", name, why);
+        task.run();
+      } catch (IOException | InterruptedException e) {
+        LOG.debug("Thread {} stopped", name, e);
       }
     }, "evenkeel-" + name);
     thread.setDaemon(true);

@@ -17,29 +17,32 @@ import org.slf4j.LoggerFactory;
 import scala.Option;
 import scala.jdk.javaapi.CollectionConverters;
 
-/** The executors of each resource profile, and what keeps them from coming: where none can, the jobs that want them end with the reason. */
+/**
+ * Tracks one executor group per resource profile. If a group's executors cannot start, aborts the jobs that need them
+ * and reports the reason.
+ */
 final class Groups {
   static final int DEFAULT_PROFILE = 0;
   private static final Logger LOG = LoggerFactory.getLogger(Groups.class);
-  /** Reasons for fewer, or more, executors than wanted that pass by themselves. */
-  private static final Set<String> NORMAL =
+  /** Reasons for a difference from the target that resolve without intervention. */
+  private static final Set<String> TRANSIENT_REASONS =
       Set.of("excess", "ramp", "starting", "waiting_for_answer", "waiting_for_registration", "waiting_for_schedule");
 
   /** The executors of a resource profile. */
   static final class Group {
     final ResourceProfile profile;
-    /** What its executors are made from; null until Evenkeel has taken it. */
-    volatile ObjectNode made;
+    /** The group's definition in the fleet file; null until Evenkeel has accepted it. */
+    volatile ObjectNode spec;
     volatile int target;
-    /** Why the last one that could not start could not. */
-    volatile String trouble;
-    /** Whether so many could not start that Evenkeel tries it with one at a time. */
-    volatile boolean backsOff;
-    /** Why there are none, and none will come. */
+    /** The error of the most recent executor that failed to start. */
+    volatile String lastStartError;
+    /** Whether repeated start failures have put the group into backoff, where Evenkeel tries one executor at a time. */
+    volatile boolean inBackoff;
+    /** The reason why the group cannot get any executors, or null. */
     volatile String failure;
-    /** Why there are fewer than wanted, as last seen and as last told. */
-    private String waits = "";
-    private String told = "";
+    /** The reason why the group is below its target, as last observed and as last logged. */
+    private String lastPendingReason = "";
+    private String loggedPendingReason = "";
 
     private Group(ResourceProfile profile) {
       this.profile = profile;
@@ -49,9 +52,9 @@ final class Groups {
       return profile.id() == DEFAULT_PROFILE ? "executors" : "profile-" + profile.id();
     }
 
-    /** One of them has started. */
-    void started() {
-      trouble = null;
+    /** Clears the recorded errors, because an executor has started. */
+    void onExecutorStarted() {
+      lastStartError = null;
       failure = null;
     }
   }
@@ -65,11 +68,11 @@ final class Groups {
     this.sc = sc;
   }
 
-  Group of(ResourceProfile profile) {
+  Group getOrCreate(ResourceProfile profile) {
     return groups.computeIfAbsent(profile.id(), id -> new Group(profile));
   }
 
-  /** The group of that profile, or null. */
+  /** Returns the group of this profile, or null. */
   Group get(int profile) {
     return groups.get(profile);
   }
@@ -78,81 +81,84 @@ final class Groups {
     return groups.values();
   }
 
-  /** Those of that name; of no name, all. */
+  /** Returns the group with this name, or all groups if the name is missing. */
   List<Group> named(JsonNode name) {
     return groups.values().stream().filter(group -> name.isMissingNode() || group.name().equals(name.asText())).toList();
   }
 
-  /** Those that Evenkeel has. */
-  List<Group> kept() {
-    return groups.values().stream().filter(group -> group.made != null).toList();
+  /** Returns the groups that have been added to the fleet. */
+  List<Group> active() {
+    return groups.values().stream().filter(group -> group.spec != null).toList();
   }
 
-  /** Ends the jobs that want executors of that group, and those that will, as long as there is that failure. */
-  void abort(Group group, String why) {
-    if (!why.equals(group.failure)) {
-      LOG.error("{}", why);
+  /** Aborts the jobs that need this group's executors. Later jobs are aborted too, until the failure is cleared. */
+  void abort(Group group, String reason) {
+    if (!reason.equals(group.failure)) {
+      LOG.error("{}", reason);
     }
-    group.failure = why;
-    end(group, why);
+    group.failure = reason;
+    abortTaskSets(group, reason);
   }
 
-  /** Ends the jobs that want what can't come. */
-  void endHopeless() {
+  /** Aborts the jobs that need executors of a failed group. */
+  void abortUnschedulableJobs() {
     for (Group group : groups.values()) {
-      String why = group.failure;
-      if (why != null) {
-        end(group, why);
+      String reason = group.failure;
+      if (reason != null) {
+        abortTaskSets(group, reason);
       }
     }
   }
 
-  private void end(Group group, String why) {
+  private void abortTaskSets(Group group, String reason) {
     synchronized (scheduler) {
       for (TaskSetManager tasks : CollectionConverters.asJava(scheduler.rootPool().getSortedTaskSetQueue())) {
-        // Tasks with a profile of their own may run on the usual executors.
+        // Tasks with a task-only profile may run on the default executors.
         if (!tasks.isZombie() && sc.resourceProfileManager().canBeScheduled(tasks.taskSet().resourceProfileId(), group.profile.id())) {
-          tasks.abort(why, Option.empty());
+          tasks.abort(reason, Option.empty());
         }
       }
     }
   }
 
-  /** Where executors can't start, and there is none and none on its way, jobs would wait for ever: they end with the reason. */
-  void giveUp(JsonNode status) {
-    for (Group group : kept()) {
-      if (group.backsOff && group.target > 0 && status.path(group.name()).path("counting").asInt() == 0) {
-        abort(group, "Executors can't start: " + (group.trouble == null ? "too many have failed" : group.trouble));
+  /**
+   * Aborts the jobs of groups that are in backoff and have no running or pending executor. These jobs would otherwise
+   * wait forever.
+   */
+  void abortIfStartsFail(JsonNode status) {
+    for (Group group : active()) {
+      if (group.inBackoff && group.target > 0 && status.path(group.name()).path("counting").asInt() == 0) {
+        abort(group, "Executors can't start: " + (group.lastStartError == null ? "too many executors have failed" : group.lastStartError));
       }
     }
   }
 
-  /** Says why there are fewer executors than wanted, once that has been so for a while. */
-  void explain(JsonNode status) {
-    for (Group group : kept()) {
+  /** Logs why a group is below its target, once two consecutive polls have shown the same reason. */
+  void reportShortfalls(JsonNode status) {
+    for (Group group : active()) {
       JsonNode unmet = status.path(group.name()).path("unmet");
       List<String> reasons = new ArrayList<>();
-      unmet.fields().forEachRemaining(reason -> {
-        String says = reason.getValue().path("says").path(0).path("says").asText();
-        if (!says.isEmpty() || !NORMAL.contains(reason.getKey())) {
-          reasons.add(reason.getKey().replace('_', ' ') + (says.isEmpty() ? "" : ": " + says));
+      unmet.fields().forEachRemaining(entry -> {
+        String message = entry.getValue().path("says").path(0).path("says").asText();
+        if (!message.isEmpty() || !TRANSIENT_REASONS.contains(entry.getKey())) {
+          reasons.add(entry.getKey().replace('_', ' ') + (message.isEmpty() ? "" : ": " + message));
         }
       });
-      String why = String.join("; ", reasons);
-      if (why.equals(group.waits) && !why.equals(group.told) && !why.isEmpty()) {
-        group.told = why;
-        LOG.warn("There are fewer executors than wanted ({})", why);
-        JsonNode numbers = status.path(group.name());
-        boolean none = numbers.path("counting").asInt() == numbers.path("by_class").path("requested").asInt();
-        // Missing rights stay missing; a webhook or a server that is away comes back.
-        if (none && unmet.has("not_permitted") && why.contains("cannot create resource")) {
-          abort(group, "Executors can't start: " + why);
+      String reason = String.join("; ", reasons);
+      if (reason.equals(group.lastPendingReason) && !reason.equals(group.loggedPendingReason) && !reason.isEmpty()) {
+        group.loggedPendingReason = reason;
+        LOG.warn("There are fewer executors than requested ({})", reason);
+        JsonNode counts = status.path(group.name());
+        boolean noPods = counts.path("counting").asInt() == counts.path("by_class").path("requested").asInt();
+        // Missing RBAC permissions are permanent, whereas an unavailable webhook or API server recovers.
+        if (noPods && unmet.has("not_permitted") && reason.contains("cannot create resource")) {
+          abort(group, "Executors can't start: " + reason);
         }
       }
-      group.waits = why;
-      if (why.isEmpty()) {
-        // Nothing keeps executors from starting any more, or none is wanted: the next job is to try.
-        group.told = "";
+      group.lastPendingReason = reason;
+      if (reason.isEmpty()) {
+        // Nothing blocks executors any longer, or none are requested, so let the next job try again.
+        group.loggedPendingReason = "";
         group.failure = null;
       }
     }

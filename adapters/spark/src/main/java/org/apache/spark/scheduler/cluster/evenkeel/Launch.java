@@ -13,12 +13,12 @@ import org.apache.spark.util.Utils;
 import scala.Tuple2;
 import scala.jdk.javaapi.CollectionConverters;
 
-/** What each of Spark's executors must be told, wherever it runs. */
+/** The launch settings that every Spark executor needs, wherever it runs. */
 final class Launch {
-  /** Evenkeel fills it in: Spark wants a whole number that no other executor ever had. */
+  /** Placeholder that Evenkeel expands. Spark requires each executor id to be an integer that is never reused. */
   static final String NUMBER = "$(EVENKEEL_EXECUTOR_NUMBER)";
 
-  /** The variable in which an executor finds the secret that its driver asks for. */
+  /** The environment variable from which an executor reads the driver's authentication secret. */
   static final String SECRET = "_SPARK_AUTH_SECRET";
 
   final SparkContext sc;
@@ -35,48 +35,48 @@ final class Launch {
     return conf.get("spark.driver.host");
   }
 
-  /** Where executors call in. */
-  String driver() {
+  /** Returns the RPC URL at which executors register. */
+  String driverUrl() {
     return "spark://" + CoarseGrainedSchedulerBackend.ENDPOINT_NAME() + "@" + host() + ":" + conf.get("spark.driver.port");
   }
 
-  /** A resource of the profile, else its default. */
-  static long amount(ResourceProfile profile, String name, long otherwise) {
+  /** Returns the amount of a resource that the profile requests, or {@code fallback} if it requests none. */
+  static long amount(ResourceProfile profile, String name, long fallback) {
     var request = profile.executorResourcesJMap().get(name);
-    return request == null ? otherwise : request.amount();
+    return request == null ? fallback : request.amount();
   }
 
-  /** What the Java machine is given, but for its memory. Spark itself puts what its modules need before the user's options. */
+  /** Returns the JVM options except for the heap size. Spark itself prepends its module options to the user's. */
   List<String> options() {
     List<String> options = new ArrayList<>();
     for (Tuple2<String, String> setting : conf.getAll()) {
       if (SparkConf.isExecutorStartupConf(setting._1())) {
-        options.add(plain("-D" + setting._1() + "=" + setting._2()));
+        options.add(escape("-D" + setting._1() + "=" + setting._2()));
       }
     }
     for (String key : List.of("spark.executor.defaultJavaOptions", "spark.executor.extraJavaOptions")) {
-      String given = Utils.substituteAppNExecIds(plain(conf.get(key, "")), application, NUMBER);
-      options.addAll(CollectionConverters.asJava(Utils.splitCommandString(given)));
+      String configured = Utils.substituteAppNExecIds(escape(conf.get(key, "")), application, NUMBER);
+      options.addAll(CollectionConverters.asJava(Utils.splitCommandString(configured)));
     }
     options.removeIf(String::isEmpty);
     return options;
   }
 
-  /** What it must know, and nobody else may. */
+  /** Returns the executor's environment variables that hold secrets. */
   Map<String, String> secrets() {
     Map<String, String> secrets = new LinkedHashMap<>();
     var security = sc.env().securityManager();
     if (security.isAuthenticationEnabled()) {
-      secrets.put(SECRET, plain(security.getSecretKey()));
+      secrets.put(SECRET, escape(security.getSecretKey()));
     }
-    CollectionConverters.asJava(security.getEnvironmentForSslRpcPasswords()).forEach((name, value) -> secrets.put(name, plain(value)));
+    CollectionConverters.asJava(security.getEnvironmentForSslRpcPasswords()).forEach((name, value) -> secrets.put(name, escape(value)));
     return secrets;
   }
 
-  /** Its environment, beside what it inherits and its secrets. */
+  /** Returns the executor's environment variables, excluding inherited variables and secrets. */
   Map<String, String> environment() {
     Map<String, String> environment = new LinkedHashMap<>();
-    CollectionConverters.asJava(sc.executorEnvs()).forEach((name, value) -> environment.put(name, plain(value)));
+    CollectionConverters.asJava(sc.executorEnvs()).forEach((name, value) -> environment.put(name, escape(value)));
     if (conf.contains("spark.ui.custom.executor.log.url")) {
       environment.put("SPARK_EXECUTOR_ATTRIBUTE_APP_ID", application);
       environment.put("SPARK_EXECUTOR_ATTRIBUTE_EXECUTOR_ID", NUMBER);
@@ -85,12 +85,12 @@ final class Launch {
     return environment;
   }
 
-  /** Text in which nothing is filled in. */
-  static String plain(String text) {
+  /** Escapes text so that {@code $(VAR)} references in it are not expanded. */
+  static String escape(String text) {
     return text.replace("$", "$$");
   }
 
-  static void add(ArrayNode variables, String name, String value) {
+  static void addVariable(ArrayNode variables, String name, String value) {
     variables.addObject().put("name", name).put("value", value);
   }
 }

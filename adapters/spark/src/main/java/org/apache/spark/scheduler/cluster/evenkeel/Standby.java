@@ -19,92 +19,95 @@ import org.apache.spark.executor.CoarseGrainedExecutorBackend;
 import org.apache.spark.util.Utils$;
 
 /**
- * An executor of a pool, started by {@code spark-submit evenkeel-spark.jar}: it loads Spark, waits until it is hired, and is then that
- * program's executor. Its hirer's arguments are options of Java, {@code --}, and those of Spark's executor.
+ * The main class of a pool executor, started by {@code spark-submit evenkeel-spark.jar}. It preloads Spark, waits until
+ * a client hires it, and then runs as an executor of that client's application. The client passes JVM options, {@code
+ * --}, and the arguments of the Spark executor.
  */
 public final class Standby {
-  /** A pool says something every 15 s. */
-  private static final Duration SILENCE = Duration.ofSeconds(45);
-  /** After so long without its pool, an executor ends. */
-  private static final Duration AWAY = Duration.ofMinutes(10);
-  /** Refusals that stay, however often it asks. */
-  private static final Set<Integer> FINAL = Set.of(401, 403, 409);
+  /** The pool sends a keep-alive every 15 s. */
+  private static final Duration READ_TIMEOUT = Duration.ofSeconds(45);
+  /** The executor exits after this long without contact with its pool. */
+  private static final Duration MAX_DISCONNECTED = Duration.ofMinutes(10);
+  /** HTTP status codes for which retrying does not help. */
+  private static final Set<Integer> PERMANENT_ERRORS = Set.of(401, 403, 409);
 
-  /** For as long as this process lives. */
+  /** Held in a static field so that the Python process lives as long as this JVM. */
   private static WarmPython python;
 
   private Standby() {}
 
-  /** Gets ready, also with these modules of Python; waits; and runs. */
+  /** Preloads Spark and the given Python modules, waits to be hired, and runs the executor. */
   public static void main(String[] modules) throws IOException, InterruptedException, ReflectiveOperationException {
-    Map<String, String> environment = environment();
+    Map<String, String> environment = mutableEnvironment();
     String url = environment.get("EVENKEEL_URL");
     if (url == null) {
       throw new IOException("EVENKEEL_URL is not set: this is the command of a group with pool: true, and needs --advertise");
     }
-    // What spark-submit has set is of no program.
+    // Clear the properties set by spark-submit, which do not belong to the client's application.
     System.getProperties().keySet().removeIf(name -> name.toString().matches("spark\\.(app\\..*|master|jars|submit\\..*|driver\\..*)"));
     python = new WarmPython(modules);
-    Rehearsal.main(new String[0]);
+    Warmup.main(new String[0]);
     Utils$.MODULE$.clearLocalRootDirs();
     python.await();
     URI standby = URI.create(url.replaceAll("/+$", "") + "/v1/executors/" + environment.get("EVENKEEL_EXECUTOR_ID") + "/standby");
-    JsonNode order = order(standby, environment.remove("EVENKEEL_EXECUTOR_TOKEN"));
-    order.path("env").fields().forEachRemaining(variable -> environment.put(variable.getKey(), variable.getValue().asText()));
-    python.offer(environment);
-    List<String> words = new ArrayList<>();
-    order.path("args").forEach(word -> words.add(word.asText()));
-    int end = words.indexOf("--");
-    for (String option : words.subList(0, Math.max(0, end))) {
+    JsonNode assignment = awaitAssignment(standby, environment.remove("EVENKEEL_EXECUTOR_TOKEN"));
+    assignment.path("env").fields().forEachRemaining(variable -> environment.put(variable.getKey(), variable.getValue().asText()));
+    python.configure(environment);
+    List<String> args = new ArrayList<>();
+    assignment.path("args").forEach(arg -> args.add(arg.asText()));
+    int separator = args.indexOf("--");
+    for (String option : args.subList(0, Math.max(0, separator))) {
       if (option.startsWith("-D")) {
         String[] property = option.substring(2).split("=", 2);
         System.setProperty(property[0], property.length > 1 ? property[1] : "");
       }
     }
-    CoarseGrainedExecutorBackend.main(words.subList(end + 1, words.size()).toArray(String[]::new));
+    CoarseGrainedExecutorBackend.main(args.subList(separator + 1, args.size()).toArray(String[]::new));
   }
 
-  /** This process's own, to be changed: Spark reads its secrets there, and hands it on to Python. */
+  /**
+   * Returns a mutable view of this process's environment. Spark reads its secrets from it and passes it on to Python.
+   */
   @SuppressWarnings("unchecked")
-  private static Map<String, String> environment() throws ReflectiveOperationException {
+  private static Map<String, String> mutableEnvironment() throws ReflectiveOperationException {
     Field inner = System.getenv().getClass().getDeclaredField("m");
     inner.setAccessible(true);
     return (Map<String, String>) inner.get(System.getenv());
   }
 
-  /** The arguments and variables of whoever hires this executor. */
-  private static JsonNode order(URI standby, String token) throws IOException, InterruptedException {
+  /** Waits until a client hires this executor, and returns the client's arguments and environment variables. */
+  private static JsonNode awaitAssignment(URI standby, String token) throws IOException, InterruptedException {
     ObjectMapper json = new ObjectMapper();
-    json.readTree("{\"args\": [\"so that it is loaded\"]}");
-    long heard = System.nanoTime();
-    String why = "";
-    while (System.nanoTime() - heard < AWAY.toNanos()) {
+    json.readTree("{\"args\": [\"warm up the parser\"]}");
+    long lastContact = System.nanoTime();
+    String lastError = "";
+    while (System.nanoTime() - lastContact < MAX_DISCONNECTED.toNanos()) {
       HttpURLConnection connection = (HttpURLConnection) standby.toURL().openConnection(Proxy.NO_PROXY);
       connection.setRequestMethod("POST");
-      connection.setConnectTimeout((int) SILENCE.toMillis());
-      connection.setReadTimeout((int) SILENCE.toMillis());
+      connection.setConnectTimeout((int) READ_TIMEOUT.toMillis());
+      connection.setReadTimeout((int) READ_TIMEOUT.toMillis());
       if (token != null) {
         connection.setRequestProperty("Authorization", "Bearer " + token);
       }
       try {
-        why = "it answers " + connection.getResponseCode() + " " + connection.getResponseMessage();
-        if (FINAL.contains(connection.getResponseCode())) {
+        lastError = "HTTP " + connection.getResponseCode() + " " + connection.getResponseMessage();
+        if (PERMANENT_ERRORS.contains(connection.getResponseCode())) {
           break;
         }
         BufferedReader lines = new BufferedReader(new InputStreamReader(connection.getInputStream(), StandardCharsets.UTF_8));
         for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-          heard = System.nanoTime();
+          lastContact = System.nanoTime();
           if (!line.isBlank()) {
             return json.readTree(line);
           }
         }
       } catch (IOException error) {
-        why = error.toString();
+        lastError = error.toString();
       } finally {
         connection.disconnect();
       }
       Thread.sleep(1000);
     }
-    throw new IOException("The pool does not take this executor at " + standby + ": " + why);
+    throw new IOException("Cannot register this executor with the pool at " + standby + ": " + lastError);
   }
 }

@@ -10,19 +10,22 @@ import java.util.List;
 import java.util.Map;
 import org.apache.spark.api.python.PythonUtils;
 
-/** A Python that has loaded PySpark, beside an executor of a pool: see {@code evenkeel_daemon.py} in this jar. */
+/** A Python process that preloads PySpark for a pool executor. See {@code evenkeel_daemon.py} in this jar. */
 final class WarmPython {
   private static final String MODULE = "evenkeel_daemon";
 
   private final Path socket;
-  /** It ends when its input is closed, so this is kept. Null: there is no Python. */
+  /**
+   * The Python process, or null if it is unavailable. The reference is kept because the process exits when its input is
+   * closed.
+   */
   private Process process;
 
-  /** Begins to load PySpark, and these modules. */
+  /** Starts loading PySpark and the given modules. */
   WarmPython(String[] modules) throws IOException {
-    Path folder = Files.createTempDirectory("evenkeel-python");
-    socket = folder.resolve("socket");
-    folder.toFile().deleteOnExit();
+    Path dir = Files.createTempDirectory("evenkeel-python");
+    socket = dir.resolve("socket");
+    dir.toFile().deleteOnExit();
     socket.toFile().deleteOnExit();
     String python = System.getenv().getOrDefault("PYSPARK_PYTHON", "python3");
     List<String> command = new ArrayList<>(List.of(python, "-m", MODULE, "--wait", socket.toString()));
@@ -31,26 +34,29 @@ final class WarmPython {
     Map<String, String> environment = builder.environment();
     addJar(environment);
     environment.compute("PYTHONPATH", (name, path) -> PythonUtils.sparkPythonPath() + File.pathSeparator + path);
-    // As Spark has them.
+    // Use the same values as Spark.
     environment.putIfAbsent("PYTHONHASHSEED", "0");
     environment.put("PYTHONUNBUFFERED", "YES");
     environment.remove("EVENKEEL_EXECUTOR_TOKEN");
     try {
       process = builder.start();
-    } catch (IOException why) {
-      System.err.println("PySpark is not loaded beforehand: " + why.getMessage());
+    } catch (IOException e) {
+      System.err.println("Cannot preload PySpark: " + e.getMessage());
     }
   }
 
-  /** Waits until that is done. One that has failed has said why, and Spark starts its own as ever. */
+  /**
+   * Waits until loading has finished. If it fails, Python has already printed the error, and Spark starts its own
+   * daemon as usual.
+   */
   void await() throws IOException {
     if (process != null && process.inputReader().lines().noneMatch("ready"::equals)) {
       process = null;
     }
   }
 
-  /** Has the executor with that environment use it, unless its program names another daemon. */
-  void offer(Map<String, String> environment) {
+  /** Configures the executor to use the preloaded process, unless the application specifies another daemon module. */
+  void configure(Map<String, String> environment) {
     if (process != null) {
       addJar(environment);
       environment.put("EVENKEEL_PYTHON_SOCKET", socket.toString());
@@ -59,6 +65,6 @@ final class WarmPython {
   }
 
   private static void addJar(Map<String, String> environment) {
-    environment.merge("PYTHONPATH", Processes.jar(), (path, jar) -> path + File.pathSeparator + jar);
+    environment.merge("PYTHONPATH", ProcessExecutors.jar(), (path, jar) -> path + File.pathSeparator + jar);
   }
 }

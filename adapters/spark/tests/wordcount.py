@@ -1,4 +1,4 @@
-"""Counts words by RDDs and by DataFrames: a program that knows nothing of where it runs."""
+"""Counts words with RDDs and runs a DataFrame aggregation. The application contains nothing specific to Evenkeel."""
 
 from operator import add
 

@@ -8,12 +8,15 @@ import org.apache.spark.launcher.SparkAppHandle.State;
 import org.apache.spark.util.Utils;
 import scala.runtime.BoxedUnit;
 
-/** Tells a program that has started this one by {@code SparkLauncher} how it stands, and lets it stop it. Without one, it does nothing. */
-final class Handle extends LauncherBackend {
+/**
+ * Reports the application's state to the {@code SparkLauncher} that started it, and handles the launcher's stop
+ * requests. Does nothing without a launcher.
+ */
+final class LauncherHandle extends LauncherBackend {
   private final SparkContext sc;
   private final AtomicBoolean ended = new AtomicBoolean();
 
-  Handle(SparkContext sc) {
+  LauncherHandle(SparkContext sc) {
     this.sc = sc;
   }
 
@@ -22,7 +25,7 @@ final class Handle extends LauncherBackend {
     return sc.conf();
   }
 
-  void runs(String application) {
+  void reportRunning(String application) {
     connect();
     setAppId(application);
     setState(State.RUNNING);
@@ -30,16 +33,16 @@ final class Handle extends LauncherBackend {
 
   @Override
   public void onStopRequest() {
-    // Said first: the program may end as soon as its jobs do.
-    end(State.KILLED);
+    // Report the state first, because the application may exit as soon as its jobs are cancelled.
+    reportFinalState(State.KILLED);
     sc.stop();
   }
 
-  /** The first word of its end holds. */
-  void end(State how) {
+  /** Reports the final state. Only the first call has an effect. */
+  void reportFinalState(State state) {
     if (ended.compareAndSet(false, true)) {
       Utils.tryLogNonFatalError(() -> {
-        setState(how);
+        setState(state);
         close();
         return BoxedUnit.UNIT;
       });

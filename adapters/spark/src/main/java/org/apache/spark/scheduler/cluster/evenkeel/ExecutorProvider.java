@@ -1,0 +1,36 @@
+package org.apache.spark.scheduler.cluster.evenkeel;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import org.apache.spark.SparkException;
+import org.apache.spark.resource.ResourceProfile;
+
+/** Describes how executors are launched: as processes, as pods, or from a pool. */
+interface ExecutorProvider {
+  /** Returns the options for {@code evenkeel run}. */
+  java.util.List<String> options();
+
+  /** Returns the fleet file. The caller replaces its groups. */
+  ObjectNode fleetSettings() throws SparkException, IOException;
+
+  /** Returns the log file of the executor with this id, or null if the log is not available on this machine. */
+  default java.nio.file.Path logFile(String executor) {
+    return null;
+  }
+
+  /** Called when an executor has registered. */
+  default void onRegistered() {}
+
+  /** Returns how many executors of this profile fit into the available CPU and memory. */
+  default double capacity(ResourceProfile profile) {
+    return Double.MAX_VALUE;
+  }
+
+  /** Returns the hard limit on the number of executors of this profile. */
+  default int maxExecutors(ResourceProfile profile) {
+    return Integer.MAX_VALUE;
+  }
+
+  /** Returns the fleet file's group for the executors of this profile, without a target. */
+  ObjectNode group(ResourceProfile profile) throws SparkException, IOException;
+}

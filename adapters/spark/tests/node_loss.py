@@ -1,0 +1,53 @@
+"""Simulates silent node loss by freezing executors and closing their connections. Jobs must succeed with one attempt per task."""
+
+import os
+import signal
+import time
+
+from helpers import active, executor_pid, executors, get_json, release, start_blocked_job, start_context, wait_until
+
+sc = start_context(
+    executor_instances=2, ui_enabled="true", ui_port=0, task_maxFailures=1, network_timeout="25s", network_timeoutInterval="5s",
+    executor_heartbeatInterval="5s",
+)  # fmt: skip
+wait_until(lambda: len(active(sc)) == 2)
+
+
+def disconnect(id):
+    """Closes the driver's connection to the executor."""
+    name = "org$apache$spark$scheduler$cluster$CoarseGrainedSchedulerBackend$$executorDataMap"
+    getattr(sc._jsc.sc().schedulerBackend(), name)().apply(id).executorEndpoint().client().close()
+
+
+def lose(inject_fault):
+    """Applies the fault to a busy executor. Returns the time until Spark removed it, and the removal reason."""
+    finish = start_blocked_job(sc, 8)
+    id = active(sc)[0]
+    inject_fault(id)
+    start = time.time()
+    wait_until(lambda: id not in active(sc))
+    elapsed = time.time() - start
+    assert finish() == 28
+    wait_until(lambda: len(active(sc)) == 2)
+    return elapsed, executors(sc)[id]["removeReason"]
+
+
+def freeze(id):
+    os.kill(executor_pid(sc, id), signal.SIGSTOP)
+
+
+print("executor frozen and disconnected:", lose(lambda id: (freeze(id), disconnect(id)))[1])
+elapsed, reason = lose(lambda id: (release(sc, id), freeze(id), disconnect(id)))
+assert elapsed < 20, f"the executor's tasks waited for {elapsed} s"
+print("executor frozen and disconnected while draining:", reason)
+print("executor frozen with its connection open:", lose(freeze)[1])
+
+# Spark drops listener events under load. Simulate that by stopping the queue.
+queues = sc._jsc.sc().listenerBus().queues()
+next(queues.get(index) for index in range(queues.size()) if queues.get(index).name() == "executorManagement").stop()
+before = active(sc)
+os.kill(executor_pid(sc, before[0]), signal.SIGKILL)
+new = wait_until(lambda: next((id for id in active(sc) if id not in before), None))
+wait_until(lambda: get_json(sc, f"/v1/executors/{new}")["registered"])
+print("the registration was reported without a listener event")
+sc.stop()
