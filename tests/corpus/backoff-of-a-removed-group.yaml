@@ -1,4 +1,4 @@
-# A removed group's backoff ended when its last failure was forgotten, and nothing woke the controller to say so (S12).
+# The backoff of a removed group ended when its last failure expired, but nothing woke the controller to report that (S12).
 format: 1
 seed: 839877866486934808
 lasts: 333203

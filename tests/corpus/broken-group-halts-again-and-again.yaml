@@ -1,5 +1,5 @@
-# L4: a group that can never start has a budget of failures, and the engine lifts each halt: the judge allowed one budget for
-# all of them. Seed 90529.
+# L4: a group that can never start has a failure budget, and the engine lifts each halt. The invariant checker allowed only
+# one budget for all halts together. Seed 90529.
 format: 1
 seed: 13610112745199733306
 lasts: 600000

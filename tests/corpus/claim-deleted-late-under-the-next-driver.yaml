@@ -1,4 +1,5 @@
-# S1: a dead driver's delete of a claim lands after the next one has given it to a pod, which is replaced for that. Seed 8050848.
+# S1: a crashed driver's delete of a claim takes effect after the next driver has given the claim to a pod, so that pod is
+# replaced. Seed 8050848.
 format: 1
 seed: 1192082048654581090
 lasts: 587094

@@ -1,4 +1,5 @@
-# S2: a claim's create that was given up lands when the last listing of a shutdown is over: nobody can know of it. Seed 310329.
+# S2: an abandoned claim create takes effect after the last listing of a shutdown, so the controller cannot know about the
+# claim. Seed 310329.
 format: 1
 seed: 228422698280871027
 lasts: 226579

@@ -1,5 +1,5 @@
-# CLAIM: the claim of a pod that lost our label was given to the next one while that pod still ran out its grace (S10).
-# Found by seed 42.
+# CLAIM: the claim of a pod that lost the fleet label was given to the next executor while that pod was still in its grace
+# period (S10). Found by seed 42.
 format: 1
 seed: 17474112673701189330
 lasts: 362499

@@ -1,5 +1,5 @@
-# S6: with one effect at a time and slow answers, claims that nobody uses were deleted for minutes; between an effect and its
-# answer that looked like rest (the simulator's fault). Found by seed 58719.
+# S6: with one write at a time and slow responses, deleting unused claims took minutes. Between a write and its response,
+# the fleet looked converged (a simulator bug). Found by seed 58719.
 format: 1
 seed: 337879654938657305
 lasts: 2200000

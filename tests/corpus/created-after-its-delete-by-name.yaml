@@ -1,5 +1,5 @@
-# GROW-3: the delete of one whose create was unclear is answered with Absent, since the create lands after it: the pod
-# was seen by then, taken for gone, and left behind by the shutdown. Seed 813455.
+# GROW-3: the delete by name of an unclear create returns Absent, because the create takes effect after it. The pod had been
+# seen by then, but was considered gone, and the shutdown left it behind. Seed 813455.
 format: 1
 seed: 2918091074616380446
 lasts: 72786

@@ -1,5 +1,5 @@
-# S4: who registers, and is drained in the same moment for a roll that gives it no time, is to be deleted at once, and was
-# told so by the drain; the judge asked for a refusal. Seed 2000377, middle.
+# S4: an executor registers and is drained at the same moment, for a rollout that allows no drain time. It must be deleted
+# at once, and the drain notice already said so, but the invariant checker required a refusal. Seed 2000377, size middle.
 format: 1
 seed: 11177296218458261876
 lasts: 98182

@@ -1,5 +1,5 @@
-# S4: a controller that has heard of no group yet is suspended, drains, and the suspension is over: who was asked to
-# drain goes on (SHRINK-4). Middle, seed 16811.
+# S4: a controller that has received no group yet is suspended and requests drains, and then the suspension ends. Drains
+# that were already requested continue (SHRINK-4). Seed 16811, size middle.
 format: 1
 seed: 6083993243815057600
 lasts: 273784

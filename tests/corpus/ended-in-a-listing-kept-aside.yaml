@@ -1,5 +1,6 @@
-# S7: a listing that lacks one in 21 is kept aside where suspicious_loss is 1 %, and with it the end that it shows of
-# another, whom the next listing lacks: told as gone (the judge's fault). Found by seed 34922.
+# S7: with suspicious_loss at 1%, a listing that lacks one of 21 executors is set aside, along with the end that it shows
+# for another executor. The next listing lacks that executor, so it is reported as gone (a bug in the invariant checker).
+# Found by seed 34922.
 format: 1
 seed: 2961214818638771608
 lasts: 2602057

@@ -1,5 +1,5 @@
-# S4: the answer to a repeated create shows that the pod has ended, or will: that is the first sight of it (GROW-3), and the
-# judge took no note of it. Made small from what seed 2057970 found.
+# S4: the response to a retried create shows that the pod has ended or is terminating. That is the first observation of the
+# pod (GROW-3), but the invariant checker ignored it. Minimized from seed 2057970.
 format: 1
 seed: 11875655873744811020
 lasts: 14000

@@ -1,5 +1,5 @@
-# A controller that leads again after another one sees an executor of the other's first as it goes: what it was shown of it
-# while it did not lead counts for nothing (S7).
+# A controller that regains the lease from another controller first sees one of that controller's executors while it is
+# terminating. What it observed about the executor while it did not lead is disregarded (S7).
 format: 1
 seed: 13034843765749682463
 lasts: 5728353

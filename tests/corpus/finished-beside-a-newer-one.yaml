@@ -1,5 +1,5 @@
-# L1: the older of two controllers ended the fleet, and its process lived on: when the newer one died, none came back.
-# Found by seed 9960.
+# L1: the older of two controllers shut down the fleet, but its process stayed alive. When the newer controller died, no
+# controller was restarted. Found by seed 9960.
 format: 1
 seed: 14106893733719383437
 lasts: 600000

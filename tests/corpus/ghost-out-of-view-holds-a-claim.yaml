@@ -1,5 +1,6 @@
-# S5: a ghost loses our label, and holds a claim: its delete is asked for until the answer says that it is gone (CLAIM), since
-# nobody is shown its going; the judge knew that only of an executor's own pod. Seed 2258242.
+# S5: a ghost that holds a claim loses the fleet label. Since no event will show its removal, its delete is repeated until
+# the response says that it is gone (CLAIM). The invariant checker allowed that only for an executor's own pod. Seed
+# 2258242.
 format: 1
 seed: 5023623159649290369
 lasts: 251441

@@ -1,5 +1,6 @@
-# S7: given up, with a delete bound to a revision, and a stranger's delete comes first: the view shows it going before the
-# answer says so, and that settled cause stands (END-1). Made small from what seed 2042177 found.
+# S7: the controller gives up on an executor and sends a delete with a revision precondition, but another client's delete
+# comes first. The watch shows the pod terminating before the response arrives, and the cause determined then is final
+# (END-1). Minimized from seed 2042177.
 format: 1
 seed: 4
 lasts: 30000

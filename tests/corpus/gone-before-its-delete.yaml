@@ -1,5 +1,5 @@
-# SEE-2: the delete of a pod that had lost our label twice was answered that it was gone, and with that all that was known
-# of the pod was forgotten: an older view of it, shown once more, made it a ghost again, and it was deleted once more (S13).
+# SEE-2: the delete of a pod that had lost the fleet label twice returned that the pod was gone, and the controller forgot
+# everything about it. A replayed older event made it a ghost again, and it was deleted a second time (S13).
 format: 1
 seed: 1
 lasts: 60000

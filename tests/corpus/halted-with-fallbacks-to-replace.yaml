@@ -1,4 +1,5 @@
-# L1: it halts just after it has made everybody, from a fallback, and so replaces none by a better one. Seed 8028883.
+# L1: the fleet halts just after creating all executors from a fallback, so it replaces none of them from a better template.
+# Seed 8028883.
 format: 1
 seed: 4675466907523231616
 lasts: 600000

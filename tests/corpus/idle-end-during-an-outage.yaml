@@ -1,4 +1,5 @@
-# O1: an empty fleet begins to end for max_idle during an outage, and a target that is raised later comes too late. Seed 9003411.
+# O1: an empty fleet begins to shut down for max_idle during an outage, and a later target increase comes too late. Seed
+# 9003411.
 format: 1
 seed: 4040347213213353873
 lasts: 96643

@@ -1,5 +1,5 @@
-# END-2: with keep_finished a pod that its kubelet started again in place was labelled, and so ran on out of view for
-# ever (L1).
+# END-2: with keep_finished, a pod that its kubelet restarted in place was labeled as finished, and so kept running
+# unobserved forever (L1).
 format: 1
 seed: 10798543008484946277
 lasts: 600000

@@ -1,5 +1,5 @@
-# S8: a create that the engine killed before it was there takes no place under the cap of those pending any more.
-# Beside seed 199388.
+# S8: an executor that the engine killed before its pod existed no longer counts toward the pending cap. Related to seed
+# 199388.
 format: 1
 seed: 1
 lasts: 60000

@@ -1,5 +1,5 @@
-# S1: the engine kills one whose create is under way, and another takes its place at once; the judge counted the first one
-# all the same. Seed 2007695, middle.
+# S1: the engine kills an executor whose create is in flight, and another replaces it at once. The invariant checker still
+# counted the first executor. Seed 2007695, size middle.
 format: 1
 seed: 7822116513224052295
 lasts: 7200000

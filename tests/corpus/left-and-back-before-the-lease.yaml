@@ -1,5 +1,5 @@
-# S4: what a standby saw leave before it had the lease came back under it and was adopted; the judge had it as gone,
-# and one that was drained for too many as wanted. Seed 52314.
+# S4: a pod that a standby saw leave the watch before it had the lease came back under the lease and was adopted. The
+# invariant checker considered it gone, and so considered an executor that was drained as excess to be needed. Seed 52314.
 format: 1
 seed: 10476393237471982241
 lasts: 339557

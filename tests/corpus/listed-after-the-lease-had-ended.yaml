@@ -1,6 +1,6 @@
-# CLAIM: the first listing of a controller that stood still came after its lease had ended. It took its claims for deleted,
-# since a listing's claims come after its pods, and all executors for claimless: led again, it deleted them. Found by
-# seed 78945 (S1, S10).
+# CLAIM: the first listing of a stalled controller arrived after its lease had expired. Since a listing's claims arrive
+# after its pods, the controller considered its claims deleted and all executors without a claim. When it led again, it
+# deleted them. Found by seed 78945 (S1, S10).
 format: 1
 seed: 462449762710710445
 lasts: 6063629

@@ -1,5 +1,5 @@
-# SEE-2: a listing kept aside for its losses was as if it had not been seen, so one of a replica that lagged behind it was
-# believed, and told executors lost (S13).
+# SEE-2: a listing that was set aside for its losses was treated as never seen. An older listing from a lagging replica was
+# therefore applied, and executors were reported lost (S13).
 format: 1
 seed: 5604707137182087498
 lasts: 6962101

@@ -1,5 +1,5 @@
-# An executor loses our label after its repeated create was answered with it, and before the answer is heard: that it is told
-# started is right, and S3 took it for a stranger's (seed 12313, small).
+# An executor loses the fleet label after the server answered its retried create with the pod, but before the response
+# arrives. Reporting it as started is correct, but S3 considered the pod foreign. Seed 12313, size small.
 format: 1
 seed: 5516584695432463922
 lasts: 353242

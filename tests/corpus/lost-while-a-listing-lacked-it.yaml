@@ -1,5 +1,5 @@
-# S1: a listing that lacked all executors made an unclear create count as lost, and the judge still counted its pod.
-# Found by seed 9260.
+# S1: a listing that lacked all executors made an unclear create count as lost, but the invariant checker still counted its
+# pod. Found by seed 9260.
 format: 1
 seed: 10156587682930391460
 lasts: 259454

@@ -1,5 +1,5 @@
-# S10: a repeated create finds its name free, since the pod that an earlier try had made is gone: what it makes is a late copy,
-# and uses the claim, which was given to another as long as that copy was not shown. Seed 2160543.
+# S10: a retried create finds its name free, because the pod of an earlier attempt is gone. The new pod is a late copy and
+# uses the claim, which was given to another executor while that copy was not yet seen. Seed 2160543.
 format: 1
 seed: 2197743673813902603
 lasts: 211395

@@ -1,4 +1,4 @@
-# GROW-3: a pod that had the name, the labels and another group was taken for the one that was asked for (L1).
+# GROW-3: a pod with the same name and labels but another group was mistaken for the requested pod (L1).
 format: 1
 seed: 17190642722106178909
 lasts: 600000

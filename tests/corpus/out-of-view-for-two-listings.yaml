@@ -1,6 +1,6 @@
-# S7: a controller that leads again after another one finds an executor that was out of view for two of its listings. What
-# it was shown of it while it did not lead counts for nothing: it is told as it is found (the judge's fault). Made smaller
-# by hand from what seed 12712 found.
+# S7: a controller that regains the lease from another controller finds an executor that was missing from two of its
+# listings. What it observed while it did not lead is disregarded, so the executor is reported as it is found (a bug in the
+# invariant checker). Manually minimized from seed 12712.
 format: 1
 seed: 1
 lasts: 400000

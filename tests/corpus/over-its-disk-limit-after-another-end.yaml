@@ -1,4 +1,5 @@
-# S7: a pod whose container was lost is ended for its own disk limit before anybody looks: only that is shown. Seed 8008467.
+# S7: a pod whose container was lost is evicted for its own disk limit before it is observed, so only the eviction is
+# visible. Seed 8008467.
 format: 1
 seed: 14515328671127575295
 lasts: 464848

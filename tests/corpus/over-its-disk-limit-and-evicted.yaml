@@ -1,4 +1,5 @@
-# S7: a pod that is over its own disk limit and is evicted by the API too has failed by itself, and is charged. Seed 7004247.
+# S7: a pod that exceeds its own disk limit and is also evicted through the API has failed by itself, and counts as a
+# failure. Seed 7004247.
 format: 1
 seed: 10262575683008193556
 lasts: 598350

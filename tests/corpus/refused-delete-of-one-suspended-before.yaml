@@ -1,5 +1,5 @@
-# S4: the delete of one that was let go for a suspension is refused, and repeated when that is over: the judge asked for
-# another reason. Seed 2107855.
+# S4: the delete of an executor released for a suspension is refused, and retried after the suspension has ended. The
+# invariant checker required another reason for the retry. Seed 2107855.
 format: 1
 seed: 7920188534147256529
 lasts: 558052

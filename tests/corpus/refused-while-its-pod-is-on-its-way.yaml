@@ -1,5 +1,5 @@
-# S1: an executor is told as refused (GROW-3), and an earlier try of its create lands later and is not shown: nobody
-# can count it under max_executors. Seed 773178.
+# S1: an executor is reported as rejected (GROW-3), but an earlier attempt of its create takes effect later and is not
+# observed. The controller cannot count that pod toward max_executors. Seed 773178.
 format: 1
 seed: 4475808909345452796
 lasts: 582166

@@ -1,5 +1,5 @@
-# S4: who registers while the fleet is suspended is refused; the suspension is over before its delete may begin, so it
-# is told started and counts again. Seed 537863.
+# S4: an executor that registers while the fleet is suspended is refused. The suspension ends before its delete can start,
+# so it is reported as started and counts again. Seed 537863.
 format: 1
 seed: 1958291590621538690
 lasts: 206096

@@ -1,5 +1,5 @@
-# CLAIM: a late copy of a create waited for a claim that was gone; it counted as serving, for the registration of the
-# pod before (L1).
+# CLAIM: a late copy of a create waited for a deleted claim, but counted as serving because the earlier pod had registered
+# (L1).
 format: 1
 seed: 5765939360954015879
 lasts: 600000

@@ -1,5 +1,5 @@
-# S1: a false registration of one whose create has no answer, and a listing lacks it: it is missing (END-3), and another comes;
-# the judge counted the open create. Made small from what seed 2031933 (middle) found.
+# S1: an executor whose create is unanswered gets a false registration, and a listing lacks it. It is missing (END-3) and is
+# replaced, but the invariant checker counted the open create. Minimized from seed 2031933, size middle.
 format: 1
 seed: 6780049317426812173
 lasts: 120000

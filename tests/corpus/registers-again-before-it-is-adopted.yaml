@@ -1,4 +1,4 @@
-# An executor that registers, is refused since nobody knows whose it is, registers again and is adopted: the second
+# An executor registers and is refused because its id is unknown. It registers again and is adopted, and the second
 # registration counts (L1).
 format: 1
 seed: 16476724591779941041

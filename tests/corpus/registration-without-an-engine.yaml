@@ -1,5 +1,5 @@
-# With `engine: none` a registration that came all the same made a pending executor count as serving, and no reason was
-# given for what was missing (O1). Found by seed 45.
+# With `engine: none`, an unexpected registration made a pending executor count as serving, and the status gave no reason
+# for the shortfall (O1). Found by seed 45.
 format: 1
 seed: 13033459736887060137
 lasts: 173660

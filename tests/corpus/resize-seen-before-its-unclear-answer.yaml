@@ -1,5 +1,5 @@
-# SIZE: a resize whose effect was seen before its answer, and whose answer was unclear, stayed open for ever: the fleet was
-# never at target again (L1). Found by seed 4336.
+# SIZE: a resize whose effect was seen before its unclear response stayed open forever, so the fleet never reached its
+# target again (L1). Found by seed 4336.
 format: 1
 seed: 4355792283487794880
 lasts: 600000

@@ -1,5 +1,5 @@
-# S7: an executor fails and is started again in its place; a listing that shows it running is kept aside (SHRINK-5),
-# and the event of its end comes after: it is told as lost, rightly. Middle, seed 50199.
+# S7: an executor fails and is restarted in place. A listing that shows it running is set aside (SHRINK-5), and the event
+# for its failure arrives afterwards, so it is correctly reported lost. Seed 50199, size middle.
 format: 1
 seed: 15001342590723768220
 lasts: 4315743

@@ -1,5 +1,5 @@
-# SEE-2: a pod is shown between the lease and the first listing under it, and the listing is older than that view: the
-# pod was not taken in before the next listing, and another was made in its place. Seed 804480.
+# SEE-2: an event shows a pod between lease acquisition and the first listing, and that listing is older than the event. The
+# pod was not adopted until the next listing, and a replacement was created. Seed 804480.
 format: 1
 seed: 11717604087696215410
 lasts: 395319

@@ -1,5 +1,5 @@
-# S13: a listing that is kept aside (SHRINK-5) shows a pod newer than the events that are still on their way: those are not
-# old for a controller that did not look at it. Made small by hand from what seed 2005723 (middle) found.
+# S13: a listing that is set aside (SHRINK-5) shows a newer state of a pod than the events still in transit. Those events
+# are not stale for a controller that did not apply the listing. Manually minimized from seed 2005723, size middle.
 format: 1
 seed: 1
 lasts: 90000

@@ -1,5 +1,5 @@
-# S4: a listing that lacked 60 % was kept aside (SHRINK-5), and one of those that it lacked rightly let go: the judge took
-# them for gone (its fault). Made small by hand from what seed 39024 found.
+# S4: a listing that lacked 60% of the executors was set aside (SHRINK-5), and one of those executors was correctly removed.
+# The invariant checker wrongly considered them gone. Manually minimized from seed 39024.
 format: 1
 seed: 1
 lasts: 62000

@@ -1,5 +1,5 @@
-# S1: a first listing shows one whose container has ended and is about to start again in its pod: it has ended (SEE-1), and
-# the judge counted what came after it. Seed 9102559, middle.
+# S1: a first listing shows an executor whose container has exited and is about to restart in its pod. The executor has
+# ended (SEE-1), but the invariant checker counted the restarted pod. Seed 9102559, size middle.
 format: 1
 seed: 13057917388106659970
 lasts: 6017269

@@ -1,4 +1,4 @@
-# S4: the unclear delete of an outdated pod is repeated, though its template is the group's again. Seed 8010333.
+# S4: the unclear delete of an outdated pod is retried, although its template is the group's template again. Seed 8010333.
 format: 1
 seed: 12675684940928230588
 lasts: 464975

@@ -1,5 +1,5 @@
-# S13: a pod under an id of ours that was never given out is shown, and the lease ends; under the next one a replay of older
-# views adopted it as running, though it had failed. Seed 2068210, small.
+# S13: a pod of this incarnation with an id that was never issued is seen, and the lease ends. Under the next lease,
+# replayed older events caused it to be adopted as running, although it had failed. Seed 2068210, size small.
 format: 1
 seed: 16897220446621991663
 lasts: 510871

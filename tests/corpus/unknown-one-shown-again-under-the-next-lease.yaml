@@ -1,5 +1,6 @@
-# SEE-2: a pod of an id that was never given out was seen going; under its next lease the controller was shown older views of
-# it once more, took it for one of an earlier incarnation, and told its end. Found by seed 70256 (S13).
+# SEE-2: a pod with an id that was never issued was seen deleted. Under its next lease the controller received replayed
+# older events for the pod, mistook it for an executor of an earlier incarnation, and reported its end. Found by seed 70256
+# (S13).
 format: 1
 seed: 13879116088468419206
 lasts: 269245

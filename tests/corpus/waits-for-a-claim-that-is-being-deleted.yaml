@@ -1,5 +1,4 @@
-# CLAIM: pods whose claims were being deleted with their owner waited for them for ever, where no start_timeout was set
-# (L1).
+# CLAIM: without a start_timeout, pods waited forever for claims that were being deleted with their owner (L1).
 format: 1
 seed: 8836581570362389595
 lasts: 600000

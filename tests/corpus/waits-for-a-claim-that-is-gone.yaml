@@ -1,4 +1,4 @@
-# CLAIM: a pod whose claim had been deleted with its owner waited for it for ever, where no start_timeout was set (L1).
+# CLAIM: without a start_timeout, a pod waited forever for a claim that had been deleted with its owner (L1).
 format: 1
 seed: 2875168043284467147
 lasts: 600000

@@ -1,5 +1,5 @@
-# SEE-2: two listings of a replica that is behind agree, watch_silence apart, while writes in between were answered
-# with newer revisions: the cluster has not gone back, and nobody is lost. Seed 508929.
+# SEE-2: two listings from a lagging replica agree and are watch_silence apart, but writes in between returned newer
+# revisions. The cluster has therefore not been rolled back, and no executor is lost. Seed 508929.
 format: 1
 seed: 308187097932986152
 lasts: 371317

@@ -1,5 +1,5 @@
-# L1: 55 executors replaced one at a time for their template, each drained for four minutes, take longer than the fleet was
-# given to come to rest: the bound counts that now. From seed 1965 of the large ones.
+# L1: 55 executors with an outdated template are replaced one at a time, each after a drain of four minutes. That took
+# longer than the time allowed for convergence, which now accounts for it. From seed 1965, size large.
 format: 1
 seed: 16048852967340128938
 lasts: 2200000

@@ -1,5 +1,5 @@
-# S1: executors are drained, as the controller before had asked, while their group is wanted by nobody: they go when it is
-# wanted again, and wait for a place; the judge counted those. Seed 329025.
+# S1: executors are drained at the previous controller's request while no engine has declared their group. Once the group is
+# declared again they are to be deleted and wait for a slot, but the invariant checker counted them. Seed 329025.
 format: 1
 seed: 6213946543229193055
 lasts: 4022543

@@ -1,5 +1,5 @@
-# S4: one that saw the pods of a later incarnation, and did not take them in, leads again, and its listing lacks them: they
-# do not count for SHRINK-5, and what the listing shows was taken note of. Seed 2030807, middle.
+# S4: a controller that saw the pods of a later incarnation without adopting them leads again, and its listing lacks them.
+# They do not count for SHRINK-5, so the listing was applied. Seed 2030807, size middle.
 format: 1
 seed: 2121056789302038891
 lasts: 5499379

@@ -1,4 +1,5 @@
-# A fleet of 37 that may let go one in ten minutes (SHRINK-5) takes five hours down to 7: that is no failure to come to rest.
+# A fleet of 37 that may remove one executor every ten minutes (SHRINK-5) takes five hours to shrink to 7. That is not a
+# failure to converge.
 format: 1
 seed: 6007137797804750811
 lasts: 2400000

@@ -1,4 +1,4 @@
-scenario: a free claim that a listing lacks is not handed out
+scenario: a free claim that is missing from a listing is not reused
 about: CLAIM, SEE-2
 groups: {default: {target: 0, claims: {size: 10Gi}}}
 steps:

@@ -1,4 +1,4 @@
-scenario: a claim that the quota refuses is asked for again after quota_retry, makes no failure, and its executor is not made before
+scenario: a claim refused by the quota is retried after quota_retry and is not a failure, and its executor waits for it
 about: CLAIM, FAIL-3
 config: {quota_retry: 10s, quota_retry_max: 2m, max_failures: 0}
 groups: {default: {target: 0, claims: {size: 10Gi}}}

@@ -1,4 +1,4 @@
-scenario: a claim that the server forbids is a finding, no failure, and is asked for again later
+scenario: a forbidden claim create is a finding, not a failure, and is retried later
 about: CLAIM, FAIL-3
 config: {quota_retry: 10s, max_failures: 0}
 groups: {default: {target: 0, claims: {size: 10Gi}}}

@@ -1,4 +1,4 @@
-scenario: a throttled claim holds all effects for as long as the server says
+scenario: a throttled claim create pauses all writes for as long as the server asks
 about: CLAIM, GROW-4
 groups:
   a: {target: 0, claims: {size: 10Gi}}

@@ -1,4 +1,4 @@
-scenario: a claim whose making took effect without an answer is asked for again by the same name, not made twice
+scenario: a claim create that succeeded without a response is retried under the same name and not duplicated
 about: CLAIM, GROW-3
 groups: {default: {target: 0, claims: {size: 10Gi, wait: true}}}
 steps:

@@ -1,4 +1,4 @@
-scenario: a free claim of another group is not reused, though all else fits
+scenario: a free claim of another group is not reused, even if everything else matches
 about: CLAIM; same group
 groups:
   a: {target: 0, claims: {size: 10Gi, class: fast}}

@@ -1,4 +1,4 @@
-scenario: a claim of another class, or of none that is known, is not reused, however large and old
+scenario: a claim of another or an unknown storage class is not reused, regardless of size and age
 about: CLAIM; same class
 groups: {default: {target: 0, claims: {size: 1Gi, class: fast}}}
 steps:

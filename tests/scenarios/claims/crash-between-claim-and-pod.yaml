@@ -1,4 +1,4 @@
-scenario: a claim that was made for a create that never arrived is used by the next life, and no second one is made
+scenario: after a crash, the next incarnation uses the claim of a pod create that never arrived, and creates no second claim
 about: CLAIM, LIVE-2
 groups: {default: {target: 0, claims: {size: 10Gi}}}
 steps:

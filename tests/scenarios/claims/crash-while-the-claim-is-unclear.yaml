@@ -1,4 +1,4 @@
-scenario: a claim made without an answer before a crash is found and used by the next life
+scenario: the next incarnation finds and uses a claim whose create got no response before a crash
 about: CLAIM, LIVE-2
 groups: {default: {target: 0, claims: {size: 10Gi}}}
 steps:

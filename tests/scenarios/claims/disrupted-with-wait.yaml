@@ -1,4 +1,4 @@
-scenario: with wait the replacement of a disrupted executor waits until its claim is free, though it no longer counts
+scenario: with wait, the replacement of a disrupted executor waits until its claim is free, although that executor no longer counts
 about: CLAIM, SPOT, GROW-1
 groups: {default: {target: 0, claims: {size: 10Gi, wait: true}}}
 steps:

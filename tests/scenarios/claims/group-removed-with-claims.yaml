@@ -1,4 +1,4 @@
-scenario: remove a group with claims
+scenario: a group that has claims is removed
 about: CLAIM
 groups: {default: {target: 1, claims: {size: 10Gi}}}
 steps:

@@ -1,4 +1,4 @@
-scenario: three executors made at once share two free claims one each, and the third gets a new one
+scenario: of three executors created at once, two each take a free claim and the third gets a new claim
 about: CLAIM; a claim is held by the executor in flight
 groups: {default: {target: 0, claims: {size: 10Gi}}}
 steps:

@@ -1,4 +1,4 @@
-scenario: a replacement takes the free claim, and the old one's claim is free once its pod is gone
+scenario: a rollout replacement takes the free claim, and the old executor's claim is free once its pod is gone
 about: CLAIM, ROLL
 groups: {default: {target: 0, claims: {size: 10Gi}, roll: {every: 1h}}}
 steps:

@@ -1,4 +1,4 @@
-scenario: a free claim of exactly the size is reused, an older one of a byte less is not
+scenario: a free claim of exactly the required size is reused, while an older claim that is one byte smaller is not
 about: CLAIM; same or larger size
 groups: {default: {target: 0, claims: {size: 10Gi}}}
 steps:

@@ -1,4 +1,4 @@
-scenario: claims of executors that were let go stay, and serve those that are made later
+scenario: the claims of removed executors are kept and reused by later executors
 about: CLAIM, SHRINK-2
 groups: {default: {target: 0, claims: {size: 10Gi}}}
 steps:

@@ -1,4 +1,4 @@
-scenario: a claim whose making is unclear at a shutdown is deleted by its name, and not made first
+scenario: at shutdown, a claim whose create is unclear is deleted by name without retrying the create
 about: CLAIM, LIVE-4, GROW-3; where it can't be made any more, the shutdown would never end
 groups: {default: {target: 0, claims: {size: 10Gi}}}
 steps:

@@ -1,4 +1,4 @@
-scenario: claims outlive a suspension, and serve those that are made at its end
+scenario: claims survive a suspension and are reused by the executors created on resume
 about: CLAIM, SHRINK-4
 groups: {default: {target: 0, claims: {size: 10Gi}}}
 steps:

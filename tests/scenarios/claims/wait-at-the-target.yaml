@@ -1,4 +1,4 @@
-scenario: with wait the replacement of a terminating pod waits for its claim, and no other is made
+scenario: with wait, the replacement of a terminating pod waits for that pod's claim, and no other claim is created
 about: CLAIM; wait
 groups: {default: {target: 2, claims: {size: 10Gi, wait: true}}}
 steps:

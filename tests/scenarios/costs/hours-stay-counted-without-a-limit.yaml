@@ -1,4 +1,4 @@
-scenario: what was counted stays so while there is no limit, and the count goes on from there
+scenario: recorded usage is kept while there is no limit, and counting later continues from it
 about: COST
 config: {max_executor_hours: 1}
 groups: {default: {target: 1}}

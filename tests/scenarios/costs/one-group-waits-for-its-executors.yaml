@@ -1,4 +1,4 @@
-scenario: idle executors of one group let the fleet rest only once another group's have come, too
+scenario: idle executors of one group lead to a suspension only after another group's executors have arrived too
 about: COST. There may be work that only these can do.
 config: {max_idle: 10m, start_timeout: never}
 groups: {a: {target: 1}, b: {target: 1}}

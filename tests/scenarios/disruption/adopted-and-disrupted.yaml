@@ -1,4 +1,4 @@
-scenario: a pod that the first listing shows with the condition is drained and replaced
+scenario: a pod that has the disruption condition in the first listing is drained and replaced
 about: SPOT, LIVE-1
 groups: {default: {target: 3}}
 steps:

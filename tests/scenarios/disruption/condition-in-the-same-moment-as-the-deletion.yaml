@@ -1,4 +1,4 @@
-scenario: preemption and eviction show condition and deletion at once, the registered are told to drain and the others are not
+scenario: when preemption or eviction shows the condition and the deletion at once, only registered executors are asked to drain
 about: SPOT, END-1, GROW-1; no warning beyond the pod's grace, and no delete of ours
 config: {max_failures: 0}
 groups: {default: {target: 3}}

@@ -1,4 +1,4 @@
-scenario: a delete without a clear answer is repeated after the drain, and the pod that ends meanwhile ends by the reported reason
+scenario: an unclear delete after the drain is retried, and a pod that ends in the meantime gets the reported reason as its cause
 about: SPOT, END-1, END-2
 groups: {default: {target: 1}}
 steps:

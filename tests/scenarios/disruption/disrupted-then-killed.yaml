@@ -1,4 +1,4 @@
-scenario: a disrupted executor that the engine kills during its drain is deleted at once and ends killed
+scenario: a disrupted executor that the engine kills during its drain is deleted at once, with cause killed
 about: SPOT, SHRINK-2, END-1
 groups: {default: {target: 1}}
 steps:

@@ -1,4 +1,4 @@
-scenario: a pod that finishes by itself with the condition ends by its reason, whatever its containers say
+scenario: a pod that finishes by itself with the condition gets the condition's reason as its cause, regardless of its container statuses
 about: SPOT, END-1, END-2; first rule of the causes
 config: {max_failures: 0, backoff_after: 1}
 groups: {default: {target: 6}}

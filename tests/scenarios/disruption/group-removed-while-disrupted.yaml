@@ -1,4 +1,4 @@
-scenario: a disrupted executor of a removed group goes on draining, is not asked again, and ends by the reported reason
+scenario: a disrupted executor of a removed group keeps draining, gets no second drain request, and keeps the reported reason as its cause
 about: SPOT, SHRINK-4, END-1
 groups: {default: {target: 2}}
 steps:

@@ -1,4 +1,4 @@
-scenario: an executor disrupted while its create is open is replaced at once, and deleted once the create is answered
+scenario: an executor disrupted while its create is in flight is replaced at once, and deleted when the create returns
 about: SPOT, SEE-5, GROW-1
 groups: {default: {target: 0}}
 steps:

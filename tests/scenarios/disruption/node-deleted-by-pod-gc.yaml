@@ -1,4 +1,4 @@
-scenario: pods of a node that is gone fail without reason or exit code, with the condition of the pod garbage collector
+scenario: pods of a deleted node fail without a reason or exit code, with the condition set by the pod garbage collector
 about: SPOT, END-1, END-2, FAIL-1
 config: {max_failures: 0, backoff_after: 1}
 groups: {default: {target: 2}}

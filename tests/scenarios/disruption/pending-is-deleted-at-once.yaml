@@ -1,4 +1,4 @@
-scenario: a disrupted executor that is pending is deleted at once, however young, replaced at once, and refused if it registers
+scenario: a disrupted pending executor is deleted and replaced at once regardless of its age, and is refused if it registers
 about: SPOT, SHRINK-3, END-1, END-4; protection is for victims, and this is no startup failure
 config: {max_failures: 0, backoff_after: 1, pending_protection: 60s}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: an executor preempted before it has started well is replaced ten times within backoff_first, and the eleventh is held back
+scenario: an executor preempted before it started successfully is replaced ten times within backoff_first, and the eleventh replacement is delayed
 about: SPOT, FAIL-2; ends that are neither failures nor our decisions
 config: {backoff_first: 30s}
 groups: {default: {target: 1}}

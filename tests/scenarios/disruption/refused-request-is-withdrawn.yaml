@@ -1,4 +1,4 @@
-scenario: a disrupted request that had no effect is withdrawn without a notice, and the next one has the next id
+scenario: a disrupted executor whose create had no effect is withdrawn without a notice, and its replacement gets the next id
 about: SPOT, END-4, FAIL-3
 config: {quota_retry: 10s}
 groups: {default: {target: 0}}

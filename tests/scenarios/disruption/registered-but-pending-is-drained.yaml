@@ -1,4 +1,4 @@
-scenario: an executor that has registered is drained when it is disrupted, even if its pod is not seen running yet
+scenario: a registered executor is drained when disrupted, even if its pod has not been seen running yet
 about: SPOT
 groups: {default: {target: 1}}
 steps:

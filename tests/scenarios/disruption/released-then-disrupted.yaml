@@ -1,4 +1,4 @@
-scenario: one that drains on the engine's word and is disrupted then is not asked again, and ends released where we delete it
+scenario: a released executor that is disrupted while draining gets no second drain request, and has cause released if the controller deletes it
 about: SPOT, SHRINK-2, END-1; our delete was issued before, by the release
 groups: {default: {target: 2}}
 steps:

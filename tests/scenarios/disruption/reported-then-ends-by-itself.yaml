@@ -1,4 +1,4 @@
-scenario: a disrupted executor that ends by itself during its drain ends by the reported reason, and is no failure
+scenario: a disrupted executor that exits during its drain gets the reported reason as its cause, and is not a failure
 about: SPOT, END-1, END-4
 config: {max_failures: 0, backoff_after: 1}
 groups: {default: {target: 5}}

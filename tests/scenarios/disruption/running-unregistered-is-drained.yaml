@@ -1,4 +1,4 @@
-scenario: a disrupted executor that runs and has not registered is drained too, and not refused when it registers then
+scenario: a disrupted executor that is running but unregistered is drained too, and is not refused if it then registers
 about: SPOT, SHRINK-3, GROW-1
 groups: {default: {target: 1}}
 steps:

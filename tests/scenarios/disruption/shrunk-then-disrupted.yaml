@@ -1,4 +1,4 @@
-scenario: a victim whose pod shows the condition while it is deleted ends shrunk
+scenario: a scale-down victim whose pod gets the condition during its deletion has cause shrunk
 about: SPOT, SHRINK-1, END-1; our delete was issued before
 config: {pending_protection: 60s}
 groups: {default: {target: 1}}

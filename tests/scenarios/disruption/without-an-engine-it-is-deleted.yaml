@@ -1,4 +1,4 @@
-scenario: with engine none a disrupted executor that runs is deleted at once
+scenario: with engine none, a disrupted running executor is deleted at once
 about: SPOT, SHRINK-2; a drain is a delete there
 config: {engine: none}
 groups: {default: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: with before_loss false in a group that replaces after termination the replacement waits until the pod is finished
+scenario: with before_loss false and replace after_termination, the replacement waits until the pod has finished
 about: SPOT, GROW-1; before_loss false and after_termination
 groups: {default: {target: 2, replace: after_termination, before_loss: false}}
 steps:

@@ -1,4 +1,4 @@
-scenario: with before_loss false a disrupted pod that outlives its grace is waited for until it is overdue, and no longer
+scenario: with before_loss false, the replacement waits for a disrupted pod that outlives its grace period only until it is overdue
 about: SPOT, GROW-1, END-1; overdue_after
 config: {overdue_after: 60s}
 groups: {default: {target: 1, before_loss: false}}

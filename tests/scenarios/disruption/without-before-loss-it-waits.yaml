@@ -1,4 +1,4 @@
-scenario: with before_loss false the replacement of a disrupted executor waits until that one is seen finished or gone
+scenario: with before_loss false, the replacement of a disrupted executor waits until that executor is seen finished or gone
 about: SPOT, GROW-1; before_loss false
 groups: {default: {target: 3, before_loss: false}}
 steps:

@@ -1,4 +1,4 @@
-scenario: with before_loss false a killed executor is replaced at once, only a disrupted one is waited for, pending ones too
+scenario: with before_loss false, a killed executor is replaced at once, and only disrupted executors, including pending ones, are waited for
 about: SPOT, GROW-1; replace at_once
 groups: {default: {target: 3, before_loss: false}}
 steps:

@@ -1,4 +1,4 @@
-scenario: a disruption that shows only after the pod was first seen terminating does not change the cause
+scenario: a disruption that appears only after the pod was first seen terminating does not change the cause
 about: END-1. The oldest view that shows it going decides.
 config: {max_failures: 0, backoff_after: 100}
 groups: {default: {target: 2}}

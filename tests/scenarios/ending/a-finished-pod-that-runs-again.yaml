@@ -1,4 +1,4 @@
-scenario: a finished pod that shows running again is a finding, and changes neither its cause nor any count
+scenario: a finished pod that is seen running again is a finding, and changes neither its cause nor any count
 about: END-1, END-4. A cause once established is not changed by later views; nonsense is a finding.
 config: {max_failures: 1, backoff_after: 100}
 groups: {default: {target: 1}}

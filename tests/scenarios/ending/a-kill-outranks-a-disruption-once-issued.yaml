@@ -1,4 +1,4 @@
-scenario: where our delete was issued and the pod is disrupted too, the cause is ours if it goes, the disruption's if it finished
+scenario: a disrupted pod whose delete was issued gets the delete's cause if it disappears, and the disruption's cause if it finished
 about: END-1. Our decision is first in the second list, the disruption is first in the first.
 config: {max_failures: 0, backoff_after: 100}
 groups: {default: {target: 2}}

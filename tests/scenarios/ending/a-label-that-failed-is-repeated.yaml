@@ -1,4 +1,4 @@
-scenario: with keep_finished a label answered with an error is repeated with growing waits, and the pod is never deleted
+scenario: with keep_finished, a failed label write is retried with backoff, and the pod is never deleted
 about: END-2. Refused twice, then done; one that is answered with not found is settled too.
 config: {keep_finished: true, max_failures: 100, backoff_after: 100}
 groups: {default: {target: 2}}

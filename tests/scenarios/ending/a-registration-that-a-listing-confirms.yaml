@@ -1,4 +1,4 @@
-scenario: one that registered before its pod was seen is not missing where a listing shows it, however late
+scenario: an executor that registered before its pod was seen is not missing if a listing shows it, however late
 about: END-3, SEE-3. One was never answered, one is of an earlier incarnation.
 config: {missing_tolerance: 30s, max_failures: 0}
 groups: {default: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: a create that is rejected is lost at that answer, and there is nothing to delete
+scenario: an executor whose create is rejected is reported lost at once, and there is nothing to delete
 about: END-1, END-4, FAIL-3. By a policy, then as invalid; a third failure would be one too many.
 config: {max_failures: 2, backoff_after: 100}
 groups: {default: {target: 0}}

@@ -1,4 +1,4 @@
-scenario: one that was reported as disrupted ends by that reason, whether it fails, is deleted by somebody, or goes unseen
+scenario: an executor reported as disrupted gets that reason as its cause, whether it fails, is deleted by another client or disappears unseen
 about: END-1, SPOT, END-4. Reported by the engine, with no condition on the pod.
 config: {max_failures: 0, backoff_after: 1}
 groups: {default: {target: 4}}

@@ -1,4 +1,4 @@
-scenario: a pod that somebody else deletes is deleted_by_other, though the engine kills it a moment later
+scenario: a pod that another client deletes is deleted_by_other, even if the engine kills it a moment later
 about: END-1, SHRINK-2, END-4. The cause is settled by the first view that shows it terminating; no second delete is sent.
 config: {max_failures: 0, backoff_after: 1}
 groups: {default: {target: 2}}

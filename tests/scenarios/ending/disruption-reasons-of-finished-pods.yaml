@@ -1,4 +1,4 @@
-scenario: a pod that finished disrupted, without a deletion timestamp, ends by the reason of that, whatever its exit code
+scenario: a disrupted pod that finished without a deletion timestamp gets the disruption's reason as its cause, regardless of its exit code
 about: END-1, END-4. Each reason, with the taint manager's by readiness; any that is not known is an eviction. None is a failure.
 config: {max_failures: 0, backoff_after: 1}
 groups: {default: {target: 7}}

@@ -1,4 +1,4 @@
-scenario: a pod that is seen terminating disrupted ends by the reason of that, and its executor is asked to drain at once
+scenario: a disrupted pod that is seen terminating gets the disruption's reason as its cause, and its executor is asked to drain at once
 about: END-1, END-4. Fault 100; the condition comes in the same moment as the deletion timestamp.
 config: {max_failures: 0, backoff_after: 1}
 groups: {default: {target: 5}}

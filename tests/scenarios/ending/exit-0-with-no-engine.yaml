@@ -1,4 +1,4 @@
-scenario: without an engine exit 0 is completed for one that has run for exactly healthy_after, and a failed start a millisecond before
+scenario: without an engine, exit code 0 is completed after running for exactly healthy_after, and start_failed a millisecond earlier
 about: END-1, FAIL-2. The pod's running is what counts, not its age.
 config: {engine: none, healthy_after: 10s, max_failures: 100, backoff_after: 100}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: any exit code but 0 is app_failed with that code, and 0 is completed
+scenario: any nonzero exit code is app_failed with that code, and 0 is completed
 about: END-1, END-4. Spark LIFE-12 and LIFE-13; 143 and 137 are codes like any other where there is no deletion timestamp.
 config: {max_failures: 100, backoff_after: 100}
 groups: {default: {target: 5}}

@@ -1,4 +1,4 @@
-scenario: with keep_finished a finished pod that is shown again as it was is not labelled again
+scenario: with keep_finished, a finished pod that is seen again unchanged is not labeled again
 about: END-2, SEE-5. The label was answered done; a view that does not show it yet is no reason to ask again.
 config: {keep_finished: true, max_failures: 100, backoff_after: 100}
 groups: {default: {target: 1}}

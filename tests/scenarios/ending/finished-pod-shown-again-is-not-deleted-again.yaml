@@ -1,4 +1,4 @@
-scenario: a finished pod that is shown again and again is deleted once
+scenario: a finished pod that is seen repeatedly is deleted once
 about: END-2, SEE-5. Fault 14 (SPARK-54198), the same delete sent at every look.
 config: {max_failures: 100, backoff_after: 100}
 groups: {default: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: a pod that goes a millisecond before it would be overdue ends as deleted_by_other
+scenario: a pod that disappears a millisecond before it would be overdue is deleted_by_other
 about: END-1. Also one whose container ends in time; there is nothing left to be overdue.
 config: {overdue_after: 1s, max_failures: 100, backoff_after: 100}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: one that failed by itself while its delete was under way has failed, for its end is what is seen
+scenario: an executor that fails while its delete is in flight is a failure, because the observed end determines the cause
 about: END-1, END-4. The first view of its end has no deletion timestamp; a later one that has changes nothing.
 config: {max_failures: 1, backoff_after: 100}
 groups: {default: {target: 3}}

@@ -1,4 +1,4 @@
-scenario: with keep_finished what is killed, has a deletion timestamp or still has a container that runs is not labelled
+scenario: with keep_finished, a pod is not labeled if it was killed, has a deletion timestamp or still has a running container
 about: END-2. The label is for finished pods without a deletion timestamp, and for those of which nothing runs any more.
 config: {keep_finished: true, max_failures: 100, backoff_after: 100}
 groups: {default: {target: 3}}

@@ -1,4 +1,4 @@
-scenario: one whose kill has not reached its pod when that ends with 0 by itself is completed
+scenario: an executor that exits with 0 before the kill reaches its pod is completed
 about: END-1. The delete is under way; the first view of the end has no deletion timestamp.
 config: {max_failures: 0, backoff_after: 100}
 groups: {default: {target: 1}}

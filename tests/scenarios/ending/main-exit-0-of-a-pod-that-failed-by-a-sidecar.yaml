@@ -1,4 +1,4 @@
-scenario: a main container that ended with 0 is completed, though its pod failed by a sidecar that nobody checks
+scenario: a main container that exits with 0 is completed, even if an unchecked sidecar failed the pod
 about: END-1, SEE-1, END-4. Both containers have ended by the first view that shows it.
 config: {max_failures: 0, backoff_after: 100}
 groups: {default: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: one of an earlier incarnation that registers and is in no listing is missing after missing_tolerance, by a listing that is asked for
+scenario: a registered executor of an earlier incarnation that no listing shows is missing after missing_tolerance, based on a listing requested for that purpose
 about: END-3, END-4. It is asked for at exactly that moment; a listing started a millisecond too early says nothing.
 config: {missing_tolerance: 30s, relist_every: 1h, watch_silence: 1h, max_failures: 0}
 groups: {default: {target: 1}}

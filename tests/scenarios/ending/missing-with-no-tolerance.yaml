@@ -1,4 +1,4 @@
-scenario: with missing_tolerance 0 the listing is asked for at once, and one started at the registration's own moment counts
+scenario: with missing_tolerance 0, the listing is requested at once, and a listing started at the moment of registration counts
 about: END-3, END-4. A zero time means at once.
 config: {missing_tolerance: 0s, relist_every: 1h, watch_silence: 1h, max_failures: 0}
 groups: {default: {target: 0}}

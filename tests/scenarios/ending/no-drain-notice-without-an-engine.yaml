@@ -1,4 +1,4 @@
-scenario: without an engine nobody is asked to drain a pod that somebody deletes, and it is replaced at once
+scenario: without an engine, no drain is requested for a pod that another client deletes, and it is replaced at once
 about: END-1, GROW-1. Unknown pods too.
 config: {engine: none, max_failures: 0, backoff_after: 1}
 groups: {default: {target: 2}}

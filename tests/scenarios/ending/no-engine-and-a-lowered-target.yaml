@@ -1,4 +1,4 @@
-scenario: without an engine a lowered target deletes the youngest running one, which ends as shrunk
+scenario: without an engine, a lowered target deletes the youngest running executor, with cause shrunk
 about: END-1, END-4, SHRINK-2. Its exit code in the grace period is evidence only.
 config: {engine: none, max_failures: 0, backoff_after: 1}
 groups: {default: {target: 2}}

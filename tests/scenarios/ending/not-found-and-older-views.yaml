@@ -1,4 +1,4 @@
-scenario: after a delete did not find the pod, views from before do not bring it back
+scenario: after a delete returns NotFound, older events do not bring the pod back
 about: END-2, SEE-2. An event of before, and a listing that was started before that answer.
 config: {max_failures: 100, backoff_after: 100}
 groups: {default: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: a pod that a delete did not find and that a later listing shows is a ghost and is deleted
+scenario: a pod that a later listing shows although its delete returned NotFound is a ghost and is deleted
 about: END-2, SEE-3, SEE-2. Fault 91, an API server behind the other says not found.
 config: {max_failures: 100, backoff_after: 100}
 groups: {default: {target: 1}}

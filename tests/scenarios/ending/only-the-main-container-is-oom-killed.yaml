@@ -1,4 +1,4 @@
-scenario: memory that ran out in a sidecar is no oom_killed, with or without a view of the sidecars
+scenario: a sidecar that runs out of memory does not cause oom_killed, whether or not sidecars are checked
 about: END-1, SEE-1. The main container runs on; with check_all_containers the pod has failed all the same.
 config: {max_failures: 100, backoff_after: 100, check_all_containers: true}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: who writes more than its own template allows has failed
+scenario: an executor that exceeds its own template's disk limit is a failure
 about: >
   END-4, FAIL-1: its node evicts it without the condition DisruptionTarget. The next one would go the same way, so it spends the
   budget; 2 is put out for want of memory on its node, and does not

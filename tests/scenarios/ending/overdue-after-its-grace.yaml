@@ -1,4 +1,4 @@
-scenario: a pod still terminating overdue_after beyond its grace is lost at exactly that moment, as node_lost, and waited for no longer
+scenario: a pod still terminating overdue_after past its grace period is reported node_lost at exactly that moment, and is no longer waited for
 about: END-1, GROW-1, END-4. Its pod stays in view as a finding; Evenkeel never deletes it with grace 0.
 config: {overdue_after: 60s, max_failures: 0, backoff_after: 1}
 groups: {default: {target: 1, replace: after_termination}}

@@ -1,4 +1,4 @@
-scenario: with overdue_after zero a pod that is going with no grace is overdue at once
+scenario: with overdue_after 0, a terminating pod without a grace period is overdue at once
 about: END-1, SHRINK-2
 config: {engine: none, overdue_after: 0s, stuck_after: 1h}
 groups: {default: {target: 1}}

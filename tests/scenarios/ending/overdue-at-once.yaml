@@ -1,4 +1,4 @@
-scenario: with overdue_after 0 a pod that is terminating with no grace left is overdue at once
+scenario: with overdue_after 0, a terminating pod whose grace period has run out is overdue at once
 about: END-1. Forced deletion, and the pod stays for a finalizer.
 config: {overdue_after: 0s, max_failures: 0, backoff_after: 1}
 groups: {default: {target: 1}}

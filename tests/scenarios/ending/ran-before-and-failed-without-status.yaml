@@ -1,4 +1,4 @@
-scenario: a pod that ran and failed with no container status left has not failed to start
+scenario: a pod that ran and then failed without any container status is not start_failed
 about: END-1. It had registered long before.
 config: {max_failures: 100, backoff_after: 100}
 groups: {default: {target: 1}}

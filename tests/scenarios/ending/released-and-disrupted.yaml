@@ -1,4 +1,4 @@
-scenario: one being released that is disrupted too ends by the disruption, unless our delete was issued before it went
+scenario: a released executor that is also disrupted gets the disruption's cause, unless the controller's delete was issued before it disappeared
 about: END-1, SPOT, END-4. Both were asked to drain once.
 config: {max_failures: 0, backoff_after: 1}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: what an excess or an idle shrink takes is shrunk, and what is rolled is rolled, none of them a failure
+scenario: executors removed as excess or idle are shrunk, those replaced by a rollout are rolled, and none is a failure
 about: END-1, END-4, SHRINK-1, SHRINK-2, ROLL. Each seen gone after our delete.
 config: {max_failures: 0, backoff_after: 1, pending_protection: 0s}
 groups: {a: {target: 2, shrink: idle, idle_timeout: 0s}, b: {target: 1, roll: {every: 1m}}}

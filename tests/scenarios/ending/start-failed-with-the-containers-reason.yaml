@@ -1,4 +1,4 @@
-scenario: a pod that failed while its main container was still waiting ends by that container's reason, or its own
+scenario: a pod that failed while its main container was still waiting is reported with that container's reason, or else the pod's
 about: END-1; no container ever started, and the reason is told
 config: {max_failures: 100, backoff_after: 100}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: a pod that the taint manager deletes from a ready node is evicted, also where only a listing shows that it is gone
+scenario: a pod that the taint manager deletes from a ready node is evicted, even if only a listing shows that it is gone
 about: END-1, SPOT, END-4. Readiness is as it was last seen.
 config: {max_failures: 0, backoff_after: 1}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: the exit code of a pod first seen terminating is evidence and never the cause, and it is lost once
+scenario: the exit code of a pod first seen terminating is evidence and never the cause, and the pod is reported lost once
 about: END-1, END-4. Fault 15 and 25; another pod is first seen finished, and going afterwards changes nothing there.
 config: {max_failures: 1, backoff_after: 100}
 groups: {default: {target: 3}}

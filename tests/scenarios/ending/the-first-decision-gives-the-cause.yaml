@@ -1,4 +1,4 @@
-scenario: of two decisions to delete the first gives the cause, but a drain is none yet
+scenario: the first of two decisions to delete sets the cause, but a drain is not yet such a decision
 about: END-1, SHRINK-2, END-4. Killed, then given up as unhealthy; and asked to drain, then given up as unhealthy, which is a failure.
 config: {max_failures: 0, backoff_after: 100}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: the taint manager's deletion is node_lost where the pod was not ready and evicted where it was
+scenario: a deletion by the taint manager is node_lost if the pod was not ready, and evicted if it was
 about: END-1, SPOT, END-4. The condition shows before the deletion timestamp; drained at once, then gone.
 config: {max_failures: 0, backoff_after: 1}
 groups: {default: {target: 2}}

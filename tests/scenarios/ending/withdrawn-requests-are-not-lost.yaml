@@ -1,4 +1,4 @@
-scenario: a request that was refused without effect and is no longer wanted is withdrawn without a notice, and its number stays used
+scenario: a refused create that is no longer needed is withdrawn without a notice, and its sequence number is not reused
 about: END-4, GROW-3, FAIL-3. Nothing is deleted, for no pod was.
 config: {quota_retry: 10s, max_failures: 0}
 groups: {default: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: however often and in whatever way an end is seen, it is one failure
+scenario: an executor's end counts as one failure, however often and in whatever way it is observed
 about: FAIL-1, END-1; events, listings and the answer to the delete
 config: {max_failures: 1, backoff_after: 100}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: a halt is not lifted by the failures that led to it growing old, but by resume alone
+scenario: only resume lifts a halt, not the expiry of the failures that caused it
 about: FAIL-1; the engine is told again if it comes to that again
 config: {max_failures: 0, failure_window: 1m, backoff_after: 100}
 groups: {default: {target: 2}}

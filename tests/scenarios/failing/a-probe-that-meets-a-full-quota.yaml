@@ -1,4 +1,4 @@
-scenario: a probe that is refused for quota stays the probe, is held for quota_retry and keeps its id, and there is no second one
+scenario: a probe refused by the quota remains the only probe, is held for quota_retry and keeps its id
 about: FAIL-2, FAIL-3
 config: {max_failures: 100}
 groups: {default: {target: 2}}

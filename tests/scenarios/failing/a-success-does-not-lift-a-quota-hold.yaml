@@ -1,4 +1,4 @@
-scenario: a success of a create that was under way before a quota answer does not lift the group's hold
+scenario: the success of a create that was in flight before a quota refusal does not lift the group's hold
 about: FAIL-3; the group is held for quota_retry whatever else is answered
 config: {quota_retry: 10s, max_failures: 1}
 groups: {default: {target: 0}}

@@ -1,4 +1,4 @@
-scenario: a webhook that can't be asked holds the group that it is asked about, and is no failure
+scenario: an unreachable webhook holds the affected group, and is not a failure
 about: FAIL-3; ids are kept, and no finding says that rights are missing
 config: {quota_retry: 10s, backoff_after: 1, max_failures: 0}
 groups: {gpu: {target: 0}, plain: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: probes follow the entry after 30 s and each other after 1, 2, 4, 5 and 5 minutes
+scenario: the first probe comes 30 s after the backoff begins, and the next ones after 1, 2, 4, 5 and 5 minutes
 about: FAIL-2; min(backoff_first x 2^probes, backoff_max) since the last probe was asked for
 config: {max_failures: 100}
 groups: {default: {target: 5}}

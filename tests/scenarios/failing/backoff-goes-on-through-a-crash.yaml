@@ -1,4 +1,4 @@
-scenario: a backoff goes on through a crash, and its probe comes 30 s after its entry
+scenario: a backoff continues across a crash, and its probe comes 30 s after the backoff began
 about: FAIL-2, LIVE-2
 config: {max_failures: 100}
 groups: {default: {target: 2}}

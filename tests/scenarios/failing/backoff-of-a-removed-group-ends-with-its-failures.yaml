@@ -1,4 +1,4 @@
-scenario: a group that is removed in its backoff is looked at again when its last failure is forgotten
+scenario: a group removed during its backoff is reevaluated when its last failure expires
 about: FAIL-2, SHRINK-4. The engine is then told that the backoff is over, and not only with the next input.
 config: {backoff_after: 1, backoff_first: 1h, backoff_max: 1h, failure_window: 100s}
 groups: {default: {target: 1}}

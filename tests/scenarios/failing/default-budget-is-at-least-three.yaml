@@ -1,4 +1,4 @@
-scenario: with a largest target of 1 three failures are allowed, and the fourth halts
+scenario: with a largest target of 1, three failures are allowed and the fourth halts the fleet
 about: FAIL-1, GROW-5; max(3, 2 x 1)
 config: {backoff_after: 100}
 groups: {default: {target: 1}}

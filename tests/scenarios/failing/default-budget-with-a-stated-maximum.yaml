@@ -1,4 +1,4 @@
-scenario: the default budget is twice the stated maximum of the group, however low its target
+scenario: the default budget is twice the group's configured maximum, however low its target is
 about: FAIL-1; 2 x 2 = 4 failures are allowed
 config: {backoff_after: 100}
 groups: {default: {target: 1, maximum: 2}}

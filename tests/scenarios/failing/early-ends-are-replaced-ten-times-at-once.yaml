@@ -1,4 +1,4 @@
-scenario: executors that end before they started well by nobody's fault are replaced ten times per backoff_first, the eleventh waits
+scenario: executors that end during startup without a failure are replaced ten times per backoff_first, and the eleventh replacement waits
 about: FAIL-2, END-4; max(10, target 2) within 30 s, no failure and no backoff
 config: {max_failures: 0, backoff_after: 1, backoff_first: 30s}
 groups: {default: {target: 2}}

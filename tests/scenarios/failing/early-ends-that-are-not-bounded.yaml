@@ -1,4 +1,4 @@
-scenario: executors that had registered, and those that we kill, are replaced without that bound
+scenario: the limit on early ends does not apply to executors that had registered or that the controller kills
 about: FAIL-2, SHRINK-2
 config: {max_failures: 0, backoff_after: 1, backoff_first: 30s, suspicious_loss: never}
 groups: {default: {target: 11}}

@@ -1,4 +1,4 @@
-scenario: a group of twelve may lose all its unregistered executors at once and have them all replaced, but not one more
+scenario: a group of twelve can lose all its unregistered executors at once and have them all replaced, but no more than that
 about: FAIL-2; max(10, target), and per group
 config: {max_failures: 0, backoff_after: 1, backoff_first: 30s, suspicious_loss: never}
 groups: {default: {target: 12}, other: {target: 0}}

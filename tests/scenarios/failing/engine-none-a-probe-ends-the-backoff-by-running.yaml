@@ -1,4 +1,4 @@
-scenario: without an engine a probe ends the backoff when it has run for healthy_after, not when it begins to run
+scenario: without an engine, a probe ends the backoff after running for healthy_after, not when it starts running
 about: FAIL-2
 config: {engine: none, max_failures: 100}
 groups: {default: {target: 3}}

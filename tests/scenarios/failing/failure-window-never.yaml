@@ -1,4 +1,4 @@
-scenario: with failure_window never no failure is forgotten
+scenario: with failure_window never, failures do not expire
 about: FAIL-1
 config: {max_failures: 1, failure_window: never, backoff_after: 100}
 groups: {default: {target: 3}}

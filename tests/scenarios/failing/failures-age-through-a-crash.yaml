@@ -1,4 +1,4 @@
-scenario: a failure of before a crash is forgotten when it is as old as the window
+scenario: a failure from before a crash expires when it is as old as the window
 about: FAIL-1, LIVE-2
 config: {max_failures: 1, failure_window: 10m, backoff_after: 100}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: halted and in backoff no probe is made, and the reason told is the halt
+scenario: a fleet that is both halted and in backoff creates no probe, and reports the halt as the reason
 about: FAIL-1, FAIL-2; nothing changes by time alone
 config: {max_failures: 1, backoff_after: 2}
 groups: {default: {target: 2}}

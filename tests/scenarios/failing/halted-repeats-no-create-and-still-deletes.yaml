@@ -1,4 +1,4 @@
-scenario: halted, an unclear create is not repeated either, while deletes and drains go on
+scenario: a halted fleet does not retry an unclear create, but continues deletes and drains
 about: FAIL-1, GROW-3, SHRINK-2
 config: {max_failures: 0, backoff_after: 100}
 groups: {default: {target: 3}}

@@ -1,4 +1,4 @@
-scenario: without an engine and with healthy_after 0 a probe that runs ends the backoff at once
+scenario: without an engine and with healthy_after 0, a running probe ends the backoff at once
 about: FAIL-2, END-4. A zero time means at once.
 config: {engine: none, healthy_after: 0s, max_failures: 100, backoff_after: 1, backoff_first: 10s}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: no second probe is made while one is under way, and a late failure has the next one follow at once
+scenario: no second probe is created while one is in progress, and after a late failure the next probe follows at once
 about: FAIL-2; the wait runs from the last probe, not from its end
 config: {max_failures: 100, backoff_first: 10s}
 groups: {default: {target: 3}}

@@ -1,4 +1,4 @@
-scenario: one group in backoff holds up no other, which grows, fails and is replaced as ever
+scenario: a group in backoff does not block another group, which grows and replaces failed executors as usual
 about: FAIL-2, GROW-2
 config: {max_failures: 100}
 groups: {a: {target: 2}, b: {target: 1}}

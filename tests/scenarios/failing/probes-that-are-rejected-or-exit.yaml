@@ -1,4 +1,4 @@
-scenario: a probe whose create is rejected, or that exits 0 unregistered, has failed
+scenario: a probe has failed if its create is rejected or it exits with 0 before registering
 about: FAIL-2, FAIL-3, GROW-3
 config: {max_failures: 100}
 groups: {default: {target: 0}}

@@ -1,4 +1,4 @@
-scenario: three quota answers to one batch hold the group once, all ids are kept and asked for again together
+scenario: three quota refusals in one batch hold the group once, and all ids are kept and retried together
 about: FAIL-3, GROW-3; new executors wait for the hold as well, other groups do not
 config: {quota_retry: 10s, max_failures: 0, backoff_after: 1}
 groups: {a: {target: 0}, b: {target: 0}}

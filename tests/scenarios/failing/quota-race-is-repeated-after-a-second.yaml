@@ -1,4 +1,4 @@
-scenario: a Conflict on a create is a race for the quota, repeated after 1 s with the same id, and holds nobody
+scenario: a Conflict on a create is a quota race, which is retried after 1 s with the same id and holds no group
 about: FAIL-3; fault 70 (airflow#15097), no failure
 config: {max_failures: 0, backoff_after: 1}
 groups: {default: {target: 0}}

@@ -1,4 +1,4 @@
-scenario: two rejected creates put their group in backoff, so a policy that forbids pods is not asked without pause
+scenario: two rejected creates put their group in backoff, so a policy that forbids pods does not cause a tight retry loop
 about: FAIL-3, FAIL-2, GROW-3; another group goes on
 config: {max_failures: 100}
 groups: {a: {target: 0}, b: {target: 0}}

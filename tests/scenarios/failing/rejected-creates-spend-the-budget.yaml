@@ -1,4 +1,4 @@
-scenario: creates that the server rejects are failures, so they halt the fleet instead of going on for ever
+scenario: rejected creates are failures, so they halt the fleet instead of repeating forever
 about: FAIL-1, FAIL-3, GROW-3; SPARK-55075, each try has the next id; fault 17
 config: {max_failures: 2, backoff_after: 100}
 groups: {default: {target: 0}}

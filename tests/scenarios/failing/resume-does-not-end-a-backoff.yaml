@@ -1,4 +1,4 @@
-scenario: resume lifts the halt and not the backoff
+scenario: resume lifts the halt but not the backoff
 about: FAIL-1, FAIL-2
 config: {max_failures: 1, backoff_after: 2}
 groups: {default: {target: 2}}

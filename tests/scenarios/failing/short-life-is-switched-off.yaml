@@ -1,4 +1,4 @@
-scenario: what a setting holds back comes at once when it is switched off
+scenario: replacements delayed by short_life are created at once when that setting is disabled
 about: FAIL-2
 config: {short_life: 1m}
 groups: {default: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: workers that end well within a minute, again and again, are replaced more and more slowly
+scenario: executors that repeatedly complete within a minute are replaced with increasing delays
 about: FAIL-2; each place by itself, and no failure. One that works for a minute begins anew.
 config: {short_life: 1m, backoff_first: 30s, backoff_max: 1m, max_failures: 0}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: two startup failures that are exactly backoff_window apart are not within it, a millisecond less is
+scenario: two startup failures exactly backoff_window apart are outside the window, and a millisecond less is inside
 about: FAIL-2, FAIL-1
 config: {max_failures: 100, backoff_after: 2, backoff_window: 10m}
 groups: {a: {target: 1}, b: {target: 1}}

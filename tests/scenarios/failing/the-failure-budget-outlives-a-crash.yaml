@@ -1,4 +1,4 @@
-scenario: the failure budget is as large after a crash as before
+scenario: a crash does not change the size of the failure budget
 about: FAIL-1, LIVE-2; 2 x 4 = 8 failures are allowed
 config: {pending_protection: 0s}
 groups: {default: {target: 4}}

@@ -1,4 +1,4 @@
-scenario: throttling, server errors and time-outs of creates are no failures, keep the id and double nothing
+scenario: throttling, server errors and timeouts of creates are not failures, keep the id and create no duplicates
 about: FAIL-3, GROW-3, GROW-4; the pod of the one whose answer was lost is met by its repeat
 config: {max_failures: 0, backoff_after: 1}
 groups: {default: {target: 0}}

@@ -1,4 +1,4 @@
-scenario: completed, missing and the voluntary ends spend nothing of a budget of none
+scenario: completed, missing and voluntary ends do not exceed a failure budget of zero
 about: FAIL-1, END-4, END-3; of executors that had started well
 config: {max_failures: 0, backoff_after: 1, missing_tolerance: 10s}
 groups: {default: {target: 0}}

@@ -1,4 +1,4 @@
-scenario: a backoff that a crash interrupts goes on from where it was
+scenario: a backoff interrupted by a crash continues where it left off
 about: LIVE-2, FAIL-2; faults 16 and 46
 config: {max_failures: 100, backoff_after: 2, backoff_first: 30s}
 groups: {default: {target: 1}}

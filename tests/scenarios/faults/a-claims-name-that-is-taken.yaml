@@ -1,4 +1,4 @@
-scenario: a claim's name that a stranger has taken is left to him, and the next one is used
+scenario: a foreign claim that has taken a claim's name is left alone, and the next name is used
 about: CLAIM, GROW-3; fault 20 (SPARK-39006), where the name was always the same and each try met it again
 config: {max_failures: 100, backoff_after: 100}
 groups: {default: {target: 0, claims: {size: 10Gi, class: fast, wait: true}}}

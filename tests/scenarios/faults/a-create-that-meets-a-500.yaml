@@ -1,4 +1,4 @@
-scenario: a create that meets a server error is repeated under its id after a hold of its group, and deletes go on
+scenario: a create that gets a server error is retried with the same id after its group's hold, and deletes continue
 about: GROW-4 (what one group's creates meet is no trouble of the server), GROW-3; fault 52 (Sail, an error of create is only logged)
 config: {max_failures: 0, backoff_after: 1}
 groups: {default: {target: 1}}

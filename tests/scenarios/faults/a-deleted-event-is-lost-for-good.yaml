@@ -1,4 +1,4 @@
-scenario: an executor whose deletion nobody was told of is found gone by the next relist, and no delete is sent after it
+scenario: the next relist finds an executor gone whose DELETED event was lost, and no delete is sent for it
 about: SEE-4 (relist_every), GROW-5; faults 36, 82 and 84 (kuberay#3738, kubernetes#76624)
 config: {relist_every: 5m, watch_silence: 24h, max_failures: 0, backoff_after: 1}
 groups: {default: {target: 2}}

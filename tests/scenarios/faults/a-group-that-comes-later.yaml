@@ -1,4 +1,4 @@
-scenario: a group that the engine names later than the others gets its executors like any other
+scenario: a group that the engine adds later gets its executors like any other group
 about: GROW-1, GROW-2; faults 40 and 41
 config: {max_failures: 100}
 groups: {m: {target: 1}}

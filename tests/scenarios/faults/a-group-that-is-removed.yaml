@@ -1,4 +1,4 @@
-scenario: the executors of a removed group go, the pending at once and the working after a drain, and the other group is left alone
+scenario: in a removed group, pending executors are deleted at once and working executors after a drain, and the other group is unaffected
 about: SHRINK-4; fault 41 (kuberay#1739)
 config: {pending_protection: 60s, drain_timeout: 5m, start_timeout: never, max_failures: 0}
 groups: {a: {target: 3}, b: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: failures, a backoff and a halt are known to the next incarnation too, and only the engine's word ends the halt
+scenario: the next incarnation inherits failures, a backoff and a halt, and only the engine can lift the halt
 about: LIVE-2, FAIL-1, FAIL-2; faults 16 and 46
 config: {max_failures: 2, backoff_after: 2, backoff_first: 30s}
 groups: {default: {target: 1}}

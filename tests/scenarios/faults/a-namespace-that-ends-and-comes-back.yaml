@@ -1,4 +1,4 @@
-scenario: a namespace that is ending holds a group like a quota, and what is asked meanwhile waits for the same moment
+scenario: a terminating namespace holds a group as a quota does, and creates needed in the meantime wait for the same retry
 about: FAIL-3 (not yet, namespace_gone); faults 17 and 69
 config: {quota_retry: 10s, quota_retry_max: 2m, max_failures: 0, backoff_after: 1}
 groups: {default: {target: 0}}

@@ -1,4 +1,4 @@
-scenario: a probe that was under way when the controller died is the probe of the next one too
+scenario: a probe in progress when the controller crashes remains the probe of the next controller
 about: FAIL-2 (one probe at a time), LIVE-2; faults 16 and 95
 config: {backoff_after: 1, backoff_first: 30s, start_timeout: never, max_failures: 100}
 groups: {default: {target: 3}}

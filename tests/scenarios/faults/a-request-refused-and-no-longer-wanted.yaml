@@ -1,4 +1,4 @@
-scenario: requests held up by the quota are withdrawn without a word when the target falls, the highest first, and their numbers stay used
+scenario: when the target falls, creates held by the quota are withdrawn without a notice, highest id first, and their numbers are not reused
 about: SHRINK-2, END-4, FAIL-3, GROW-3; faults 69 and 93
 config: {quota_retry: 10s, max_failures: 0, backoff_after: 1}
 groups: {default: {target: 0}}

@@ -1,4 +1,4 @@
-scenario: a target that goes up and down faster than pods start makes nothing twice and deletes nothing
+scenario: a target that rises and falls faster than pods start causes no duplicate creates and no deletes
 about: GROW-1, SHRINK-1; fault 7 (SPARK-33099)
 config: {pending_protection: 60s, start_timeout: never, max_failures: 100}
 groups: {default: {target: 5}}

@@ -1,4 +1,4 @@
-scenario: a watch that says nothing for watch_silence is given up, a listing is made and what was missed is made up
+scenario: a watch that is silent for watch_silence is abandoned, and a listing recovers the missed changes
 about: SEE-4 (watch_silence); faults 75 and 77 (kubespawner#209, kars#456)
 config: {watch_idle_timeout: 90s, relist_every: never, max_failures: 100, backoff_after: 100}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: a pod whose template label says something else is left alone where nothing is to be rolled on a change, and rolled where it is
+scenario: a pod with a different template label is rolled only if rolling on change is enabled
 about: ROLL (on_change), SEE-1; fault 96 (karpenter#1293, karpenter-provider-cluster-api#28)
 config: {drain_timeout: 5m, start_timeout: never, max_failures: 100}
 adopt: {"1-1": {running: {group: calm, labels: {"evenkeel.dev/template": ffff}}}, "1-2": {running: {group: keen, labels: {"evenkeel.dev/template": ffff}}}}

@@ -1,4 +1,4 @@
-scenario: a living pod that somebody takes our label from is lost, a finding, deleted by its name and replaced
+scenario: a live pod whose fleet label is removed is reported lost, is a finding, and is deleted by name and replaced
 about: SEE-4 (strayed_pod), END-1; faults 64 and 96 (duckgres#682, karpenter#1293)
 config: {max_failures: 0, backoff_after: 1}
 groups: {default: {target: 1}}

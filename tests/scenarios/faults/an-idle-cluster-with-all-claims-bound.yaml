@@ -1,4 +1,4 @@
-scenario: while all claims are bound and nothing changes, nothing is asked for, however long it waits
+scenario: while all claims are bound and nothing changes, the controller sends no requests
 about: CLAIM (wait); fault 21 (SPARK-41410)
 config: {max_failures: 100}
 groups: {default: {target: 0, claims: {size: 10Gi, class: fast, wait: true}}}

@@ -1,4 +1,4 @@
-scenario: a controller that sees an executor of a later incarnation stops at once and deletes none of its peer's
+scenario: a controller that sees an executor of a later incarnation stops at once and deletes none of the other controller's executors
 about: SEE-3 (superseded), LIVE-1; fault 59 (duckgres#407, duckgres#415)
 config: {pending_protection: 0s, max_failures: 100, backoff_after: 100}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: after a crash the claims of the living are theirs, and that of one that died meanwhile is reused
+scenario: after a crash, live executors keep their claims, and the claim of an executor that died in the meantime is reused
 about: CLAIM, LIVE-1, LIVE-2; faults 18 and 65
 config: {max_failures: 100, backoff_after: 100}
 groups: {default: {target: 0, claims: {size: 10Gi, class: fast, wait: true}}}

@@ -1,4 +1,4 @@
-scenario: a victim that has changed is let live until the view has the change, and is then decided on anew
+scenario: a scale-down victim that has changed survives until the change is observed, and is then reconsidered
 about: SHRINK-1 (Conflict), SEE-5 (after a failed precondition); faults 4 and 32
 config: {pending_protection: 60s, start_timeout: never, max_failures: 100}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: creates that a policy forbids are failures with their reason, tried at growing distances, and what refused is a finding
+scenario: creates forbidden by a policy are failures with their reason and are retried with backoff, and the refusal is a finding
 about: FAIL-3 (rejected), FAIL-2, FAIL-1; fault 17 (SPARK-55075)
 config: {max_failures: 2, backoff_after: 2, backoff_first: 30s}
 groups: {default: {target: 0}}

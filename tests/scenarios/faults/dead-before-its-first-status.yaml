@@ -1,4 +1,4 @@
-scenario: a pod that is gone before any status of it came is lost and replaced, whether the watch tells it or a listing
+scenario: a pod that is gone before any status arrived is reported lost and replaced, whether a watch or a listing reveals it
 about: GROW-5, END-1; faults 74 and 93 (ARC#3821, ARC#3014, karpenter#3176)
 config: {max_failures: 100, backoff_after: 100}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: a pod that is seen and gone before its create is answered is lost once, and the late answer brings nothing back
+scenario: a pod that appears and disappears before its create returns is lost once, and the late response does not revive it
 about: GROW-3, SEE-5, END-1; fault 93 (karpenter#3176)
 config: {max_failures: 0, backoff_after: 1}
 groups: {default: {target: 0}}

@@ -1,4 +1,4 @@
-scenario: where deletes are forbidden the replacement comes all the same, the delete is asked again, and it is a finding until it works
+scenario: a forbidden delete does not block the replacement, is retried, and is a finding until it succeeds
 about: END-2, GROW-1, FAIL-3; faults 26 and 62 (apache-spark-on-k8s/spark#468, duckgres#452)
 config: {max_failures: 100, backoff_after: 100}
 groups: {default: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: a kill ends a drain at once, and the end is told as the kill's
+scenario: a kill ends a drain at once, and the reported cause is killed
 about: SHRINK-2 (kill), END-1 (that decision's cause); faults 33 and 100
 config: {drain_timeout: 5m, max_failures: 0}
 groups: {default: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: the cause of a pod whose deletion we had asked for is ours, though a condition says otherwise by the time it is seen going
+scenario: a pod whose deletion the controller requested keeps that cause, even if it has a disruption condition when seen terminating
 about: END-1 (our delete was issued before), END-4; faults 25 and 100
 config: {max_failures: 0, backoff_after: 1}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: an excess is made up of those that are old enough now, and those on their way out are not counted into it again
+scenario: excess is taken from pods that are old enough, and pods already leaving are not counted as excess again
 about: SHRINK-1, GROW-1; fault 8 (SPARK-34334)
 config: {pending_protection: 60s, start_timeout: never, max_failures: 100}
 groups: {default: {target: 3}}

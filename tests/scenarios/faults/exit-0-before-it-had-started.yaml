@@ -1,4 +1,4 @@
-scenario: an executor that exits with 0 before it registered has failed to start, one that had registered is completed
+scenario: an executor that exits with 0 before registering is start_failed, and a registered executor is completed
 about: FAIL-2 (start_failed exited), END-4, END-1; faults 16 and 88 (SPARK-29771)
 config: {max_failures: 1, backoff_after: 1, backoff_first: 30s}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: failed pods that are gone a moment later are all counted, and the limit holds to the one
+scenario: failed pods that disappear a moment later are all counted, and the failure limit is exact
 about: FAIL-1, END-1; fault 15 (SPARK-49868), where the limit of 40 was reached at executor 91
 config: {max_failures: 2, backoff_after: 100}
 groups: {default: {target: 3}}

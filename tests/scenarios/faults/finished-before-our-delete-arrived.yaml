@@ -1,4 +1,4 @@
-scenario: a pod that failed by itself though its kill was under way has the end that is seen
+scenario: a pod that fails while its kill is in flight gets the observed failure as its cause
 about: END-1 (finished, with no deletion timestamp), FAIL-1; faults 24 and 25
 config: {max_failures: 0, backoff_after: 100}
 groups: {default: {target: 1}}

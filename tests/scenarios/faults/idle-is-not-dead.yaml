@@ -1,4 +1,4 @@
-scenario: idle executors of which nothing is heard for a day are left alone while they are wanted
+scenario: idle executors that are silent for a day are kept while the target needs them
 about: SHRINK-2 (only what is in excess), GROW-6; fault 61 (duckgres#469)
 config: {max_failures: 100}
 groups: {default: {target: 2, shrink: idle, idle_timeout: 30s}}

@@ -1,4 +1,4 @@
-scenario: an executor that registers a millisecond before its protection ends is no victim any more
+scenario: an executor that registers a millisecond before its protection ends is no longer a scale-down victim
 about: SHRINK-1, SHRINK-2; fault 4 (SPARK-34361)
 config: {pending_protection: 60s, start_timeout: never, register_timeout: never, max_failures: 100}
 groups: {default: {target: 2}}

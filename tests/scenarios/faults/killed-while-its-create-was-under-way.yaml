@@ -1,4 +1,4 @@
-scenario: a kill of an executor whose create is under way waits for the answer, and ends as a kill or without a word
+scenario: a kill of an executor whose create is in flight waits for the response, and ends as killed or without a notice
 about: SEE-5, SHRINK-2 (kill), END-4 (withdrawn); faults 93 and 99 (karpenter#3176, nomad#27175)
 config: {max_failures: 0, backoff_after: 1}
 groups: {default: {target: 0}}

@@ -1,4 +1,4 @@
-scenario: executors evicted before they had started are replaced ten times in backoff_first, and then held back
+scenario: executors evicted before they started are replaced ten times within backoff_first, and then delayed
 about: FAIL-2 (at most max(10, target) times per backoff_first); faults 73, 88 and 96 (ARC#4102, karpenter#1293)
 config: {backoff_first: 30s, max_failures: 0, backoff_after: 1}
 groups: {default: {target: 6}}

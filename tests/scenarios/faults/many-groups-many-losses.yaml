@@ -1,4 +1,4 @@
-scenario: three groups lose executors in different ways at one moment, and each makes up its own by its own rules
+scenario: three groups lose executors in different ways at once, and each replaces them according to its own settings
 about: GROW-1 (replace), GROW-2, FAIL-2, END-1; faults 42, 89 and 94
 config: {backoff_after: 1, backoff_first: 30s, max_failures: 100}
 groups: {a: {target: 2}, b: {target: 2, replace: after_termination}, c: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: with no free node the scheduler never sees more pending pods than the cap, and each that runs makes room for one
+scenario: with no free node, pending pods never exceed the cap, and each pod that starts running allows one more
 about: GROW-2; fault 10 (SPARK-36052, SPARK-53324)
 config: {max_pending: 3, start_timeout: never, max_failures: 100}
 groups: {default: {target: 100}}

@@ -1,4 +1,4 @@
-scenario: where replacements wait for terminations there are never two at once, and where they do not they come at once
+scenario: with replace after_termination the old and new executors never overlap, and otherwise the replacement is created at once
 about: GROW-1 (replace), SHRINK-1; fault 89 (KEP-3939, KEP-3973)
 config: {max_failures: 100, backoff_after: 100}
 groups: {slow: {target: 2, replace: after_termination}, swift: {target: 1}}

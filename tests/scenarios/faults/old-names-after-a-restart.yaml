@@ -1,4 +1,4 @@
-scenario: names are never used twice over restarts, so that a late pod of the first life takes nobody's place in the third
+scenario: names are never reused across restarts, so a late pod of the first incarnation displaces no executor of the third
 about: GROW-3, LIVE-1, LIVE-2, SHRINK-1; faults 53, 90 and 57 (cloud-on-k8s#4956, casskop#316)
 config: {pending_protection: 0s, start_timeout: never, max_failures: 100}
 groups: {default: {target: 1}}

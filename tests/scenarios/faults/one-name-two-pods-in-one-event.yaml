@@ -1,4 +1,4 @@
-scenario: a pod deleted and made anew by another between two events ends ours, and the new one is a ghost
+scenario: a pod that another client deletes and recreates between two events ends the executor, and the new pod is a ghost
 about: SEE-3, END-1; fault 85 (kubernetes ReplicaSet, an update with another UID)
 config: {max_failures: 0, backoff_after: 1}
 groups: {default: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: a removal that stalls holds up no other, and a pod that somebody else deleted meanwhile is seen as gone
+scenario: a stalled deletion blocks no other deletion, and a pod that another client deleted in the meantime is seen as gone
 about: SEE-5, END-2 (NotFound), SHRINK-2; fault 33 (kuberay#942)
 config: {drain_timeout: 5m, max_failures: 100}
 groups: {default: {target: 3}}

@@ -1,4 +1,4 @@
-scenario: a main container killed for its memory is told so though the sidecar runs on and the pod with it
+scenario: an OOM-killed main container is reported as oom_killed, although the sidecar keeps the pod running
 about: SEE-1, END-1 (oom_killed); faults 23 and 24 (SPARK-28887, SPARK-25730)
 config: {max_failures: 100, backoff_after: 100}
 groups: {default: {target: 2}}

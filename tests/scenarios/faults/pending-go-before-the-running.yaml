@@ -1,4 +1,4 @@
-scenario: without an engine a smaller target takes those not on a node, then the pending, then the youngest that run
+scenario: without an engine, a lower target removes unscheduled pods first, then pending pods, then the youngest running pods
 about: SHRINK-2 (engine none), SHRINK-1; faults 49 and 50 (dask-kubernetes#659)
 config: {engine: none, pending_protection: 0s, start_timeout: never, max_failures: 100}
 groups: {default: {target: 5}}

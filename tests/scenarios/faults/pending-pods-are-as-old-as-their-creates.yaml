@@ -1,4 +1,4 @@
-scenario: a pending pod is as old as the answer to its create, whenever it is first seen; its start is timed from its node
+scenario: a pending pod's age counts from its create response, whenever it is first seen, and its start timeout counts from scheduling
 about: SHRINK-1, GROW-6; fault 6 (SPARK-37049), pods without a start time were always old enough
 config: {pending_protection: 60s, start_timeout: 90s, max_failures: 100, backoff_after: 100}
 groups: {default: {target: 2}}

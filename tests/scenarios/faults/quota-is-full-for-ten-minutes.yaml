@@ -1,4 +1,4 @@
-scenario: a full quota is asked at growing distances and under the same id, never in a tight loop, and anew from the first after a success
+scenario: creates against a full quota are retried with backoff and the same id, and a success resets the backoff
 about: FAIL-3 (quota), FAIL-1; fault 69 (airflow#35792)
 config: {quota_retry: 10s, quota_retry_max: 60s, max_failures: 0, backoff_after: 1}
 groups: {default: {target: 0}}

@@ -1,4 +1,4 @@
-scenario: an executor that registers and dies before any view shows it is lost with the next listing, and replaced
+scenario: an executor that registers and dies before it is ever observed is reported lost at the next listing, and replaced
 about: GROW-5 (registered or not), FAIL-1; fault 1 (SPARK-44609)
 config: {max_failures: 100, backoff_after: 1, missing_tolerance: 30s}
 groups: {default: {target: 2}}

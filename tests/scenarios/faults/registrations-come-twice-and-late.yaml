@@ -1,4 +1,4 @@
-scenario: registrations that are repeated, or come after a drain was asked or a deletion begun by another, change nothing that is decided
+scenario: registrations that are repeated, or that follow a drain request or another client's deletion, change no decision
 about: SHRINK-3, END-1, SHRINK-2; faults 5 and 37 (late, duplicate and false registrations)
 config: {drain_timeout: 5m, max_failures: 0, backoff_after: 1}
 groups: {default: {target: 3}}

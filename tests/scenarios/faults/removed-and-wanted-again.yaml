@@ -1,4 +1,4 @@
-scenario: a group that is removed and wanted again gets new executors, while those that were asked to drain go on to their end
+scenario: a group that is removed and added again gets new executors, while its draining executors finish draining
 about: SHRINK-4, GROW-1; faults 40 and 41 (kuberay#5205, kuberay#1739)
 config: {drain_timeout: 5m, start_timeout: never, max_failures: 100}
 groups: {a: {target: 2}, b: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: an executor reported disrupted that ends by itself, well or badly, ends by the reported reason and is charged with nothing
+scenario: an executor reported disrupted that then exits with any code gets the reported reason as its cause, and is not a failure
 about: END-1 (disrupted comes first), SPOT, END-4; faults 73 and 100
 config: {drain_timeout: 5m, max_failures: 0, backoff_after: 1}
 groups: {default: {target: 3}}

@@ -1,4 +1,4 @@
-scenario: a shutdown that leaves the executors running deletes nothing and makes nothing, and the next life finds them all
+scenario: a shutdown with leave deletes and creates nothing, and the next incarnation finds all executors
 about: LIVE-4 (leave), LIVE-1; faults 46 and 53 (FLINK-38375, Sail)
 config: {start_timeout: never, max_failures: 100, owner: none}
 groups: {default: {target: 3}}

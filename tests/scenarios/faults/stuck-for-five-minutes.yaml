@@ -1,4 +1,4 @@
-scenario: a delete that was answered and that nobody sees is no more sent, but a listing is asked for and a finding told after stuck_after
+scenario: a successful delete whose effect is never observed is not resent, but causes a relist and a finding after stuck_after
 about: SEE-5 (stuck_after), END-2; faults 33, 36 and 62 (kuberay#942, kuberay#3738)
 config: {stuck_after: 5m, watch_silence: 24h, max_failures: 100, backoff_after: 100}
 groups: {default: {target: 2}}

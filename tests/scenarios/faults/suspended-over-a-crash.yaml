@@ -1,4 +1,4 @@
-scenario: a fleet that is suspended when its controller dies lets go what the next one finds, and makes nothing
+scenario: if a fleet is suspended when its controller crashes, the next controller releases the executors it finds and creates nothing
 about: SHRINK-4 (suspend), LIVE-1, LIVE-2; ask 20, fault 46
 config: {drain_timeout: 5m, start_timeout: never, max_failures: 100}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: a fleet suspended in a backoff makes no probe, and one that is resumed goes on where it stood
+scenario: a fleet suspended during a backoff creates no probe, and continues the backoff when resumed
 about: SHRINK-4 (suspend), FAIL-2; ask 20, faults 16 and 40
 config: {backoff_after: 1, backoff_first: 30s, max_failures: 100, drain_timeout: 5m}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: pods with a long grace do not count while they go, so that a new target is reached at once and not overshot when they are gone
+scenario: terminating pods with a long grace period do not count, so a new target is reached at once and not exceeded when they are gone
 about: GROW-1, SHRINK-1; fault 47 (dask-kubernetes#635)
 config: {drain_timeout: 5m, start_timeout: never, max_failures: 100}
 groups: {default: {target: 4}}

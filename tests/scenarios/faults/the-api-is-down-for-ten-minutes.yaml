@@ -1,4 +1,4 @@
-scenario: creates that time out are repeated at distances that double up to a minute, under the same id, and are no failures
+scenario: creates that time out are retried with the same id at delays that double up to a minute, and are not failures
 about: GROW-3, SEE-4 (1 s doubling to 1 min), FAIL-1; faults 81 and 86 (kube-rs#1713, kubernetes#67662)
 config: {max_failures: 0, backoff_after: 1}
 groups: {default: {target: 0}}

@@ -1,4 +1,4 @@
-scenario: pods that no kubelet will ever take are start failures with its reason, cleaned up, and tried at growing distances
+scenario: pods that no kubelet will ever accept are startup failures with the kubelet's reason, and are deleted and retried with backoff
 about: END-1 (start_failed), FAIL-2, END-2; fault 88 (kubernetes#72593, kubernetes#130411)
 config: {max_failures: 100, backoff_after: 2, backoff_first: 30s}
 groups: {default: {target: 3}}

@@ -1,4 +1,4 @@
-scenario: a lease that is lost, won, lost and won again stops all acting each time, and all of it comes back
+scenario: the controller stops acting each time it loses the lease, and resumes fully each time it reacquires it
 about: LIVE-1; fault 58 (duckgres#820), where it ran once and never again
 config: {max_failures: 100, backoff_after: 100}
 groups: {default: {target: 1}}

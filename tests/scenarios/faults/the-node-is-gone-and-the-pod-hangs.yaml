@@ -1,4 +1,4 @@
-scenario: a pod that stays terminating past its grace and a minute is lost with its node, and no more is asked of it
+scenario: a pod still terminating a minute past its grace period is node_lost, and no more requests are sent for it
 about: END-1 (overdue), END-4; faults 66 and A6 (node gone, stuck terminating)
 config: {overdue_after: 60s, max_failures: 0, backoff_after: 1}
 groups: {default: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: a name taken by our own pod, by a stranger and by nobody any more are three different things
+scenario: a name conflict is handled differently for the controller's own pod, a foreign pod and a pod that no longer exists
 about: GROW-3 (AlreadyExists), GROW-5; faults 57 and 87 (spur#162, spur#873, kubernetes#89471)
 config: {max_failures: 100, backoff_after: 100}
 groups: {default: {target: 0}}

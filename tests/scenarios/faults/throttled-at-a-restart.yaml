@@ -1,4 +1,4 @@
-scenario: a controller that is throttled as it starts holds all its effects for as long as it is told, and loses nobody
+scenario: a controller that is throttled at startup pauses all writes for as long as the server asks, and loses no executor
 about: GROW-4 (Retry-After), LIVE-1, END-4; fault 71 (airflow#57152)
 config: {max_failures: 0, backoff_after: 1}
 adopt: {"1-1": running, "1-2": running}

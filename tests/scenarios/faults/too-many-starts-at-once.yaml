@@ -1,4 +1,4 @@
-scenario: no more than a fixed number are begun in any interval, so that the engine is not flooded with registrations
+scenario: at most a fixed number of creates start per interval, so the engine is not flooded with registrations
 about: GROW-4 (ramp fixed); fault 30 (SPARK-20564)
 config: {ramp: {fixed: {size: 3, every: 10s}}, max_failures: 100, backoff_after: 100}
 groups: {default: {target: 7}}

@@ -1,4 +1,4 @@
-scenario: a claim is not offered again while its pod is not seen, is terminating, or lost its label
+scenario: a claim is not reused while its pod is unseen, is terminating or has lost its label
 about: CLAIM (free when no pod that still exists and no in-flight executor holds it); fault 18 (SPARK-41388, SPARK-49385)
 config: {max_failures: 100, backoff_after: 100}
 groups: {default: {target: 0, claims: {size: 10Gi, class: fast}}}

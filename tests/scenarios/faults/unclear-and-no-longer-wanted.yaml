@@ -1,4 +1,4 @@
-scenario: a create that is unclear and no longer wanted is settled by a delete of its name, and what lands after that is a ghost
+scenario: an unclear create that is no longer needed is resolved by a delete by name, and a pod that appears afterwards is a ghost
 about: GROW-3 (no longer wanted), SEE-3; faults 76 and 86
 config: {max_failures: 0, backoff_after: 1}
 groups: {default: {target: 0}}

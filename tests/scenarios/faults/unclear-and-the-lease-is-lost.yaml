@@ -1,4 +1,4 @@
-scenario: a create still unclear when the lease was lost is not repeated by the next incarnation, the listing settles it
+scenario: the next incarnation does not retry a create that was unclear when the lease was lost, but resolves it by the listing
 about: LIVE-1 (creates still unclear from before are not repeated); faults 58 and 95
 config: {max_failures: 100, backoff_after: 100}
 groups: {default: {target: 0}}

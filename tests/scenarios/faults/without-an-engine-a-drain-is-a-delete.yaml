@@ -1,4 +1,4 @@
-scenario: without an engine a release, a disruption and a removed group delete at once, and nobody is asked to drain
+scenario: without an engine, a release, a disruption and a group removal delete at once, with no drain request
 about: SHRINK-2 (engine none), SHRINK-4, SPOT; faults 41 and 49
 config: {engine: none, healthy_after: 0s, max_failures: 0, backoff_after: 1}
 groups: {a: {target: 2}, b: {target: 1}}

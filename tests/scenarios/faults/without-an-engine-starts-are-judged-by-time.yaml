@@ -1,4 +1,4 @@
-scenario: without an engine one that runs for healthy_after has started well, a millisecond less is a startup failure
+scenario: without an engine, an executor that runs for healthy_after has started successfully, and a millisecond less is a startup failure
 about: FAIL-2 (engine none, healthy_after, exited); faults 16 and 88
 config: {engine: none, healthy_after: 10s, max_failures: 100, backoff_after: 1, backoff_first: 30s}
 groups: {a: {target: 1}, b: {target: 1}, c: {target: 1}}

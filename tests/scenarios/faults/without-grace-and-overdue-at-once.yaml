@@ -1,4 +1,4 @@
-scenario: a pod without grace is overdue at once where overdue_after is zero
+scenario: with overdue_after 0, a pod without a grace period is overdue at once
 about: END-1 (overdue; a zero time means at once); fault 63
 config: {overdue_after: 0s, max_failures: 100}
 groups: {default: {target: 1}}

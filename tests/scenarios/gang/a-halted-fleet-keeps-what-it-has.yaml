@@ -1,4 +1,4 @@
-scenario: a fleet that is halted lets nobody go for too few, since nobody would come back
+scenario: a halted fleet does not release a group below its minimum, since it could not create new executors
 about: GANG, FAIL-1; the time begins anew when it resumes
 config: {max_failures: 0}
 groups: {default: {target: 3, minimum: 3, minimum_timeout: 5m}}

@@ -1,4 +1,4 @@
-scenario: with a target below the minimum, all of the target are enough
+scenario: with a target below the minimum, reaching the target is enough
 about: GANG
 groups: {default: {target: 2, minimum: 5, minimum_timeout: 5m}}
 steps:

@@ -1,4 +1,4 @@
-scenario: a group that waits in the queue of a fallback is tried again with its own template
+scenario: a group that is queued on a fallback is retried with its own template
 about: GANG, NEXT
 groups: {default: {target: 2, minimum: 2, minimum_timeout: 5m, fallbacks: [{after: 1m}]}}
 steps:

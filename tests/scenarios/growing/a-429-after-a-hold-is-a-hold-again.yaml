@@ -1,4 +1,4 @@
-scenario: a 429 that comes after the hold of an earlier one is a hold again
+scenario: a 429 that arrives after an earlier hold has ended starts a new hold
 about: GROW-4
 config: {max_failures: 100}
 groups: {default: {target: 0}}

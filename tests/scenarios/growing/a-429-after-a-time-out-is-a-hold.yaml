@@ -1,4 +1,4 @@
-scenario: a 429 holds all effects also where a time-out of the same batch has halved the window before
+scenario: a 429 pauses all writes, even if a timeout in the same batch has already halved the window
 about: GROW-4, GROW-3; the time-out itself makes no hold
 config: {max_failures: 100}
 groups: {default: {target: 0}}

@@ -1,4 +1,4 @@
-scenario: in a cluster that is full for two hours nobody is given up, nothing halts, and all start when there is room
+scenario: in a cluster that is full for two hours, no executor times out, the fleet does not halt, and all start when capacity is available
 about: GROW-6, FAIL-1; all by the defaults, and beside one that runs
 groups: {default: {target: 4}}
 steps:

@@ -1,4 +1,4 @@
-scenario: while its image is pulled a pod has image_pull_timeout, and after that start_timeout anew
+scenario: image_pull_timeout applies while a pod's image is pulled, and start_timeout restarts afterwards
 about: >
   GROW-6. The first pulls for 50 minutes and then runs, the second pulls for ever, the third has its image after 5 minutes and hangs.
 config: {start_timeout: 10m, image_pull_timeout: 1h, max_failures: 100, backoff_after: 100}

@@ -1,4 +1,4 @@
-scenario: a node on which three executors failed, while others do well, gets no new ones for half an hour
+scenario: a node on which three executors failed while other nodes are healthy gets no new executors for half an hour
 about: GROW-7; the fourth is made for others, and so is all that comes until the time is over
 config: {avoid_nodes: {after: 3, within: 10m, lasts: 30m}, max_failures: 100, backoff_after: 100}
 groups: {default: {target: 3}}

@@ -1,4 +1,4 @@
-scenario: executors that a queue holds wait for as long as it takes, and the time for their start begins with their node
+scenario: queued executors wait without limit, and their start timeout begins when they are scheduled
 about: GROW-6, GROW-2; they count as pending
 groups: {default: {target: 3, max_pending: 2}}
 steps:

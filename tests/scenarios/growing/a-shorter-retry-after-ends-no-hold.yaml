@@ -1,4 +1,4 @@
-scenario: a second 429 with a shorter Retry-After does not end the hold of the first sooner
+scenario: a second 429 with a shorter Retry-After does not shorten the first hold
 about: GROW-4
 config: {max_failures: 100}
 groups: {default: {target: 0}}

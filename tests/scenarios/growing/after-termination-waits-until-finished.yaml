@@ -1,4 +1,4 @@
-scenario: with replace after_termination a killed executor holds its place until it is seen finished
+scenario: with replace after_termination, a killed executor keeps its slot until it is seen finished
 about: GROW-1, GROW-2, SHRINK-2; neither the decision, the answer nor the deletion timestamp frees the place
 config: {max_failures: 100}
 groups: {default: {target: 2, replace: after_termination}}

@@ -1,4 +1,4 @@
-scenario: AlreadyExists whose look-up shows nothing ends the executor as vanished, a failure, and the next has the next id
+scenario: if the GET after AlreadyExists finds nothing, the executor has vanished, which is a failure, and its replacement gets the next id
 about: GROW-3, FAIL-1, FAIL-2; two of them put the group in backoff
 config: {max_failures: 100, backoff_after: 2}
 groups: {default: {target: 0}}

@@ -1,4 +1,4 @@
-scenario: AlreadyExists with our own pod settles the create; it is seen by that, so its absence later is no vanishing
+scenario: AlreadyExists with the controller's own pod resolves the create and counts as seeing the pod, so its later absence is not vanished
 about: GROW-3, GROW-5, END-1; deleted_by_other, no failure
 config: {max_failures: 1, backoff_after: 1}
 groups: {default: {target: 0}}

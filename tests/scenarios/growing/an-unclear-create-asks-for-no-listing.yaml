@@ -1,4 +1,4 @@
-scenario: a create with an unclear answer is settled by its repeat, and asks for no listing
+scenario: an unclear create is resolved by its retry, and triggers no listing
 about: GROW-3, SEE-4; between relists the API load is the watch and the writes
 config: {max_failures: 100, relist_every: 1h}
 groups: {default: {target: 1}}

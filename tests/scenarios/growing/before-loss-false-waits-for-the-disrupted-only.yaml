@@ -1,4 +1,4 @@
-scenario: with before_loss false a disrupted executor holds its place until it is gone, a killed one does not
+scenario: with before_loss false, a disrupted executor keeps its slot until it is gone, and a killed executor does not
 about: GROW-1, SPOT; replace is at_once
 config: {max_failures: 100}
 groups: {default: {target: 2, before_loss: false}}

@@ -1,4 +1,4 @@
-scenario: after a Conflict a listing that shows the pod still pending is enough to decide anew
+scenario: after a Conflict, a listing that shows the pod still pending is enough for a new decision
 about: GROW-6, SEE-5; it was asked for after the answer
 config: {start_timeout: 5m, max_failures: 100, backoff_after: 100}
 groups: {default: {target: 1, replace: after_termination}}

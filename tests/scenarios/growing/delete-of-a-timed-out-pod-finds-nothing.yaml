@@ -1,4 +1,4 @@
-scenario: NotFound to the delete of a timed-out pod counts as seeing it gone, with the time-out as its cause
+scenario: NotFound on the delete of a timed-out pod means that it is gone, with the timeout as its cause
 about: GROW-6, END-2, FAIL-1
 config: {start_timeout: 5m, max_failures: 0, backoff_after: 100}
 groups: {default: {target: 1}}

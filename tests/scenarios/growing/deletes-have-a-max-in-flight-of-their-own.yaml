@@ -1,4 +1,4 @@
-scenario: no more than max_in_flight deletes are under way, and creates under way take none of their places
+scenario: at most max_in_flight deletes are in flight, and creates in flight do not count toward that limit
 about: GROW-4, SHRINK-2
 config: {max_in_flight: 2, max_failures: 100}
 groups: {a: {target: 4}, b: {target: 0}}

@@ -1,4 +1,4 @@
-scenario: the fixed ramp gives each group its own batch and does not halve, but a hold stops it
+scenario: the fixed ramp gives each group its own batch and is never halved, but a hold stops it
 about: GROW-4, GROW-2; ids in one run per group
 config: {ramp: {fixed: {size: 3, every: 2s}}, max_failures: 100}
 groups: {a: {target: 4}, b: {target: 7}}

@@ -1,4 +1,4 @@
-scenario: the group's pending cap counts requested, created and pending executors, and frees a place when one runs
+scenario: the group's pending cap counts requested, created and pending executors, and a slot is freed when one runs
 about: GROW-2; a group without a cap goes on
 config: {max_failures: 100}
 groups: {a: {target: 4, max_pending: 2}, b: {target: 3}}

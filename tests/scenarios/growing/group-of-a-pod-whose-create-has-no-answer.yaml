@@ -1,4 +1,4 @@
-scenario: a pod whose create was not answered is of the group that it was asked for in
+scenario: a pod whose create is unanswered belongs to the group for which it was requested
 about: GROW-3, SEE-5; fault 76
 config: {start_timeout: never, max_failures: 100}
 groups: {a: {target: 0}, b: {target: 0}}

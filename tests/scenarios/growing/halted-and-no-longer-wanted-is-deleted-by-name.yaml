@@ -1,4 +1,4 @@
-scenario: halted, an unclear create that is no longer wanted is settled by a delete of its name
+scenario: in a halted fleet, an unclear create that is no longer needed is resolved by a delete by name
 about: GROW-3, FAIL-1
 config: {max_failures: 0, backoff_after: 100}
 groups: {default: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: an unclear create that is killed is deleted by name, a refused one is just forgotten, and both are replaced at once
+scenario: a kill deletes an unclear create by name and simply drops a refused create, and both are replaced at once
 about: GROW-3, END-4, SHRINK-2, FAIL-3
 config: {max_failures: 0, backoff_after: 1}
 groups: {default: {target: 0}}

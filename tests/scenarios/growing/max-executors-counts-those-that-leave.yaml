@@ -1,4 +1,4 @@
-scenario: max_executors counts the leaving ones that are not yet gone, so a killed one is replaced when it is gone
+scenario: max_executors counts leaving executors until they are gone, so a killed executor is replaced only then
 about: GROW-2, GROW-1; the last free place goes to the first group by name
 config: {max_executors: 3, max_failures: 100}
 groups: {a: {target: 2}, b: {target: 2}}

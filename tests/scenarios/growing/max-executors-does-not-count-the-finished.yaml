@@ -1,4 +1,4 @@
-scenario: a failed executor takes no place under max_executors, and is replaced before its pod is gone
+scenario: a failed executor does not count toward max_executors, and is replaced before its pod is gone
 about: GROW-2, GROW-1; fault 72
 config: {max_executors: 2, max_failures: 100, backoff_after: 100}
 groups: {default: {target: 2}}

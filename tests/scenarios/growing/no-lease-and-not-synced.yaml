@@ -1,4 +1,4 @@
-scenario: without its lease a group lacks no_lease, with a new one it lacks not_synced until the first listing
+scenario: a group reports no_lease without the lease, and not_synced from a new lease until the first listing
 about: GROW-2, LIVE-1; nothing is created meanwhile
 config: {max_failures: 100}
 groups: {default: {target: 1}}

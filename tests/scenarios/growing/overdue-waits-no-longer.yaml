@@ -1,4 +1,4 @@
-scenario: an executor that is overdue is replaced although replace is after_termination
+scenario: an overdue executor is replaced even with replace after_termination
 about: GROW-1, END-1; 30 s of grace and 60 s of overdue_after, then it no longer waits
 config: {max_failures: 100}
 groups: {default: {target: 1, replace: after_termination}}

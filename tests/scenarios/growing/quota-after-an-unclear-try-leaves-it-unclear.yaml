@@ -1,4 +1,4 @@
-scenario: a repeat that meets a full quota says nothing of the unclear try before it, so the name is deleted when it is not wanted
+scenario: a retry refused by the quota does not resolve the earlier unclear attempt, so the pod is deleted by name when no longer needed
 about: GROW-3, FAIL-3, END-4; only a request that was refused without effect may be withdrawn
 config: {max_failures: 100}
 groups: {default: {target: 0}}

@@ -1,4 +1,4 @@
-scenario: a refusal after an unclear try counts for nothing when the pod shows, not even for its end
+scenario: a refusal after an unclear attempt is disregarded once the pod appears, even for the cause of its end
 about: GROW-3, END-1
 config: {max_failures: 0, backoff_after: 1}
 groups: {default: {target: 0}}

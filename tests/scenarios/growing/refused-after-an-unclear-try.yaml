@@ -1,4 +1,4 @@
-scenario: a refusal after an unclear try is no rejection before a listing lacks the pod
+scenario: a refusal after an unclear attempt is not a rejection until the pod is missing from a listing
 about: GROW-3, FAIL-3; the first try may have worked
 config: {max_failures: 100, backoff_after: 100}
 groups: {default: {target: 0}}

@@ -1,4 +1,4 @@
-scenario: a request refused without effect and no longer wanted is withdrawn without a delete or a notice, its number stays used
+scenario: a refused create that is no longer needed is withdrawn without a delete or a notice, and its number is not reused
 about: GROW-3, END-4, SHRINK-2, FAIL-3
 config: {max_failures: 100}
 groups: {default: {target: 0}}

@@ -1,4 +1,4 @@
-scenario: with engine none nobody registers, and a running executor is not given up for that
+scenario: with engine none, no executor registers, and register_timeout does not apply
 about: GROW-6, FAIL-2; but one that stays pending is
 config: {engine: none, register_timeout: 1m, start_timeout: 10m, max_failures: 100, backoff_after: 100}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: a pod running and unregistered for register_timeout is given up, counted from when it was seen running
+scenario: a running pod that has not registered is deleted after register_timeout, counted from when it was seen running
 about: GROW-6, FAIL-2; it is a startup failure, and one that registers a millisecond sooner is kept
 config: {start_timeout: 10m, register_timeout: 2m, max_failures: 100, backoff_after: 1, backoff_first: 30s}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: repeats, which a full cap does not hold back, wait for the next batch of a fixed ramp
+scenario: retries are not blocked by a full cap, but wait for the next batch of a fixed ramp
 about: GROW-2, GROW-4
 config: {ramp: {fixed: {size: 2, every: 5s}}}
 groups: {default: {target: 0, max_pending: 2}}

@@ -1,4 +1,4 @@
-scenario: Retry-After is waited for exactly, by the throttled create and by everybody else
+scenario: the throttled create and all other writes wait for exactly Retry-After
 about: GROW-4, FAIL-3
 config: {max_failures: 1, backoff_after: 1}
 groups: {a: {target: 1}, b: {target: 0}}

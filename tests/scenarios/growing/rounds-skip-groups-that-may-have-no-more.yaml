@@ -1,4 +1,4 @@
-scenario: what one group may not have under its own cap goes to the next in the same rounds
+scenario: slots that a group cannot use because of its own cap go to the next group in the same rounds
 about: GROW-2; the fleet's cap of 6 over a group capped at 1, one that is held and one that is free
 config: {max_pending: 6, quota_retry: 10s, max_failures: 100}
 groups: {a: {target: 4, max_pending: 1}, b: {target: 0}, c: {target: 9}}

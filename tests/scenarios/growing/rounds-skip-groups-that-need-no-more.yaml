@@ -1,4 +1,4 @@
-scenario: eight free places are dealt out in rounds, groups that need no more are skipped, ids come in one run per group
+scenario: eight free slots are distributed round-robin, skipping groups that need no more, and each group gets consecutive ids
 about: GROW-2, GROW-4; rounds a b c, a c, a c, a
 config: {max_failures: 100}
 groups: {a: {target: 0}, b: {target: 0}, c: {target: 0}}

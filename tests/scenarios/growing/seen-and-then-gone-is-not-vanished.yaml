@@ -1,4 +1,4 @@
-scenario: what was seen and is absent from a later listing, or leaves the watch, was deleted by somebody else
+scenario: a pod that was seen and then is missing from a later listing, or leaves the watch, was deleted by another client
 about: GROW-5, END-1, END-4; no failures, so a budget of none is not spent
 config: {max_failures: 0, backoff_after: 1}
 groups: {default: {target: 3}}

@@ -1,4 +1,4 @@
-scenario: server errors that meet the creates of one group hold that group, and nobody else
+scenario: server errors on the creates of one group hold only that group
 about: GROW-4; held for 1 s, then 2 s, then one create is tried, and after its success the rest
 config: {max_failures: 0, backoff_after: 1}
 groups: {a: {target: 1}, b: {target: 0}}

@@ -1,4 +1,4 @@
-scenario: server errors that meet the creates of two groups, or two verbs, with no success between, are the server's own and hold all effects
+scenario: server errors in two groups or for two verbs, with no success in between, indicate a server-wide problem and pause all writes
 about: GROW-4; a label is held too
 config: {max_failures: 100, keep_finished: true}
 groups: {a: {target: 1}, b: {target: 0}, c: {target: 0}}

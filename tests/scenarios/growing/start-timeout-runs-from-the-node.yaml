@@ -1,4 +1,4 @@
-scenario: how long a pod waited for its node does not count towards start_timeout
+scenario: the time that a pod waits to be scheduled does not count toward start_timeout
 about: GROW-6; the first has its node after 9 minutes, the second after 90, and both never run there
 config: {start_timeout: 10m, max_failures: 100, backoff_after: 100}
 groups: {default: {target: 2}}

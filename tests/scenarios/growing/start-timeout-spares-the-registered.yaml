@@ -1,4 +1,4 @@
-scenario: a pod that is pending in the view but has registered is never given up, nor one in phase Unknown
+scenario: start_timeout applies neither to a pending pod that has registered nor to a pod in phase Unknown
 about: GROW-6, GROW-1
 config: {start_timeout: 1m, register_timeout: 1m, image_pull_patience: 1m, max_failures: 100}
 groups: {default: {target: 2}}

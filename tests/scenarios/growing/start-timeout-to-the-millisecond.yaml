@@ -1,4 +1,4 @@
-scenario: a pod that has had its node for start_timeout is given up, not a millisecond sooner
+scenario: a pod is deleted exactly start_timeout after it was scheduled, not a millisecond sooner
 about: GROW-6, FAIL-1, SHRINK-1; whenever it was made, and whichever way it was seen before
 config: {start_timeout: 1m, image_pull_patience: 1m, max_failures: 100, backoff_after: 100}
 groups: {default: {target: 0}}

@@ -1,4 +1,4 @@
-scenario: a group that waits for a claim says so, and a suspended one says suspended alone
+scenario: a group that waits for a claim reports that, and a suspended group reports only suspended
 about: GROW-2, CLAIM, SHRINK-4; with wait no claim is made beyond the target
 config: {max_failures: 100}
 groups: {default: {target: 1, claims: {size: 10Gi, wait: true}}}

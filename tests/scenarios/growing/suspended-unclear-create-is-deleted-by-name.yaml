@@ -1,4 +1,4 @@
-scenario: the unclear create of a suspended fleet is settled by a delete of its name, repeated until it is answered
+scenario: the unclear create of a suspended fleet is resolved by a delete by name, which is retried until it gets a response
 about: GROW-3, SHRINK-4, END-2; its number stays used
 config: {max_failures: 0}
 groups: {default: {target: 0}}

@@ -1,4 +1,4 @@
-scenario: a delete that is throttled holds creates as well, but the window for creates is not halved by it
+scenario: a throttled delete pauses creates too, but does not halve the create window
 about: GROW-4, END-2
 config: {max_failures: 100}
 groups: {a: {target: 1}, b: {target: 0}}

@@ -1,4 +1,4 @@
-scenario: a label that is throttled holds creates and deletes too, and is repeated when the hold is over
+scenario: a throttled label write pauses creates and deletes too, and is retried when the hold ends
 about: GROW-4, END-2
 config: {keep_finished: true, max_failures: 100, backoff_after: 100}
 groups: {default: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: an unclear create that is no longer wanted is not repeated but settled by a delete of its name
+scenario: an unclear create that is no longer needed is not retried, but resolved by a delete by name
 about: GROW-3, END-4; nothing there, so it is withdrawn without a notice, and its number stays used
 config: {max_failures: 100}
 groups: {default: {target: 0}}

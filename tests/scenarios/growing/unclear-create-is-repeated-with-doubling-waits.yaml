@@ -1,4 +1,4 @@
-scenario: a create that times out is repeated after 1 s, 2 s and 4 s, always under the same id
+scenario: a create that times out is retried after 1 s, 2 s and 4 s, always with the same id
 about: GROW-3, GROW-4, SEE-4; a time-out is no hold, so another executor is asked for meanwhile
 config: {max_failures: 1, backoff_after: 1}
 groups: {default: {target: 0}}

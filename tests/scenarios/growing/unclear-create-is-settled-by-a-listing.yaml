@@ -1,4 +1,4 @@
-scenario: a listing that shows the pod settles an unclear create, one that lacks it does not
+scenario: a listing resolves an unclear create only if it contains the pod
 about: GROW-3, GROW-5; a pod that nobody has answered for is not vanished
 config: {max_failures: 100}
 groups: {default: {target: 0}}

@@ -1,4 +1,4 @@
-scenario: an executor that registers while its create is unclear is kept, and its create is not repeated
+scenario: an executor that registers while its create is unclear is kept, and its create is not retried
 about: GROW-3, SHRINK-3
 config: {max_failures: 100}
 groups: {default: {target: 0}}

@@ -1,4 +1,4 @@
-scenario: the pod of an unclear create shows before its repeat is due, and the create is not repeated
+scenario: an unclear create is not retried if its pod appears before the retry is due
 about: GROW-3, SEE-3; nothing is counted twice, and its UID is that of its first sight
 config: {max_failures: 100}
 groups: {default: {target: 0}}

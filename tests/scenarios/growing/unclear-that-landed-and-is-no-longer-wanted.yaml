@@ -1,4 +1,4 @@
-scenario: the delete of an unclear create's name that meets a pod ends the executor as shrunk
+scenario: if the delete by name of an unclear create finds a pod, the executor ends as shrunk
 about: GROW-3, SHRINK-1, END-1; the create had taken effect, the delete did too
 config: {max_failures: 1, backoff_after: 1}
 groups: {default: {target: 0}}

@@ -1,4 +1,4 @@
-scenario: a created executor that has registered and whose pod no listing shows is vanished too, and replaced at once
+scenario: a created and registered executor whose pod no listing shows has vanished too, and is replaced at once
 about: GROW-5, FAIL-1, FAIL-2; a failure for the budget, but none of a start
 config: {max_failures: 1, backoff_after: 1, missing_tolerance: 30s}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: a listing begun before a create's answer, but whose revision is at least the answer's, tells that its pod is gone
+scenario: a listing started before a create's response proves that the pod is gone if its revision is at least that of the response
 about: GROW-5; one that is older by revision and by its start says nothing
 config: {max_failures: 100, backoff_after: 100}
 groups: {default: {target: 0}}

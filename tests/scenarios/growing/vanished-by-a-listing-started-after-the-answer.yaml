@@ -1,4 +1,4 @@
-scenario: a listing asked for after a create's answer tells that its pod is gone, but not one of a replica that is behind that answer
+scenario: a listing requested after a create's response proves that the pod is gone, unless it comes from a replica behind that response
 about: GROW-5, SEE-2; one asked for in the moment of the answer and older than it does not either
 config: {max_failures: 100, backoff_after: 100}
 groups: {default: {target: 0}}

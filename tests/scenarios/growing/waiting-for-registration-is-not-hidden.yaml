@@ -1,4 +1,4 @@
-scenario: an executor that registered before its pod is seen running hides no other one that has not registered
+scenario: an executor that registered before its pod was seen running does not mask another executor that has not registered
 about: GROW-1, GROW-2; why the fleet is not at rest, per group
 config: {max_failures: 100}
 groups: {default: {target: 2}}

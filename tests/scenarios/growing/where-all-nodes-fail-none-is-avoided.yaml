@@ -1,4 +1,4 @@
-scenario: where executors fail on all nodes alike it is not the nodes, and none is left out
+scenario: if executors fail on all nodes alike, the nodes are not at fault and none is avoided
 about: GROW-7
 config: {avoid_nodes: {after: 2}, max_failures: 100, backoff_after: 100}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: the window grows with each definite answer, a refusal too, but never over max_in_flight
+scenario: the window grows with each definite response, including a refusal, but never above max_in_flight
 about: GROW-4, FAIL-3
 config: {max_in_flight: 9, max_failures: 100, backoff_after: 100}
 groups: {default: {target: 0}}

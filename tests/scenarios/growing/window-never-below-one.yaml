@@ -1,4 +1,4 @@
-scenario: however often creates time out, one at a time is still tried
+scenario: however often creates time out, one create at a time is still attempted
 about: GROW-4, GROW-3; 2 halves to 1, and 1 stays
 config: {max_in_flight: 2, max_failures: 100}
 groups: {default: {target: 0}}

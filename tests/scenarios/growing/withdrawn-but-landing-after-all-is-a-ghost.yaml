@@ -1,4 +1,4 @@
-scenario: a withdrawn create that lands after all is a ghost, never counts, is refused and deleted, and is not told lost
+scenario: the pod of a withdrawn create that takes effect anyway is a ghost, which never counts, is refused and deleted, and is not reported lost
 about: GROW-3, SEE-3, SHRINK-3
 config: {max_failures: 100}
 groups: {default: {target: 0}}

@@ -1,4 +1,4 @@
-scenario: a listing that was started before the lease was won again is not the one that is waited for
+scenario: a listing started before the lease was reacquired does not count as the first listing
 about: LIVE-1; which lists before it decides
 config: {start_timeout: never}
 groups: {default: {target: 0}}

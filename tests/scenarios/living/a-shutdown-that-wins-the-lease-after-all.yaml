@@ -1,4 +1,4 @@
-scenario: a shutdown that began while another driver led, and then wins the lease, leaves nothing behind
+scenario: a shutdown that begins while another driver leads and then acquires the lease leaves nothing behind
 about: LIVE-4
 groups: {default: {target: 1}}
 adopt: {"1-1": running}

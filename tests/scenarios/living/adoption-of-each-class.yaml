@@ -1,4 +1,4 @@
-scenario: the first listing adopts what is alive, in whatever phase, and tells and cleans up what has finished
+scenario: the first listing adopts live pods in any phase, and reports and cleans up finished pods
 about: LIVE-1, SEE-1, END-2; a finished pod that is being deleted already is left to go
 config: {max_failures: 0, backoff_after: 1, start_timeout: never, register_timeout: never}
 groups: {default: {target: 4}}

@@ -1,4 +1,4 @@
-scenario: a group in backoff is in it after a crash, and its probe is due when it was due before
+scenario: a group's backoff survives a crash, and its probe is due at the same time as before
 about: LIVE-2, FAIL-2; entered at 0, so due at 30 s, of which 20 s pass before the crash
 config: {max_failures: 100, backoff_after: 2, backoff_first: 30s}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: the first listing after a lost lease is tried again when it fails, and nothing is decided before it is in
+scenario: the first listing after a lost lease is retried if it fails, and nothing is decided until it succeeds
 about: LIVE-1, SEE-4
 config: {start_timeout: never, relist_every: 1h, watch_silence: 2h}
 groups: {default: {target: 0}}

@@ -1,4 +1,4 @@
-scenario: the clean-up of a finished pod from before is repeated until the pod is gone, and its end is told once
+scenario: the cleanup of an earlier incarnation's finished pod is retried until the pod is gone, and its end is reported once
 about: LIVE-1, LIVE-2, END-2; and it is no failure of this life
 config: {max_failures: 0, backoff_after: 100}
 groups: {default: {target: 0}}

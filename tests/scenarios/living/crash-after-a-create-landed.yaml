@@ -1,4 +1,4 @@
-scenario: a create whose answer the dead controller never heard is found by the next one and counts
+scenario: the next controller finds and counts a pod whose create response the crashed controller never received
 about: LIVE-2, LIVE-1; nothing is doubled, and its number is not used again
 config: {start_timeout: never}
 groups: {default: {target: 0}}

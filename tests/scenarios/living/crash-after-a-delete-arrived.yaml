@@ -1,4 +1,4 @@
-scenario: pods that are going when the controller dies are not deleted again, do not count, and are lost when they are gone
+scenario: pods that are terminating at a crash are not deleted again, do not count, and are reported lost when they are gone
 about: LIVE-2, LIVE-1, END-1; nobody remembers whose delete it was
 config: {start_timeout: never}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: a create that lands only after the crash is adopted when it shows, and one too many goes after its protection
+scenario: a pod created only after the crash is adopted when it appears, and the excess executor is deleted after its protection
 about: LIVE-2, LIVE-1, SEE-3, SHRINK-1; 1-1 is the younger pod
 config: {pending_protection: 60s, start_timeout: never}
 groups: {default: {target: 0}}

@@ -1,4 +1,4 @@
-scenario: a drain is forgotten by a crash, and its timeout with it, until the engine releases the executor again
+scenario: a crash discards a drain and its timeout, until the engine releases the executor again
 about: LIVE-2, SHRINK-2; drains are the engine's to repeat
 config: {drain_timeout: 5m, register_timeout: never}
 groups: {default: {target: 2}}

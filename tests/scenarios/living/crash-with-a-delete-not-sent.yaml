@@ -1,4 +1,4 @@
-scenario: a kill that never arrived is forgotten by a crash and is the engine's to repeat, an excess is found again
+scenario: the engine must repeat a kill that a crash prevented, while an excess is detected again
 about: LIVE-2, SHRINK-1, SHRINK-2; 1 was killed, 2 was a victim
 config: {pending_protection: 60s, start_timeout: never, register_timeout: never}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: a request that the quota refused is made under a new id after a crash, and its own number stays unused
+scenario: after a crash, a create that the quota refused is sent with a new id, and its old id is never used
 about: LIVE-2, FAIL-3; the hold is not remembered, a try is made at once
 config: {start_timeout: never, quota_retry: 10s}
 groups: {default: {target: 0}}

@@ -1,4 +1,4 @@
-scenario: a create that is answered while the lease is away is created, and is lost if the next listing lacks it
+scenario: a create that succeeds while the lease is lost counts as created, and is reported lost if the next listing lacks it
 about: LIVE-1, GROW-5; 2 is shown and counts on
 config: {max_failures: 10, backoff_after: 100, start_timeout: never}
 groups: {default: {target: 0}}

@@ -1,4 +1,4 @@
-scenario: a create of the incarnation before that turns out unclear after the first listing is settled by the next one
+scenario: a create of the previous incarnation that becomes unclear after the first listing is resolved by the next listing
 about: LIVE-1, GROW-3, SEE-5; until then it counts, and it is never repeated
 config: {start_timeout: never, relist_every: 1h, watch_silence: 2h}
 groups: {default: {target: 0}}

@@ -1,4 +1,4 @@
-scenario: a delete that is to be repeated is not while the lease is away, and is when it is back and a listing is in
+scenario: a refused delete is not retried while the lease is lost, but after it is reacquired and a listing has arrived
 about: LIVE-1, END-2, SHRINK-2
 config: {register_timeout: never}
 groups: {default: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: an executor of an earlier life that the engine knows to be lost soon, before any view shows it, is drained and replaced when it shows
+scenario: an unseen executor of an earlier incarnation that the engine reports disrupted is drained and replaced when its pod appears
 about: LIVE-1, SPOT
 config: {start_timeout: never, drain_timeout: 5m, missing_tolerance: 5m}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: a drain that ends while the lease is away ends in a delete when it is back and a listing is in
+scenario: a drain that ends while the lease is lost leads to a delete after the lease is reacquired and a listing has arrived
 about: LIVE-1, SHRINK-2; 1 was drained, 2 ran out of its drain_timeout, neither is asked again
 config: {drain_timeout: 5m}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: what ends by itself during a shutdown by drain ends by what is seen, and nothing replaces it
+scenario: an executor that exits during a shutdown with drain gets the observed cause, and is not replaced
 about: LIVE-4, END-1; 1 exits 0, 2 fails, 3 is preempted
 config: {drain_timeout: 5m, max_failures: 10}
 groups: {default: {target: 3}}

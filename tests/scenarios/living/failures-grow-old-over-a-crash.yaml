@@ -1,4 +1,4 @@
-scenario: a failure from before a crash is forgotten when it is failure_window old, by when it was
+scenario: a failure from before a crash expires failure_window after it happened
 about: LIVE-2, FAIL-1; exactly the window old it is forgotten
 config: {max_failures: 1, failure_window: 10m, backoff_after: 100}
 groups: {default: {target: 2}}

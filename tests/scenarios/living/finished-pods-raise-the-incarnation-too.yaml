@@ -1,4 +1,4 @@
-scenario: a finished pod of a higher incarnation in the first listing raises the incarnation, a malformed one does not
+scenario: a finished pod of a higher incarnation in the first listing raises the incarnation, and a malformed pod does not
 about: LIVE-1, SEE-1
 config: {start_timeout: never}
 groups: {default: {target: 1}}

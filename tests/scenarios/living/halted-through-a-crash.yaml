@@ -1,4 +1,4 @@
-scenario: a halt outlives the controller, and ends only when the engine says so
+scenario: a halt survives a crash, and only the engine can lift it
 about: LIVE-2, FAIL-1; what runs is adopted and goes on
 config: {max_failures: 0, backoff_after: 100}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: a shutdown by drain that turns into one by delete kills what still drains, at once
+scenario: a shutdown with delete after a shutdown with drain kills the draining executors at once
 about: LIVE-4; what was deleted before keeps its cause
 config: {drain_timeout: 5m}
 groups: {default: {target: 3}}

@@ -1,4 +1,4 @@
-scenario: an executor of an earlier life that is idle before any view shows it has been so since the engine said it
+scenario: an unseen executor of an earlier incarnation counts as idle from the time that the engine reported it idle
 about: LIVE-1, SHRINK-2; fault 60; found by explore, two executors and a crash. 1-6 is busy again, 1-1 was never idle
 config: {start_timeout: never, drain_timeout: 5m, missing_tolerance: 5m}
 groups: {default: {target: 1, shrink: idle, idle_timeout: 60s}}

@@ -1,4 +1,4 @@
-scenario: what was known of idleness is gone with the controller, and the timeout runs anew when the engine says it again
+scenario: a crash discards idle times, and the idle timeout restarts when the engine reports the executor idle again
 about: LIVE-2, SHRINK-2; the engine's facts are the engine's to repeat
 config: {drain_timeout: 5m, register_timeout: never}
 groups: {default: {target: 1, shrink: idle, idle_timeout: 60s}}

@@ -1,4 +1,4 @@
-scenario: where a pod of a higher incarnation than the lease tells is listed, the incarnation is one more than that
+scenario: if a listed pod has a higher incarnation than the lease, the new incarnation is one more than the pod's
 about: LIVE-1; the lease says 2, the pods say 5
 config: {start_timeout: never}
 groups: {default: {target: 3}}

@@ -1,4 +1,4 @@
-scenario: an executor of an earlier incarnation that shows itself during a shutdown is deleted as well
+scenario: an executor of an earlier incarnation that appears during a shutdown is deleted too
 about: LIVE-4, SEE-3, LIVE-1; it runs and would be drained, but for delete
 config: {register_timeout: never}
 groups: {default: {target: 1}}

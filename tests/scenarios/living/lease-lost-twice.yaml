@@ -1,4 +1,4 @@
-scenario: each time that the lease is won again the incarnation is the next, and the executors of all before are kept
+scenario: each reacquisition of the lease starts the next incarnation, and the executors of all earlier incarnations are kept
 about: LIVE-1; registrations known to this controller hold
 config: {start_timeout: never, drain_timeout: 5m}
 groups: {default: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: what an executor of an earlier life says of itself before any view shows it counts once it is seen
+scenario: metrics reported for an unseen executor of an earlier incarnation apply once its pod is seen
 about: LIVE-1, ROLL
 config: {missing_tolerance: 5m}
 groups: {default: {target: 2, roll: {every: 10m, policy: {highest: disk_used}}}}

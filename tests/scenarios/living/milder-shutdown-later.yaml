@@ -1,4 +1,4 @@
-scenario: a shutdown by delete that is followed by one by drain stays what it was
+scenario: a shutdown with drain does not soften an earlier shutdown with delete
 about: LIVE-4; deletes that are decided go on, also those that have to be repeated
 config: {drain_timeout: 5m}
 groups: {default: {target: 2}}

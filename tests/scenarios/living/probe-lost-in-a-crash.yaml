@@ -1,4 +1,4 @@
-scenario: a probe that is nowhere to be seen after a crash leaves the backoff as it was, and the next probe has twice the wait
+scenario: a probe that is not found after a crash does not change the backoff, and the next probe waits twice as long
 about: LIVE-2, FAIL-2; two waits of 30 s since the last probe was asked for
 config: {max_failures: 100, backoff_after: 1, backoff_first: 30s, start_timeout: never}
 groups: {default: {target: 1}}

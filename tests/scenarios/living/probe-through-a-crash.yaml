@@ -1,4 +1,4 @@
-scenario: a probe that is under way when the controller dies is the probe of the next one, and ends the backoff when it registers
+scenario: a probe in progress at a crash remains the probe of the next controller, and ends the backoff when it registers
 about: LIVE-2, FAIL-2; no second probe beside it
 config: {max_failures: 100, backoff_after: 2, backoff_first: 30s, start_timeout: never}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: a pod grows out of its protection while the lease is away, and is a victim as soon as decisions are made again
+scenario: a pod's protection expires while the lease is lost, and the pod is a victim as soon as decisions resume
 about: LIVE-1, SHRINK-1; the other is still too young
 config: {pending_protection: 60s, start_timeout: never}
 groups: {default: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: a registration of an earlier incarnation's executor that no listing ever shows is kept for missing_tolerance, then lost
+scenario: a registered executor of an earlier incarnation that no listing shows is kept for missing_tolerance, then reported lost
 about: LIVE-1, END-3, SHRINK-3; the controller asks for that listing itself
 config: {missing_tolerance: 30s, relist_every: 1h, watch_silence: 2h}
 groups: {default: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: an executor of an earlier life that registers before any view shows it is adopted as registered when it shows
+scenario: an executor of an earlier incarnation that registers before its pod is seen is adopted as registered when the pod appears
 about: LIVE-1, SHRINK-3, SHRINK-2; pending and registered it is drained, not deleted
 config: {start_timeout: never, drain_timeout: 5m, missing_tolerance: 30s}
 groups: {default: {target: 1}}

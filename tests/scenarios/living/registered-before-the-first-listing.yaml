@@ -1,4 +1,4 @@
-scenario: a registration that comes before the first listing is kept and holds when the listing shows the executor
+scenario: a registration before the first listing is kept, and applies when the listing shows the executor
 about: LIVE-1, SHRINK-3, GROW-6; without it the register_timeout would end it, and a release would not drain a pending one
 config: {register_timeout: 1m, start_timeout: never, drain_timeout: 5m}
 groups: {default: {target: 2}}

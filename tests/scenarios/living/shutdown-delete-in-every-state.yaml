@@ -1,4 +1,4 @@
-scenario: shutdown delete deletes all at once, without a drain, and makes nothing more
+scenario: a shutdown with delete deletes all executors at once without a drain, and creates no more
 about: LIVE-4, END-1, SHRINK-3; registered, running, draining, pending and young, created, unknown; max_deletes does not bound it
 config: {pending_protection: 60s, drain_timeout: 5m, start_timeout: never, register_timeout: never, max_failures: 0, max_deletes: {size: 1, every: 1h}}
 groups: {a: {target: 3}, b: {target: 3}}

@@ -1,4 +1,4 @@
-scenario: shutdown delete deletes finished pods that were kept as well, when all others are gone
+scenario: a shutdown with delete also deletes kept finished pods, once all other pods are gone
 about: LIVE-4, END-2; they are out of the view, so a listing of their own finds them
 config: {keep_finished: true, max_failures: 10, backoff_after: 100}
 groups: {default: {target: 1}}

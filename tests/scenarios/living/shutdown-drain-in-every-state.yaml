@@ -1,4 +1,4 @@
-scenario: shutdown drain asks all that run or registered to drain, and deletes the others at once
+scenario: a shutdown with drain asks running or registered executors to drain, and deletes the others at once
 about: LIVE-4, SHRINK-2; 1 registered, 2 runs, 3 pends and is young, 4 was made, 5 drains already and is not asked again
 config: {pending_protection: 60s, drain_timeout: 5m, start_timeout: never, register_timeout: never, stuck_after: 1h}
 groups: {default: {target: 5}}

@@ -1,4 +1,4 @@
-scenario: with no engine a shutdown by drain deletes at once, with cause released
+scenario: without an engine, a shutdown with drain deletes at once, with cause released
 about: LIVE-4, SHRINK-2; a drain is a delete there
 config: {engine: none, drain_timeout: 5m}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: a shutdown does not wait for a finished pod that somebody else's finalizer holds
+scenario: a shutdown does not wait for a finished pod that another client's finalizer holds
 about: LIVE-4, END-1; nothing runs in it any more, and it is being deleted; one that may still run is waited for until it is overdue
 config: {overdue_after: 60s}
 groups: {default: {target: 2}}

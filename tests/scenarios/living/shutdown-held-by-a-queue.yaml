@@ -1,4 +1,4 @@
-scenario: a fleet's end waits for no pod that never had a node, whatever holds it
+scenario: a shutdown does not wait for a pod that was never scheduled, whatever holds it
 about: LIVE-4, END-1
 config: {overdue_after: 60s}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: shutdown leave in the midst of a drain leaves the draining one running too
+scenario: a shutdown with leave during a drain leaves the draining executor running too
 about: LIVE-4, SHRINK-2; neither its end nor its timeout deletes it
 config: {drain_timeout: 5m}
 groups: {default: {target: 2}}

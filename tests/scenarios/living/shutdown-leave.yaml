@@ -1,4 +1,4 @@
-scenario: shutdown leave leaves all running, and the next incarnation goes on with them
+scenario: a shutdown with leave leaves all executors running, and the next incarnation adopts them
 about: LIVE-4, LIVE-1; nothing is drained, deleted or made, whatever is wanted
 config: {drain_timeout: 5m, pending_protection: 0s, start_timeout: 10m}
 groups: {default: {target: 3}}

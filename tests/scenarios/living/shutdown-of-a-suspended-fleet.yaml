@@ -1,4 +1,4 @@
-scenario: shutdown delete of a suspended fleet kills what still drains for the suspension, and its end undoes nothing
+scenario: a shutdown with delete kills the executors that still drain for a suspension, and ending the suspension does not undo that
 about: LIVE-4, SHRINK-4
 config: {drain_timeout: 5m}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: a finished pod whose delete was refused before the shutdown is deleted by it in the end
+scenario: a shutdown eventually deletes a finished pod whose earlier delete was refused
 about: LIVE-4, END-2; it was told before and is not told again
 config: {max_failures: 10, backoff_after: 100}
 groups: {default: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: a ghost that shows itself during a shutdown is deleted too
+scenario: a ghost that appears during a shutdown is deleted too
 about: LIVE-4, SEE-3; it gets no notice of its own
 config: {max_failures: 10, backoff_after: 100}
 groups: {default: {target: 1}}

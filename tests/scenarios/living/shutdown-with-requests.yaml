@@ -1,4 +1,4 @@
-scenario: at shutdown a refused request is withdrawn, an unclear one deleted by name, and one in flight deleted when it is answered
+scenario: at shutdown, a refused create is withdrawn, an unclear create is deleted by name, and a create in flight is deleted when it returns
 about: LIVE-4, GROW-3, END-4; the same for delete and drain
 config: {start_timeout: never, quota_retry: 10s}
 groups: {default: {target: 0}}

@@ -1,4 +1,4 @@
-scenario: a startup failure before a crash and one after it put the group in backoff together
+scenario: one startup failure before a crash and one after it together put the group in backoff
 about: LIVE-2, FAIL-2; two are enough
 config: {max_failures: 100, backoff_after: 2, backoff_window: 10m, backoff_first: 30s}
 groups: {default: {target: 1}}

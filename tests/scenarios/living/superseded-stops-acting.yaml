@@ -1,4 +1,4 @@
-scenario: a pod of a later incarnation stops a controller from acting until it has the lease anew, as a still later one
+scenario: a pod of a later incarnation stops the controller until it reacquires the lease as an even later incarnation
 about: LIVE-1, SEE-3; what it sees it goes on telling
 config: {max_failures: 10, backoff_after: 100, start_timeout: never}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: a first listing after a lost lease that lacks half of the executors is kept aside, and nothing is decided on it
+scenario: a first listing after a lost lease that lacks half of the executors is set aside, and no decision is based on it
 about: LIVE-1, SHRINK-5; the second one is the first that counts; fault 78
 config: {max_failures: 100, backoff_after: 100}
 groups: {default: {target: 10}}

@@ -1,4 +1,4 @@
-scenario: two crashes in a row double nothing and use no id twice
+scenario: two crashes in a row cause no duplicate pods and no reused ids
 about: LIVE-2, LIVE-1; a pod of each life, and one that only the first knew
 config: {start_timeout: never, register_timeout: never}
 groups: {default: {target: 3}}

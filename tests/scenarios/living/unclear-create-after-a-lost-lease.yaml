@@ -1,4 +1,4 @@
-scenario: a create that is unclear when the lease is lost is not repeated, the listing settles it
+scenario: a create that is unclear when the lease is lost is not retried, but resolved by the listing
 about: LIVE-1, GROW-3; 1 is not there and gives way to a new id, 2 had landed and counts
 config: {max_failures: 0, start_timeout: never}
 groups: {default: {target: 0}}

@@ -1,4 +1,4 @@
-scenario: a create that a listing of the next incarnation has settled, and that lands after all, is a ghost
+scenario: a create that takes effect after the next incarnation's listing had resolved it produces a ghost
 about: LIVE-1, GROW-3, SEE-3, SHRINK-3; this controller issued it, so it is not adopted as one of an earlier life
 config: {max_failures: 0, start_timeout: never}
 groups: {default: {target: 0}}

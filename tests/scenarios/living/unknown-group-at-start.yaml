@@ -1,4 +1,4 @@
-scenario: executors of a group that the engine did not name are those of a removed group, and a finding
+scenario: executors of a group that the engine did not declare are treated as those of a removed group, and are a finding
 about: LIVE-1, SHRINK-4; pending ones go at once, running ones are drained, finished ones are cleaned up
 config: {pending_protection: 60s, drain_timeout: 5m, start_timeout: never}
 groups: {a: {target: 1}}

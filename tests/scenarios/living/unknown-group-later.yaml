@@ -1,4 +1,4 @@
-scenario: an executor of an earlier incarnation that shows only later, of a group that nobody named, is released as well
+scenario: an executor of an earlier incarnation and an undeclared group is released too if it appears later
 about: LIVE-1, SEE-3, SHRINK-4; one of a known group is adopted and counts
 config: {drain_timeout: 5m, start_timeout: never, register_timeout: never}
 groups: {a: {target: 2}}

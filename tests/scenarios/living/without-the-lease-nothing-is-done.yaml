@@ -1,4 +1,4 @@
-scenario: wishes that come while the lease is away are done when it is back and a listing is in, and not before
+scenario: engine requests that arrive while the lease is lost are carried out only after it is reacquired and a listing has arrived
 about: LIVE-1; a kill, a release, a lower target and a finished pod
 config: {max_failures: 10, backoff_after: 100, pending_protection: 60s, start_timeout: never, drain_timeout: 5m}
 groups: {default: {target: 5}}

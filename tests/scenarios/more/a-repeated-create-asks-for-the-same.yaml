@@ -1,4 +1,4 @@
-scenario: a create that is repeated asks for as much as the first time, though others have got more since
+scenario: a retried create requests the same resources as the first attempt, even if other executors have gotten more since
 about: MORE, GROW-3
 config: {max_failures: 100}
 groups: {default: {target: 2, resources: {memory: 1Gi}, more_memory: {factor: 2, max: 16Gi}}}

@@ -1,4 +1,4 @@
-scenario: once nobody was wanted any more, new executors have what their template says again
+scenario: after the target was 0, new executors have their template's size again
 about: MORE
 groups: {default: {target: 1, resources: {memory: 1Gi}, more_memory: {max: 4Gi}}}
 steps:

@@ -1,4 +1,4 @@
-scenario: who filled a disk limit of its own is followed by executors with more disk, up to the most; who was put out by its node is not
+scenario: exceeding its own disk limit gives an executor's successors more disk, up to the max, but an eviction by the node does not
 about: MORE, END-4; the shell tells by the metric `cluster/disk_limit` which one that was
 config: {max_failures: 100}
 groups: {default: {target: 1, more_disk: {factor: 1.5, max: 8Gi}}}

@@ -1,4 +1,4 @@
-scenario: three that run out of memory at the same size are one step, not three
+scenario: three executors that run out of memory at the same size raise the size by one step, not three
 about: MORE
 config: {max_failures: 100}
 groups: {default: {target: 3, resources: {memory: 1Gi}, more_memory: {factor: 2, max: 16Gi}}}

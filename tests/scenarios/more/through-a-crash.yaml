@@ -1,4 +1,4 @@
-scenario: the next controller gives new executors as much as the last one did
+scenario: after a crash, new executors get the same increased size as before
 about: MORE, LIVE-2
 groups: {default: {target: 2, resources: {memory: 1Gi}, more_memory: {max: 4Gi}}}
 steps:

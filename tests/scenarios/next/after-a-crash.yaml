@@ -1,4 +1,4 @@
-scenario: the next controller goes on with the template that its executors show to be in use
+scenario: after a crash, the next controller continues with the template that its executors show to be in use
 about: NEXT, LIVE-2
 groups: {default: {target: 3, fallbacks: [{after: 5m}]}}
 steps:

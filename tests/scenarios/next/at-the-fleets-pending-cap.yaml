@@ -1,4 +1,4 @@
-scenario: where those who wait in vain take all places under the fleet's max_pending, one of them gives way to a trial
+scenario: when unschedulable executors take all slots under the fleet's max_pending, one of them yields to a trial
 about: NEXT, GROW-2
 config: {max_pending: 2}
 groups: {default: {target: 3, fallbacks: [{after: 1m}]}}

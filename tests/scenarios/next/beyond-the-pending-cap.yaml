@@ -1,4 +1,4 @@
-scenario: where a queue has let out more than max_pending allows, one at a time gives way to a trial that takes its place
+scenario: when a queue has admitted more pods than max_pending allows, one executor at a time yields its slot to a trial
 about: NEXT, GROW-2; those in a queue don't count for the fleet
 config: {max_pending: 2}
 groups: {default: {target: 4, fallbacks: [{after: 1m}]}}

@@ -1,4 +1,4 @@
-scenario: executors whose queue puts them out for failed nodes are lost with their nodes, and that leads to the next best
+scenario: executors that their queue evicts because of failed nodes are node_lost, which triggers the fallback
 about: NEXT, END-1
 groups: {default: {target: 1, fallbacks: [{after: 5m}]}}
 steps:

@@ -1,4 +1,4 @@
-scenario: of several that are made at once, only the last tries the first choice again
+scenario: of several executors created at once, only the last retries the first template
 about: NEXT
 groups: {default: {target: 1, fallbacks: [{after: 1m}]}}
 steps:

@@ -1,4 +1,4 @@
-scenario: a pod that its queue may have let go while the controller was away has its whole time to find a node
+scenario: a pod that its queue may have admitted while the controller was down gets the full time to be scheduled
 about: NEXT, LIVE-2
 groups: {default: {target: 1, fallbacks: [{after: 5m}]}}
 steps:

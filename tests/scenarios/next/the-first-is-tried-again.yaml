@@ -1,4 +1,4 @@
-scenario: the first choice is tried again with one executor at a time, and used again once that has started well
+scenario: the first template is retried with one executor at a time, and used again once such an executor starts successfully
 about: NEXT, FAIL-2; what runs on the fallback goes on running
 config: {max_failures: 100}
 groups: {default: {target: 2, fallbacks: [{after: 1m}]}}

@@ -1,4 +1,4 @@
-scenario: of three templates each gives way to the next, and the best that is due is tried again
+scenario: each of three templates falls back to the next, and the best template that is due is retried
 about: NEXT
 groups: {default: {target: 1, fallbacks: [{after: 1m}, {after: 2m}]}}
 steps:

@@ -1,4 +1,4 @@
-scenario: a lower target takes executors that wait, at once, and none that is hired
+scenario: a lower target removes waiting executors at once, and never hired executors
 about: POOL, SHRINK-2
 groups: {default: {target: 3, pool: true}}
 steps:

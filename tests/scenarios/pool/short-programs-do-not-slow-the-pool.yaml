@@ -1,4 +1,4 @@
-scenario: hired executors that are done within seconds are replaced at once, however many in a row
+scenario: hired executors that finish within seconds are replaced at once, however many do so in a row
 about: POOL, FAIL-2 (short_life)
 groups: {default: {target: 1, pool: true}}
 steps:

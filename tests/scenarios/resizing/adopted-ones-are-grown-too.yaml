@@ -1,4 +1,4 @@
-scenario: after a crash the limit is what the pod has by now, and the engine's metrics are told anew
+scenario: after a crash, the limit is read from the pod, and the engine reports its metrics again
 about: SIZE, LIVE-1
 groups: {default: {target: 1, resources: {memory: 1000Mi}, resize: {}}}
 steps:

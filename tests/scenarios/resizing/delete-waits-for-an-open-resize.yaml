@@ -1,4 +1,4 @@
-scenario: an executor killed while its resize is open is deleted when that has closed
+scenario: an executor killed while its resize is open is deleted once the resize has closed
 about: SIZE, SEE-5, SHRINK-2
 groups: {default: {target: 1, resources: {memory: 1000Mi}, resize: {}}}
 steps:

@@ -1,4 +1,4 @@
-scenario: one whose resize is forbidden is left alone, with a finding
+scenario: an executor whose resize is forbidden is left unchanged, with a finding
 about: SIZE
 groups: {default: {target: 1, resources: {memory: 1000Mi}, resize: {}}}
 steps:

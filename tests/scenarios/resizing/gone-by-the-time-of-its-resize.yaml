@@ -1,4 +1,4 @@
-scenario: a resize that does not find its pod is as good as seeing it gone
+scenario: NotFound on a resize means that the pod is gone
 about: SIZE, END-2
 groups: {default: {target: 2, resources: {memory: 1000Mi}, resize: {}}}
 steps:

@@ -1,4 +1,4 @@
-scenario: neither little use nor a max below the limit shrinks an executor
+scenario: neither low usage nor a max below the current limit shrinks an executor
 about: SIZE; never shrunk
 groups:
   a: {target: 1, resources: {memory: 1000Mi}, resize: {max: 900Mi}}

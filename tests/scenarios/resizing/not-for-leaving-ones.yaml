@@ -1,4 +1,4 @@
-scenario: executors that drain, are disrupted, condemned or terminating are not grown
+scenario: executors that are draining, disrupted, marked for deletion or terminating are not resized
 about: SIZE, GROW-1
 groups: {default: {target: 4, resources: {memory: 1000Mi}, resize: {}}}
 steps:

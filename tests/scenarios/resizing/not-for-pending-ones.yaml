@@ -1,4 +1,4 @@
-scenario: a pending executor is not grown, and is at once when it runs
+scenario: a pending executor is not resized until it runs, and then at once
 about: SIZE
 groups: {default: {target: 1, resources: {memory: 1000Mi}, resize: {}}}
 steps:

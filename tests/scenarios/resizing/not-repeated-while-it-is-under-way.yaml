@@ -1,4 +1,4 @@
-scenario: a resize is not repeated while its answer is awaited, nor while the view does not show it yet
+scenario: a resize is not repeated while its response is outstanding or its effect is not yet observed
 about: SIZE, SEE-5
 groups: {default: {target: 1, resources: {memory: 1000Mi}, resize: {}}}
 steps:

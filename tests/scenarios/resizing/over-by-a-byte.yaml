@@ -1,4 +1,4 @@
-scenario: at exactly the threshold nothing is grown, a byte over it is
+scenario: an executor exactly at the threshold is not resized, and an executor one byte above it is
 about: SIZE; threshold and percent are 90 and 10 where not said
 groups: {default: {target: 2, resources: {memory: 1000Mi}, resize: {}}}
 steps:

@@ -1,4 +1,4 @@
-scenario: one whose resize is refused is left alone from then on, the others are not
+scenario: an executor whose resize is refused is not resized again, but the others are
 about: SIZE
 groups: {default: {target: 2, resources: {memory: 1000Mi}, resize: {}}}
 steps:

@@ -1,4 +1,4 @@
-scenario: a resize that the quota refuses is left alone from then on, and holds up no kill
+scenario: a resize that the quota refuses is not retried, and does not delay a kill
 about: SIZE, SHRINK-2, SEE-5
 groups: {default: {target: 1, resources: {memory: 1000Mi}, resize: {}}}
 steps:

@@ -1,4 +1,4 @@
-scenario: a resize without a clear answer is repeated after a second, and a throttled one when the server lets it
+scenario: an unclear resize is retried after a second, and a throttled resize when the server allows it
 about: SIZE, END-2, GROW-4
 groups: {default: {target: 1, resources: {memory: 1000Mi}, resize: {}}}
 steps:

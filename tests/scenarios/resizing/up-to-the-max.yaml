@@ -1,4 +1,4 @@
-scenario: no executor is grown beyond max, and one that is at it is left as it is
+scenario: no executor is resized beyond max, and an executor at max is left unchanged
 about: SIZE; at most max
 groups: {default: {target: 1, resources: {memory: 1000Mi}, resize: {threshold: 80, percent: 50, max: 1600Mi}}}
 steps:

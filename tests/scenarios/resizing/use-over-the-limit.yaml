@@ -1,4 +1,4 @@
-scenario: a large metric grows by one step, not by as many as would be needed, and a negative or zero one does nothing
+scenario: a large metric causes a single resize step, however many would be needed, and a negative or zero metric has no effect
 about: SIZE
 groups: {default: {target: 3, resources: {memory: 1000Mi}, resize: {}}}
 steps:

@@ -1,4 +1,4 @@
-scenario: without the lease nothing is grown
+scenario: without the lease, no executor is resized
 about: SIZE, LIVE-1
 groups: {default: {target: 1, resources: {memory: 1000Mi}, resize: {}}}
 steps:

@@ -1,4 +1,4 @@
-scenario: turns pass while a group has target 0, and executors made later wait for the next one
+scenario: roll intervals pass while a group has target 0, and executors created later wait for the next interval
 about: ROLL, GROW-2
 groups: {default: {target: 0, roll: {every: 1h}}}
 steps:

@@ -1,4 +1,4 @@
-scenario: in a group that replaces after termination the new one still comes before the old one goes, and the old one's place is held only against others
+scenario: with replace after_termination, a rollout still creates the replacement before removing the old executor, whose slot blocks only other creates
 about: ROLL, GROW-1; replace after_termination
 config: {max_failures: 100}
 groups: {default: {target: 2, replace: after_termination, roll: {every: 1h, policy: lowest_id}}}

@@ -1,4 +1,4 @@
-scenario: when another one dies during a roll both it and the old one get a replacement
+scenario: when another executor dies during a rollout, both it and the old executor get a replacement
 about: ROLL, GROW-2
 config: {max_failures: 100}
 groups: {default: {target: 2, roll: {every: 1h, policy: lowest_id}}}

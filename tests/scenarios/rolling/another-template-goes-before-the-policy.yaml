@@ -1,4 +1,4 @@
-scenario: an executor of another template is rolled before the one that the policy would take
+scenario: an executor with an outdated template is rolled before the executor that the policy would pick
 about: ROLL; on_change, first and without waiting for the turn
 adopt: {"1-1": {running: {created: 9h ago}}, "1-2": {running: {created: 1m ago, labels: {evenkeel.dev/template: "ab"}}}}
 groups: {default: {target: 2, roll: {every: 1h, policy: oldest}}}

@@ -1,4 +1,4 @@
-scenario: executors of another template than the group's are replaced without waiting for every, at_once at a time, once they are registered
+scenario: registered executors with an outdated template are replaced at_once at a time, without waiting for the interval
 about: ROLL; on_change is the default, every is never
 adopt: {"1-1": running, "1-2": {running: {labels: {evenkeel.dev/template: "ab"}}}, "1-3": {running: {labels: {evenkeel.dev/template: "ab"}}}}
 groups: {default: {target: 3}}

@@ -1,4 +1,4 @@
-scenario: with on_change false executors of another template stay, and are rolled in their turn like all others
+scenario: with on_change false, executors with an outdated template stay, and are rolled on schedule like all others
 about: ROLL; on_change false
 adopt: {"1-1": {running: {created: 1h ago}}, "1-2": {running: {created: 1m ago, labels: {evenkeel.dev/template: "ab"}}}}
 groups: {default: {target: 2, roll: {every: 1h, policy: oldest, on_change: false}}}

@@ -1,4 +1,4 @@
-scenario: with engine none running executors of another template are rolled at once, pending ones are not
+scenario: with engine none, running executors with an outdated template are rolled at once, and pending executors are not
 about: ROLL, LIVE-1; on_change, running ones there
 config: {engine: none, healthy_after: 10s, start_timeout: never}
 adopt: {"1-1": {pending: {labels: {evenkeel.dev/template: "ab"}}}, "1-2": {running: {labels: {evenkeel.dev/template: "ab"}}}, "1-3": running}

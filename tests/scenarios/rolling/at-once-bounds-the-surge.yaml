@@ -1,4 +1,4 @@
-scenario: with at_once 2 two executors are replaced in a turn, and no third
+scenario: with at_once 2, exactly two executors are replaced per interval
 about: ROLL; at_once
 groups: {default: {target: 4, roll: {every: 1h, at_once: 2, policy: lowest_id}}}
 steps:

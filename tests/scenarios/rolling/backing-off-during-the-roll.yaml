@@ -1,4 +1,4 @@
-scenario: two failed replacements put the group in backoff, and the probe that starts well is the replacement
+scenario: two failed replacements put the group in backoff, and the probe that starts successfully is the replacement
 about: ROLL, FAIL-2
 config: {backoff_after: 2, backoff_window: 10m, backoff_first: 30s, backoff_max: 5m, max_failures: 100}
 groups: {default: {target: 2, roll: {every: 1h, policy: lowest_id}}}

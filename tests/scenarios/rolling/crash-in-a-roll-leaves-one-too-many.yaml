@@ -1,4 +1,4 @@
-scenario: a controller that dies in the middle of a roll leaves a surplus, which the next one uses as the replacement at its next turn
+scenario: a crash during a rollout leaves a surplus executor, which the next controller uses as the replacement at its next interval
 about: ROLL, LIVE-2
 groups: {default: {target: 2, roll: {every: 1h, policy: lowest_id}}}
 steps:

@@ -1,4 +1,4 @@
-scenario: an old one that never says drained is deleted after exactly drain_timeout, and still ends rolled
+scenario: an old executor that is never reported drained is deleted after exactly drain_timeout, still with cause rolled
 about: ROLL, SHRINK-2, END-1
 config: {drain_timeout: 5m}
 groups: {default: {target: 1, roll: {every: 1h}}}

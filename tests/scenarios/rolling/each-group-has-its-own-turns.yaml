@@ -1,4 +1,4 @@
-scenario: each group rolls by its own clock, and one without every never
+scenario: each group rolls on its own schedule, and a group without roll.every never rolls
 about: ROLL; per group
 groups:
   a: {target: 1, roll: {every: 1h}}

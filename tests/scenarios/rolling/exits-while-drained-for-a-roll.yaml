@@ -1,4 +1,4 @@
-scenario: an old one that exits 0 during its drain was rolled, one that exits 3 has failed, and one that another deletes was deleted
+scenario: during its drain, an old executor is rolled if it exits with 0, a failure if it exits with 3, and deleted_by_other if another client deletes it
 about: ROLL, END-1, END-2, FAIL-2; causes of an end in the middle of a drain
 config: {max_failures: 100, backoff_after: 100}
 groups: {default: {target: 3, roll: {every: 1h, at_once: 3, policy: lowest_id}}}

@@ -1,4 +1,4 @@
-scenario: one far below the mean is no outlier, the highest goes, and one without the metric stays
+scenario: an executor far below the mean is not an outlier, so the highest is replaced, and an executor without the metric stays
 about: ROLL; the policy outlier looks above the mean only
 groups: {default: {target: 7, roll: {every: 1h, policy: {outlier: duration}}}}
 steps:

@@ -1,4 +1,4 @@
-scenario: a group removed during its roll lets go of all, the new one at once and the old ones by a drain, none as rolled
+scenario: removing a group during its rollout deletes the replacement at once and drains the old executors, none with cause rolled
 about: ROLL, SHRINK-4
 groups: {default: {target: 2, roll: {every: 1h, policy: lowest_id}}}
 steps:

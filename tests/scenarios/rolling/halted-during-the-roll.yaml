@@ -1,4 +1,4 @@
-scenario: a replacement whose failure halts the fleet is not made again before resume, and the old one stays
+scenario: a replacement whose failure halts the fleet is not recreated before resume, and the old executor stays
 about: ROLL, FAIL-1
 config: {max_failures: 0, backoff_after: 100}
 groups: {default: {target: 2, roll: {every: 1h, policy: lowest_id}}}

@@ -1,4 +1,4 @@
-scenario: a full group that is still in backoff rolls with a probe, and what runs goes only when that has started well
+scenario: a full group that is still in backoff rolls with a probe, and the old executor is removed only when the probe has started successfully
 about: ROLL, FAIL-2; a full group would have no other probe, and be in backoff for ever
 config: {max_failures: 100, backoff_after: 2, backoff_first: 2h, backoff_max: 2h}
 groups: {default: {target: 2, roll: {every: 1h, policy: lowest_id}}}

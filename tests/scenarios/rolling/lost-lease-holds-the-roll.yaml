@@ -1,4 +1,4 @@
-scenario: without the lease the old one is not asked to go, and once it is won again and all is listed it is
+scenario: the old executor is not drained while the lease is lost, but after it is reacquired and the pods are listed
 about: ROLL, LIVE-1
 groups: {default: {target: 2, roll: {every: 1h, policy: lowest_id}}}
 steps:

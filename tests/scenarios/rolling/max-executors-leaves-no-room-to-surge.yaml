@@ -1,4 +1,4 @@
-scenario: where max_executors leaves no room for the new one the old one is not let go
+scenario: the old executor is kept if max_executors leaves no capacity for its replacement
 about: ROLL, GROW-2; surge first
 config: {max_executors: 2}
 groups: {default: {target: 2, roll: {every: 1h, policy: lowest_id}}}

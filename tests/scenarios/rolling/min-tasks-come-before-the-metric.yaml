@@ -1,4 +1,4 @@
-scenario: the highest is looked for only among those with min_tasks
+scenario: the highest metric is chosen only among executors with at least min_tasks
 about: ROLL; the policy highest with min_tasks
 groups: {default: {target: 3, roll: {every: 1h, policy: {highest: failed_tasks}, min_tasks: 5}}}
 steps:

@@ -1,4 +1,4 @@
-scenario: who has done min_tasks exactly may be replaced, who has done one less or told nothing may not
+scenario: an executor with exactly min_tasks may be replaced, but not an executor with one task fewer or no report
 about: ROLL; min_tasks by the metric tasks, whatever the policy would like better
 groups: {default: {target: 3, roll: {every: 1h, at_once: 3, policy: lowest_id, min_tasks: 10}}}
 steps:

@@ -1,4 +1,4 @@
-scenario: with engine none neither the surge nor an old one is taken for an excess while the new one becomes healthy
+scenario: with engine none, neither the replacement nor an old executor is deleted as excess while the replacement becomes healthy
 about: ROLL, SHRINK-2, SHRINK-1
 config: {engine: none, healthy_after: 2m, pending_protection: 60s}
 groups: {default: {target: 1, roll: {every: 1h}}}

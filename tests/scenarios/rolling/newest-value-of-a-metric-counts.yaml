@@ -1,4 +1,4 @@
-scenario: the metric as it stands at the turn decides, not what it once was
+scenario: the value of the metric at the time of the rollout decides, not an earlier value
 about: ROLL; the policy highest
 groups: {default: {target: 2, roll: {every: 1h, policy: {highest: disk_used}}}}
 steps:

@@ -1,4 +1,4 @@
-scenario: a halted fleet begins no roll, and what runs goes on
+scenario: a halted fleet starts no rollout, and its running executors continue
 about: ROLL, FAIL-1
 config: {max_failures: 0, backoff_after: 100}
 groups: {default: {target: 3, roll: {every: 1h, policy: lowest_id}}}

@@ -1,4 +1,4 @@
-scenario: a halted fleet whose target was lowered to what runs does not roll, and does when it is resumed
+scenario: a halted fleet whose target was lowered to its running executors does not roll until it is resumed
 about: ROLL, FAIL-1; a replacement could not be made
 config: {max_failures: 0, backoff_after: 100}
 groups: {default: {target: 3, roll: {every: 1h, policy: lowest_id}}}

@@ -1,4 +1,4 @@
-scenario: when the old one dies by itself before the new one has started, the new one takes its place and no other is made
+scenario: if the old executor dies before its replacement has started, the replacement takes over and no other is created
 about: ROLL, END-1, GROW-2
 config: {max_failures: 100}
 groups: {default: {target: 2, roll: {every: 1h, policy: lowest_id}}}

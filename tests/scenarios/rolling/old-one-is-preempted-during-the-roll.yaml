@@ -1,4 +1,4 @@
-scenario: an old one that is preempted during its roll ends preempted, and the roll is over with that
+scenario: an old executor that is preempted during its rollout has cause preempted, which completes the rollout
 about: ROLL, SPOT, GROW-1
 groups: {default: {target: 2, roll: {every: 1h, policy: lowest_id}}}
 steps:

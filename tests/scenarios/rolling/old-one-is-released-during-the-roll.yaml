@@ -1,4 +1,4 @@
-scenario: an old one that the engine releases during its roll ends released, and the new one has its place
+scenario: an old executor that the engine releases during its rollout has cause released, and the replacement takes over
 about: ROLL, SHRINK-2, END-1
 groups: {default: {target: 2, roll: {every: 1h, policy: lowest_id}}}
 steps:

@@ -1,4 +1,4 @@
-scenario: the oldest is the one whose create was answered first, not the one with the lowest id
+scenario: the oldest executor is the one whose create returned first, not the one with the lowest id
 about: ROLL; oldest is the default policy, an executor's age runs from the answer to its create
 groups: {default: {target: 0, roll: {every: 1h}}}
 steps:

@@ -1,4 +1,4 @@
-scenario: a registered executor that no watch has shown yet is as old as the answer to its create
+scenario: the age of a registered executor whose pod has not been seen counts from its create response
 about: ROLL
 groups: {default: {target: 1, roll: {every: 1h, policy: oldest}}}
 steps:

@@ -1,4 +1,4 @@
-scenario: an adopted executor labelled with the template 1 is of another template than the group's
+scenario: an adopted executor with the template label 1 is outdated
 about: ROLL, LIVE-1
 adopt: {"1-1": {running: {labels: {evenkeel.dev/template: "1"}}}}
 groups: {default: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: an executor that runs without having registered is not replaced, though it has the lowest id and there is room for it
+scenario: a running executor that has not registered is not replaced, even if it has the lowest id and there is capacity
 about: ROLL, GROW-6; at_once is a most, not a must
 config: {register_timeout: never}
 groups: {default: {target: 3, roll: {every: 1h, at_once: 3, policy: lowest_id}}}

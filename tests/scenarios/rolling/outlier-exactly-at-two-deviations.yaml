@@ -1,4 +1,4 @@
-scenario: at exactly two deviations nobody is an outlier, and the highest is replaced instead
+scenario: an executor at exactly two standard deviations is not an outlier, so the highest is replaced instead
 about: ROLL; the policy outlier and its fallback. Four at 0 and one at 5 have mean 1 and deviation 2, so that 5 is at the bound
 groups: {default: {target: 5, roll: {every: 1h, policy: {outlier: duration}}}}
 steps:

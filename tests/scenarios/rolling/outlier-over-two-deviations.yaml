@@ -1,4 +1,4 @@
-scenario: the executor over two population standard deviations above the mean is replaced
+scenario: the executor more than two population standard deviations above the mean is replaced
 about: ROLL; the policy outlier. Five at 0 and one at 6 have mean 1 and deviation 2.24, so that 6 is over the bound of 5.47
 groups: {default: {target: 6, roll: {every: 1h, policy: {outlier: duration}}}}
 steps:

@@ -1,4 +1,4 @@
-scenario: with at_once 2 and one outlier only the outlier is replaced
+scenario: with at_once 2 and one outlier, only the outlier is replaced
 about: ROLL; the policy outlier
 groups: {default: {target: 6, roll: {every: 1h, at_once: 2, policy: {outlier: duration}}}}
 steps:

@@ -1,4 +1,4 @@
-scenario: a replacement that fails is made again, and the old one is not asked to go before one has started well
+scenario: a failed replacement is recreated, and the old executor is not drained until a replacement has started successfully
 about: ROLL, FAIL-2, END-1; its failure is a startup failure like any other
 config: {max_failures: 100, backoff_after: 3}
 groups: {default: {target: 2, roll: {every: 1h, policy: lowest_id}}}

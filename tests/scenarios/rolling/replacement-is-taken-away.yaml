@@ -1,4 +1,4 @@
-scenario: a replacement that the engine kills, or that is preempted, before it has started well is made again
+scenario: a replacement that is killed or preempted before it has started successfully is recreated
 about: ROLL, SHRINK-2, SPOT
 groups: {default: {target: 1, roll: {every: 1h}}}
 steps:

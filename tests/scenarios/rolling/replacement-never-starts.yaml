@@ -1,4 +1,4 @@
-scenario: a replacement that is pending for start_timeout is given up and made again, and the old one stays
+scenario: a replacement that is pending for start_timeout is deleted and recreated, and the old executor stays
 about: ROLL, GROW-6, SHRINK-1; a surge is no excess, however long it is pending
 config: {start_timeout: 10m, pending_protection: 60s, max_failures: 100}
 groups: {default: {target: 2, roll: {every: 1h, policy: lowest_id}}}

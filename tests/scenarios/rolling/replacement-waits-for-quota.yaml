@@ -1,4 +1,4 @@
-scenario: a replacement that the quota refuses holds the group and keeps its id, and the old one stays
+scenario: a replacement that the quota refuses holds the group and keeps its id, and the old executor stays
 about: ROLL, FAIL-3
 config: {quota_retry: 10s, quota_retry_max: 2m}
 groups: {default: {target: 2, roll: {every: 1h, policy: lowest_id}}}

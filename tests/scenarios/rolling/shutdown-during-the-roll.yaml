@@ -1,4 +1,4 @@
-scenario: a fleet shut down with drain during a roll lets go of all and makes nothing more
+scenario: a shutdown with drain during a rollout releases all executors and creates no more
 about: ROLL, LIVE-4
 groups: {default: {target: 2, roll: {every: 1h, policy: lowest_id}}}
 steps:

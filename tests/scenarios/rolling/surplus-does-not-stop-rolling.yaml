@@ -1,4 +1,4 @@
-scenario: a group with a registered executor more than its target still rolls in its turn
+scenario: a group with one registered executor above its target still rolls on schedule
 about: ROLL, SHRINK-2
 groups: {default: {target: 3, roll: {every: 1h, policy: lowest_id}}}
 steps:

@@ -1,4 +1,4 @@
-scenario: a fleet suspended during a roll and resumed fills up to its target, with nothing left of the roll
+scenario: a fleet that is suspended during a rollout and then resumed returns to its target, and the rollout is discarded
 about: ROLL, SHRINK-4
 groups: {default: {target: 2, roll: {every: 1h, policy: lowest_id}}}
 steps:

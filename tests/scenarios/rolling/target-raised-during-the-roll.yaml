@@ -1,4 +1,4 @@
-scenario: a target that is raised during a roll is met beside it
+scenario: a target raised during a rollout is reached in parallel with the rollout
 about: ROLL, GROW-2
 groups: {default: {target: 2, roll: {every: 1h, policy: lowest_id}}}
 steps:

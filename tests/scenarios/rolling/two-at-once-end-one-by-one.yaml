@@ -1,4 +1,4 @@
-scenario: of two that are replaced at once only as many are let go as new ones have started well
+scenario: when two executors are rolled at once, one old executor is removed for each replacement that has started successfully
 about: ROLL; at_once, and a replacement that fails beside one that does not
 config: {max_failures: 100, backoff_after: 100}
 groups: {default: {target: 2, roll: {every: 1h, at_once: 2, policy: lowest_id}}}

@@ -1,4 +1,4 @@
-scenario: a replacement that registers before any watch shows it has started well
+scenario: a replacement that registers before its pod is seen has started successfully
 about: ROLL, FAIL-2, GROW-5
 groups: {default: {target: 1, roll: {every: 1h}}}
 steps:

@@ -1,4 +1,4 @@
-scenario: with engine none running executors are replaced, and the old one goes when the new one has run for healthy_after
+scenario: with engine none, running executors are rolled, and the old executor is removed when its replacement has run for healthy_after
 about: ROLL, FAIL-2, SHRINK-2; a drain is a delete there, and the surge is no excess meanwhile
 config: {engine: none, healthy_after: 10s}
 groups: {default: {target: 2, roll: {every: 1h, policy: lowest_id}}}

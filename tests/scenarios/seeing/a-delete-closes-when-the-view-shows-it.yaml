@@ -1,4 +1,4 @@
-scenario: a delete answered done stays open while only older views come, and closes with the view that shows it
+scenario: a successful delete stays open while only older events arrive, and closes with the event that shows its effect
 about: SEE-5, SEE-2. Neither an older event nor an older listing leads to a second delete.
 config: {max_failures: 0, relist_every: 1h, watch_silence: 1h, stuck_after: 2m}
 groups: {default: {target: 1}}

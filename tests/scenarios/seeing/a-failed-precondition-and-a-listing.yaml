@@ -1,4 +1,4 @@
-scenario: after a failed precondition a listing started before the answer decides nothing, one started after it does
+scenario: after a failed precondition, only a listing started after the response allows a new decision
 about: SEE-5, SHRINK-1. Both show the pod as it was when the delete was asked for.
 config: {pending_protection: 0s, max_failures: 100, backoff_after: 100}
 groups: {default: {target: 2}}

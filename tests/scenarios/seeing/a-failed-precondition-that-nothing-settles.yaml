@@ -1,4 +1,4 @@
-scenario: after a failed precondition no view and no listing comes for stuck_after, so a relist is asked for and that is a finding
+scenario: if neither an event nor a listing follows a failed precondition within stuck_after, that causes a relist and a finding
 about: SEE-5, SHRINK-1. By the listing it runs, and is no victim any more.
 config: {stuck_after: 1m, pending_protection: 0s, relist_every: 1h, watch_silence: 1h, max_failures: 0}
 groups: {default: {target: 1}}

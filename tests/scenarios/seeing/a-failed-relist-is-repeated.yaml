@@ -1,4 +1,4 @@
-scenario: a listing that fails is repeated after 1 s, then 2 s and 4 s, and loses nobody
+scenario: a failed listing is retried after 1 s, 2 s and 4 s, and no executor is lost
 about: SEE-4. Fault 91 and an API server that is down; then the next regular one is relist_every after the one that worked.
 config: {relist_every: 5m, watch_silence: 1h, max_failures: 100}
 groups: {default: {target: 1}}

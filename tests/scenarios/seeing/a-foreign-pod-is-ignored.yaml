@@ -1,4 +1,4 @@
-scenario: a pod that never was ours and leaves the watch without our label is nothing to us
+scenario: a pod that never belonged to the fleet and leaves the watch without the fleet label is ignored
 about: SEE-1 (foreign), SEE-4. No finding, no loss, no delete.
 config: {max_failures: 100}
 groups: {default: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: a ghost whose create was never answered is deleted when stuck_after has passed, at the latest
+scenario: a ghost whose create never got a response is deleted after stuck_after at the latest
 about: SEE-3, SEE-5, END-3. The executor was told missing before its pod appeared.
 config: {missing_tolerance: 20s, stuck_after: 1m, max_failures: 0, backoff_after: 100}
 groups: {default: {target: 0}}

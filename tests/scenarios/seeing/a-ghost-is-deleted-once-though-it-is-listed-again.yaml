@@ -1,4 +1,4 @@
-scenario: a ghost whose delete was answered is not deleted again when listings go on showing it, and is over when they don't
+scenario: a ghost whose delete succeeded is not deleted again while listings still show it, and is forgotten when they no longer do
 about: SEE-3, SEE-5, END-2
 config: {max_failures: 100, backoff_after: 100}
 groups: {default: {target: 1}}

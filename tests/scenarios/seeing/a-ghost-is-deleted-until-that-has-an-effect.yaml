@@ -1,4 +1,4 @@
-scenario: the delete of a ghost that was refused is repeated, one that was answered done is not
+scenario: a refused delete of a ghost is retried, and a successful delete is not
 about: SEE-3, SEE-5, END-2. The finding is told once; waits are 1 s, then 2 s.
 config: {max_failures: 100, backoff_after: 100}
 groups: {default: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: a ghost of which the watch shows only the end is not brought back by an older view
+scenario: an older event does not bring back a ghost of which the watch showed only the end
 about: SEE-2, SEE-3
 config: {max_failures: 100, backoff_after: 100}
 groups: {default: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: a second pod under the name of an executor that ended long ago is a ghost, with no second loss
+scenario: a second pod with the name of an executor that ended long ago is a ghost, and causes no second loss
 about: SEE-3, END-1. Law 7, at most one lost for each executor. A listing shows it.
 config: {max_failures: 100, backoff_after: 100}
 groups: {default: {target: 1}}

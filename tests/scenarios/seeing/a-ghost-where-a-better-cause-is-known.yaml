@@ -1,4 +1,4 @@
-scenario: where another pod shows under the name of one that we killed, or that is disrupted, the end keeps that cause
+scenario: when another pod appears under the name of a killed or disrupted executor, the executor keeps that cause
 about: SEE-3, END-1. Deleted by other is only what is left when nothing better is known.
 config: {max_failures: 0, backoff_after: 100}
 groups: {default: {target: 3}}

@@ -1,4 +1,4 @@
-scenario: a create given up as without effect lands after all, as a ghost that is deleted and refused
+scenario: a create that was assumed to have had no effect produces a pod after all, which is deleted and refused as a ghost
 about: SEE-3, GROW-3, SHRINK-3. Faults 5 and 86; the executor was withdrawn, so nothing is lost.
 config: {max_failures: 100, backoff_after: 100}
 groups: {default: {target: 0}}

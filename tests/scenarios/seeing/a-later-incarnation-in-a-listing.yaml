@@ -1,4 +1,4 @@
-scenario: a pod of a later incarnation in a listing supersedes us as well, and the listing is applied all the same
+scenario: a pod of a later incarnation in a listing supersedes the controller too, and the listing is still applied
 about: SEE-3, SEE-2. What it shows is told, and nothing is done about it.
 config: {max_failures: 100, backoff_after: 100}
 groups: {default: {target: 2}}

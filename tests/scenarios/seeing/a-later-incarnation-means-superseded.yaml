@@ -1,4 +1,4 @@
-scenario: a pod of a later incarnation stops all acting at once, until the lease is ours again as a still later one
+scenario: a pod of a later incarnation stops all actions at once, until the lease is reacquired as an even later incarnation
 about: SEE-3, LIVE-1. It goes on telling; what it could not do is done by the incarnation that comes after.
 config: {max_failures: 100, backoff_after: 100}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: a listing at exactly the revision of the last one is no step back
+scenario: a listing at exactly the revision of the previous listing is not stale
 about: SEE-2. Spark SRC-5 (SPARK-36334 and its follow-up); equal is accepted, and asks for no other listing.
 config: {relist_every: 1h, watch_silence: 1h, max_failures: 100}
 groups: {default: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: a listing whose revision is below the last one's is not applied and is asked for again, with growing waits
+scenario: a listing older than the previous listing is discarded and retried with backoff
 about: SEE-2, SEE-4. Faults 12 and 90, a lagging API server. It is asked for again after 1 s, then after 2 s.
 config: {relist_every: 1h, watch_silence: 1h, max_failures: 100, backoff_after: 100}
 groups: {default: {target: 2}}

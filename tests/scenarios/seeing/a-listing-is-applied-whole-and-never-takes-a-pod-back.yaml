@@ -1,4 +1,4 @@
-scenario: a listing shows one pod as it was before, and another as it is now; each is taken by its revision
+scenario: a listing shows an outdated state of one pod and the current state of another, and each is judged by its revision
 about: SEE-2. A listing that is older than what an event showed leaves that pod as the event showed it.
 config: {max_failures: 100, backoff_after: 100}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: a listing removes what it lacks, but not what was seen or created after it
+scenario: a listing removes the pods that it lacks, except those seen or created after it
 about: SEE-2, GROW-5. Three pods are lacking from one listing; only the one last seen before it is gone.
 config: {max_failures: 100, backoff_after: 100}
 groups: {default: {target: 2}}

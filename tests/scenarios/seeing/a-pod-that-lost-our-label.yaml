@@ -1,4 +1,4 @@
-scenario: an unfinished pod that leaves the watch without a deletion timestamp has strayed, and is deleted by name and UID
+scenario: an unfinished pod that leaves the watch without a deletion timestamp has lost the fleet label, and is deleted by name and UID
 about: SEE-4, END-1, END-4. Fault 64; it ends as deleted by other, which is no failure, and is deleted once.
 config: {max_failures: 0, backoff_after: 100}
 groups: {default: {target: 2}}

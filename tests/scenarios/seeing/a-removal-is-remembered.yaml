@@ -1,4 +1,4 @@
-scenario: what was seen going does not come back by an older event or an older listing
+scenario: an older event or listing does not bring back a pod that was seen deleted
 about: SEE-2, END-1. A removal is remembered until a listing at least as new; after that the listing itself is the memory.
 config: {max_failures: 100, backoff_after: 100}
 groups: {default: {target: 2}}

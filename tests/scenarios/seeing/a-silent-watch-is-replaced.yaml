@@ -1,4 +1,4 @@
-scenario: a watch that says nothing for exactly watch_silence is replaced and a relist made, one that spoke in time is not
+scenario: a watch that is silent for exactly watch_silence is replaced after a relist, and a watch that delivered in time is not
 about: SEE-4. Fault 77, a half-dead connection. An event just before the limit sets the clock anew.
 config: {watch_silence: 90s, relist_every: 1h, max_failures: 100, backoff_after: 100}
 groups: {default: {target: 1}}

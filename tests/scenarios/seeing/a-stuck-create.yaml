@@ -1,4 +1,4 @@
-scenario: a create that is not answered for stuck_after is a finding with a relist, and the same create is tried again
+scenario: a create without a response for stuck_after causes a finding and a relist, and the same create is retried
 about: SEE-5, GROW-3. The id stays; nothing is doubled.
 config: {stuck_after: 1m, relist_every: 1h, watch_silence: 1h, max_failures: 100}
 groups: {default: {target: 0}}

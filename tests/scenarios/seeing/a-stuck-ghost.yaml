@@ -1,4 +1,4 @@
-scenario: an unanswered delete of a ghost is waited for no longer than stuck_after either
+scenario: an unanswered delete of a ghost is also awaited for at most stuck_after
 about: SEE-3, SEE-5. Nothing waits on an open write for longer; a relist is asked for.
 config: {stuck_after: 5m, relist_every: 1h, watch_silence: 1h, max_failures: 100}
 groups: {default: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: a victim whose delete met a change is let live, and nothing is begun on it before the view is newer
+scenario: a scale-down victim whose delete failed its precondition survives, and gets no write until a newer state is seen
 about: SEE-5, SHRINK-1. The old view again is not newer; the pod still pending at a newer revision is a victim again.
 config: {pending_protection: 0s, max_failures: 100, backoff_after: 100}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: a create answered done is closed, so its pod may be deleted before anybody has seen it
+scenario: a successful create is closed, so its pod may be deleted before it has been seen
 about: SEE-5, END-1. The answer carries the object; the delete goes by its UID, and the end is ours.
 config: {max_failures: 0, backoff_after: 100}
 groups: {default: {target: 0}}

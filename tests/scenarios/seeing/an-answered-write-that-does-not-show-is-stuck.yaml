@@ -1,4 +1,4 @@
-scenario: a delete answered done that the view does not show within stuck_after is a finding with a relist, and is not repeated
+scenario: a successful delete that is not observed within stuck_after causes a finding and a relist, and is not repeated
 about: SEE-5, END-2. The listing that then lacks the pod settles it.
 config: {stuck_after: 2m, relist_every: 1h, watch_silence: 1h, max_failures: 0}
 groups: {default: {target: 1}}

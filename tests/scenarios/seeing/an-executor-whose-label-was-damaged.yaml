@@ -1,4 +1,4 @@
-scenario: an executor whose pod lost its group label stays as it was, by the watch and by a listing that shows the pod
+scenario: an executor whose pod lost its group label keeps its state, whether the watch or a listing shows the pod
 about: SEE-1, SEE-2. A finding, and nothing is touched or doubled.
 config: {max_failures: 100, backoff_after: 100}
 groups: {default: {target: 1}}

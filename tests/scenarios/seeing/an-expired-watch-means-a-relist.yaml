@@ -1,4 +1,4 @@
-scenario: a watch that ends with 410 means a relist, and the watch goes on from there
+scenario: a watch that ends with 410 causes a relist, and watching continues from that listing
 about: SEE-4. Faults 11, 45 and 67; what happened meanwhile is found by the listing.
 config: {relist_every: 1h, watch_silence: 1h, max_failures: 100, backoff_after: 100}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: a pod that had the name before ours was made is older than ours, and changes nothing
+scenario: a pod that had the name before the executor's pod was created is older, and changes nothing
 about: SEE-2, SEE-3. The late event is from before the create's answer.
 config: {max_failures: 100, backoff_after: 100}
 groups: {default: {target: 0}}

@@ -1,4 +1,4 @@
-scenario: a delete that is not answered for exactly stuck_after is a finding and a relist is asked for, after which it is tried anew
+scenario: a delete without a response for exactly stuck_after causes a finding and a relist, and is then retried
 about: SEE-5. Not a millisecond before; the listing shows the pod as it was, so the delete is due again.
 config: {stuck_after: 5m, relist_every: 1h, watch_silence: 1h, max_failures: 100}
 groups: {default: {target: 1}}

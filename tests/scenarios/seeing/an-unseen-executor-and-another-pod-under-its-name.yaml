@@ -1,4 +1,4 @@
-scenario: the pod of a create's answer is the executor, and another one that shows under its name is a ghost
+scenario: the pod in the create response is the executor, and another pod that appears under its name is a ghost
 about: SEE-3. Ours was created and never seen; the first sight under the name has another UID than the answer said.
 config: {max_failures: 100, backoff_after: 100}
 groups: {default: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: a pod under our executor's name with another UID means that ours is gone, and is itself deleted and never counted
+scenario: a pod with an executor's name and another UID means that the executor is gone, and is itself deleted and never counted
 about: SEE-3, SHRINK-3, END-1. Faults 57 and 85 (deleted and made anew, merged into one event).
 config: {max_failures: 100, backoff_after: 100}
 groups: {default: {target: 1}}

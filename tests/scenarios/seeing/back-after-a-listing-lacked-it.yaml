@@ -1,4 +1,4 @@
-scenario: a pod that one listing lacked and that shows again is a ghost, for its executor has ended
+scenario: a pod that reappears after it was missing from a listing is a ghost, because its executor has ended
 about: SEE-2, SEE-3, SHRINK-3. Fault 78, a truncated listing; once by the watch, once by the next listing, and one that nobody had seen before.
 config: {max_failures: 100, backoff_after: 100}
 groups: {default: {target: 3}}

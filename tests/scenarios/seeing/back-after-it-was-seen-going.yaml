@@ -1,4 +1,4 @@
-scenario: a pod that was seen going and shows again at a newer revision is a ghost
+scenario: a pod that was seen deleted and reappears at a newer revision is a ghost
 about: SEE-2, SEE-3, SHRINK-3. Its executor has ended; it is told lost no second time.
 config: {max_failures: 100, backoff_after: 100}
 groups: {default: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: pending, running and unknown pods count, terminating and finished ones do not
+scenario: pending, running and unknown pods count toward the target, and terminating and finished pods do not
 about: SEE-1, GROW-1. One pod of each class.
 config: {max_failures: 100, backoff_after: 100, start_timeout: never, main_container: worker}
 groups: {default: {target: 6}}

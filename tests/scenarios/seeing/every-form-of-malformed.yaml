@@ -1,4 +1,4 @@
-scenario: a pod with our labels and nonsense in them is a finding, is never counted and never touched
+scenario: a pod with invalid values in the fleet's labels is a finding, and is never counted or touched
 about: SEE-1 (malformed). No id, no parsable id, no group, and a name that is not the one the id gives. Weakness W-32.
 config: {max_failures: 100}
 groups: {default: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: after the lease was lost and won, a copy of a create of before is still known as a ghost
+scenario: after the lease was lost and reacquired, a late copy of an earlier create is still recognized as a ghost
 about: SEE-3, LIVE-1. An id that this controller issued in whatever incarnation, and that has ended, is not adopted.
 config: {max_failures: 100, backoff_after: 100}
 groups: {default: {target: 1}}

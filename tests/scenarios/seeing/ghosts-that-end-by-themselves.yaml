@@ -1,4 +1,4 @@
-scenario: a ghost that is terminating already is not deleted, and one that has finished is deleted also where finished pods are kept
+scenario: a ghost that is already terminating is not deleted, and a finished ghost is deleted even with keep_finished
 about: SEE-3, END-2. Ghosts are no executors; keep_finished is not for them.
 config: {keep_finished: true, max_failures: 100, backoff_after: 100}
 groups: {default: {target: 2}}

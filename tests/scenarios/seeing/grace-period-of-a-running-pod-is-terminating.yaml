@@ -1,4 +1,4 @@
-scenario: a deletion timestamp on a pod whose container runs means terminating, on one whose container ended it means finished
+scenario: a pod with a deletion timestamp is terminating if its container runs, and finished if its container has exited
 about: SEE-1, END-1, END-2. Fault 47 and SNAP-5; the second is lost at that view, and neither is deleted by us.
 config: {max_failures: 100, backoff_after: 100}
 groups: {default: {target: 2}}

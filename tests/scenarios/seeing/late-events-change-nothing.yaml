@@ -1,4 +1,4 @@
-scenario: an event older than what is known of its pod changes nothing, whatever it says
+scenario: an event older than the known state of its pod changes nothing, whatever its content
 about: SEE-2. Order is by revision, never by arrival; fault 12 and law 4.
 config: {max_failures: 100, backoff_after: 100}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: an ended main container makes a pod finished in phase Running, and in no other that is not final
+scenario: an exited main container makes a pod finished in phase Running, but in no other non-final phase
 about: SEE-1, GROW-1. A pod in phase Pending or Unknown is pending or unknown, whatever its containers say.
 config: {max_failures: 100, backoff_after: 100, start_timeout: never}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: while a delete is not answered no other write on that executor begins, whatever comes in between
+scenario: while a delete is in flight, no other write for that executor starts, whatever happens in the meantime
 about: SEE-5, END-1, END-2. The pod ends by itself meanwhile; only when the delete turns out without effect is it deleted anew.
 config: {max_failures: 100, backoff_after: 100}
 groups: {default: {target: 1}}

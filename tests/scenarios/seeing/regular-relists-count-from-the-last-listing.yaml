@@ -1,4 +1,4 @@
-scenario: the regular relist is made relist_every after the last listing, whatever that one was made for
+scenario: the periodic relist comes relist_every after the last listing, whatever triggered that listing
 about: SEE-4. A listing in between puts it off; the load of a quiet fleet is one listing each time.
 config: {relist_every: 5m, watch_silence: 1h, max_failures: 100}
 groups: {default: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: with check_all_containers a sidecar that ended other than well makes the pod failed
+scenario: with check_all_containers, a sidecar that exited unsuccessfully makes the pod failed
 about: SEE-1, END-2. Spark SNAP-7 and SNAP-11 (SPARK-30821). A sidecar that ended with 0 changes nothing.
 config: {check_all_containers: true, max_failures: 100, backoff_after: 100}
 groups: {default: {target: 3}}

@@ -1,4 +1,4 @@
-scenario: with check_all_containers a pod in its grace period is terminating while its main container runs, whatever the sidecars did
+scenario: with check_all_containers, a pod in its grace period is terminating while its main container runs, regardless of its sidecars
 about: SEE-1, END-1. Sidecars get SIGTERM too, and often end first.
 config: {max_failures: 100, backoff_after: 100, check_all_containers: true}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: a watch that ends again and again is resumed after waits that double up to one minute
+scenario: a watch that ends repeatedly is resumed after delays that double up to one minute
 about: SEE-4. Fault 81; 1 s, 2 s, 4 s, 8 s, 16 s, 32 s, then a minute each. No listing comes of it.
 config: {relist_every: 1h, watch_silence: 1h, max_failures: 100}
 groups: {default: {target: 1}}

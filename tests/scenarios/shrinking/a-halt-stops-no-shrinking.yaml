@@ -1,4 +1,4 @@
-scenario: a halted fleet shrinks, drains and withdraws as ever
+scenario: a halted fleet scales down, drains and withdraws creates as usual
 about: SHRINK-1, SHRINK-2, FAIL-1; a halt stops creates only
 config: {max_failures: 0, backoff_after: 100, pending_protection: 60s, start_timeout: never, drain_timeout: 5m}
 groups: {default: {target: 3}}

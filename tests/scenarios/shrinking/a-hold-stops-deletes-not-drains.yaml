@@ -1,4 +1,4 @@
-scenario: while throttling holds all effects a victim waits, a refused request is withdrawn and a drain is asked for
+scenario: while throttling pauses all writes, a victim's delete waits, but a refused create is withdrawn and a drain is requested
 about: SHRINK-1, SHRINK-2, GROW-4; the delete goes out when the hold is over
 config: {pending_protection: 0s, start_timeout: never, drain_timeout: 5m}
 groups: {a: {target: 3}, b: {target: 0}}

@@ -1,4 +1,4 @@
-scenario: an adopted pod is a victim when it is sixty seconds old by the cluster's clock, not when it was adopted that long ago
+scenario: an adopted pod can be a victim when it is sixty seconds old by the cluster's clock, not sixty seconds after its adoption
 about: SHRINK-1, LIVE-1; one is just old enough, one a millisecond too young, one ten seconds old
 config: {pending_protection: 60s, start_timeout: 10m}
 groups: {default: {target: 0}}

@@ -1,4 +1,4 @@
-scenario: an executor that was busy in between has been idle only since then, and a second word of being idle changes nothing
+scenario: an executor's idle time restarts after it was busy, and a repeated idle report changes nothing
 about: SHRINK-2; 1 says idle twice, 2 was busy in between
 config: {drain_timeout: 5m}
 groups: {default: {target: 2, shrink: idle, idle_timeout: 60s}}

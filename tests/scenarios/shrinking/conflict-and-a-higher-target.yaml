@@ -1,4 +1,4 @@
-scenario: a victim let live by a Conflict counts again, so nothing is made in its place
+scenario: a victim that survives through a Conflict counts again, so no replacement is created
 about: SHRINK-1, GROW-1; the target rose again while the delete was under way
 config: {pending_protection: 60s, start_timeout: never}
 groups: {default: {target: 1}}

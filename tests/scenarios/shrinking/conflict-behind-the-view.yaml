@@ -1,4 +1,4 @@
-scenario: a Conflict that the view already explains is followed by the next decision at once
+scenario: a Conflict that the known state already explains is followed by the next decision at once
 about: SHRINK-1, SEE-5; the pod came onto a node while its delete was under way, and is still pending
 config: {pending_protection: 60s, start_timeout: never}
 groups: {default: {target: 1}}

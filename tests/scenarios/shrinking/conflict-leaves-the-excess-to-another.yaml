@@ -1,4 +1,4 @@
-scenario: a victim let live by a Conflict leaves the excess to the next in order, and is spared itself
+scenario: a victim that survives through a Conflict is spared, and the next executor in order is deleted instead
 about: SHRINK-1, SEE-5; decided anew, while nothing may be begun on the first
 config: {pending_protection: 60s, start_timeout: never, register_timeout: never}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: a victim whose delete is repeated and meets a Conflict was shrunk, since its first try may have changed it
+scenario: a victim whose retried delete gets a Conflict has cause shrunk, since the first attempt may have changed the pod
 about: SHRINK-1, END-1
 config: {pending_protection: 0s}
 groups: {default: {target: 1}}

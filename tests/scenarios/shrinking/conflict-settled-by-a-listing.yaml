@@ -1,4 +1,4 @@
-scenario: after a Conflict a listing that shows the pod running lets it live
+scenario: after a Conflict, a victim survives if a listing shows it running
 about: SHRINK-1, SEE-5; no event ever told, and the registration after it is kept
 config: {pending_protection: 60s, start_timeout: never, register_timeout: never}
 groups: {default: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: after a Conflict nothing is done until the pod is seen anew, and then it is decided anew
+scenario: after a Conflict, nothing is done until a newer state of the pod is seen, and then the decision is made again
 about: SHRINK-1, SEE-5; the pod has changed but is still pending, so it goes at its second try
 config: {pending_protection: 60s, start_timeout: never}
 groups: {default: {target: 1}}

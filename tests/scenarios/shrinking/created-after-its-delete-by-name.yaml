@@ -1,4 +1,4 @@
-scenario: where a delete by name finds nothing, and the pod was seen meanwhile, its create landed after it, and it is deleted by its UID
+scenario: if a delete by name finds nothing but the pod was seen in the meantime, the create took effect later, and the pod is deleted by UID
 about: GROW-3, SHRINK-2
 config: {start_timeout: never}
 groups: {default: {target: 0}}

@@ -1,4 +1,4 @@
-scenario: in a group that waits for terminations a released executor is replaced only when it is gone
+scenario: with replace after_termination, a released executor is replaced only when it is gone
 about: SHRINK-2, GROW-1
 config: {drain_timeout: 5m}
 groups: {default: {target: 1, replace: after_termination}}

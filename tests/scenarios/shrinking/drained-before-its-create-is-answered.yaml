@@ -1,4 +1,4 @@
-scenario: an executor that registered, was released and has drained is deleted as soon as its create is answered
+scenario: an executor that registered, was released and has drained is deleted as soon as its create returns
 about: SHRINK-2, SHRINK-3, SEE-5; one with an unclear create is deleted at once, for its registration has settled that
 config: {drain_timeout: 5m}
 groups: {default: {target: 0}}

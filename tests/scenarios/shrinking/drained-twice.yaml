@@ -1,4 +1,4 @@
-scenario: a second word of being drained deletes nothing a second time
+scenario: a second drained report causes no second delete
 about: SHRINK-2, SEE-5
 config: {drain_timeout: 5m}
 groups: {default: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: an executor that the engine calls drained though nobody asked for that lives on
+scenario: an executor that the engine reports drained without a drain request keeps running
 about: SHRINK-2; only a drain that was asked for ends in a delete
 config: {register_timeout: never}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: a draining executor counts no more, so a target that stays is made up at once, and one that falls takes no other
+scenario: a draining executor no longer counts, so it is replaced at once if the target stays, and no other is removed if the target falls
 about: SHRINK-2, GROW-1; a release changes no target
 config: {drain_timeout: 5m, pending_protection: 0s, start_timeout: never}
 groups: {default: {target: 2}}

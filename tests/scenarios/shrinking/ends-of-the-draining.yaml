@@ -1,4 +1,4 @@
-scenario: what ends while it drains ends by what is seen
+scenario: an executor that ends while draining gets the observed cause
 about: SHRINK-2, END-1; 1 exits 0, 2 fails, 3 is deleted by somebody else, 4 is killed by the engine
 config: {drain_timeout: 5m, max_failures: 10}
 groups: {default: {target: 4}}

@@ -1,4 +1,4 @@
-scenario: an executor called failed while its shrinking was under way is a failure, where the shrinking met a Conflict
+scenario: an executor reported failed during its scale-down delete is a failure if that delete gets a Conflict
 about: SHRINK-2, SHRINK-1, FAIL-1
 config: {pending_protection: 60s, start_timeout: never, register_timeout: never, max_failures: 0, backoff_after: 100}
 groups: {default: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: an executor that the engine calls failed while it drains is deleted at once and told unhealthy
+scenario: an executor that the engine reports failed while it drains is deleted at once, with cause unhealthy
 about: SHRINK-2, END-1; the later word of the engine is the harsher one
 config: {max_failures: 0, drain_timeout: 5m, backoff_after: 100}
 groups: {default: {target: 1}}

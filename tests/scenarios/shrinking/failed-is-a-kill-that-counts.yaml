@@ -1,4 +1,4 @@
-scenario: an executor that the engine calls failed is killed, told unhealthy with its reason, and counted when it ends
+scenario: an executor that the engine reports failed is killed, reported unhealthy with the given reason, and counted when it ends
 about: SHRINK-2, FAIL-1; with no failure allowed the first one halts the fleet, and not before it ended
 config: {max_failures: 0, backoff_after: 100}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: a listing that lacks exactly half of ten counting executors is kept aside, and a second is asked for at once and believed
+scenario: a listing that lacks exactly half of ten counting executors is set aside, and a second listing is requested at once and applied
 about: SHRINK-5; nothing of the first is applied, not even what it shows
 config: {relist_every: 1h, watch_silence: 2h, max_failures: 100, backoff_after: 100}
 groups: {default: {target: 10}}

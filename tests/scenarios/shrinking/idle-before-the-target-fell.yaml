@@ -1,4 +1,4 @@
-scenario: the time that an executor was idle before it was in excess counts too
+scenario: the time that an executor was idle before it became excess counts too
 about: SHRINK-2; nothing is done to an idle executor as long as it is wanted
 config: {drain_timeout: 5m}
 groups: {default: {target: 2, shrink: idle, idle_timeout: 60s}}

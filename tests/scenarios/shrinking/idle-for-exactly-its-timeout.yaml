@@ -1,4 +1,4 @@
-scenario: an idle executor in excess is drained when it has been idle for exactly idle_timeout
+scenario: an idle excess executor is drained when it has been idle for exactly idle_timeout
 about: SHRINK-2; then deleted as by a release, with cause shrunk
 config: {drain_timeout: 2m}
 groups: {default: {target: 2, shrink: idle, idle_timeout: 60s}}

@@ -1,4 +1,4 @@
-scenario: a kill that comes while a victim's delete is under way is what ends it, where that delete met a Conflict
+scenario: a kill during a victim's delete becomes the cause if that delete gets a Conflict
 about: SHRINK-2, SHRINK-1, END-1; the shrinking had no effect, the kill had
 config: {pending_protection: 60s, start_timeout: never, register_timeout: never}
 groups: {default: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: a kill in the midst of a drain deletes now, and its cause is the one that is told
+scenario: a kill during a drain deletes at once, and the reported cause is killed
 about: SHRINK-2, END-1; a late word that it has drained changes nothing
 config: {drain_timeout: 5m, max_failures: 0}
 groups: {default: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: a kill deletes at once whatever state the executor is in, and asks for no drain
+scenario: a kill deletes the executor at once in any state, without a drain
 about: SHRINK-2, END-4; running, registered, pending, created, unknown, and none of them is a failure
 config: {max_failures: 0, start_timeout: never, register_timeout: never}
 groups: {default: {target: 5}}

@@ -1,4 +1,4 @@
-scenario: a kill of an executor that has registered but was not seen yet holds when it shows
+scenario: a kill of a registered executor whose pod has not been seen takes effect when the pod appears
 about: SHRINK-2, LIVE-1, SHRINK-3
 config: {start_timeout: never}
 groups: {default: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: a killed request is deleted once its create is answered, by name if the answer is unclear, and withdrawn if it was refused
+scenario: a killed executor is deleted once its create returns, deleted by name if the create is unclear, and withdrawn if it was refused
 about: SHRINK-2, GROW-3, END-4; 4 registers while condemned and is refused
 config: {start_timeout: never}
 groups: {default: {target: 0}}

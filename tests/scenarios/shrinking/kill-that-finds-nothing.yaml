@@ -1,4 +1,4 @@
-scenario: a kill that is answered NotFound, or Conflict on its UID, means that the pod is gone
+scenario: a kill that gets NotFound, or a Conflict on its UID, means that the pod is gone
 about: SHRINK-2, END-2; a kill has no revision as precondition
 config: {start_timeout: never}
 groups: {default: {target: 2}}

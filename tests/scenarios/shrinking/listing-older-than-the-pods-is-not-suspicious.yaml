@@ -1,4 +1,4 @@
-scenario: a listing from before the pods were seen lacks none of them
+scenario: a listing from before the pods were seen does not count them as missing
 about: SHRINK-5, SEE-2; what the view has at a newer revision is not missing
 config: {max_failures: 100, backoff_after: 100}
 groups: {default: {target: 10}}

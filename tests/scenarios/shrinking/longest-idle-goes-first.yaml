@@ -1,4 +1,4 @@
-scenario: of idle executors as many as are in excess are drained, longest idle first
+scenario: only as many idle executors as are excess are drained, longest idle first
 about: SHRINK-2; 2 was idle first, though 3 has the highest id and 1 the lowest
 config: {drain_timeout: 5m}
 groups: {default: {target: 4, shrink: idle, idle_timeout: 60s}}

@@ -1,4 +1,4 @@
-scenario: idle shrinking takes of max_deletes when a drain is decided
+scenario: an idle scale-down counts toward max_deletes when the drain is decided
 about: SHRINK-5, SHRINK-2; two are idle and in excess, one may go in each window
 config: {max_deletes: {size: 1, every: 2m}, drain_timeout: 30s}
 groups: {default: {target: 2, shrink: idle, idle_timeout: 60s}}

@@ -1,4 +1,4 @@
-scenario: with no engine a lowered target is bounded by max_deletes, pending and running together
+scenario: without an engine, max_deletes limits a scale-down across pending and running executors together
 about: SHRINK-5, SHRINK-2
 config: {engine: none, max_deletes: {size: 2, every: 60s}, pending_protection: 0s, start_timeout: never}
 groups: {default: {target: 4}}

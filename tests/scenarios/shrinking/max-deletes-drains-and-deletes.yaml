@@ -1,4 +1,4 @@
-scenario: a drain of one group takes the window's only deletion from the pending pod of another
+scenario: a drain in one group uses the window's only deletion, so the pending pod of another group must wait
 about: SHRINK-5, SHRINK-1, SHRINK-2; a second registration makes nobody less idle
 config: {drain_timeout: 5m, pending_protection: 60s, start_timeout: never, max_deletes: {size: 1, every: 1m}}
 groups: {a: {target: 1, shrink: idle, idle_timeout: 1s}, b: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: no more deletions are decided in any window than max_deletes allows
+scenario: no window contains more deletion decisions than max_deletes allows
 about: SHRINK-5, SHRINK-1; the window slides, a deletion is forgotten when it is exactly as old as the window is long
 config: {max_deletes: {size: 2, every: 60s}, pending_protection: 0s, start_timeout: never}
 groups: {default: {target: 5}}

@@ -1,4 +1,4 @@
-scenario: max_deletes bounds the fleet, group by group in order of name
+scenario: max_deletes applies to the whole fleet, and the groups use it in name order
 about: SHRINK-5; b has to wait for what a has taken
 config: {max_deletes: {size: 3, every: 60s}, pending_protection: 0s, start_timeout: never}
 groups: {a: {target: 2}, b: {target: 2}}

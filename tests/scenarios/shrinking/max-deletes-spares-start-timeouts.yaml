@@ -1,4 +1,4 @@
-scenario: deletes of what never started and of what has finished are not bounded by max_deletes
+scenario: max_deletes does not limit the deletes of pods that never started or have finished
 about: SHRINK-5, GROW-6, END-2; only an excess is
 config: {max_deletes: {size: 1, every: 1h}, start_timeout: 5m, max_failures: 10, backoff_after: 100}
 groups: {default: {target: 3}}

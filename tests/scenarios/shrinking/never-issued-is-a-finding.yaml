@@ -1,4 +1,4 @@
-scenario: a registration under an id that was never given out is refused and is a finding
+scenario: a registration with an id that was never issued is refused and is a finding
 about: SHRINK-3; of this incarnation, and of one that is yet to come
 config: {max_failures: 10}
 groups: {default: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: with no engine the youngest of adopted running pods goes first by the cluster's clock, not by id
+scenario: without an engine, the youngest adopted running pod is removed first, by the cluster's clock and not by id
 about: SHRINK-2, LIVE-1; 1-2 and 1-3 are of one age, 1-1 is the youngest
 config: {engine: none, healthy_after: 1s}
 groups: {default: {target: 3}}

@@ -1,4 +1,4 @@
-scenario: with no engine the delete of a running victim has its UID as only precondition, so a Conflict means that it is gone
+scenario: without an engine, the delete of a running victim has only a UID precondition, so a Conflict means that the pod is gone
 about: SHRINK-2, END-2; unlike a pending victim it is not let live
 config: {engine: none, start_timeout: never}
 groups: {default: {target: 1}}

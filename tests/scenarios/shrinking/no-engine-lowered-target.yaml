@@ -1,4 +1,4 @@
-scenario: with no engine a lowered target takes old pending pods first, then running ones, youngest first, then highest id
+scenario: without an engine, a lowered target removes old pending pods first, then running pods, youngest first, then by highest id
 about: SHRINK-2, SHRINK-1; no drain, no wait, and 3 and 4 are of one age
 config: {engine: none, pending_protection: 60s, start_timeout: never}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: with no engine a running executor is taken at once where the only pending one is still protected
+scenario: without an engine, a running executor is removed at once if the only pending executor is still protected
 about: SHRINK-2, SHRINK-1; the young pod lives on
 config: {engine: none, pending_protection: 60s, start_timeout: never, healthy_after: 10s}
 groups: {default: {target: 2}}

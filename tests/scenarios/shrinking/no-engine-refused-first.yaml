@@ -1,4 +1,4 @@
-scenario: with no engine a refused request is withdrawn before any running executor goes
+scenario: without an engine, a refused create is withdrawn before any running executor is removed
 about: SHRINK-2, END-4
 config: {engine: none, start_timeout: never}
 groups: {default: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: with no engine a release deletes at once, and a running one is never asked to drain
+scenario: without an engine, a release deletes at once, and a running executor is never asked to drain
 about: SHRINK-2; a drain is a delete there, its cause is still released
 config: {engine: none, start_timeout: never}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: with no engine a suspended fleet is deleted at once, running or pending
+scenario: without an engine, the running and pending executors of a suspended fleet are deleted at once
 about: SHRINK-4, SHRINK-2; max_deletes bounds an excess, not a suspension
 config: {engine: none, start_timeout: never, pending_protection: 60s, max_deletes: {size: 1, every: 1h}}
 groups: {default: {target: 3}}

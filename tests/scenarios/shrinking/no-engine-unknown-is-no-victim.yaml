@@ -1,4 +1,4 @@
-scenario: with no engine a lowered target takes running executors, and none in phase Unknown
+scenario: without an engine, a lowered target removes running executors, but none in phase Unknown
 about: SHRINK-2, SHRINK-1; a registration that comes all the same spares nobody
 config: {engine: none, pending_protection: 60s, start_timeout: never}
 groups: {default: {target: 2}}

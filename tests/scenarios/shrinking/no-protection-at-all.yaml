@@ -1,4 +1,4 @@
-scenario: with a protection of zero a pod is a victim as soon as it was made, but not before
+scenario: with pending_protection 0, a pod can be a victim as soon as it is created, but not before
 about: SHRINK-1; a zero time means at once
 config: {pending_protection: 0s, start_timeout: 10m}
 groups: {default: {target: 0}}

@@ -1,4 +1,4 @@
-scenario: a pod of an earlier life that shows late, and is older than this controller, is a victim by its own age
+scenario: a pod of an earlier incarnation that appears late and is older than this controller is a victim according to its own age
 about: SHRINK-1, LIVE-1, SEE-3
 config: {pending_protection: 60s, start_timeout: 10m}
 groups: {default: {target: 0}}

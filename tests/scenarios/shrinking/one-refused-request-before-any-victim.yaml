@@ -1,4 +1,4 @@
-scenario: a refused request goes before an old pending pod, and only when none is left the pod goes too
+scenario: a refused create is withdrawn before an old pending pod is deleted, which happens only when no refused create is left
 about: SHRINK-1, SHRINK-2, END-4; no notice for what never was
 config: {pending_protection: 60s, start_timeout: never}
 groups: {default: {target: 1}}

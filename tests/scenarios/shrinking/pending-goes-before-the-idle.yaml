@@ -1,4 +1,4 @@
-scenario: an old pending pod is taken before an idle executor, and an idle one while the pending is still protected
+scenario: an old pending pod is removed before an idle executor, but the idle executor is removed while the pending pod is still protected
 about: SHRINK-1, SHRINK-2; one at a time, as many as are in excess
 config: {pending_protection: 60s, start_timeout: never, drain_timeout: 5m}
 groups: {default: {target: 3, shrink: idle, idle_timeout: 60s}}

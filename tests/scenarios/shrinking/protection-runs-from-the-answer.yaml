@@ -1,4 +1,4 @@
-scenario: the protection of a pod that nobody has seen runs from the answer to its create
+scenario: the protection of an unseen pod counts from its create response
 about: SHRINK-1, GROW-3; a request without an answer is no victim, and its age begins with the answer
 config: {pending_protection: 60s, start_timeout: 10m}
 groups: {default: {target: 0}}

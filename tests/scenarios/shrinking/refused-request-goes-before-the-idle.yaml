@@ -1,4 +1,4 @@
-scenario: a refused request is withdrawn before an idle executor is drained
+scenario: a refused create is withdrawn before an idle executor is drained
 about: SHRINK-2, END-4; the idle one goes only when the target falls further
 config: {start_timeout: never, drain_timeout: 5m}
 groups: {default: {target: 1, shrink: idle, idle_timeout: 60s}}

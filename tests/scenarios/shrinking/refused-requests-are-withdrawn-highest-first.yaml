@@ -1,4 +1,4 @@
-scenario: requests that were refused without effect are withdrawn first, highest id first, and their numbers stay used
+scenario: refused creates are withdrawn first, highest id first, and their numbers are not reused
 about: SHRINK-2, END-4, FAIL-3; of 2, 3 and 4 only 2 is left to be repeated, and the old pending one is untouched
 config: {pending_protection: 60s, start_timeout: never, quota_retry: 10s}
 groups: {default: {target: 1}}

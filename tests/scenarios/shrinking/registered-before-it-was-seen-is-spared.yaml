@@ -1,4 +1,4 @@
-scenario: an executor that registered before its pod was ever seen is no victim
+scenario: an executor that registered before its pod was seen is not a scale-down victim
 about: SHRINK-1, SHRINK-2; 1 is created and registered, 2 is created only
 config: {pending_protection: 60s, start_timeout: never}
 groups: {default: {target: 2}}

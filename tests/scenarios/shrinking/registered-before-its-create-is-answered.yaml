@@ -1,4 +1,4 @@
-scenario: an executor that registers before its create is answered is kept, and a lowered target does not take it
+scenario: an executor that registers before its create returns is kept, and a lowered target does not remove it
 about: SHRINK-3, SHRINK-2
 config: {pending_protection: 0s}
 groups: {default: {target: 0}}

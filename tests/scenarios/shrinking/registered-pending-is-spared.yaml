@@ -1,4 +1,4 @@
-scenario: of two pending pods the one that has registered is spared, though it is younger and on no node
+scenario: of two pending pods, the registered pod is spared even though it is younger and unscheduled
 about: SHRINK-1, SHRINK-2; registered is never a victim, whatever its pod shows
 config: {pending_protection: 60s, start_timeout: never}
 groups: {default: {target: 1}}

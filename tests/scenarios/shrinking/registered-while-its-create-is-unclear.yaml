@@ -1,4 +1,4 @@
-scenario: an executor that registers while its create is unclear is kept, and settles the create
+scenario: an executor that registers while its create is unclear is kept, and the registration resolves the create
 about: SHRINK-3, GROW-3; no repeat, no victim, no second one
 config: {pending_protection: 0s, missing_tolerance: 1h}
 groups: {default: {target: 0}}

@@ -1,4 +1,4 @@
-scenario: a release that comes while a victim's delete is under way still holds where that delete met a Conflict
+scenario: a release during a victim's delete still applies if that delete gets a Conflict
 about: SHRINK-2, SHRINK-1
 config: {pending_protection: 60s, start_timeout: never, register_timeout: never, drain_timeout: 5m}
 groups: {default: {target: 1}}

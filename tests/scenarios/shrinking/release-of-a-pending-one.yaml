@@ -1,4 +1,4 @@
-scenario: a released executor that is neither registered nor running is deleted at once, protected or not
+scenario: a released executor that is neither registered nor running is deleted at once, even if it is protected
 about: SHRINK-2, END-4; the target stays, so another one is made
 config: {pending_protection: 60s, start_timeout: never}
 groups: {default: {target: 3}}

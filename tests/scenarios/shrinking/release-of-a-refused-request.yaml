@@ -1,4 +1,4 @@
-scenario: a released request that was refused is withdrawn, and its successor has the next id
+scenario: a released executor whose create was refused is withdrawn, and its replacement gets the next id
 about: SHRINK-2, END-4, FAIL-3; the group stays held for its quota_retry
 config: {start_timeout: never, quota_retry: 10s}
 groups: {default: {target: 0}}

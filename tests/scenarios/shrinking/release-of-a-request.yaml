@@ -1,4 +1,4 @@
-scenario: a released executor whose create is not answered yet is deleted as soon as it is
+scenario: a released executor whose create is in flight is deleted as soon as the create returns
 about: SHRINK-2, SEE-5; no second write before the first closes, and a refused one is withdrawn
 config: {start_timeout: never, quota_retry: 10s}
 groups: {default: {target: 0}}

@@ -1,4 +1,4 @@
-scenario: a second release neither asks the engine again nor moves the drain's end
+scenario: a second release neither sends another drain request nor moves the drain's deadline
 about: SHRINK-2; drain_timeout runs from when the engine was asked
 config: {drain_timeout: 5m}
 groups: {default: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: a group that comes back while its old executors drain gets new ones, and the old drain on
+scenario: a group that is restored while its old executors drain gets new executors, and the old executors keep draining
 about: SHRINK-4, GROW-1
 config: {drain_timeout: 5m, stuck_after: 1h}
 groups: {a: {target: 2}, b: {target: 0}}

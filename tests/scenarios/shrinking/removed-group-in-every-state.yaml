@@ -1,4 +1,4 @@
-scenario: the executors of a removed group are released, those neither registered nor running at once, protected or not
+scenario: the executors of a removed group are released, and those neither registered nor running are deleted at once, even if protected
 about: SHRINK-4, SHRINK-2; 1 registered, 2 runs, 3 is pending and young, 4 was made and not seen, and group b is untouched
 config: {pending_protection: 60s, drain_timeout: 5m, start_timeout: never, register_timeout: never, stuck_after: 1h, max_deletes: {size: 1, every: 1h}}
 groups: {a: {target: 4}, b: {target: 1}}

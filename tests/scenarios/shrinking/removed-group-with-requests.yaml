@@ -1,4 +1,4 @@
-scenario: requests of a removed group are withdrawn if refused, deleted by name if unclear, and deleted when answered if in flight
+scenario: creates of a removed group are withdrawn if refused, deleted by name if unclear, and deleted on return if in flight
 about: SHRINK-4, GROW-3, END-4; nothing is made of them any more
 config: {start_timeout: never}
 groups: {a: {target: 0}, b: {target: 0}}

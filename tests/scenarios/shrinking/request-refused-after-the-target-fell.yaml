@@ -1,4 +1,4 @@
-scenario: a request in flight is no victim, but is withdrawn when its answer is a refusal and it is in excess
+scenario: a create in flight is not a victim, but is withdrawn if it is refused while it is excess
 about: SHRINK-2, END-4; one of three is in excess, and it is the refused one that goes, not the made ones
 config: {pending_protection: 0s, start_timeout: never, register_timeout: never}
 groups: {default: {target: 0}}

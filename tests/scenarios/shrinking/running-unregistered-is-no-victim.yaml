@@ -1,4 +1,4 @@
-scenario: a running executor that has not registered is no victim
+scenario: a running executor that has not registered is not a scale-down victim
 about: SHRINK-2; running is enough, even where a younger pending one is protected
 config: {pending_protection: 60s, start_timeout: never, register_timeout: never}
 groups: {default: {target: 2}}

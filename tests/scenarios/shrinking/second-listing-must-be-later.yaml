@@ -1,4 +1,4 @@
-scenario: a second listing that was started before the suspicious one does not count as the second
+scenario: a listing started before the suspicious listing does not count as its confirmation
 about: SHRINK-5; only one started after it is believed
 config: {max_failures: 100, backoff_after: 100}
 groups: {default: {target: 10}}

@@ -1,4 +1,4 @@
-scenario: a victim whose delete finds nothing is gone, and is told lost at once
+scenario: a victim whose delete returns NotFound is gone, and is reported lost at once
 about: SHRINK-1, END-2; NotFound counts as seeing it
 config: {pending_protection: 60s, start_timeout: never}
 groups: {default: {target: 1}}

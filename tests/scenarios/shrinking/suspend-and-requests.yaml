@@ -1,4 +1,4 @@
-scenario: a suspension withdraws what was refused, deletes what was in flight when it is answered, and repeats nothing
+scenario: a suspension withdraws refused creates, deletes creates in flight when they return, and retries nothing
 about: SHRINK-4, GROW-3, END-4; undone, the next ids are taken
 config: {start_timeout: never, quota_retry: 10s}
 groups: {default: {target: 0}}

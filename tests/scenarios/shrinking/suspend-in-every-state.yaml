@@ -1,4 +1,4 @@
-scenario: suspend is a removal of all groups, drains what runs or registered and deletes the rest at once
+scenario: a suspension acts like removing all groups, draining running or registered executors and deleting the rest at once
 about: SHRINK-4; 1 registered, 2 runs, 3 pends and is young, 4 was made, of two groups
 config: {pending_protection: 60s, drain_timeout: 5m, start_timeout: never, register_timeout: never}
 groups: {a: {target: 2}, b: {target: 2}}

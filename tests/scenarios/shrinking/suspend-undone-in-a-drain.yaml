@@ -1,4 +1,4 @@
-scenario: a suspension undone while its executors drain makes new ones at once, and those asked to drain go on
+scenario: a suspension undone while executors drain creates new executors at once, and the drains continue
 about: SHRINK-4; one has drained, one has not, one is not seen gone yet
 config: {drain_timeout: 5m, start_timeout: never, stuck_after: 1h}
 groups: {default: {target: 3}}

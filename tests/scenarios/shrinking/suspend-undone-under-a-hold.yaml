@@ -1,4 +1,4 @@
-scenario: a suspension that is undone while throttling holds back its deletes deletes nobody
+scenario: a suspension that is undone while throttling delays its deletes deletes no executor
 about: SHRINK-4, GROW-4
 config: {start_timeout: never}
 groups: {a: {target: 1}, b: {target: 0}}

@@ -1,4 +1,4 @@
-scenario: a fleet that is suspended when the controller dies is released by the next one
+scenario: if a fleet is suspended when its controller crashes, the next controller releases its executors
 about: SHRINK-4, LIVE-2; the engine says again what it wants, and drains are asked for anew
 config: {drain_timeout: 5m, start_timeout: never, stuck_after: 1h}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: where draining executors fill max_executors a suspension undone makes new ones only as they go
+scenario: if draining executors fill max_executors when a suspension is undone, new executors are created only as they disappear
 about: SHRINK-4, GROW-2; leaving ones that are not gone take their place
 config: {max_executors: 2, drain_timeout: 5m}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: with suspicious_loss never, a listing that lacks all is believed at once
+scenario: with suspicious_loss never, a listing that lacks all executors is applied at once
 about: SHRINK-5
 config: {suspicious_loss: never, max_failures: 100, backoff_after: 100}
 groups: {default: {target: 10}}

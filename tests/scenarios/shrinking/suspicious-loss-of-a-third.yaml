@@ -1,4 +1,4 @@
-scenario: with suspicious_loss at 0.3 a listing that lacks three of ten is kept aside, one that lacks two is not
+scenario: with suspicious_loss 0.3, a listing that lacks three of ten executors is set aside, and a listing that lacks two is not
 about: SHRINK-5; with suspicious_loss at its limit and one less
 config: {suspicious_loss: 0.3, max_failures: 100, backoff_after: 100}
 groups: {default: {target: 10}}

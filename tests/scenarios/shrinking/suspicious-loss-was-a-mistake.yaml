@@ -1,4 +1,4 @@
-scenario: where the second listing shows all of them again, nothing was lost
+scenario: if the second listing shows all executors again, none is lost
 about: SHRINK-5
 config: {relist_every: 1h, watch_silence: 2h, max_failures: 100, backoff_after: 100}
 groups: {default: {target: 10}}

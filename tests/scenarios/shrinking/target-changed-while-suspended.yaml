@@ -1,4 +1,4 @@
-scenario: a target that changes during a suspension is that of the day when the suspension ends
+scenario: a target changed during a suspension takes effect when the suspension ends
 about: SHRINK-4; twice suspended is suspended once
 config: {drain_timeout: 5m}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: who waits in a queue goes first, however young, and its place is free though its queue still holds the pod
+scenario: a queued pod is removed first regardless of its age, and its slot is free even while the queue still holds the pod
 about: SHRINK-1, END-1, GROW-1
 config: {engine: none}
 groups: {default: {target: 3, replace: after_termination}}

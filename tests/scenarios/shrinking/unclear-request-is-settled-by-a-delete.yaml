@@ -1,4 +1,4 @@
-scenario: a request with an unclear answer that is no longer wanted is not repeated but deleted by its name
+scenario: an unclear create that is no longer needed is not retried, but deleted by name
 about: SHRINK-2, GROW-3, END-4; nothing was there, so it is withdrawn without a notice
 config: {start_timeout: never}
 groups: {default: {target: 0}}

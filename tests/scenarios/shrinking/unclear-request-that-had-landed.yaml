@@ -1,4 +1,4 @@
-scenario: an unwanted request with an unclear answer that had landed is deleted by its name, and lost when it is gone
+scenario: an unneeded unclear create that had taken effect is deleted by name, and reported lost when the pod is gone
 about: SHRINK-2, GROW-3, END-1; its decision's cause is shrunk
 config: {start_timeout: never}
 groups: {default: {target: 0}}

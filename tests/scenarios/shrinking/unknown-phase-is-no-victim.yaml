@@ -1,4 +1,4 @@
-scenario: a pod in phase Unknown is no victim, however old and unregistered it is
+scenario: an unregistered pod in phase Unknown is not a scale-down victim, however old it is
 about: SHRINK-1, SHRINK-2; victims are created or pending, and an unknown one may well be at work
 config: {pending_protection: 60s, start_timeout: never, register_timeout: never}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: a victim that is seen failed with no deletion timestamp has failed, and its delete goes on
+scenario: a victim that is seen failed without a deletion timestamp is a failure, and its delete continues
 about: SHRINK-1, END-1; the end is what is seen, not what was asked
 config: {pending_protection: 60s, start_timeout: never, max_failures: 10, backoff_after: 100}
 groups: {default: {target: 1}}

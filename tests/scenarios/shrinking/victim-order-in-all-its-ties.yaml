@@ -1,4 +1,4 @@
-scenario: victims are taken off no node first, then youngest, then highest id, whether they were seen or not
+scenario: victims are ordered unscheduled first, then youngest, then highest id, whether or not they were seen
 about: SHRINK-1; 3 was made and never seen, which is not on a node; 4 and 5 are of one age
 config: {pending_protection: 60s, start_timeout: 10m}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: a victim whose delete timed out and that is seen running afterwards is let live
+scenario: a victim whose delete timed out survives if it is seen running afterwards
 about: SHRINK-1, SHRINK-2, END-2
 config: {pending_protection: 60s, start_timeout: never, register_timeout: never}
 groups: {default: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: a victim that runs before its throttled delete is repeated is let live
+scenario: a victim survives if it runs before its throttled delete is retried
 about: SHRINK-1, SHRINK-2, GROW-4; refused means certainly no effect
 config: {pending_protection: 60s, start_timeout: never, register_timeout: never}
 groups: {default: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: of pods that were made at one moment the one with the highest id goes first
+scenario: among pods created at the same time, the pod with the highest id is deleted first
 about: SHRINK-1, GROW-1; victims no longer count, so no more than the excess are taken
 config: {pending_protection: 60s, start_timeout: 10m}
 groups: {default: {target: 4}}

@@ -1,4 +1,4 @@
-scenario: an executor whose request was withdrawn is refused if it registers after all
+scenario: an executor whose create was withdrawn is refused if it registers anyway
 about: SHRINK-3, END-4; the id was given out, so it is no finding
 config: {start_timeout: never}
 groups: {default: {target: 0}}

@@ -1,4 +1,4 @@
-scenario: where it is known which node is in which zone, those in the fullest zone are let go first
+scenario: if the zones of the nodes are known, executors in the fullest zone are removed first
 about: SHRINK-2; all are idle for as long, but for what they keep. Four are in one zone, two in the other.
 config: {suspicious_loss: never}
 groups: {default: {target: 6, shrink: idle, idle_timeout: 10s}}

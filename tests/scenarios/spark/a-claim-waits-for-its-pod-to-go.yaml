@@ -1,4 +1,4 @@
-scenario: with wait, the replacement of a dead executor waits until the dead pod lets go of its claim
+scenario: with wait, the replacement of a dead executor waits until the dead pod releases its claim
 about: CLAIM (wait), END-2; allocator suite (SPARK-41410), PVC of a pod that still exists is not free
 config: {max_failures: 100, backoff_after: 100}
 groups: {default: {target: 0, claims: {size: 10Gi, class: fast, wait: true}}}

@@ -1,4 +1,4 @@
-scenario: excess whose delete fails counts no more, is refused, and its delete is repeated until it is gone
+scenario: an excess executor whose delete fails no longer counts and is refused, and its delete is retried until it is gone
 about: SHRINK-1, SHRINK-3, END-2; allocator suite, W-16 (ids that are ignored though their delete failed)
 config: {pending_protection: 60s, start_timeout: never, max_failures: 100}
 groups: {default: {target: 2}}

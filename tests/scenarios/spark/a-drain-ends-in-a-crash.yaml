@@ -1,4 +1,4 @@
-scenario: an executor that fails by itself while it drains is a failure with its exit code
+scenario: an executor that fails while draining is a failure with its exit code
 about: END-1 (the first that fits), SHRINK-2, FAIL-1; scheduler backend suite (decommission)
 config: {drain_timeout: 5m, max_failures: 0, backoff_after: 100}
 groups: {default: {target: 1}}

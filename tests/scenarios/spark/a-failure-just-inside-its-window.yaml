@@ -1,4 +1,4 @@
-scenario: a failure one millisecond less than failure_window old still counts, and the third in that time halts
+scenario: a failure a millisecond younger than failure_window still counts, and the third failure in that window halts the fleet
 about: FAIL-1 (failure_window); failure tracker suite
 config: {max_failures: 2, failure_window: 1h, backoff_after: 100}
 groups: {default: {target: 1}}

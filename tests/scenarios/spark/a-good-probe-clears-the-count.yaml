@@ -1,4 +1,4 @@
-scenario: after a probe that started well it takes backoff_after failures anew to back off, and the waits begin again
+scenario: after a successful probe, it takes backoff_after new failures to back off, and the delays restart
 about: FAIL-2 (a probe that starts well ends the backoff and clears the count); backoff suite
 config: {backoff_after: 2, backoff_first: 30s, max_failures: 100}
 groups: {default: {target: 1}}

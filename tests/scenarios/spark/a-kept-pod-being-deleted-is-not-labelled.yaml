@@ -1,4 +1,4 @@
-scenario: a finished pod that is being deleted anyway gets no label though finished ones are kept
+scenario: with keep_finished, a finished pod that is already being deleted is not labeled
 about: END-2, END-1; lifecycle suite (SPARK-54198)
 config: {keep_finished: true, max_failures: 0, backoff_after: 1}
 groups: {default: {target: 1}}

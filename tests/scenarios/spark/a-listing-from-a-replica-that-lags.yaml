@@ -1,4 +1,4 @@
-scenario: a listing below the last one's revision is thrown away and asked for again, an equal one is not
+scenario: a listing older than the previous listing is discarded and requested again, and a listing at the same revision is not
 about: SEE-2; polling suite (SPARK-36334), as in Spark, but nothing there asks again
 config: {watch_silence: 24h, max_failures: 100, backoff_after: 100}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: a listing takes the place of all that was seen, adds what no event told and ends what it lacks
+scenario: a listing replaces the known state, adding pods that no event reported and ending those that it lacks
 about: SEE-2, GROW-5, END-1; store suite (replacing the snapshot)
 config: {max_failures: 100, backoff_after: 100, start_timeout: never}
 groups: {default: {target: 4}}

@@ -1,4 +1,4 @@
-scenario: two startup failures one millisecond less than backoff_window apart start a backoff
+scenario: two startup failures that are a millisecond less than backoff_window apart start a backoff
 about: FAIL-2 (backoff_window); backoff suite (SPARK-34519)
 config: {backoff_after: 2, backoff_window: 10m, backoff_first: 30s, max_failures: 100, start_timeout: never}
 groups: {default: {target: 1}}

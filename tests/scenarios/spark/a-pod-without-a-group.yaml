@@ -1,4 +1,4 @@
-scenario: one pod without a group label neither ends the controller nor stops its other groups
+scenario: a pod without a group label neither crashes the controller nor stops the other groups
 about: SEE-1 (malformed), GROW-1; allocator suite, W-32 (such a pod ends Spark's driver)
 config: {max_failures: 100}
 adopt: {"1-1": {running: {group: a}}, "1-2": {running: {group: a, labels: {"evenkeel.dev/group": null}}}}

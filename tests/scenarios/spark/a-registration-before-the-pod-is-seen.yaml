@@ -1,4 +1,4 @@
-scenario: an executor that registers before its pod is seen counts once, and takes no part as a victim
+scenario: an executor that registers before its pod is seen counts once, and is not a scale-down victim
 about: SHRINK-3, GROW-1, SHRINK-1; allocator suite (SPARK-34361, newly created ones that the scheduler knows)
 config: {pending_protection: 60s, start_timeout: never, register_timeout: never, max_failures: 100}
 groups: {default: {target: 2}}

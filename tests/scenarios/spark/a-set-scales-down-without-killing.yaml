@@ -1,4 +1,4 @@
-scenario: scaled down, the running ones of each group stay until the engine says who is to go, and up again none is made too many
+scenario: after a scale-down, each group's running executors stay until the engine releases them, and scaling up again creates no excess
 about: SHRINK-2, GROW-1; StatefulSet suite (scale), where the highest ordinals go whatever they do
 config: {drain_timeout: 5m, start_timeout: never, max_failures: 100}
 groups: {a: {target: 3}, b: {target: 2}}

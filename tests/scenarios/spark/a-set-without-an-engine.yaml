@@ -1,4 +1,4 @@
-scenario: where no engine has a say a smaller target takes the pending first, then the youngest that run
+scenario: without an engine, a lower target removes pending executors first, then the youngest running executors
 about: SHRINK-2 (engine none), SHRINK-1; StatefulSet suite (scale down)
 config: {engine: none, pending_protection: 0s, max_failures: 100}
 groups: {default: {target: 2}}

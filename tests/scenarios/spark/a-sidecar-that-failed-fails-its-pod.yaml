@@ -1,4 +1,4 @@
-scenario: with check_all_containers a sidecar that ended non-zero fails a running pod, one that ended well does not
+scenario: with check_all_containers, a sidecar with a nonzero exit code fails a running pod, and a sidecar that succeeded does not
 about: SEE-1, END-2, FAIL-1; snapshot suite (SPARK-30821), the column with checkAllContainers
 config: {check_all_containers: true, max_failures: 1, backoff_after: 100}
 groups: {default: {target: 3}}

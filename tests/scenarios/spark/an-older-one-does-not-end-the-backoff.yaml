@@ -1,4 +1,4 @@
-scenario: an executor asked for before the backoff that starts well does not end it, nor does a changed target
+scenario: neither the successful start of an executor requested before the backoff nor a changed target ends the backoff
 about: FAIL-2; backoff suite (started executors requested before)
 config: {backoff_after: 2, backoff_first: 30s, max_failures: 100}
 groups: {default: {target: 3}}

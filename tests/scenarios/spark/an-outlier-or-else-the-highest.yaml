@@ -1,4 +1,4 @@
-scenario: without an outlier the policy takes the highest, and with one the outlier
+scenario: the policy picks the outlier if there is one, and otherwise the highest
 about: ROLL (outlier, falls back to the highest); roll plugin suite (OUTLIER), whose no-fallback policy we do not have
 config: {drain_timeout: 5m, start_timeout: never, max_failures: 100}
 groups: {default: {target: 6, roll: {every: 1h, policy: {outlier: duration}}}}

@@ -1,4 +1,4 @@
-scenario: an event of a known pod replaces what was known of it, one of an id that was never given out is a finding
+scenario: an event for a known pod replaces its known state, and an event for an id that was never issued is a finding
 about: SEE-2, SEE-3, SHRINK-3; snapshot suite (updates add new pods and edit old ones), Spark counts whatever carries an id
 config: {max_failures: 100, start_timeout: never}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: batch follows batch at each interval, though nothing of the one before was seen
+scenario: a batch is sent at each interval, even if no pod of the previous batch was seen
 about: GROW-4 (ramp fixed), GROW-2; allocator suite, where Spark asks for no second batch before the first has finished
 config: {ramp: {fixed: {size: 5, every: 1s}}, max_failures: 100}
 groups: {default: {target: 11}}

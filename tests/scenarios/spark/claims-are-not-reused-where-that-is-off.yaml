@@ -1,4 +1,4 @@
-scenario: with reuse off a free claim is left alone and a new one made
+scenario: with reuse disabled, a free claim is ignored and a new claim is created
 about: CLAIM (reuse); allocator suite (SPARK-35416)
 config: {max_failures: 100}
 groups: {default: {target: 0, claims: {size: 10Gi, class: fast, reuse: false}}}

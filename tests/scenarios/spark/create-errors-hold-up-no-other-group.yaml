@@ -1,4 +1,4 @@
-scenario: a create that fails in the first group keeps none of the others waiting, in the same plan and after
+scenario: a failed create in the first group delays no other group, in the same plan or later
 about: GROW-2, FAIL-3 (quota), FAIL-2; allocator suite, W-12 (an error ends the round for all profiles behind)
 config: {quota_retry: 10s, max_failures: 100, backoff_after: 2}
 groups: {a: {target: 0}, b: {target: 0}, c: {target: 0}}

@@ -1,4 +1,4 @@
-scenario: a release asks for a drain and deletes when it is done, and exit 0 in between is the drain's end
+scenario: a release requests a drain and deletes when it is done, and exit code 0 in between completes the drain
 about: SHRINK-2 (release), END-1 (exit 0 while draining), END-4; scheduler backend suite (decommission)
 config: {drain_timeout: 5m, max_failures: 0, backoff_after: 1}
 groups: {default: {target: 3}}

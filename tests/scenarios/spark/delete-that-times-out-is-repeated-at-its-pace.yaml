@@ -1,4 +1,4 @@
-scenario: a delete without an answer is repeated after 1 s, 2 s and 4 s, and no more once the view shows it
+scenario: an unanswered delete is retried after 1 s, 2 s and 4 s, until its effect is observed
 about: END-2, SEE-4 (1 s doubling), GROW-4 (a time-out is no hold); lifecycle suite (SPARK-54198), Spark repeats it with each snapshot
 config: {max_failures: 100, backoff_after: 100}
 groups: {default: {target: 1}}

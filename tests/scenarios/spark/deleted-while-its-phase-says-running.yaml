@@ -1,4 +1,4 @@
-scenario: a pod deleted by force while its phase says running is lost with that event, not with the next listing
+scenario: a pod force-deleted in phase Running is reported lost at that event, not at the next listing
 about: END-1, GROW-5, END-4; watch suite, W-14, Spark keeps it until the next full list; fault 66
 config: {max_failures: 0, backoff_after: 1}
 groups: {default: {target: 1}}

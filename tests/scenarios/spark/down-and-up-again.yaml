@@ -1,4 +1,4 @@
-scenario: a lower target takes the unregistered ones once they are old enough, and a higher one does not wait until they are gone
+scenario: a lower target removes unregistered executors once they are old enough, and a higher target does not wait until they are gone
 about: SHRINK-1, SHRINK-3, GROW-1; allocator suite (SPARK-28487)
 config: {pending_protection: 60s, start_timeout: never, max_failures: 100}
 groups: {default: {target: 5}}

@@ -1,4 +1,4 @@
-scenario: groups grow, fail and shrink each for itself, with one run of ids for each in a plan
+scenario: groups grow, fail and shrink independently, and each gets consecutive ids within a plan
 about: GROW-1, GROW-2, SHRINK-1; allocator suite (SPARK-33288)
 config: {pending_protection: 60s, start_timeout: never, max_failures: 100}
 groups: {a: {target: 1}, b: {target: 2}}

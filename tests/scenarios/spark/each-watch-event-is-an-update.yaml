@@ -1,4 +1,4 @@
-scenario: added, changed and deleted events each change the one pod they are about
+scenario: ADDED, MODIFIED and DELETED events each change only their own pod
 about: SEE-2, END-1, GROW-1; watch suite, where the kind of an event is ignored
 config: {max_failures: 100, backoff_after: 100, start_timeout: never}
 groups: {default: {target: 3}}

@@ -1,4 +1,4 @@
-scenario: the exit code that is told is the main container's, whatever the sidecars ended with
+scenario: the reported exit code is the main container's, regardless of the sidecars' exit codes
 about: END-1, SEE-1; lifecycle suite (SPARK-49804), where the first container listed could win
 config: {max_failures: 100, backoff_after: 100}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: every sort of end is told once with its cause, cleaned up and made up
+scenario: every kind of end is reported once with its cause, and the executor is cleaned up and replaced
 about: END-1, END-2, END-4, GROW-1; lifecycle suite, where a deleted one is the only one not charged
 config: {max_failures: 100, backoff_after: 100}
 groups: {default: {target: 4}}

@@ -1,4 +1,4 @@
-scenario: a failure exactly failure_window old is forgotten, so that the next one is one more and not one too many
+scenario: a failure exactly failure_window old expires, so the next failure does not exceed the budget
 about: FAIL-1 (failure_window); failure tracker suite, where exactly that old still counts
 config: {max_failures: 2, failure_window: 1h, backoff_after: 100}
 groups: {default: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: without a window failures add up over a year
+scenario: without a failure window, failures accumulate over a year
 about: FAIL-1 (failure_window never); failure tracker suite
 config: {max_failures: 1, failure_window: never, backoff_after: 100}
 groups: {default: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: what came in between does not matter, only how the pods stand at last
+scenario: only the final state of the pods matters, not the events in between
 about: SEE-2, GROW-1, END-1; store suite (one batch with many snapshots)
 config: {max_failures: 100, backoff_after: 100, start_timeout: never}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: by default a fleet halts at more than twice the sum of its groups' largest targets
+scenario: by default, a fleet halts when its failures exceed twice the sum of its groups' largest targets
 about: FAIL-1 (default of max_failures, maximum); failure tracker suite, Spark's default is the same
 config: {backoff_after: 100}
 groups: {a: {target: 2}, b: {target: 0}}

@@ -1,4 +1,4 @@
-scenario: with keep_finished the failed and the succeeded are labelled once each and never deleted, a deleted one is not
+scenario: with keep_finished, failed and succeeded pods are labeled once and never deleted, and a deleted pod is not labeled
 about: END-2 (keep_finished), SEE-1; lifecycle suite (keep executor pods)
 config: {keep_finished: true, max_failures: 100, backoff_after: 100}
 groups: {default: {target: 3}}

@@ -1,4 +1,4 @@
-scenario: a kill deletes at once, asks for no drain, refuses what registers after, and is made up since it changes no target
+scenario: a kill deletes at once without a drain and refuses a later registration, and the executor is replaced because the target is unchanged
 about: SHRINK-2 (kill), SHRINK-3, END-1, END-4; scheduler backend suite (kill executors), where a check follows after 5 s
 config: {max_failures: 0, backoff_after: 1}
 groups: {default: {target: 2}}

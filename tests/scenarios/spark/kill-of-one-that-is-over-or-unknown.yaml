@@ -1,4 +1,4 @@
-scenario: a kill of an executor that has ended, is going already or never was does nothing
+scenario: killing an executor that has ended, is already terminating or never existed does nothing
 about: SHRINK-2, END-1; scheduler backend suite (kill executors with none of them running)
 config: {max_failures: 100, backoff_after: 100}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: what the engine has registered and a listing does not show ends at once, by what is known of each
+scenario: registered executors that are missing from a listing end at once, each with the cause that its known state implies
 about: GROW-5, END-1, END-3; lifecycle suite (missing executors), where Spark waits 30 s after the registration in each case
 config: {missing_tolerance: 30s, max_failures: 100, backoff_after: 100}
 groups: {default: {target: 0}}

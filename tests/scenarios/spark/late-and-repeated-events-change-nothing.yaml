@@ -1,4 +1,4 @@
-scenario: an event older than what is known, or than the pod's end, changes nothing
+scenario: an event older than a pod's known state or its end changes nothing
 about: SEE-2, SEE-3; store suite, W-13 (Spark merges by arrival)
 config: {max_failures: 1, backoff_after: 1}
 groups: {default: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: memory at exactly the threshold is left, a byte more is grown, and nothing is ever shrunk
+scenario: memory exactly at the threshold causes no resize, one byte more does, and a limit is never lowered
 about: SIZE; resize plugin suite (threshold)
 config: {max_failures: 100}
 groups: {default: {target: 3, resources: {memory: 1000Mi}, resize: {threshold: 90, percent: 10, max: 4000Mi}}}

@@ -1,4 +1,4 @@
-scenario: an executor is grown step by step up to max, and not asked again while the pod asks for it already
+scenario: an executor is resized step by step up to max, and a resize is not repeated while the pod already requests that size
 about: SIZE (max, not repeated); resize plugin suite, which knows no maximum
 config: {max_failures: 100}
 groups: {default: {target: 1, resources: {memory: 1000Mi}, resize: {threshold: 90, percent: 10, max: 1150Mi}}}

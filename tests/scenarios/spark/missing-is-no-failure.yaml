@@ -1,4 +1,4 @@
-scenario: missing executors are no failures and start no backoff
+scenario: missing executors are not failures and start no backoff
 about: END-3, END-4, FAIL-1; lifecycle suite, as in Spark
 config: {missing_tolerance: 10s, max_failures: 0, backoff_after: 1}
 groups: {default: {target: 0}}

@@ -1,4 +1,4 @@
-scenario: without roll.every nothing is rolled, however long it runs
+scenario: without roll.every, no executor is ever rolled
 about: ROLL; roll plugin suite (rolling is disabled by default)
 config: {max_failures: 100}
 groups: {default: {target: 2}}

@@ -1,4 +1,4 @@
-scenario: where nothing changes nothing is done, and nothing waits to be done
+scenario: while nothing changes, no action is taken and none is scheduled
 about: GROW-1, SEE-4; store suite (callbacks with an empty batch), Spark runs a round each second all the same
 config: {relist_every: never, max_failures: 100}
 groups: {default: {target: 3}, other: {target: 0}}

@@ -1,4 +1,4 @@
-scenario: a group in backoff holds up no other, and each has its own count
+scenario: a group in backoff blocks no other group, and each group has its own failure count
 about: FAIL-2 (other groups are not held up); backoff suite, where all profiles share one slot
 config: {backoff_after: 2, backoff_first: 30s, max_failures: 100}
 groups: {a: {target: 1}, b: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: three groups share what the fleet may have pending, one at a time, and each place that comes free goes round again
+scenario: three groups share the fleet's pending cap round-robin, and each freed slot continues the rotation
 about: GROW-2; allocator suite (SPARK-36052), a registered one whose pod is pending still takes a place
 config: {max_pending: 5, start_timeout: never, register_timeout: never, max_failures: 100}
 groups: {a: {target: 1}, b: {target: 3}, c: {target: 3}}

@@ -1,4 +1,4 @@
-scenario: a group at its own cap is skipped, and the fleet's places go to the other
+scenario: a group at its own cap is skipped, and the fleet's slots go to the other group
 about: GROW-2; allocator suite (SPARK-53324)
 config: {max_pending: 4, start_timeout: never, register_timeout: never, max_failures: 100}
 groups: {a: {target: 5, max_pending: 2}, b: {target: 5}}

@@ -1,4 +1,4 @@
-scenario: each probe comes twice as long after the one before, up to backoff_max, counted from when that was asked for
+scenario: the delay between probes doubles up to backoff_max, counted from when the previous probe was requested
 about: FAIL-2 (backoff_first, backoff_max, since the last probe); backoff suite (delays)
 config: {backoff_after: 1, backoff_first: 30s, backoff_max: 100s, max_failures: 100}
 groups: {default: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: how long a pending executor is protected has nothing to do with how long an idle one is left
+scenario: the protection of a pending executor is independent of the idle timeout
 about: SHRINK-1, SHRINK-2 (shrink idle); allocator suite (SPARK-33099), where one key is both
 config: {pending_protection: 30s, start_timeout: never, max_failures: 100}
 groups: {default: {target: 3, shrink: idle, idle_timeout: 10s}}

@@ -1,4 +1,4 @@
-scenario: what registers after the shutdown was told is refused, and no request is made any more
+scenario: an executor that registers after the shutdown request is refused, and no more creates are sent
 about: LIVE-4, SHRINK-3; scheduler backend suite (SPARK-34469), where it is ignored
 config: {max_failures: 100}
 groups: {default: {target: 2}}

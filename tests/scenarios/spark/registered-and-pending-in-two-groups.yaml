@@ -1,4 +1,4 @@
-scenario: those that have registered are no victims though their pods are still pending, in whichever group
+scenario: registered executors are not scale-down victims in any group, even while their pods are still pending
 about: SHRINK-1, SHRINK-2; allocator suite (SPARK-34361)
 config: {pending_protection: 60s, start_timeout: never, register_timeout: never, max_failures: 100}
 groups: {a: {target: 3}, b: {target: 2}}

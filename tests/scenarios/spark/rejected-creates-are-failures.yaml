@@ -1,4 +1,4 @@
-scenario: creates that the server rejects are counted, and halt the fleet when there are too many
+scenario: rejected creates count as failures, and too many of them halt the fleet
 about: FAIL-1, FAIL-3, GROW-3; allocator suite (SPARK-55075), where they were not counted for years
 config: {max_failures: 3, backoff_after: 100}
 groups: {default: {target: 0}}

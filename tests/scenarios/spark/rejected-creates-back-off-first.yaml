@@ -1,4 +1,4 @@
-scenario: two rejected creates put their group in backoff, the other group gets all it wants
+scenario: two rejected creates put their group in backoff, and the other group reaches its target
 about: FAIL-2, FAIL-3; allocator suite (SPARK-55075), W-12, where one bad profile starves those after it
 config: {max_failures: 100, backoff_after: 2, backoff_first: 30s}
 groups: {a: {target: 0}, b: {target: 0}}

@@ -1,4 +1,4 @@
-scenario: an executor that the engine gives up is killed, and is a failure though it was the engine's word
+scenario: an executor that the engine reports failed is killed, and is a failure even though the engine requested it
 about: SHRINK-2 (failed), FAIL-1 (unhealthy), END-1; scheduler backend suite (remove executor)
 config: {max_failures: 1, backoff_after: 100}
 groups: {default: {target: 2}}

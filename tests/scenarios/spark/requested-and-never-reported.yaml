@@ -1,4 +1,4 @@
-scenario: an executor that was created and that nobody ever shows is found out by the relist, not by a time-out
+scenario: a created executor whose pod never appears is detected by the relist, not by a timeout
 about: GROW-5, SEE-4, FAIL-1; allocator suite, where Spark waits for 600 s and deletes it
 config: {relist_every: 5m, watch_silence: 1h, max_failures: 100, backoff_after: 100, start_timeout: 10m}
 groups: {default: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: of requests of mixed age only those that are old enough are taken as excess, each at its own moment
+scenario: among requested executors of mixed age, each is deleted as excess only when it is old enough
 about: SHRINK-1 (created counts from its answer); allocator suite (SPARK-34334), Spark's limit is strict, ours is inclusive
 config: {pending_protection: 60s, start_timeout: never, max_failures: 100}
 groups: {default: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: the policy oldest rolls the one that was made first, whatever its id
+scenario: the policy oldest rolls the executor that was created first, regardless of its id
 about: ROLL (oldest); roll plugin suite (ADD_TIME)
 config: {drain_timeout: 5m, start_timeout: never, max_failures: 100}
 groups: {default: {target: 2, roll: {every: 1h, policy: oldest}}}

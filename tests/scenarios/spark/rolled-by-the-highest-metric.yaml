@@ -1,4 +1,4 @@
-scenario: the policy highest rolls the one with the most of its metric, not the oldest nor the one with the most of another
+scenario: the policy highest rolls the executor with the highest value of its metric, regardless of age and other metrics
 about: ROLL (highest); roll plugin suite (TOTAL_GC_TIME and the like)
 config: {drain_timeout: 5m, start_timeout: never, max_failures: 100}
 groups: {default: {target: 3, roll: {every: 1h, policy: {highest: gc_time}}}}

@@ -1,4 +1,4 @@
-scenario: without an engine a running executor is rolled when the new one has run for healthy_after, and deleted at once
+scenario: without an engine, a running executor is deleted as soon as its replacement has run for healthy_after
 about: ROLL (engine none), SHRINK-2, FAIL-2 (healthy_after); roll plugin suite, which needs decommissioning
 config: {engine: none, healthy_after: 10s, start_timeout: never, max_failures: 100}
 groups: {default: {target: 2, roll: {every: 1h, policy: lowest_id}}}

@@ -1,4 +1,4 @@
-scenario: turns come every interval though an executor that was to be rolled died by itself meanwhile
+scenario: rollouts stay on schedule even if the executor to be rolled died in the meantime
 about: ROLL (every), END-1; roll plugin suite (the schedule goes on)
 config: {drain_timeout: 5m, start_timeout: never, max_failures: 100}
 groups: {default: {target: 2, roll: {every: 1h, policy: lowest_id}}}

@@ -1,4 +1,4 @@
-scenario: the replacement comes first, so that there is never less than the target while one is rolled
+scenario: the replacement is created first, so the group never drops below its target during a rollout
 about: ROLL (surge first), GROW-1; roll plugin suite, where one spare executor is assumed
 config: {drain_timeout: 5m, start_timeout: never, max_failures: 100}
 groups: {default: {target: 2, roll: {every: 1h, policy: lowest_id}}}

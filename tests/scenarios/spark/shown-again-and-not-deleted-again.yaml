@@ -1,4 +1,4 @@
-scenario: a failed pod that is shown again is deleted once, its delete being answered
+scenario: a failed pod that is seen again after its delete returned is not deleted again
 about: END-2, END-1, SEE-5; lifecycle suite (SPARK-54198)
 config: {max_failures: 100, backoff_after: 100, stuck_after: 5m}
 groups: {default: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: a kept pod that is shown again is labelled once
+scenario: a kept pod that is seen again is not labeled again
 about: END-2 (keep_finished); lifecycle suite (keep executor pods)
 config: {keep_finished: true, max_failures: 100, backoff_after: 100}
 groups: {default: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: pending, running and unknown pods count, finished ones do not, and one going is not counted though its phase says running
+scenario: pending, running and unknown pods count, finished pods do not, and neither does a terminating pod in phase Running
 about: SEE-1, GROW-1; snapshot suite, where Spark keeps a running pod in its grace period as running
 config: {max_failures: 100, backoff_after: 100, start_timeout: never}
 groups: {default: {target: 5}}

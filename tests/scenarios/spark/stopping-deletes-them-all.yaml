@@ -1,4 +1,4 @@
-scenario: a shutdown with delete takes the running, the young pending and the never seen alike, at once
+scenario: a shutdown with delete deletes running, young pending and unseen executors at once
 about: LIVE-4, END-4; allocator suite (stop deletes the labelled pods); no protection holds then
 config: {pending_protection: 60s, drain_timeout: 5m, max_failures: 1}
 groups: {default: {target: 3}}

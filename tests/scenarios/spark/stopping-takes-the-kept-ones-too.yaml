@@ -1,4 +1,4 @@
-scenario: a shutdown with delete takes finished pods that were kept as well
+scenario: a shutdown with delete also deletes kept finished pods
 about: LIVE-4 (kept ones too), END-2; scheduler backend suite (stop all components)
 config: {keep_finished: true, max_failures: 100, backoff_after: 100}
 groups: {default: {target: 1}}

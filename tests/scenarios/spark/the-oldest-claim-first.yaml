@@ -1,4 +1,4 @@
-scenario: of several free claims the one made first is reused first
+scenario: of several free claims, the oldest is reused first
 about: CLAIM (the oldest first); allocator suite (SPARK-35416), which takes any
 config: {max_failures: 100}
 groups: {default: {target: 0, claims: {size: 10Gi, class: fast}}}

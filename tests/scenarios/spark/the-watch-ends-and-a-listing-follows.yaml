@@ -1,4 +1,4 @@
-scenario: a watch that ends with 410 leads to a listing and a new watch, and what happened meanwhile is made up
+scenario: a watch that ends with 410 causes a listing and a new watch, which recover the changes in between
 about: SEE-4, END-1, END-2; watch suite (close is only logged there)
 config: {watch_silence: 24h, max_failures: 100, backoff_after: 100}
 groups: {default: {target: 2}}

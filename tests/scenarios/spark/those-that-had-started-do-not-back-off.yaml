@@ -1,4 +1,4 @@
-scenario: executors that fail after they had registered never lead to a backoff
+scenario: executors that fail after registering never cause a backoff
 about: FAIL-2 (started well), FAIL-1; backoff suite (failures of started executors)
 config: {backoff_after: 1, max_failures: 100}
 groups: {default: {target: 2}}

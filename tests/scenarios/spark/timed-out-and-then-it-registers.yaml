@@ -1,4 +1,4 @@
-scenario: an executor that was given up for starting too slowly is refused when it registers after all, so that there is no surplus
+scenario: an executor that timed out during startup is refused if it registers anyway, so there is no surplus
 about: GROW-6, SHRINK-3, FAIL-1; allocator suite, W-17 (timed-out ids may register later)
 config: {start_timeout: 10m, max_failures: 1, backoff_after: 100}
 groups: {default: {target: 1}}

@@ -1,4 +1,4 @@
-scenario: only those with at least min_tasks are rolled, at exactly that many too
+scenario: only executors with at least min_tasks are rolled, including those with exactly min_tasks
 about: ROLL (min_tasks); roll plugin suite (SPARK-37806)
 config: {drain_timeout: 5m, start_timeout: never, max_failures: 100}
 groups: {default: {target: 3, roll: {every: 1h, policy: lowest_id, min_tasks: 10}}}

@@ -1,4 +1,4 @@
-scenario: with at_once two the turn replaces two, each old one going when a new one has started well
+scenario: with at_once 2, two executors are rolled per interval, and each old executor is removed when a replacement has started successfully
 about: ROLL (at_once, lowest_id); roll plugin suite, where at most one is chosen
 config: {drain_timeout: 5m, start_timeout: never, max_failures: 100}
 groups: {default: {target: 3, roll: {every: 1h, at_once: 2, policy: lowest_id}}}

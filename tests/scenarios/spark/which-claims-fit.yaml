@@ -1,4 +1,4 @@
-scenario: a larger claim of the same group and class is reused; a smaller one, another class or another group's is not
+scenario: a larger claim of the same group and class is reused, but not a smaller claim or a claim of another class or group
 about: CLAIM; allocator suite (SPARK-35416, SPARK-55496)
 config: {max_failures: 100}
 groups: {a: {target: 0, claims: {size: 10Gi, class: fast}}, b: {target: 0, claims: {size: 10Gi, class: fast}}}

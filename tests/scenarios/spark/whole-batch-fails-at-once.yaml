@@ -1,4 +1,4 @@
-scenario: when every executor of a batch fails at its start the group backs off, and one probe goes out first
+scenario: when every executor of a batch fails during startup, the group backs off and sends a single probe first
 about: FAIL-2, FAIL-1, END-2; allocator suite, where Spark asks for the whole batch again at once
 config: {backoff_after: 2, backoff_first: 30s, max_failures: 100}
 groups: {default: {target: 3}}

@@ -1,4 +1,4 @@
-scenario: an executor without a memory limit is left alone, and so is one whose group has no resize
+scenario: an executor is not resized if it has no memory limit or its group has no resize
 about: SIZE; resize plugin suite (no memory limit)
 config: {max_failures: 100}
 groups: {a: {target: 1, resize: {threshold: 90, percent: 10, max: 4000Mi}}, b: {target: 1, resources: {memory: 1000Mi}}}

@@ -1,4 +1,4 @@
-scenario: without wait the replacement gets a claim of its own while the dead pod still holds the old one
+scenario: without wait, the replacement gets a new claim while the dead pod still holds the old claim
 about: CLAIM; allocator suite (SPARK-35416)
 config: {max_failures: 100, backoff_after: 100}
 groups: {default: {target: 0, claims: {size: 10Gi, class: fast}}}

@@ -1,7 +1,0 @@
-scenario: with fallbacks_when_queued, who has waited in a queue for long enough gives way to the next best
-about: NEXT
-groups: {default: {target: 1, fallbacks: [{after: 5m}], fallbacks_when_queued: true}}
-steps:
-- pods: {1: {pending: {on_node: false, waiting: Queued}}}
-- advance: 5m
-- expect: {create: [1, 2], delete: [1], fallback: {2: 1}}
