@@ -2,7 +2,7 @@
 
 no-claim-again:
   rule: CLAIM
-  what: no claim is used again
+  what: claims are never reused
   found-by: [scenarios]
   edits:
     - file: core/src/reconcile/claim.rs
@@ -21,7 +21,7 @@ claim-shared:
 
 unseen-claim-free:
   rule: CLAIM
-  what: the claim of a pod that was not seen yet is free
+  what: the claim of a pod that has not been seen yet is considered free
   found-by: [S10]
   faults: [18]
   edits:
@@ -33,7 +33,7 @@ unseen-claim-free:
 
 claim-free-at-delete:
   rule: CLAIM
-  what: the claim of a pod is free once its delete is asked for
+  what: a pod's claim is considered free as soon as the pod's delete is requested
   found-by: [S10]
   faults: [18, 89]
   edits:
@@ -45,7 +45,7 @@ claim-free-at-delete:
 
 stray-claim-free:
   rule: CLAIM
-  what: the claim of a pod that lost our label is free
+  what: the claim of a pod that lost the fleet label is considered free
   found-by: [S10]
   faults: [18, 97]
   edits:
@@ -62,7 +62,7 @@ stray-claim-free:
 
 refused-claim-counts:
   rule: CLAIM
-  what: a claim whose create was refused counts as one in the making
+  what: a claim whose create was refused still counts as being created
   found-by: [L1]
   faults: [19]
   edits:
@@ -74,7 +74,7 @@ refused-claim-counts:
 
 gone-claim-kept:
   rule: CLAIM
-  what: a claim that a listing lacks is there, and is given out
+  what: a claim that is missing from a listing is assumed to exist and is assigned
   found-by: [L1]
   faults: [21]
   edits:
@@ -84,7 +84,7 @@ gone-claim-kept:
 
 unseen-claim-gone:
   rule: CLAIM
-  what: a claim that was not shown yet is gone, and whose it is goes with it
+  what: a claim that has not been seen yet is considered gone, and its executor is removed
   found-by: [S10]
   faults: [59]
   edits:

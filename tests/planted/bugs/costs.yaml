@@ -1,8 +1,8 @@
-# Bugs planted in COST: a fleet without work, and what executors may use up.
+# Bugs planted in COST: idle fleets and usage budgets.
 
 never-asleep:
   rule: COST
-  what: a fleet without work goes on
+  what: an idle fleet is never suspended
   found-by: [scenarios]
   edits:
     - file: core/src/controller/idle.rs
@@ -11,7 +11,7 @@ never-asleep:
 
 asleep-while-one-works:
   rule: COST
-  what: one that has work does not keep the fleet awake
+  what: a busy executor does not prevent the idle suspension
   found-by: [scenarios]
   edits:
     - file: core/src/snapshot/costs.rs
@@ -20,7 +20,7 @@ asleep-while-one-works:
 
 asleep-for-ever:
   rule: COST
-  what: a target that is set does not wake the fleet
+  what: setting a target does not resume a fleet that was suspended for idleness
   found-by: [scenarios]
   edits:
     - file: core/src/controller/idle.rs
@@ -29,7 +29,7 @@ asleep-for-ever:
 
 spent-out-and-on:
   rule: COST
-  what: executors are made though all that they may use is used up
+  what: executors are created although the usage budget is exhausted
   found-by: [scenarios]
   edits:
     - file: core/src/reconcile/mod.rs
@@ -38,7 +38,7 @@ spent-out-and-on:
 
 count-lost-at-a-crash:
   rule: COST
-  what: the next incarnation counts from nothing
+  what: the next incarnation restarts the usage count at zero
   found-by: [scenarios]
   edits:
     - file: core/src/snapshot/costs.rs

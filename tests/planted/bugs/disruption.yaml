@@ -2,7 +2,7 @@
 
 warning-unheeded:
   rule: SPOT
-  what: no warning is heeded
+  what: disruption notices are ignored
   found-by: [scenarios]
   edits:
     - file: core/src/snapshot/observe.rs

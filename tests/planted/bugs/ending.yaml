@@ -2,7 +2,7 @@
 
 one-cause:
   rule: END-1
-  what: every cause is the same
+  what: all executors end with the same cause
   found-by: [scenarios]
   edits:
     - file: core/src/snapshot/observe.rs
@@ -18,7 +18,7 @@ one-cause:
 
 revived:
   rule: END-1
-  what: a container that its kubelet started again makes its executor live again
+  what: a container that the kubelet restarts revives its ended executor
   found-by: [S2]
   faults: [27, 48]
   edits:
@@ -28,7 +28,7 @@ revived:
 
 lost-again:
   rule: END-1
-  what: a loss is told again and again
+  what: a loss is reported repeatedly
   found-by: [explore, S7]
   faults: [15]
   edits:
@@ -42,7 +42,7 @@ lost-again:
 
 killed-by-stranger:
   rule: END-1
-  what: an executor that this controller deleted was deleted by others
+  what: an executor that this controller deleted is reported as deleted_by_other
   found-by: [S7]
   faults: [25, 100]
   edits:
@@ -52,7 +52,7 @@ killed-by-stranger:
 
 finished-left:
   rule: END-2
-  what: what has finished is left as it is
+  what: finished pods are not cleaned up
   found-by: [scenarios, S2]
   faults: [22, 72]
   edits:
@@ -62,7 +62,7 @@ finished-left:
 
 nobody-missing:
   rule: END-3
-  what: nobody is missing
+  what: no executor is ever reported missing
   found-by: [scenarios]
   edits:
     - file: core/src/snapshot/index.rs
@@ -76,7 +76,7 @@ nobody-missing:
 
 all-ends-are-failures:
   rule: END-4
-  what: every end is charged as a failure
+  what: every end counts as a failure
   found-by: [scenarios, L1]
   faults: [73, 100]
   edits:
@@ -90,7 +90,7 @@ all-ends-are-failures:
 
 deletion-is-failure:
   rule: END-4
-  what: a pod that was deleted by others has failed
+  what: a pod that another client deleted counts as a failure
   found-by: [S7]
   faults: [66, 73]
   edits:
@@ -107,7 +107,7 @@ deletion-is-failure:
 
 eviction-is-failure:
   rule: END-4
-  what: an eviction is a failure of the executor
+  what: an eviction counts as a failure of the executor
   found-by: [S7]
   faults: [73, 100]
   edits:
@@ -118,7 +118,7 @@ eviction-is-failure:
 
 never-ran-and-waited-for:
   rule: END-1
-  what: a pod that goes and never had a node is waited for as one that may run
+  what: a terminating pod that was never scheduled is waited for as if it might be running
   found-by: [scenarios]
   edits:
     - file: core/src/snapshot/record/mod.rs

@@ -2,7 +2,7 @@
 
 no-halt:
   rule: FAIL-1
-  what: no failure halts
+  what: failures never halt the fleet
   found-by: [scenarios]
   edits:
     - file: core/src/snapshot/failures.rs
@@ -11,7 +11,7 @@ no-halt:
 
 backoff-for-all:
   rule: FAIL-2
-  what: the backoff of one group holds up all others
+  what: the backoff of one group blocks all other groups
   found-by: [L1]
   faults: [42, 94]
   edits:
@@ -25,7 +25,7 @@ backoff-for-all:
 
 no-backoff:
   rule: FAIL-2
-  what: an executor that fails at once is replaced at once
+  what: an executor that fails at once is replaced without a backoff
   found-by: [scenarios, L4]
   faults: [16, 37, 88]
   edits:
@@ -47,7 +47,7 @@ no-backoff:
 
 every-refusal-ends:
   rule: FAIL-3
-  what: every refusal is the end
+  what: every refused create is treated as a permanent rejection
   found-by: [scenarios]
   edits:
     - file: core/src/snapshot/responses.rs
@@ -60,7 +60,7 @@ every-refusal-ends:
 
 race-is-fatal:
   rule: FAIL-3
-  what: a race for the quota's status is taken for a refusal
+  what: a conflict on the quota's status is treated as a rejection
   found-by: [S7]
   faults: [70]
   edits:
@@ -74,7 +74,7 @@ race-is-fatal:
 
 quota-at-once:
   rule: FAIL-3
-  what: a create that was over quota is repeated at once
+  what: a create that exceeded the quota is retried without a delay
   found-by: [S6]
   faults: [17, 69]
   edits:

@@ -1,8 +1,8 @@
-# Bugs planted in GROW: which executors count, how many are made, and what becomes of those that do not come.
+# Bugs planted in GROW: which executors count, how many are created, and how startup timeouts are handled.
 
 one-too-many:
   rule: GROW-1
-  what: one more is made than is missing
+  what: one executor more than the shortfall is created
   found-by: [explore, S1]
   faults: [31, 98]
   edits:
@@ -16,7 +16,7 @@ one-too-many:
 
 terminating-counts:
   rule: GROW-1
-  what: terminating executors count as live
+  what: terminating executors count toward the target
   found-by: [scenarios, O1]
   faults: [26, 47]
   edits:
@@ -30,7 +30,7 @@ terminating-counts:
 
 in-flight-uncounted:
   rule: GROW-1
-  what: creates under way do not count
+  what: creates in flight do not count toward the target
   found-by: [S1]
   faults: [31, 43]
   edits:
@@ -44,7 +44,7 @@ in-flight-uncounted:
 
 ready-too-early:
   rule: GROW-1
-  what: a fleet is at its target while its executors still start
+  what: a fleet is reported at its target while its executors are still starting
   found-by: [O1]
   faults: [54]
   edits:
@@ -54,7 +54,7 @@ ready-too-early:
 
 waits-for-slowest:
   rule: GROW-2
-  what: nothing more is made while one pends
+  what: no executor is created while another is pending
   found-by: [L1]
   faults: [9]
   edits:
@@ -68,7 +68,7 @@ waits-for-slowest:
 
 no-caps:
   rule: GROW-2
-  what: no cap holds
+  what: caps are not enforced
   found-by: [scenarios, S8]
   faults: [10, 30]
   edits:
@@ -84,7 +84,7 @@ no-caps:
 
 in-flight-not-pending:
   rule: GROW-2
-  what: creates under way do not count under the caps of what pends
+  what: creates in flight do not count toward the pending caps
   found-by: [S8]
   faults: [10]
   edits:
@@ -98,7 +98,7 @@ in-flight-not-pending:
 
 unclear-given-up:
   rule: GROW-3
-  what: an unclear create is given up for another
+  what: an unclear create is abandoned and replaced by a create with a new id
   found-by: [scenarios, S1]
   faults: [76, 86]
   edits:
@@ -115,7 +115,7 @@ unclear-given-up:
 
 never-again:
   rule: GROW-3
-  what: a create that was refused is never repeated
+  what: a refused create is never retried
   found-by: [explore, L1]
   faults: [52, 82]
   edits:
@@ -130,7 +130,7 @@ never-again:
 
 exists-is-failure:
   rule: GROW-3
-  what: AlreadyExists after an unclear try is a failure
+  what: AlreadyExists after an unclear attempt counts as a failure
   found-by: [S7]
   faults: [57, 76]
   edits:
@@ -144,7 +144,7 @@ exists-is-failure:
 
 exists-is-success:
   rule: GROW-3
-  what: AlreadyExists is a success, whoever's pod it is
+  what: AlreadyExists counts as a success even if the pod is foreign
   found-by: [L1]
   faults: [57]
   edits:
@@ -154,7 +154,7 @@ exists-is-success:
 
 in-flight-forgotten:
   rule: GROW-3
-  what: a listing forgets the creates that are under way
+  what: applying a listing discards the creates in flight
   found-by: [explore, S1]
   faults: [31, 95]
   edits:
@@ -167,7 +167,7 @@ in-flight-forgotten:
 
 nothing-bounds-creates:
   rule: GROW-4
-  what: nothing bounds creates
+  what: the number of concurrent creates is unlimited
   found-by: [scenarios]
   edits:
     - file: core/src/reconcile/grow.rs
@@ -178,7 +178,7 @@ nothing-bounds-creates:
             false => (batch_capacity, batch_next),
         };
         let single_create_reason =
-    # Far too many, and not more than there is memory for.
+    # Creates far too many executors, but few enough to fit in memory.
     - file: core/src/reconcile/grow.rs
       text: let window = match growing.ramp {
       becomes: |-
@@ -187,7 +187,7 @@ nothing-bounds-creates:
 
 throttle-ignored:
   rule: GROW-4
-  what: 429 is no reason to wait
+  what: a 429 does not pause writes
   found-by: [S6]
   faults: [71, 81]
   edits:
@@ -199,7 +199,7 @@ throttle-ignored:
 
 vanished-waited-for:
   rule: GROW-5
-  what: what was made and never seen is waited for for ever
+  what: a created pod that is never seen is waited for forever
   found-by: [scenarios, L1]
   faults: [1, 74]
   edits:
@@ -209,7 +209,7 @@ vanished-waited-for:
 
 unseen-is-gone:
   rule: GROW-5
-  what: who was just made and is not in an older listing is gone
+  what: a newly created pod that is missing from an older listing is considered gone
   found-by: [S7]
   faults: [31, 32]
   edits:
@@ -223,7 +223,7 @@ unseen-is-gone:
 
 registered-is-there:
   rule: GROW-5
-  what: who has registered and was never seen is there, whatever a listing lacks
+  what: a registered executor that was never seen is assumed to exist even if listings lack it
   found-by: [L2]
   faults: [2]
   edits:
@@ -242,7 +242,7 @@ registered-is-there:
 
 pod-left-behind:
   rule: GROW-6
-  what: who did not start in time is replaced, and its pod left as it is
+  what: an executor that does not start in time is replaced, but its pod is not deleted
   found-by: [S1]
   faults: [51]
   edits:
@@ -257,7 +257,7 @@ pod-left-behind:
 
 nobody-given-up:
   rule: GROW-6
-  what: nothing is given up, however long it takes to start
+  what: executors never time out during startup
   found-by: [scenarios]
   edits:
     - file: core/src/snapshot/record/start_deadline.rs
@@ -269,7 +269,7 @@ nobody-given-up:
 
 no-node-left-out:
   rule: GROW-7
-  what: no node is left out
+  what: no node is ever avoided
   found-by: [scenarios]
   edits:
     - file: core/src/snapshot/failures.rs

@@ -1,8 +1,8 @@
-# Bugs planted in LIVE: the lease, a new controller, and the end.
+# Bugs planted in LIVE: the lease, controller restarts, and shutdown.
 
 no-margin:
   rule: LIVE-1
-  what: effects begin up to the lease's very end
+  what: writes start until the very end of the lease
   found-by: [S1]
   edits:
     - file: core/src/reconcile/mod.rs
@@ -11,7 +11,7 @@ no-margin:
 
 without-lease:
   rule: LIVE-1
-  what: effects are begun without the lease
+  what: writes start without the lease
   found-by: [scenarios, S1]
   faults: [58, 95]
   edits:
@@ -23,7 +23,7 @@ without-lease:
 
 not-listed-anew:
   rule: LIVE-1
-  what: a controller that gets the lease back goes on with what it knew
+  what: a controller that reacquires the lease continues with its stale state
   found-by: [S1]
   faults: [58, 90]
   edits:
@@ -35,7 +35,7 @@ not-listed-anew:
 
 lease-given-up:
   rule: LIVE-1
-  what: a lease that could not be renewed once is never asked for again
+  what: after one failed renewal, the controller never tries to acquire the lease again
   found-by: [L1]
   faults: [58]
   edits:
@@ -45,7 +45,7 @@ lease-given-up:
 
 past-requests-kept:
   rule: LIVE-1
-  what: what an incarnation before asked for and never got counts on
+  what: creates of an earlier incarnation that never took effect keep counting
   found-by: [L1]
   faults: [68]
   edits:
@@ -55,7 +55,7 @@ past-requests-kept:
 
 dead-probe-awaited:
   rule: LIVE-1
-  what: a probe of the controller before is waited for, though it is not there any more
+  what: a probe of the previous controller is waited for although it no longer exists
   found-by: [L1]
   faults: [56]
   edits:
@@ -69,7 +69,7 @@ dead-probe-awaited:
 
 silence-is-zero:
   rule: LIVE-1
-  what: an engine that has not spoken yet wants nothing
+  what: an engine that has not sent its desired state yet is assumed to want no executors
   found-by: [S4]
   faults: [39]
   edits:
@@ -84,7 +84,7 @@ silence-is-zero:
 
 nothing-remembered:
   rule: LIVE-2
-  what: nothing is remembered
+  what: no state is carried over to the next controller
   found-by: [scenarios]
   edits:
     - file: core/src/snapshot/lease.rs
@@ -93,7 +93,7 @@ nothing-remembered:
 
 incarnation-reused:
   rule: LIVE-2
-  what: a new controller goes on with the incarnation of the one before
+  what: a new controller reuses the incarnation of the previous controller
   found-by: [S3]
   faults: [57]
   edits:
@@ -108,7 +108,7 @@ incarnation-reused:
 
 past-ignored:
   rule: LIVE-2
-  what: the pods of the controller before are left as they are
+  what: the pods of the previous controller are not adopted
   found-by: [S1]
   faults: [22, 43, 46, 53, 64]
   edits:
@@ -120,7 +120,7 @@ past-ignored:
 
 past-deleted:
   rule: LIVE-2
-  what: the pods of the controller before are deleted as orphans
+  what: the pods of the previous controller are deleted as orphans
   found-by: [S4]
   faults: [59, 71]
   edits:
@@ -137,7 +137,7 @@ past-deleted:
 
 registration-lost:
   rule: LIVE-2
-  what: who registered before it was seen has to register again
+  what: an executor that registered before its pod was seen has to register again
   found-by: [S4]
   faults: [61]
   edits:
@@ -147,7 +147,7 @@ registration-lost:
 
 early-idle-lost:
   rule: LIVE-2
-  what: who was idle before it was seen has to say so again
+  what: an executor that was reported idle before its pod was seen has to be reported again
   found-by: [explore, L1]
   faults: [60]
   edits:
@@ -157,7 +157,7 @@ early-idle-lost:
 
 shutdown-unheard:
   rule: LIVE-4
-  what: a shutdown goes unheard
+  what: a shutdown request is ignored
   found-by: [scenarios]
   edits:
     - file: core/src/snapshot/desired.rs

@@ -1,8 +1,8 @@
-# Bugs planted in MORE: what executors get that are made after one has run out.
+# Bugs planted in MORE: larger executors after one has run out of memory or disk.
 
 nobody-made-with-more:
   rule: MORE
-  what: the next have as little as the one that ran out
+  what: new executors get no more resources than the executor that ran out
   found-by: [scenarios]
   edits:
     - file: core/src/snapshot/extra_resources.rs
@@ -11,7 +11,7 @@ nobody-made-with-more:
 
 more-for-ever:
   rule: MORE
-  what: new executors get more though nobody was wanted meanwhile
+  what: new executors keep the increased size after the target was 0
   found-by: [scenarios]
   edits:
     - file: core/src/snapshot/desired.rs
@@ -20,7 +20,7 @@ more-for-ever:
 
 more-forgotten-at-a-crash:
   rule: MORE
-  what: the next incarnation begins with what the template says
+  what: the next incarnation starts again with the template's size
   found-by: [scenarios]
   edits:
     - file: core/src/snapshot/extra_resources.rs

@@ -1,8 +1,8 @@
-# Bugs planted in NEXT and GANG: which template new executors are made from, and groups that need several.
+# Bugs planted in NEXT and GANG: which template new executors are created from, and groups with a minimum size.
 
 never-the-next-best:
   rule: NEXT
-  what: a template whose executors find no node stays in use
+  what: a template whose executors cannot be scheduled stays in use
   found-by: [scenarios]
   edits:
     - file: core/src/snapshot/fallbacks.rs
@@ -14,7 +14,7 @@ never-the-next-best:
 
 never-the-first-again:
   rule: NEXT
-  what: what was passed over is not tried again
+  what: a template that was passed over is never tried again
   found-by: [scenarios]
   edits:
     - file: core/src/snapshot/fallbacks.rs
@@ -23,7 +23,7 @@ never-the-first-again:
 
 all-try-at-once:
   rule: NEXT
-  what: all new executors try the first template again, and not one
+  what: all new executors retry the first template, instead of only one
   found-by: [scenarios]
   edits:
     - file: core/src/reconcile/grow.rs
@@ -32,7 +32,7 @@ all-try-at-once:
 
 one-wave-is-many:
   rule: NEXT
-  what: executors that are taken back together count as taken back again and again
+  what: executors that are reclaimed together count as repeated reclamations
   found-by: [scenarios]
   edits:
     - file: core/src/snapshot/fallbacks.rs
@@ -41,7 +41,7 @@ one-wave-is-many:
 
 half-a-gang-stays:
   rule: GANG
-  what: a group that has too few executors keeps them
+  what: a group below its minimum keeps its executors
   found-by: [scenarios]
   edits:
     - file: core/src/snapshot/gang.rs
@@ -50,7 +50,7 @@ half-a-gang-stays:
 
 one-loss-ends-the-gang:
   rule: GANG
-  what: the time below the minimum goes on though it was reached in between
+  what: the minimum timeout keeps running although the minimum was reached in the meantime
   found-by: [scenarios]
   edits:
     - file: core/src/snapshot/gang.rs
@@ -64,7 +64,7 @@ one-loss-ends-the-gang:
 
 pause-ends-at-a-crash:
   rule: GANG
-  what: a group that waits to begin again does so as soon as there is another controller
+  what: a group that waits to restart does so as soon as a new controller takes over
   found-by: [scenarios]
   edits:
     - file: core/src/snapshot/extra_resources.rs
@@ -73,7 +73,7 @@ pause-ends-at-a-crash:
 
 a-queue-is-no-node:
   rule: NEXT
-  what: who waits in a queue gives way to the next best, and loses its place
+  what: a queued executor is replaced from the fallback, and loses its position in the queue
   found-by: [scenarios]
   edits:
     - file: core/src/snapshot/record/start_deadline.rs
@@ -82,7 +82,7 @@ a-queue-is-no-node:
 
 a-queue-has-too-few:
   rule: GANG
-  what: a group that waits in a queue is given up, and loses its places
+  what: a queued group is released, and loses its positions in the queue
   found-by: [scenarios]
   edits:
     - file: core/src/snapshot/gang.rs

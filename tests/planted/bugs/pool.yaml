@@ -1,8 +1,8 @@
-# Bugs planted in POOL: executors that programs hire.
+# Bugs planted in POOL: executors that clients hire.
 
 hirer-halts-the-pool:
   rule: POOL
-  what: the end of a hired executor is charged as any other
+  what: the end of a hired executor counts as a failure like that of any other
   found-by: [scenarios]
   edits:
     - file: core/src/snapshot/failures.rs

@@ -1,8 +1,8 @@
-# Bugs planted in SIZE: more memory where an executor runs.
+# Bugs planted in SIZE: in-place memory resizes.
 
 nobody-given-more:
   rule: SIZE
-  what: nobody is given more
+  what: no executor is ever resized
   found-by: [scenarios]
   edits:
     - file: core/src/snapshot/record/resize.rs
@@ -19,7 +19,7 @@ nobody-given-more:
 
 resize-repeated:
   rule: SIZE
-  what: a pod is resized until its node has done it
+  what: a resize is repeated until the node has applied it
   found-by: [S6]
   faults: [14, 96]
   edits:

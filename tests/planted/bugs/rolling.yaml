@@ -1,8 +1,8 @@
-# Bugs planted in ROLL: newer executors for older ones.
+# Bugs planted in ROLL: rolling replacement of executors.
 
 nobody-replaced:
   rule: ROLL
-  what: nobody is replaced
+  what: no executor is ever rolled
   found-by: [scenarios]
   edits:
     - file: core/src/reconcile/roll.rs
@@ -11,7 +11,7 @@ nobody-replaced:
 
 rolls-uncounted:
   rule: ROLL
-  what: replacements under way do not count when the next are decided
+  what: replacements in progress are not counted when the next ones are planned
   found-by: [S1]
   faults: [99]
   edits:

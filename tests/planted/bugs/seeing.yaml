@@ -1,8 +1,8 @@
-# Bugs planted in SEE: what is known of the pods, and how it is kept true.
+# Bugs planted in SEE: the known state of the pods, and how it is kept current.
 
 containers-unread:
   rule: SEE-1
-  what: what a pod's containers say is not looked at
+  what: container statuses are ignored
   found-by: [scenarios]
   edits:
     - file: core/src/snapshot/classify.rs
@@ -15,7 +15,7 @@ containers-unread:
 
 first-to-run:
   rule: SEE-1
-  what: only the first of a group to be seen running is taken for running
+  what: only the first executor of a group that is seen running is recorded as running
   found-by: [scenarios]
   edits:
     - file: core/src/snapshot/observe.rs
@@ -34,7 +34,7 @@ first-to-run:
 
 by-arrival:
   rule: SEE-2
-  what: a view counts by arrival, not by revision
+  what: events are applied in arrival order, not by revision
   found-by: [scenarios, S13]
   faults: [12]
   edits:
@@ -46,7 +46,7 @@ by-arrival:
 
 stale-listing:
   rule: SEE-2
-  what: a listing of a replica that is behind is believed
+  what: a listing from a lagging replica is applied
   found-by: [S13]
   faults: [12, 90, 91]
   edits:
@@ -56,7 +56,7 @@ stale-listing:
 
 absent-is-gone:
   rule: SEE-2
-  what: who is not in a listing is gone, though it was seen after that listing was made
+  what: a pod that is missing from a listing is considered gone although it was seen after that listing
   found-by: [S7]
   faults: [3, 92]
   edits:
@@ -66,7 +66,7 @@ absent-is-gone:
 
 deleted-by-name:
   rule: SEE-3
-  what: pods are deleted by name, whichever there is by then
+  what: pods are deleted by name alone, whichever pod has the name by then
   found-by: [S4]
   faults: [90]
   edits:
@@ -80,7 +80,7 @@ deleted-by-name:
 
 ghosts-let-be:
   rule: SEE-3
-  what: ghosts are let be
+  what: ghosts are not deleted
   found-by: [scenarios, S2]
   faults: [57, 76, 97]
   edits:
@@ -98,7 +98,7 @@ ghosts-let-be:
 
 other-uid-is-ours:
   rule: SEE-3
-  what: another pod under an executor's name is taken for the executor's
+  what: another pod with an executor's name is mistaken for the executor's pod
   found-by: [S3]
   faults: [85]
   edits:
@@ -111,7 +111,7 @@ other-uid-is-ours:
 
 never-removed:
   rule: SEE-4
-  what: 'a listing removes nobody: only an event does'
+  what: only events remove pods, listings never do
   found-by: [L2]
   faults: [36, 44, 84]
   edits:
@@ -126,7 +126,7 @@ never-removed:
 
 no-doubt:
   rule: SEE-4
-  what: no listing is made in time, and no watch resumed
+  what: no periodic relist happens, and no watch is resumed
   found-by: [scenarios]
   edits:
     - file: core/src/controller/list_watch.rs
@@ -141,7 +141,7 @@ no-doubt:
 
 never-reopened:
   rule: SEE-4
-  what: a watch that has ended is never opened again
+  what: a watch that has ended is never reopened
   found-by: [L1]
   faults: [11, 58, 83]
   edits:
@@ -155,7 +155,7 @@ never-reopened:
 
 list-given-up:
   rule: SEE-4
-  what: a listing that failed is never tried again
+  what: a failed listing is never retried
   found-by: [L1]
   faults: [67, 75]
   edits:
@@ -165,7 +165,7 @@ list-given-up:
 
 renewal-is-life:
   rule: SEE-4
-  what: a renewal of the lease is a sign of life of the watch
+  what: a lease renewal counts as activity on the watch
   found-by: [L1]
   faults: [77]
   edits:
@@ -182,7 +182,7 @@ renewal-is-life:
 
 outside-jitter:
   rule: SEE-4
-  what: jitter comes from outside the record
+  what: jitter comes from a source that is not in the flight record
   found-by: [S12]
   edits:
     - file: core/src/controller/list_watch.rs
@@ -197,7 +197,7 @@ outside-jitter:
 
 delete-repeated:
   rule: SEE-5
-  what: a delete that was answered done is sent again and again
+  what: a successful delete is sent repeatedly
   found-by: [scenarios, S6]
   faults: [14]
   edits:
@@ -209,7 +209,7 @@ delete-repeated:
 
 delete-forgotten:
   rule: SEE-5
-  what: a delete that failed is taken for done
+  what: a failed delete is treated as successful
   found-by: [S2]
   faults: [55, 62]
   edits:

@@ -1,8 +1,8 @@
-# Bugs planted in SHRINK: who is let go, when, and how many at once.
+# Bugs planted in SHRINK: which executors are removed, when, and how many at once.
 
 one-too-few:
   rule: SHRINK-1
-  what: one more is let go than are too many
+  what: one executor more than the excess is removed
   found-by: [S4]
   faults: [8, 32]
   edits:
@@ -19,7 +19,7 @@ one-too-few:
 
 whatever-it-is-by-now:
   rule: SHRINK-1
-  what: a pending victim is deleted though it has got on since it was seen
+  what: a pending victim is deleted although it has progressed since it was seen
   found-by: [S4]
   faults: [4, 38]
   edits:
@@ -29,7 +29,7 @@ whatever-it-is-by-now:
 
 late-protection:
   rule: SHRINK-1
-  what: a victim's protection ends before the plan says to look again
+  what: a victim's protection ends before the plan's next wake-up time
   found-by: [scenarios, S12]
   edits:
     - file: core/src/reconcile/shrink.rs
@@ -40,7 +40,7 @@ late-protection:
 
 no-victims:
   rule: SHRINK-1
-  what: nobody is a victim
+  what: no scale-down victim is ever chosen
   found-by: [scenarios]
   edits:
     - file: core/src/snapshot/index.rs
@@ -53,7 +53,7 @@ no-victims:
 
 stale-victims:
   rule: SHRINK-1
-  what: who is no victim any more stays among the victims
+  what: an executor that no longer qualifies as a victim stays among the victims
   found-by: [S4]
   faults: [4, 49]
   edits:
@@ -67,7 +67,7 @@ stale-victims:
 
 idle-always-goes:
   rule: SHRINK-2
-  what: who is idle goes, though it is wanted
+  what: an idle executor is removed although the target needs it
   found-by: [S4]
   faults: [61]
   edits:
@@ -81,7 +81,7 @@ idle-always-goes:
 
 registered-are-victims:
   rule: SHRINK-2
-  what: a lowered target takes registered executors too
+  what: a lowered target removes registered executors too
   found-by: [S4]
   faults: [4, 38]
   edits:
@@ -91,7 +91,7 @@ registered-are-victims:
 
 nothing-drained:
   rule: SHRINK-2
-  what: nothing is drained
+  what: executors are never drained
   found-by: [scenarios]
   edits:
     - file: core/src/snapshot/desired.rs
@@ -105,7 +105,7 @@ nothing-drained:
 
 drain-not-folded:
   rule: SHRINK-2
-  what: that a drain was asked for is not folded in
+  what: a drain request is not recorded in the state
   found-by: [scenarios, S12]
   edits:
     - file: core/src/snapshot/issued.rs
@@ -116,7 +116,7 @@ drain-not-folded:
 
 drain-not-awaited:
   rule: SHRINK-2
-  what: an executor is deleted as soon as its drain is asked for
+  what: an executor is deleted as soon as its drain is requested
   found-by: [S4]
   faults: [38]
   edits:
@@ -130,7 +130,7 @@ drain-not-awaited:
 
 never-refused:
   rule: SHRINK-3
-  what: who is to be deleted may register
+  what: an executor marked for deletion is allowed to register
   found-by: [scenarios, S4]
   faults: [5]
   edits:
@@ -144,7 +144,7 @@ never-refused:
 
 pending-kept:
   rule: SHRINK-4
-  what: what still pends is not let go
+  what: pending executors are never removed
   found-by: [L1]
   faults: [34, 49]
   edits:
@@ -156,7 +156,7 @@ pending-kept:
 
 group-forgotten:
   rule: SHRINK-4
-  what: the executors of a removed group run on
+  what: the executors of a removed group keep running
   found-by: [scenarios, S2]
   faults: [41]
   edits:
@@ -168,7 +168,7 @@ group-forgotten:
 
 all-at-once:
   rule: SHRINK-5
-  what: any excess is taken at once, and any listing believed
+  what: all excess is deleted at once, and suspicious listings are applied
   found-by: [scenarios]
   edits:
     - file: core/src/reconcile/shrink.rs
