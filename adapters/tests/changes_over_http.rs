@@ -193,7 +193,10 @@ async fn group_is_added_updated_and_removed_with_full_spec() {
     evenkeel::shell::replay(record.as_bytes()).expect("the replay matches");
     let past = api.get("/v1/past").await;
     let summary = past["verdict"]["says"].as_str().expect("a sentence");
-    assert!(summary.contains("as it was recorded"), "{summary}");
+    assert!(
+        summary.contains("the replay matches the record"),
+        "{summary}"
+    );
 }
 
 #[tokio::test]

@@ -208,7 +208,7 @@ async fn oversized_response_is_rejected() {
     );
     let (cluster, _) = server(&[&long]).await;
     let message = cluster.probe().await.expect_err("too long").to_string();
-    assert!(message.contains("longer than 16 MiB"), "{message}");
+    assert!(message.contains("larger than 16 MiB"), "{message}");
 }
 
 #[tokio::test]

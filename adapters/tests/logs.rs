@@ -179,7 +179,7 @@ async fn http_log_is_plain_text_with_note_if_missing() {
     for line in [
         "content-type: text/plain; charset=utf-8",
         "x-content-type-options: nosniff",
-        "evenkeel-note: nothing runs on the fake cluster",
+        "evenkeel-note: the fake cluster runs no containers",
     ] {
         assert!(head.contains(line), "{head}");
     }

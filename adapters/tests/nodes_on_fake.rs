@@ -53,7 +53,10 @@ async fn node_with_repeated_failures_is_excluded() {
         () = sleep(Duration::from_secs(600)) => panic!("some executors never started"),
     }
     let warning = warning.expect("a warning is emitted");
-    assert!(warning.contains("gets no new executors"), "{warning}");
+    assert!(
+        warning.contains("is temporarily excluded for new executors"),
+        "{warning}"
+    );
     let excluded = fleet
         .handle
         .nodes_left_out()

@@ -224,7 +224,7 @@ fn lane_shows_executor_history_and_marks_show_rules() {
         ]
     );
     let first = &page.steps[0];
-    assert_eq!(first.input, "the engine says: all that is wanted: a 1");
+    assert_eq!(first.input, "the engine requests: all targets: a 1");
     let points: Vec<(u64, u64, u64)> = page.groups[0]
         .points
         .iter()
@@ -328,9 +328,9 @@ fn data_beyond_limits_is_omitted_and_reported() {
     let left_out: Vec<&str> = page.left_out.iter().map(|entry| entry.what).collect();
     for what in [
         "marks",
-        "steps in words",
-        "inputs as records have them",
-        "points of a group's lines",
+        "step descriptions",
+        "raw inputs",
+        "points of a group's chart",
         "executors",
     ] {
         assert!(left_out.contains(&what), "{what}: {left_out:?}");
@@ -377,7 +377,10 @@ fn only_report_pages_are_overwritten() {
         .write(&path)
         .expect_err("the file is not a report page")
         .to_string();
-    assert_eq!(error, "it is there, and is no such page; name another file");
+    assert_eq!(
+        error,
+        "the file exists and is not an Evenkeel page; choose another path"
+    );
     assert_eq!(
         std::fs::read_to_string(&path).expect("text"),
         "something dear to somebody"

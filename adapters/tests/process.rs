@@ -214,8 +214,14 @@ async fn executor_over_memory_limit_is_oom_killed() {
         let (_, cause, message) = next_lost(&mut fleet).await;
         assert_eq!(cause, Cause::OomKilled);
         let message = message.expect("a message");
-        assert!(message.starts_with("eating\nkilled: it used "), "{message}");
-        assert!(message.ends_with("and may use 64 MiB"), "{message}");
+        assert!(
+            message.starts_with("eating\nkilled: memory use of "),
+            "{message}"
+        );
+        assert!(
+            message.ends_with("exceeded the limit of 64 MiB"),
+            "{message}"
+        );
     }
     wait_for_exit(&first).await;
     shut_down(fleet, Shutdown::Delete).await;
@@ -534,7 +540,7 @@ async fn state_directory_of_another_user_is_rejected() {
         let error = open()
             .expect_err("the directory belongs to another user")
             .to_string();
-        assert!(error.contains("belongs to another account"), "{error}");
+        assert!(error.contains("is owned by another user"), "{error}");
     }
 }
 

@@ -153,5 +153,5 @@ async fn short_lived_workers_are_recreated_with_backoff() {
     assert_eq!(status.groups["a"].failures, 0);
     let reasons = fleet.handle.reasons().await.expect("the fleet is running");
     let reported = &reasons["a"][&Unmet::BackingOff][0].says;
-    assert_eq!(reported, "ended with exit code 0 within 60s (short_life)");
+    assert_eq!(reported, "exited with code 0 within 60s (short_life)");
 }

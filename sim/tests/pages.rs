@@ -49,7 +49,7 @@ fn report_shows_executors_faults_and_heal_time() {
     let unclear = page
         .marks
         .iter()
-        .any(|mark| mark.kind == Kind::Answer && mark.says.contains("no clear answer"));
+        .any(|mark| mark.kind == Kind::Answer && mark.says.contains("outcome unknown"));
     assert!(
         unclear,
         "report should show the unclear response that this case is about"
@@ -162,14 +162,15 @@ fn report_command_errors_name_the_file_and_the_fix() {
     let (status, _, err) = report(&["no/story.yaml"]);
     assert_eq!(status, Some(2));
     assert!(
-        err.contains("no/story.yaml: can't be read") && err.contains("name a story file"),
+        err.contains("no/story.yaml: cannot read the file")
+            && err.contains("specify a test case file"),
         "{err}"
     );
     std::fs::write(file("nonsense"), "hello").expect("file should be writable");
     let (status, _, err) = report(&[&file("nonsense")]);
     assert_eq!(status, Some(2));
     assert!(
-        err.contains("nonsense") && err.contains("a story file or of a flight record"),
+        err.contains("nonsense") && err.contains("a test case file or a flight record"),
         "{err}"
     );
     let case = Path::new(env!("CARGO_MANIFEST_DIR"))
@@ -179,14 +180,14 @@ fn report_command_errors_name_the_file_and_the_fix() {
     let (status, _, err) = report(&[&case, "-o", &file("nonsense")]);
     assert_eq!(status, Some(2));
     assert!(
-        err.contains("is no such page; name another file") && err.contains("-o"),
+        err.contains("is not an Evenkeel page; choose another path") && err.contains("-o"),
         "{err}"
     );
     for _ in 0..2 {
         let (status, out, err) = report(&[&case, "-o", &file("page.html")]);
         assert_eq!((status, err.as_str()), (Some(0), ""));
         assert!(
-            out.ends_with("page.html: no invariant is broken\n"),
+            out.ends_with("page.html: no invariant was violated\n"),
             "{out}"
         );
     }

@@ -68,7 +68,7 @@ fn help_has_examples_and_the_exit_status() {
 
 #[test]
 fn a_file_that_is_missing_or_bad_is_status_2_and_one_line() {
-    let missing = "error: no/fleet.yaml: there is no such file; check the path\n";
+    let missing = "error: no/fleet.yaml: no such file; check the path\n";
     for command in ["run", "validate"] {
         let (status, out, err) = run_cli(&[command, "no/fleet.yaml"]);
         assert_eq!((status, out.as_str(), err.as_str()), (2, "", missing));
@@ -76,7 +76,7 @@ fn a_file_that_is_missing_or_bad_is_status_2_and_one_line() {
     let (_dir, path) = fleet("fleet: demo\ngroups: {small: {target: -3, image: i}}\n");
     let (status, _, err) = run_cli(&["validate", path_str(&path)]);
     let expected = format!(
-        "error: {}:2:26: groups.small.target: -3 is negative; a target is a whole number from 0 to 1073741824\n",
+        "error: {}:2:26: groups.small.target: -3 is negative; a target must be a whole number from 0 to 1073741824\n",
         path.display()
     );
     assert_eq!((status, err), (2, expected));
@@ -89,12 +89,12 @@ fn validate_prints_summary_and_warnings() {
     );
     let (status, out, err) = run_cli(&["validate", path_str(&path)]);
     let expected = format!(
-        "{}: good: fleet demo on fake, 1 group, 3 executors\n",
+        "{}: valid: fleet demo on fake, 1 group, 3 executors\n",
         path.display()
     );
     assert_eq!((status, out), (0, expected));
     assert!(
-        err.starts_with("warning: ") && err.contains("under 75s"),
+        err.starts_with("warning: ") && err.contains("less than 75s"),
         "{err}"
     );
     let (_dir, path) = fleet("fleet: demo\nconfig: {lease: off}\ngroups: {}\n");
@@ -124,7 +124,7 @@ fn flags_for_another_cluster_are_warned_of() {
         let warned = err
             .lines()
             .filter_map(|line| line.strip_prefix("warning: "));
-        let warned = warned.filter(|line| line.contains(" has no effect on "));
+        let warned = warned.filter(|line| line.contains(" has no effect with "));
         let warned: Vec<_> = warned.filter_map(|line| line.split(' ').next()).collect();
         assert_eq!(warned, flags, "{err}");
     }
@@ -235,12 +235,12 @@ fn a_fleet_converges_and_its_record_can_be_replayed() {
 
     let (status, out, err) = run_cli(&["replay", path_str(&record)]);
     assert_eq!((status, err.as_str()), (0, ""), "{out}");
-    assert_contains(&out, "the same: fleet demo");
+    assert_contains(&out, "replay matches: fleet demo");
     let page = dir.path().join("flight.html");
     let (status, out, err) = run_cli(&["report", path_str(&record)]);
     assert_eq!((status, err.as_str()), (0, ""), "{out}");
     assert!(
-        out.ends_with("flight.html: played again, it comes out as it was recorded\n"),
+        out.ends_with("flight.html: the replay matches the record\n"),
         "{out}"
     );
     let html = fs::read_to_string(&page).expect("the page");
@@ -248,7 +248,10 @@ fn a_fleet_converges_and_its_record_can_be_replayed() {
     let over = path_str(&record);
     let (status, _, err) = run_cli(&["report", over, "-o", over]);
     assert_eq!(status, 2);
-    assert_contains(&err, "it is there, and is no such page; name another file");
+    assert_contains(
+        &err,
+        "the file exists and is not an Evenkeel page; choose another path",
+    );
 
     let text = fs::read_to_string(&record).expect("text");
     let changed = text.replacen("\"Create\"", "\"Crate\"", 1);
@@ -269,7 +272,7 @@ fn a_fleet_converges_and_its_record_can_be_replayed() {
     );
     let (status, out, _) = run_cli(&["report", path_str(&record)]);
     assert_eq!(status, 1, "{out}");
-    assert_contains(&out, "something else than was recorded: step");
+    assert_contains(&out, "differs from the record: step");
 }
 
 #[test]
@@ -277,8 +280,8 @@ fn unreached_target_is_status_1() {
     let (_dir, path) = fleet(&FLEET.replace("start: 100ms", "start: 1h"));
     let (status, out, _) = run_cli(&["run", path_str(&path), "--for", "300ms"]);
     assert_eq!(status, 1, "{out}");
-    assert_contains(&out, "the time is over: deleting all executors");
-    assert_contains(&out, "never at target");
+    assert_contains(&out, "time limit reached: deleting all executors");
+    assert_contains(&out, "never reached its target");
 }
 
 #[test]
@@ -351,7 +354,7 @@ fn fleet_keeps_running_when_stdout_is_full() {
     let (status, _, err) = decode_output(&run.expect("the process starts"));
     assert!(began.elapsed() >= Duration::from_secs(2), "{err}");
     assert!(
-        status == 0 && err.contains("the fleet goes on"),
+        status == 0 && err.contains("the fleet keeps running"),
         "{status} {err}"
     );
 }
@@ -388,7 +391,7 @@ fn flight_record_never_overwrites_files() {
         path_str(&path),
     ]);
     assert_eq!(status, 2, "{err}");
-    assert_contains(&err, "no flight record");
+    assert_contains(&err, "not a flight record");
     assert_eq!(fs::read_to_string(&path).expect("the path exists"), before);
     let record = dir.path().join("flight.jsonl");
     let run = || {
@@ -420,7 +423,7 @@ fn flight_record_never_overwrites_files() {
     other.wait_for_output("at target");
     let (status, _, err) = run();
     assert_eq!(status, 2, "{err}");
-    assert_contains(&err, "another run writes its record there");
+    assert_contains(&err, "another run is recording to this file");
     other.signal("-KILL");
     other.wait_for_exit(SOON);
     assert!(link.is_symlink());

@@ -35,8 +35,7 @@ fn shows_one_key_or_suggests_the_closest() {
     let (status, out, _) = config(&["groups.small.roll", "--format", "json"]);
     assert_eq!((status, out.matches("\"key\"").count()), (0, 6));
     let (status, out, err) = config(&["config.max_failure"]);
-    let expected =
-        "error: there is no key \"config.max_failure\"; did you mean config.max_failures";
+    let expected = "error: unknown key \"config.max_failure\"; did you mean config.max_failures";
     assert_eq!((status, out.as_str()), (2, ""));
     assert!(
         err.starts_with(expected) && err.lines().count() == 1,
@@ -44,7 +43,7 @@ fn shows_one_key_or_suggests_the_closest() {
     );
     let (status, _, err) = config(&["qqqqqqqqqqqqqqqq"]);
     assert_eq!(status, 2);
-    assert_contains(&err, "`evenkeel config` lists them all");
+    assert_contains(&err, "run `evenkeel config` to list all keys");
     assert_eq!(config(&["max_failures", "--format", "yaml"]).0, 2);
 }
 

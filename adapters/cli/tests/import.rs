@@ -395,19 +395,16 @@ fn input_without_executors_is_rejected_with_its_kind() {
     for (text, expected) in [
         (
             "kind: Service\n",
-            "error: standard input: an object of the kind Service describes no executors",
+            "error: standard input: an object of kind Service describes no executors",
         ),
         (
             "{\"a\": 1}",
-            "error: standard input: this describes no executors",
+            "error: standard input: the input describes no executors",
         ),
-        (
-            "hello\n",
-            "error: standard input: no line of this is a setting of Spark's",
-        ),
+        ("hello\n", "error: standard input: found no Spark settings"),
         (
             "{\\rtf1 spark.executor.cores 2}",
-            "error: standard input: this is rich text",
+            "error: standard input: the file is rich text",
         ),
     ] {
         let (status, _, err) = import(text);
@@ -422,9 +419,7 @@ fn input_without_executors_is_rejected_with_its_kind() {
     );
     assert!(
         status == 2
-            && err.contains(
-                "this is a Deployment, and has no settings of Spark; use evenkeel import"
-            ),
+            && err.contains("this is a Deployment, not a Spark application; use `evenkeel import`"),
         "{err}"
     );
 }

@@ -118,10 +118,10 @@ fn full_application_becomes_a_valid_fleet_file() {
         ),
         (
             "spark.kubernetes.allocation.batch.size",
-            "creates go out as fast as the API server takes them",
+            "pods are created as fast as the API server accepts them",
         ),
         ("spark.sql.shuffle.partitions", "Spark's own"),
-        ("hive.metastore.uris", "it is no key of Spark's"),
+        ("hive.metastore.uris", "not a Spark key"),
     ] {
         assert!(
             out.contains(&format!("#   {key}: {reason}")),
@@ -160,7 +160,7 @@ fn the_file_passes_validate() {
     assert_eq!(status, 2);
     assert_contains(
         &err,
-        "it is there already; name another file, or add --force",
+        "the file already exists; choose another file or pass --force",
     );
     assert_eq!(fs::read_to_string(fleet).expect("the path exists"), before);
     let (status, _, _) = run_with_input(
@@ -186,14 +186,14 @@ fn the_file_passes_validate() {
 /// Spark settings that cannot be carried over, each with the expected reason.
 const UNSUPPORTED: &str = "
 spark.kubernetes.executor.decommissionLabel gone | no label is put on a pod that is drained
-spark.kubernetes.executor.annotation.id {{APP_ID}} | filled in by Spark only
+spark.kubernetes.executor.annotation.id {{APP_ID}} | only Spark expands
 spark.kubernetes.executor.label.evenkeel.dev/x y | Evenkeel sets this itself
-spark.kubernetes.executor.label.x two words | no value for a label
-spark.kubernetes.allocation.pods.allocator statefulset | pods are always made directly
-spark.kubernetes.allocation.executor.backoff.enabled false | can't be turned off
-spark.kubernetes.executor.podTemplateFile /no/such.yaml | /no/such.yaml can't be read here
-spark.kubernetes.executor.podTemplateFile s3a://b/pod.yaml | can't be read from here
-spark.executorEnv.HOME2 ${env:HOME} | ${env:HOME} is known only where Spark runs
+spark.kubernetes.executor.label.x two words | not a valid label value
+spark.kubernetes.allocation.pods.allocator statefulset | pods are always created directly
+spark.kubernetes.allocation.executor.backoff.enabled false | cannot be disabled
+spark.kubernetes.executor.podTemplateFile /no/such.yaml | cannot read /no/such.yaml
+spark.kubernetes.executor.podTemplateFile s3a://b/pod.yaml | is not a local file
+spark.executorEnv.HOME2 ${env:HOME} | ${env:HOME} is only known where Spark runs
 spark.kubernetes.executor.newInSpark5 1 | not in this table
 ";
 
@@ -225,12 +225,12 @@ fn unsupported_settings_are_reported_with_status_1() {
 
 /// Settings that Spark rejects, each with the expected error.
 const REFUSED: &str = r#"
-spark.executor.memory 4.5g | standard input:2: spark.executor.memory: "4.5g" is no size; Spark takes a whole number with b, k, m, g, t or p, as 4g
+spark.executor.memory 4.5g | standard input:2: spark.executor.memory: "4.5g" is not a valid size; Spark expects a whole number with b, k, m, g, t or p, e.g. 4g
 spark.dynamicAllocation.enabled yes | standard input:2: spark.dynamicAllocation.enabled: "yes" is neither true nor false
-spark.kubernetes.allocation.executor.timeout soon | standard input:2: spark.kubernetes.allocation.executor.timeout: "soon" is no length of time; Spark takes a whole number with us, ms, s, m, min, h or d, as 30s
-spark.executor.resource.gpu.amount 1 | standard input:2: spark.executor.resource.gpu.amount: spark.executor.resource.gpu.vendor is not set, and Spark would not start without
-spark.kubernetes.executor.volumes.nfs.n.mount.path /n | standard input:2: spark.kubernetes.executor.volumes.nfs.n.mount.path: spark.kubernetes.executor.volumes.nfs.n.options.path is not set, and Spark would not start without
-spark.kubernetes.allocation.executor.backoff.initialDelay 1h | standard input: no good fleet file can be made of this: config.backoff_first (from spark.kubernetes.allocation.executor.backoff.initialDelay): 1h is more than backoff_max, which is 5m; lower the one or raise the other
+spark.kubernetes.allocation.executor.timeout soon | standard input:2: spark.kubernetes.allocation.executor.timeout: "soon" is not a valid duration; Spark expects a whole number with us, ms, s, m, min, h or d, e.g. 30s
+spark.executor.resource.gpu.amount 1 | standard input:2: spark.executor.resource.gpu.amount: spark.executor.resource.gpu.vendor is not set, and Spark requires it
+spark.kubernetes.executor.volumes.nfs.n.mount.path /n | standard input:2: spark.kubernetes.executor.volumes.nfs.n.mount.path: spark.kubernetes.executor.volumes.nfs.n.options.path is not set, and Spark requires it
+spark.kubernetes.allocation.executor.backoff.initialDelay 1h | standard input: cannot generate a valid fleet file: config.backoff_first (from spark.kubernetes.allocation.executor.backoff.initialDelay): 1h exceeds backoff_max (5m); lower it or raise backoff_max
 "#;
 
 #[test]
@@ -247,7 +247,7 @@ fn invalid_settings_are_one_line_and_status_2() {
         );
     }
     for (conf, expected) in [
-        ("", "standard input: nothing is written here"),
+        ("", "standard input: the input is empty"),
         (
             "spark.executor.cores 2\n",
             "--set spark.kubernetes.container.image=NAME",

@@ -99,7 +99,7 @@ fn log_level_filters_run_output() {
         "a healthy run prints no warnings"
     );
     assert_contains(&out, "lost 1-");
-    assert_contains(&out, " backs off, ");
+    assert_contains(&out, " is backing off, ");
     assert!(
         !out.contains("create 1-") && !out.contains("started "),
         "{out}"
@@ -141,7 +141,7 @@ fn invalid_log_level_is_reported() {
     let (out, err) = run_fleet(HEALTHY, &["--log", "warning"], &[]);
     assert_eq!(out, "");
     assert!(
-        err.contains(r#""warning" is no level; write off, error, warn"#),
+        err.contains(r#""warning" is not a valid log level; use off, error, warn"#),
         "{err}"
     );
     let (_, err) = run_fleet(HEALTHY, &[], &[("EVENKEEL_LOG", "dbug")]);

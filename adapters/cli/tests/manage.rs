@@ -142,7 +142,7 @@ fn fake_fleet_is_managed_by_name() {
 
     assert_eq!(
         machine.run_ok(&["scale", "small=4", "large=0"]),
-        "large is to have 0 executors instead of 1\nsmall is to have 4 executors instead of 2\n"
+        "large scaled to 0 executors (was 1)\nsmall scaled to 4 executors (was 2)\n"
     );
     let four = |out: &str| out.contains(": at target") && out.matches("small").count() == 5;
     let before = machine.until(&["status", "demo", "-e"], four);
@@ -160,7 +160,11 @@ fn fake_fleet_is_managed_by_name() {
     machine.until(&["status", "demo", "-e"], |out| {
         four(out) && !ids(out).iter().any(|id| old.contains(id))
     });
-    assert!(machine.run_ok(&["suspend"]).contains("lets 4 executors go"));
+    assert!(
+        machine
+            .run_ok(&["suspend"])
+            .contains("releasing 4 executors")
+    );
     machine.until(&["status", "-e"], |out| {
         ids(out).is_empty() && out.contains("suspended")
     });
@@ -177,12 +181,12 @@ fn fake_fleet_is_managed_by_name() {
     // The fake cluster runs no processes, so logs are empty.
     let (code, out, err) = machine.run(&["logs", &ids(&back)[0]]);
     assert_eq!((code, &*out), (0, ""));
-    assert!(err.contains("nothing runs on the fake cluster"), "{err}");
+    assert!(err.contains("the fake cluster runs no containers"), "{err}");
 
     let victims = &ids(&back)[..2];
     let killed = machine.run_ok(&["kill", &victims[0], &format!("demo-exec-{}", victims[1])]);
     let expected = format!(
-        "2 executors will be ended and replaced: {}\n",
+        "2 executors will be terminated and replaced: {}\n",
         victims.join(", ")
     );
     assert_eq!(killed, expected);
@@ -191,33 +195,49 @@ fn fake_fleet_is_managed_by_name() {
     });
 
     for (args, status, expected) in [
-        (&["scale", "demo", "big=1"][..], 2, "it has large, small"),
-        (&["kill"], 2, "which executors are to go"),
-        (&["kill", "demo"], 2, "which executors are to go"),
-        (&["kill", "demo", "small"], 2, "write its id, as 1-3"),
+        (
+            &["scale", "demo", "big=1"][..],
+            2,
+            "available groups: large, small",
+        ),
+        (&["kill"], 2, "no executor given"),
+        (&["kill", "demo"], 2, "no executor given"),
+        (&["kill", "demo", "small"], 2, "use an ID such as 1-3"),
         (
             &["kill", "9-9"],
             2,
-            "demo has no executor 9-9; there are 1-",
+            "demo has no executor 9-9; available executors: 1-",
         ),
-        (&["kill", "demo", "other-exec-1-1"], 2, "of another fleet"),
-        (&["kill", "other-exec-1-1"], 3, "no fleet other runs"),
-        (&["scale", "small"], 2, "as small=5"),
-        (&["scale", "demo"], 2, "as small=5"),
-        (&["scale", "small=many"], 2, "write it as small=5"),
+        (
+            &["kill", "demo", "other-exec-1-1"],
+            2,
+            "does not belong to fleet demo",
+        ),
+        (&["kill", "other-exec-1-1"], 3, "no fleet other is running"),
+        (&["scale", "small"], 2, "e.g. small=5"),
+        (&["scale", "demo"], 2, "e.g. small=5"),
+        (
+            &["scale", "small=many"],
+            2,
+            "expected GROUP=N with a whole number, e.g. small=5",
+        ),
         (
             &["scale", "large=1", "small=9999999999"],
             2,
             "9999999999 is too large",
         ),
-        (&["roll", "big"], 2, "it has large, small"),
-        (&["roll"], 2, "the group is missing"),
-        (&["logs", "small"], 2, "write its id, as 1-3"),
-        (&["logs", "9-9"], 2, "executor 9-9 not found; there are 1-"),
+        (&["roll", "big"], 2, "available groups: large, small"),
+        (&["roll"], 2, "the group is required"),
+        (&["logs", "small"], 2, "use an ID such as 1-3"),
+        (
+            &["logs", "9-9"],
+            2,
+            "executor 9-9 not found; available executors: 1-",
+        ),
         (
             &["status", "other"],
             3,
-            "no fleet other runs on this machine",
+            "no fleet other is running on this machine",
         ),
     ] {
         let (code, _, err) = machine.run(args);
@@ -228,12 +248,15 @@ fn fake_fleet_is_managed_by_name() {
     }
 
     let stopped = machine.run_ok(&["stop"]);
-    assert_eq!(stopped, "demo has ended: 4 executors gone (4 killed)\n");
+    assert_eq!(
+        stopped,
+        "demo has stopped: 4 executors terminated (4 killed)\n"
+    );
     let (code, output) = wait_for_exit(run);
     assert_eq!(code, Some(0), "{output}");
     let (code, _, err) = machine.run(&["status"]);
     assert!(
-        code == 3 && err.contains("no fleet runs on this machine"),
+        code == 3 && err.contains("no fleet is running on this machine"),
         "{err}"
     );
     let leftover = fs::read_dir(machine.path().join("evenkeel")).expect("a directory");
@@ -278,7 +301,7 @@ fn process_logs_are_readable_and_next_run_adopts_processes() {
     let stopped = machine.run_ok(&["stop", "laptop", "--executors", "leave"]);
     assert_eq!(
         stopped,
-        "laptop has ended: 1 executor left to the next run\n"
+        "laptop has stopped: 1 executor left running for the next run\n"
     );
     assert_eq!(wait_for_exit(run).0, Some(0));
     let pod = machine.path().join("laptop.state/pods/laptop-exec-1-3");
@@ -319,7 +342,7 @@ fn leftover_executors_are_listed_with_cleanup_advice() {
     let file = format!("shutdown: leave\n{PROCESSES}");
     fs::write(machine.path().join("laptop.yaml"), file).expect("written");
     machine.run_ok(&["run", "laptop.yaml", "--until-converged"]);
-    let leftover = "laptop has left 2 executors running: 1-1, 1-2; ";
+    let leftover = "laptop left 2 executors running: 1-1, 1-2; ";
     for args in [&["stop"][..], &["status", "laptop"]] {
         let (code, _, err) = machine.run(args);
         assert!(code == 3 && err.contains(leftover), "{args:?}: {err}");
@@ -332,10 +355,13 @@ fn leftover_executors_are_listed_with_cleanup_advice() {
         .expect("the process starts");
     machine.until(&["status"], |out| out.contains(": at target"));
     let stopped = machine.run_ok(&["stop", "laptop", "--executors", "delete"]);
-    assert_eq!(stopped, "laptop has ended: 2 executors gone (2 killed)\n");
+    assert_eq!(
+        stopped,
+        "laptop has stopped: 2 executors terminated (2 killed)\n"
+    );
     assert_eq!(wait_for_exit(run).0, Some(0));
     let (_, _, err) = machine.run(&["stop"]);
-    assert!(err.contains("start one by evenkeel run"), "{err}");
+    assert!(err.contains("start one with `evenkeel run`"), "{err}");
 }
 
 #[test]
@@ -379,7 +405,7 @@ fn ambiguous_fleet_names_are_disambiguated() {
     let status = machine.run_ok(&["status", "laptop"]);
     assert!(status.contains(": at target"), "{status}");
     let stopped = machine.run_ok(&["stop", "laptop.2"]);
-    assert!(stopped.contains("not kept from here"), "{stopped}");
+    assert!(stopped.contains("it did not hold the lease"), "{stopped}");
     assert_eq!(wait_for_exit(second).0, Some(0));
     // On the fake, each run has its own cluster.
     let twin = machine.spawn_fleet(FAKE, "demo");
@@ -391,7 +417,10 @@ fn ambiguous_fleet_names_are_disambiguated() {
     // A killed run's stale socket does not count as a fleet, and the next run replaces it.
     kill_and_wait(other);
     let (code, _, err) = machine.run(&["status", "demo"]);
-    assert!(code == 3 && err.contains("there is laptop"), "{code} {err}");
+    assert!(
+        code == 3 && err.contains("choose a running fleet (laptop)"),
+        "{code} {err}"
+    );
     let again = machine.start_until_ready(FAKE, "demo");
     let sockets = fs::read_dir(machine.path().join("evenkeel")).expect("a directory");
     let names: Vec<_> = sockets.flatten().map(|entry| entry.file_name()).collect();
@@ -411,7 +440,10 @@ fn standby_run_is_not_mistaken_for_the_fleet() {
     let standby = machine.spawn_fleet(PROCESSES, "laptop");
     machine.until(&["status"], |out| out.contains("not at target"));
     let (code, _, err) = machine.run(&["stop"]);
-    assert!(code == 2 && err.contains("laptop.1 means"), "{code} {err}");
+    assert!(
+        code == 2 && err.contains("specify laptop.1"),
+        "{code} {err}"
+    );
     machine.run_ok(&["stop", "laptop.1"]);
     assert_eq!(wait_for_exit(standby).0, Some(0));
     assert!(elsewhere.run_ok(&["status"]).contains(": at target"));
@@ -451,7 +483,7 @@ fn a_fleet_is_found_again_after_its_socket_was_removed() {
     machine.until(&["scale", "demo", "small=3"], |out| out.contains("3 exec"));
     machine.run_ok(&["stop", "demo"]);
     let (code, output) = wait_for_exit(run);
-    let count = output.matches("was gone, and is made again").count();
+    let count = output.matches("was deleted and has been recreated").count();
     assert_eq!((code, count), (Some(0), 2), "{output}");
 }
 
@@ -467,7 +499,7 @@ fn run_without_socket_directory_warns_and_continues() {
     let err = String::from_utf8_lossy(&output.stderr);
     assert_eq!(output.status.code(), Some(0), "{err}");
     assert_eq!(
-        err.matches("can't be found by its name").count(),
+        err.matches("cannot find this fleet by name").count(),
         1,
         "{err}"
     );

@@ -68,7 +68,7 @@ fn both_names_of_one_key_are_an_error_that_has_both() {
     let twice = "fleet: demo\ngroups: {a: {image: i, shrink: idle, scale_down: idle}}\n";
     assert_eq!(
         parse_error(twice).expect_err("refused"),
-        "f:2:50: groups.a.scale_down: this is the new name of shrink, and both are given; keep one"
+        "f:2:50: groups.a.scale_down: this key and its older name shrink are both set; remove one of them"
     );
     // Errors use the name that the file uses.
     let wrong = "fleet: demo\nconfig: {watch_silence: 0}\ngroups: {}\n";
@@ -83,7 +83,7 @@ fn both_names_of_one_key_are_an_error_that_has_both() {
         );
         let file = parse(&odd, "f").expect("a valid file");
         let warnings: Vec<_> = file.warnings.iter().map(ToString::to_string).collect();
-        let expected = format!("less than {key}, which is 2m");
+        let expected = format!("less than {key} (2m)");
         assert!(
             warnings.iter().any(|warning| warning.contains(&expected)),
             "{warnings:?}"
@@ -121,7 +121,8 @@ fn the_control_api_takes_either_names() {
     let both = json!({"image": "i", "shrink": "idle", "scale_down": "idle"});
     let (status, message) = send_request(&url, "PUT /v1/groups/more", &both.to_string());
     assert!(
-        status == 422 && message.contains("scale_down: this is the new name of shrink"),
+        status == 422
+            && message.contains("scale_down: this key and its older name shrink are both set"),
         "{status} {message}"
     );
     let (_, fleet) = send_request(&url, "GET /v1/fleet", "");

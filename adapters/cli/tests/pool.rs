@@ -181,10 +181,10 @@ fn user_token_works_until_removed_from_users_file() {
     assert_eq!((status, &*out), (0, "mine\n"), "{err}");
     until("ada has hired 1-1");
     write("users", "bob 3");
-    until("users are read anew");
+    until("reloaded the pool's users");
     let (status, _, err) = run_hire();
     assert_eq!(status, 2);
-    assert_contains(&err, "does not know this token");
+    assert_contains(&err, "rejected the token");
     drop(machine);
     pool.wait().expect("the process exits");
 }

@@ -103,11 +103,14 @@ fn second_driver_names_lease_holder_and_kills_nothing() {
         .expect("the process runs");
     assert!(all.iter().all(is_alive));
     let stdout = String::from_utf8_lossy(&second.stdout);
-    let holder = format!("process {} of this machine keeps this fleet", first.id());
+    let holder = format!(
+        "process {} on this machine holds this fleet's lease",
+        first.id()
+    );
     assert!(stdout.contains(&holder), "{stdout}");
     assert_contains(
         &stdout,
-        "the time is over: the fleet was not kept by this controller",
+        "time limit reached: this controller does not hold the lease",
     );
     let pid = Pid::from_raw(first.id().cast_signed()).expect("the process runs");
     kill_process(pid, Signal::INT).expect("the test owns the process");
@@ -129,7 +132,8 @@ fn missing_program_is_a_warning() {
         output.status.success(),
         "a missing program is only a warning, because the fleet may run elsewhere: {stderr}"
     );
-    assert_contains(&stderr, "group b can't start here: there is no /");
+    assert_contains(&stderr, "group b cannot start on this machine: /");
+    assert_contains(&stderr, "worker does not exist");
 }
 
 #[test]
@@ -137,10 +141,10 @@ fn group_unsupported_for_processes_is_rejected() {
     let dir = tempfile::tempdir().expect("a directory");
     let dir = dir.path();
     for (group, expected) in [
-        ("{image: worker}", "groups.workers: no command is given"),
+        ("{image: worker}", "groups.workers: command is required"),
         (
             "{command: [a], claims: {size: 1Gi}}",
-            "groups.workers.claims: there is none for processes",
+            "groups.workers.claims: not supported with cluster: process",
         ),
     ] {
         let fleet = format!("fleet: laptop\ncluster: process\ngroups: {{workers: {group}}}\n");
@@ -187,7 +191,7 @@ fn parent_exit_terminates_all_executors() {
             began.elapsed()
         );
         let stdout = String::from_utf8_lossy(&output.stdout);
-        assert_contains(&stdout, "the program that started this is gone");
+        assert_contains(&stdout, "the parent process exited");
         assert!(!all.iter().any(is_alive));
     }
     let mut command = run(dir, &["--with-parent"]);
@@ -197,7 +201,7 @@ fn parent_exit_terminates_all_executors() {
         .expect("the process starts");
     let errors = String::from_utf8_lossy(&output.stderr);
     assert_eq!(output.status.code(), Some(2), "{errors}");
-    assert_contains(&errors, "standard input is no pipe");
+    assert_contains(&errors, "standard input is not a pipe");
 }
 
 #[test]

@@ -88,15 +88,15 @@ fn edited_file_is_applied_and_keeps_api_changes() {
     mount(dir, "..2", &edited);
     // A destructive edit is delayed, because the file may be only partly written.
     let output = run.wait_for_output(
-        ", so it takes effect when the file has been the same for 15 s, or at once by kill -HUP",
+        ", so it takes effect once the file has been unchanged for 15 s, or immediately with `kill -HUP",
     );
     assert!(
-        output.contains("(1 of old, 4 of small)") && !output.contains("lost"),
+        output.contains("(1 in old, 4 in small)") && !output.contains("lost"),
         "{output}"
     );
     run.signal("-HUP");
     run.wait_for_output(
-        "takes effect: config.max_executors: 50, groups.new (new), groups.old (removed), groups.small.image",
+        "applied config.max_executors: 50, groups.new (new), groups.old (removed), groups.small.image",
     );
     // Executors with the old image are replaced one after another, and the target set through the
     // API is kept.
@@ -104,7 +104,7 @@ fn edited_file_is_applied_and_keeps_api_changes() {
     run.wait_for_output("at target: new 2/2, small 4/4");
 
     fs::write(dir.join("..2/fleet.yaml"), "groups: {small: {targ").expect("written");
-    let output = run.wait_for_output("; the fleet stays as it is");
+    let output = run.wait_for_output("; the fleet is unchanged");
     assert!(output.contains("fleet.yaml:1:"), "{output}");
     let smaller = edited.replace("target: 3", "target: 1");
     mount(dir, "..3", &smaller);
@@ -112,9 +112,9 @@ fn edited_file_is_applied_and_keeps_api_changes() {
     run.wait_for_output("groups.small.target: 1");
     run.wait_for_output("at target: new 2/2, small 1/1");
     run.signal("-HUP");
-    run.wait_for_output("fleet.yaml was read again: nothing has changed");
+    run.wait_for_output("reloaded fleet.yaml: nothing has changed");
     fs::remove_file(dir.join("fleet.yaml")).expect("the path exists");
-    run.wait_for_output("fleet.yaml: there is no such file");
+    run.wait_for_output("fleet.yaml: no such file");
 
     let (status, output) = interrupt(run);
     assert_eq!(status, 0, "{output}");
@@ -153,7 +153,7 @@ fn reload_follows_switched_release_symlink() {
         !output.contains("lost"),
         "running executors are not replaced: {output}"
     );
-    let expected = "2 now: executors that are started from now on begin there";
+    let expected = "2; new executors will start there";
     assert_eq!(output.matches(expected).count(), 1, "{output}");
     for marker in ["plain.1", "beside.1", "plain.2", "beside.2"] {
         assert!(dir.join(marker).exists(), "{marker}: {output}");
@@ -180,7 +180,10 @@ fn dry_run_prints_plan_and_changes_nothing() {
         output
     };
     let output = dry_run("fleet.yaml");
-    assert!(output.contains("a: 3 desired; 3 to be made\n"), "{output}");
+    assert!(
+        output.contains("a: 3 desired; 3 to be created\n"),
+        "{output}"
+    );
     assert!(!dir.join("state").exists());
 
     let run = Run::start(dir, &["run", "fleet.yaml", "--state", "state"]);
@@ -189,10 +192,10 @@ fn dry_run_prints_plan_and_changes_nothing() {
     write("fewer.yaml", &format!("a: {fewer}, c: {new}"));
     let output = dry_run("fewer.yaml");
     for line in [
-        "of this machine keeps it",
+        "on this machine; this preview uses the file",
         "a: 2 desired; 2 kept; 1 to be released: more than desired\n",
         "b: 0 desired; 1 to be released: the file has no such group\n",
-        "c: 2 desired; 2 to be made\n",
+        "c: 2 desired; 2 to be created\n",
     ] {
         assert!(output.contains(line), "{line} is not in {output}");
     }
@@ -229,7 +232,7 @@ os.waitpid(shell, 0)
 os.close(terminal)
 time.sleep(4)
 program = int(open('program').read())
-for sent, said in (signal.SIGHUP, 'was read again'), (signal.SIGINT, 'created'):
+for sent, said in (signal.SIGHUP, 'reloaded fleet.yaml'), (signal.SIGINT, 'created'):
     os.kill(program, sent)
     for _ in range(100):
         time.sleep(0.1 if said not in open('output').read() else 0)
@@ -279,5 +282,5 @@ fn orphaned_run_reloads_on_sighup() {
     let Some(output) = run_python(ORPHANED_RUN) else {
         return;
     };
-    assert!(output.contains("was read again"), "{output}");
+    assert!(output.contains("reloaded fleet.yaml"), "{output}");
 }

@@ -47,7 +47,7 @@ simulation: {start: 50ms, stop: 50ms, crash_rate: 600/min}
         &text,
         &[
             ": app_failed, exit code ",
-            "group small backs off, next try at ",
+            "group small is backing off, next attempt at ",
             "backing off (1",
         ],
     );

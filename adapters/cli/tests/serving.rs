@@ -56,7 +56,7 @@ fn a_fleet_that_is_served_explains_itself() {
     );
     let (status, _, err) = run_cli(dir, &[&["explain", &url, "large"][..], &token].concat());
     assert!(
-        status == 2 && err.contains("it has small"),
+        status == 2 && err.contains("available groups: small"),
         "{status} {err}"
     );
     run.kill().expect("the test owns the process");
@@ -74,13 +74,13 @@ fn invalid_listen_options_are_reported() {
     let other = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
     let taken = other.local_addr().expect("an address").to_string();
     for (args, expected) in [
-        (&["--listen", "0.0.0.0:0"][..], "it needs a token"),
-        (&["--listen", &taken], "port 0 takes a free one"),
+        (&["--listen", "0.0.0.0:0"][..], "requires a token"),
+        (&["--listen", &taken], "use port 0 to pick a free port"),
         (&["--listen", "here"], "as 127.0.0.1:7370"),
         (&["--token-file", "empty"], "--listen"),
         (
             &["--listen", "127.0.0.1:0", "--token-file", "empty"],
-            "no token in its first line",
+            "the first line does not contain a token",
         ),
         (
             &["--listen", "127.0.0.1:0", "--token-file", "none"],

@@ -36,7 +36,7 @@ fn failure_reason_stays_on_the_terminal() {
         run_on_terminal("stty rows 24 cols 100; RUN stays.yaml --for 1s --shutdown-timeout 1s");
     let (view, rest) = text.rsplit_once("\u{1b}[?1049l").expect("a view");
     assert_contains(view, "fleet demo on ");
-    assert_contains(rest, "the shutdown took too long");
+    assert_contains(rest, "the shutdown timed out");
     assert_contains(rest, "created 3");
 }
 

@@ -77,7 +77,7 @@ fn validate(dir: &TempDir, args: &[&str]) -> String {
         .expect("the process runs");
     let out = String::from_utf8(output.stdout).expect("text");
     assert!(
-        out.starts_with("fleet.yaml: good: fleet demo on kube"),
+        out.starts_with("fleet.yaml: valid: fleet demo on kube"),
         "{out}"
     );
     assert_eq!(output.status.code(), Some(0));
@@ -109,9 +109,12 @@ fn restricted_namespace_warning_suggests_the_right_key() {
     assert_eq!(lines.len(), 2, "{stderr}");
     let starts = |with: &str| lines.iter().find(|line| line.starts_with(with));
     let ordinary = starts("warning: groups a, b: namespace engines ").expect("a warning");
-    assert!(ordinary.contains("write restricted: true"), "{stderr}");
+    assert!(
+        ordinary.contains("set `restricted: true` to make this explicit"),
+        "{stderr}"
+    );
     let as_root = starts("warning: group c: namespace engines ").expect("a warning");
-    assert!(as_root.contains("in place of run_as_root"), "{stderr}");
+    assert!(as_root.contains("instead of `run_as_root`"), "{stderr}");
     assert!(as_root.contains("runAsNonRoot != true"), "{stderr}");
     let requests = server.requests();
     // Groups a and b are also tried in their restricted form.
@@ -151,16 +154,16 @@ fn other_rejections_and_warnings_quote_the_server() {
         ["full", "hook", "dry", "old", "loose"].map(|image| format!("{image}: {{image: {image}}}"));
     let stderr = validate(&fleet_dir(&groups.join(", "), &server), KUBECONFIG);
     for line in [
-        "warning: group full: the server refuses its pods: exceeded quota: few",
-        "warning: group hook: the server refuses its pods: admission webhook \"w\" denied the request: no",
-        "warning: group old: the server warns of its pods: spec.x is deprecated",
+        "warning: group full: the API server rejects the pods: exceeded quota: few",
+        "warning: group hook: the API server rejects the pods: admission webhook \"w\" denied the request: no",
+        "warning: group old: the API server warns about the pods: spec.x is deprecated",
     ] {
         assert!(stderr.lines().any(|printed| printed == line), "{stderr}");
     }
-    assert_contains(&stderr, "shows only when they are made");
+    assert_contains(&stderr, "cannot be validated until they are created");
     assert_contains(
         &stderr,
-        "group loose: namespace engines asks for restricted pods",
+        "group loose: namespace engines warns about pods that are not restricted",
     );
     assert_eq!(stderr.lines().count(), 5, "{stderr}");
 }
@@ -172,7 +175,7 @@ fn file_is_validated_without_a_cluster() {
     let unconfigured = validate(&dir, &[]);
     assert_eq!(
         unconfigured,
-        "the file was checked without the cluster's word: none is configured\n"
+        "the file was not checked against the cluster: no cluster is configured\n"
     );
     assert_eq!(
         validate(&dir, &["--offline", "--kubeconfig", "kubeconfig"]),
@@ -198,7 +201,7 @@ fn unresponsive_cluster_times_out() {
     let began = Instant::now();
     let stderr = validate(&dir, KUBECONFIG);
     let took = began.elapsed();
-    assert_contains(&stderr, "no answer within 3 s");
+    assert_contains(&stderr, "no response within 3 s");
     assert_eq!(stderr.lines().count(), 1, "{stderr}");
     assert!(took < Duration::from_secs(10), "{took:?}");
 }

@@ -112,29 +112,35 @@ fn failing_or_silent_server_does_not_block_exit() {
     let dir = dir.path();
     let file = "fleet: k\ncluster: kube\ngroups: {a: {target: 2, image: i}}\n";
     fs::write(dir.join("fleet.yaml"), file).expect("written");
-    let never_led = "the fleet was never led from here";
+    let never_led = "this process never held the lease";
     let cases = [
         (
             "fails",
             true,
             500,
             1,
-            ["the server answered 500", never_led],
+            ["the server returned status 500", never_led],
         ),
         (
             "refuses",
             true,
             403,
             1,
-            ["it is forbidden (RBAC)", never_led],
+            ["access is forbidden (RBAC)", never_led],
         ),
-        ("is-silent", true, 0, 1, ["no answer in time", never_led]),
+        (
+            "is-silent",
+            true,
+            0,
+            1,
+            ["the request timed out", never_led],
+        ),
         (
             "is-dead",
             false,
             0,
             3,
-            ["waiting for the cluster to answer", "the time is over"],
+            ["waiting for the cluster to respond", "time limit reached"],
         ),
     ];
     let mut runs = Vec::new();
@@ -146,14 +152,14 @@ fn failing_or_silent_server_does_not_block_exit() {
         if serves_version {
             runs.push((name, Run::start(dir, &args), status, expected));
         } else {
-            let expected = [expected[0], "stopped before the cluster has answered"];
+            let expected = [expected[0], "interrupted before the cluster responded"];
             runs.push((name, Run::start(dir, &args), 130, expected));
         }
     }
     for (name, run, status, expected) in runs {
         let is_timed = run
             .wait_for_output(expected[0])
-            .contains("the time is over");
+            .contains("time limit reached");
         if !is_timed && status != 3 {
             run.signal("-INT");
         }
