@@ -1,4 +1,4 @@
-"""Measures `EvenkeelCluster` beside Dask's `LocalCluster`, on the same work: `python compare.py [ROUNDS]`."""
+"""Benchmarks `EvenkeelCluster` against Dask's `LocalCluster` on the same workload: `python compare.py [ROUNDS]`."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from distributed import Client, LocalCluster, wait
 from dask_evenkeel import EvenkeelCluster
 
 WORKERS, TASKS = 4, 200
-#: Only the first cluster of a program loads Dask's dashboard.
+#: Measures the time to the first result in a new process, because only a process's first cluster imports Dask's dashboard.
 PROGRAM = """
 import logging, sys, time
 from distributed import Client, LocalCluster
@@ -30,72 +30,76 @@ if __name__ == "__main__":
         client.submit(sum, [1, 2]).result()
         print(time.monotonic() - began)
 """
-FIGURES = {
+METRICS = {
     "first": "a new program's first result, s",
     "ready": f"{WORKERS} workers ready, s",
     "replaced": "killed worker replaced, s",
-    "again": f"{TASKS} results held, scaled down to {WORKERS // 2}: computed again",
+    "recomputed": f"{TASKS} results held, scaled down to {WORKERS // 2}: computed again",
     "closed": "closed, s",
 }
 
 
-def note(number: int, file: str) -> int:
-    """A task that leaves a line each time it is run."""
+def record_run(number: int, file: str) -> int:
+    """A task that appends a line to `file` on every run."""
     with open(file, "a") as lines:
         lines.write(f"{number}\n")
     return number * number
 
 
-def until(what: Callable[[], bool]) -> float:
-    """When that became so."""
-    while not what():
+def until(condition: Callable[[], bool]) -> float:
+    """Waits for `condition`, and returns the time at which it became true."""
+    while not condition():
         time.sleep(0.005)
     return time.monotonic()
 
 
-def measure(kind: type[Any], file: Path) -> dict[str, float]:
-    """One cluster's life."""
+def measure(cluster_class: type[Any], file: Path) -> dict[str, float]:
+    """Measures one cluster from start to close."""
     program = file.with_suffix(".py")
     program.write_text(PROGRAM)
-    said = subprocess.run([sys.executable, program, kind.__name__], check=True, capture_output=True, text=True)
-    figures = {"first": float(said.stdout.split()[-1])}
-    began = time.monotonic()
+    output = subprocess.run([sys.executable, program, cluster_class.__name__], check=True, capture_output=True, text=True)
+    metrics = {"first": float(output.stdout.split()[-1])}
+    start = time.monotonic()
     options = {"silence_logs": logging.CRITICAL, "threads_per_worker": 1}
-    cluster = kind(n_workers=WORKERS, **options)
-    there = cluster.scheduler.workers
-    figures["ready"] = until(lambda: len(there) == WORKERS) - began
+    cluster = cluster_class(n_workers=WORKERS, **options)
+    connected = cluster.scheduler.workers
+    metrics["ready"] = until(lambda: len(connected) == WORKERS) - start
     with Client(cluster) as client:
         address, pid = next(iter(client.run(os.getpid).items()))
-        began = time.monotonic()
+        start = time.monotonic()
         os.kill(pid, signal.SIGKILL)
-        figures["replaced"] = until(lambda: address not in there and len(there) == WORKERS) - began
+        metrics["replaced"] = until(lambda: address not in connected and len(connected) == WORKERS) - start
 
-        results = client.map(note, range(TASKS), file=str(file))
+        results = client.map(record_run, range(TASKS), file=str(file))
         wait(results)
         cluster.scale(WORKERS // 2)
-        until(lambda: len(there) == WORKERS // 2)
-        right = sum(number * number for number in range(TASKS))
-        if sum(client.gather(results)) != right:
+        until(lambda: len(connected) == WORKERS // 2)
+        expected = sum(number * number for number in range(TASKS))
+        if sum(client.gather(results)) != expected:
             raise AssertionError("the results are wrong")
-        figures["again"] = len(file.read_text().split()) - TASKS
-    began = time.monotonic()
+        metrics["recomputed"] = len(file.read_text().split()) - TASKS
+    start = time.monotonic()
     cluster.close()
-    figures["closed"] = time.monotonic() - began
-    return figures
+    metrics["closed"] = time.monotonic() - start
+    return metrics
 
 
 def main() -> None:
-    """Medians of some rounds, in turn."""
+    """Alternates between the two cluster classes, and prints the medians over all rounds."""
     rounds = int(sys.argv[1]) if len(sys.argv) > 1 else 5
-    kinds = (EvenkeelCluster, LocalCluster)
-    found: dict[type[Any], list[dict[str, float]]] = {kind: [] for kind in kinds}
-    with tempfile.TemporaryDirectory() as folder:
+    cluster_classes = (EvenkeelCluster, LocalCluster)
+    samples: dict[type[Any], list[dict[str, float]]] = {cluster_class: [] for cluster_class in cluster_classes}
+    with tempfile.TemporaryDirectory() as directory:
         for number in range(rounds):
-            for kind in kinds:
-                found[kind].append(measure(kind, Path(folder, f"{number}-{kind.__name__}")))
-    print(f"| medians of {rounds} rounds |", " | ".join(kind.__name__ for kind in kinds), "|\n|---|---|---|")
-    for figure, name in FIGURES.items():
-        medians = (statistics.median(it[figure] for it in found[kind]) for kind in kinds)
+            for cluster_class in cluster_classes:
+                samples[cluster_class].append(measure(cluster_class, Path(directory, f"{number}-{cluster_class.__name__}")))
+    print(
+        f"| medians of {rounds} rounds |",
+        " | ".join(cluster_class.__name__ for cluster_class in cluster_classes),
+        "|\n|---|---|---|",
+    )
+    for metric, name in METRICS.items():
+        medians = (statistics.median(sample[metric] for sample in samples[cluster_class]) for cluster_class in cluster_classes)
         print(f"| {name} |", " | ".join(f"{median:.3g}" for median in medians), "|")
 
 

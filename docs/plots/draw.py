@@ -1,4 +1,4 @@
-"""Draws what `cargo bench -p evenkeel-tests --bench peer` printed beside Spark's figures, and refreshes the table of docs/performance.md."""
+"""Plots the output of `cargo bench -p evenkeel-tests --bench peer` against Spark's results, and updates docs/performance.md."""
 
 import math
 import sys
@@ -6,17 +6,17 @@ from pathlib import Path
 
 HERE = Path(__file__).parent
 DOCUMENT = HERE.parent / "performance.md"
-MARKS = "<!-- figures -->\n", "<!-- end of figures -->"
+MARKERS = "<!-- figures -->\n", "<!-- end of figures -->"
 
 UNITS = {"ns": 1e-9, "µs": 1e-6, "s": 1.0, "bytes": 1.0}
-# What each plot is called, and the figures in it.
+# The title and the benchmarks of each plot, by file name.
 PLOTS = {
     "fold": ("One watch update into the snapshot", ["fold_kept", "fold"]),
     "storm": ("A fleet comes up, and every tenth fails", ["storm"]),
     "steady": ("One failure in a running fleet, to the end of all decisions", ["steady"]),
     "memory": ("Memory per executor", ["memory"]),
 }
-WHO = {"evenkeel": "Evenkeel", "spark": "Spark 4.3", "floor": "floor: a map, in place"}
+SYSTEMS = {"evenkeel": "Evenkeel", "spark": "Spark 4.3", "floor": "floor: a map, in place"}
 
 WIDTH, HEIGHT, LEFT, RIGHT, TOP, BOTTOM = 720, 420, 96, 40, 84, 56
 STYLE = """
@@ -31,19 +31,19 @@ text { font: 13px system-ui, sans-serif; fill: #333 } .title { font-size: 16px; 
 """
 
 
-def read(lines):
-    """Values in seconds or bytes, by figure, who and N."""
+def parse(lines):
+    """Parses benchmark output into seconds or bytes, keyed by (benchmark, system) and then by fleet size."""
     values = {}
     for line in lines:
         parts = line.rstrip("\n").split("\t")
         if len(parts) == 5 and parts[4] in UNITS:
-            who, figure, n, value, unit = parts
-            values.setdefault((figure, who), {})[int(n)] = float(value) * UNITS[unit]
+            system, figure, n, value, unit = parts
+            values.setdefault((figure, system), {})[int(n)] = float(value) * UNITS[unit]
     return values
 
 
-def said(value, figure):
-    """The value in the unit that suits it, in two or three digits."""
+def format_value(value, figure):
+    """Formats a value with a suitable unit and two or three significant digits."""
     steps = [(1e3, "kB"), (1, "B")] if figure == "memory" else [(1, "s"), (1e-3, "ms"), (1e-6, "µs"), (1e-9, "ns")]
     size, unit = next((step for step in steps if value >= step[0] * 0.9995), steps[-1])
     number = value / size
@@ -51,13 +51,13 @@ def said(value, figure):
 
 
 def decades(values):
-    """The powers of ten around them."""
+    """Returns the exponents of the powers of ten that enclose the values."""
     logs = [math.log10(value) for value in values]
     return math.floor(min(logs)), math.ceil(max(logs))
 
 
 def draw(title, figure, lines):
-    """An SVG of cost against fleet size, both in powers of ten."""
+    """Returns an SVG log-log plot of cost against fleet size."""
     points = [point for _, _, line in lines for point in line.items()]
     low_n, high_n = decades(n for n, _ in points)
     low, high = decades(value for _, value in points)
@@ -74,39 +74,40 @@ def draw(title, figure, lines):
         f'<text class="title" x="{LEFT}" y="26">{title}</text>',
     ]
     for power in range(low, high + 1):
-        at = y(10.0**power)
-        out.append(f'<path class="grid" d="M{LEFT} {at:.1f}H{WIDTH - RIGHT}"/>')
-        out.append(f'<text x="{LEFT - 8}" y="{at + 4:.1f}" text-anchor="end">{said(10.0**power, figure)}</text>')
+        position = y(10.0**power)
+        out.append(f'<path class="grid" d="M{LEFT} {position:.1f}H{WIDTH - RIGHT}"/>')
+        out.append(f'<text x="{LEFT - 8}" y="{position + 4:.1f}" text-anchor="end">{format_value(10.0**power, figure)}</text>')
     for power in range(low_n, high_n + 1):
-        at = x(10**power)
-        out.append(f'<path class="grid" d="M{at:.1f} {TOP}V{HEIGHT - BOTTOM}"/>')
-        out.append(f'<text x="{at:.1f}" y="{HEIGHT - BOTTOM + 20}" text-anchor="middle">{10**power:,}</text>')
+        position = x(10**power)
+        out.append(f'<path class="grid" d="M{position:.1f} {TOP}V{HEIGHT - BOTTOM}"/>')
+        out.append(f'<text x="{position:.1f}" y="{HEIGHT - BOTTOM + 20}" text-anchor="middle">{10**power:,}</text>')
     middle = (LEFT + WIDTH - RIGHT) / 2, (TOP + HEIGHT - BOTTOM) / 2
     kind = "bytes" if figure == "memory" else "time"
     out.append(f'<text x="{middle[0]}" y="{HEIGHT - 12}" text-anchor="middle">executors in the fleet</text>')
     out.append(f'<text transform="translate(20 {middle[1]}) rotate(-90)" text-anchor="middle">{kind}</text>')
-    across = LEFT
+    legend_x = LEFT
     for name, style, line in lines:
         path = " ".join(f"{x(n):.1f},{y(value):.1f}" for n, value in sorted(line.items()))
         out.append(f'<polyline class="{style}" style="fill: none" points="{path}"/>')
         for n, value in line.items():
             out.append(f'<circle class="{style}" style="stroke: none" cx="{x(n):.1f}" cy="{y(value):.1f}" r="4"/>')
-        out.append(f'<path class="{style}" stroke-width="2.5" d="M{across} 52h24"/>')
-        out.append(f'<text x="{across + 30}" y="56">{name}</text>')
-        across += 50 + 7 * len(name)
+        out.append(f'<path class="{style}" stroke-width="2.5" d="M{legend_x} 52h24"/>')
+        out.append(f'<text x="{legend_x + 30}" y="56">{name}</text>')
+        legend_x += 50 + 7 * len(name)
     return "\n".join([*out, "</svg>\n"])
 
 
 def table(values):
-    """One row for each figure, with a column for each N, and Spark's where it has one for that N."""
+    """Returns a Markdown table with a row per benchmark and a column per fleet size, followed by Spark's columns."""
     figures = [figure for _, figures in PLOTS.values() for figure in figures]
     sizes = sorted({n for figure in figures for n in values.get((figure, "evenkeel"), {})})
     spark = [n for n in sizes if n in values.get(("memory", "spark"), {})]
-    heads = [f"{n:,}" for n in sizes] + [f"Spark, {n:,}" for n in spark]
-    rows = [f"| | {' | '.join(heads)} |", "| --- |" + " ---: |" * len(heads)]
+    headers = [f"{n:,}" for n in sizes] + [f"Spark, {n:,}" for n in spark]
+    rows = [f"| | {' | '.join(headers)} |", "| --- |" + " ---: |" * len(headers)]
     for figure in figures:
-        ours, theirs = (values.get((figure, who), {}) for who in ("evenkeel", "spark"))
-        cells = [said(of[n], figure) if n in of else "" for of, all_n in ((ours, sizes), (theirs, spark)) for n in all_n]
+        evenkeel_values, spark_values = (values.get((figure, system), {}) for system in ("evenkeel", "spark"))
+        both = (evenkeel_values, sizes), (spark_values, spark)
+        cells = [format_value(series[n], figure) if n in series else "" for series, columns in both for n in columns]
         rows.append(f"| {figure} | {' | '.join(cells)} |")
     return "\n".join(rows) + "\n"
 
@@ -114,21 +115,21 @@ def table(values):
 def main():
     if sys.stdin.isatty():
         sys.exit("usage: cargo bench -p evenkeel-tests --bench peer | python3 docs/plots/draw.py")
-    values = read([*(HERE / "spark.tsv").read_text().splitlines(), *sys.stdin])
-    if not any(who == "evenkeel" for _, who in values):
-        sys.exit("no figures of Evenkeel came in")
+    values = parse([*(HERE / "spark.tsv").read_text().splitlines(), *sys.stdin])
+    if not any(system == "evenkeel" for _, system in values):
+        sys.exit("no Evenkeel benchmark results on standard input")
     for plot, (title, figures) in PLOTS.items():
         lines = []
-        for who, name in WHO.items():
+        for system, name in SYSTEMS.items():
             for figure in figures:
-                alone = who == "evenkeel" and figure == "fold"
-                if line := values.get((figure, who)):
-                    lines.append((name + ", nothing kept" * alone, who + " alone" * alone, line))
+                dashed = system == "evenkeel" and figure == "fold"
+                if line := values.get((figure, system)):
+                    lines.append((name + ", nothing kept" * dashed, system + " alone" * dashed, line))
         (HERE / f"{plot}.svg").write_text(draw(title, plot, lines))
     text = DOCUMENT.read_text()
-    before, rest = text.split(MARKS[0])
-    _, after = rest.split(MARKS[1])
-    DOCUMENT.write_text(before + MARKS[0] + table(values) + MARKS[1] + after)
+    before, rest = text.split(MARKERS[0])
+    _, after = rest.split(MARKERS[1])
+    DOCUMENT.write_text(before + MARKERS[0] + table(values) + MARKERS[1] + after)
 
 
 main()

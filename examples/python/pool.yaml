@@ -1,9 +1,9 @@
-# Python executors for the pool beside it, as processes of this machine:
+# Local worker processes for pool.py:
 #
 #   evenkeel run examples/python/pool.yaml --listen 127.0.0.1:7370 &
 #   python3 examples/python/pool.py
 #
-# The pool says how many it wants, and ends the fleet when it is done.
+# pool.py sets the target, and shuts the fleet down when it has finished.
 fleet: pool
 cluster: process
 

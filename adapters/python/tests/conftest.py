@@ -1,4 +1,4 @@
-"""What the tests have in common: clusters of processes on this machine."""
+"""Shared fixtures and helpers for tests that run clusters of local processes."""
 
 from __future__ import annotations
 
@@ -12,23 +12,23 @@ import pytest
 
 from dask_evenkeel import EvenkeelCluster
 
-#: Machines of a CI are slow now and then.
-PATIENCE = 60.0
+#: Default timeout in seconds. It is generous because CI machines can be slow.
+TIMEOUT = 60.0
 
 
-def until(what: Callable[[], Any], within: float = PATIENCE) -> Any:
-    """What that gives, once it gives something."""
-    end = time.monotonic() + within
-    while not (given := what()):
-        assert time.monotonic() < end, f"not so within {within:g} s"
+def until(condition: Callable[[], Any], timeout: float = TIMEOUT) -> Any:
+    """Polls `condition` until it returns a truthy value, and returns that value."""
+    deadline = time.monotonic() + timeout
+    while not (value := condition()):
+        assert time.monotonic() < deadline, f"condition not met within {timeout:g} s"
         time.sleep(0.02)
-    return given
+    return value
 
 
 class Gate(NamedTuple):
-    """Keeps tasks running until the test has seen, and done, what it wants to meanwhile."""
+    """Blocks tasks until the test opens the gate."""
 
-    #: A task, or a part of one: it gives its argument back once the gate is open.
+    #: Runs as a task or inside one. Blocks until the gate is open, then returns its argument.
     wait: Callable[[Any], Any]
     open: Callable[[], None]
 
@@ -37,24 +37,24 @@ class Gate(NamedTuple):
 def gate(tmp_path: Path) -> Gate:
     file = tmp_path / "gate"
 
-    def wait(given: Any) -> Any:  # made here, since it is then sent with its code
+    def wait(value: Any) -> Any:  # a local function is pickled by value
         while not os.path.exists(file):
             time.sleep(0.02)
-        return given
+        return value
 
     return Gate(wait, file.touch)
 
 
 @pytest.fixture
-def make() -> Iterator[Callable[..., EvenkeelCluster]]:
-    """Makes clusters that end with the test."""
-    made: list[EvenkeelCluster] = []
+def make_cluster() -> Iterator[Callable[..., EvenkeelCluster]]:
+    """A factory for clusters that are closed after the test."""
+    clusters: list[EvenkeelCluster] = []
 
-    def make(n_workers: int = 2, **options: Any) -> EvenkeelCluster:
+    def make_cluster(n_workers: int = 2, **options: Any) -> EvenkeelCluster:
         options.setdefault("scheduler_options", {"dashboard_address": ":0"})
-        made.append(EvenkeelCluster(n_workers, threads_per_worker=1, **options))
-        return made[-1]
+        clusters.append(EvenkeelCluster(n_workers, threads_per_worker=1, **options))
+        return clusters[-1]
 
-    yield make
-    for cluster in made:
+    yield make_cluster
+    for cluster in clusters:
         cluster.close()

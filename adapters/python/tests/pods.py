@@ -1,4 +1,6 @@
-"""Workers as pods of a real node, for a notebook that is a pod itself. In a checkout, with what tests/node/README.md needs:
+"""Tests workers as pods on a real node, with the client program in a pod too.
+
+Run it in a checkout that meets the requirements in tests/node/README.md:
 
 tests/node/up.sh pytest adapters/python/tests/pods.py
 """
@@ -18,11 +20,11 @@ import rootfs
 from conftest import until
 
 IMAGE = "registry.example/dask:1"
-#: What the notebook may do, in the namespace of this example.
-RIGHTS = Path(__file__).parents[3] / "examples/kubernetes/driver-rights.yaml"
+#: The notebook's RBAC rules. `NAMESPACE` is the namespace that this example uses.
+RBAC_MANIFEST = Path(__file__).parents[3] / "examples/kubernetes/driver-rights.yaml"
 NAMESPACE = "engines"
 
-#: What somebody types in a notebook, until a file says that it is enough.
+#: The notebook's program. Its main loop runs until the test creates /tmp/enough.
 PROGRAM = f"""
 import os, time
 from distributed import get_worker, wait
@@ -32,19 +34,19 @@ def square(number):
     time.sleep(0.02)
     return number * number
 
-def stay(number):
+def timed_sleep(number):
     began = time.time()
     time.sleep(1)
     return get_worker().name, began, time.time()
 
-def at_once(client):
-    spans = client.gather(client.map(stay, range(12), pure=False))
+def concurrency(client):
+    spans = client.gather(client.map(timed_sleep, range(12), pure=False))
     return {{name: max(sum(a <= at < b for one, a, b in spans if one == name) for _, at, _ in spans) for name, _, _ in spans}}
 
 cluster = EvenkeelCluster(n_workers=1, image="{IMAGE}", memory="8GiB", cpu=2)
 with cluster.get_client() as client:
     client.wait_for_workers(1)
-    print("of two CPUs:", *at_once(client).values(), flush=True)
+    print("concurrency with 2 CPUs:", *concurrency(client).values(), flush=True)
 began = time.time()
 cluster.close()
 print("closed", "at once" if time.time() - began < 20 else "late", flush=True)
@@ -52,7 +54,7 @@ print("closed", "at once" if time.time() - began < 20 else "late", flush=True)
 cluster = EvenkeelCluster(n_workers=3, image="{IMAGE}", memory="500MiB", cpu="10m")
 client = cluster.get_client()
 client.wait_for_workers(3)
-print("of less than one:", *at_once(client).values(), flush=True)
+print("concurrency with 10m CPU:", *concurrency(client).values(), flush=True)
 client.restart()
 assert len(client.run(os.getpid)) == 3
 print("ready", flush=True)
@@ -62,7 +64,7 @@ while not os.path.exists("/tmp/enough"):
     squares = client.map(square, range(200), pure=False)
     assert client.submit(sum, squares).result() == sum(number * number for number in range(200))
     rounds += 1
-print("right", rounds, "times", flush=True)
+print("correct in", rounds, "rounds", flush=True)
 cluster.delete_worker_group("large")
 
 held = client.map(square, range(100), pure=False)
@@ -77,12 +79,12 @@ time.sleep(600)
 """
 
 
-def kubectl(*arguments: str, given: Any = None) -> str:
+def kubectl(*arguments: str, manifest: Any = None) -> str:
     command = ["kubectl", "-n", NAMESPACE, *arguments]
-    text = json.dumps(given) if given else None
-    said = subprocess.run(command, input=text, capture_output=True, text=True)
-    assert said.returncode == 0, said.stderr
-    return said.stdout
+    text = json.dumps(manifest) if manifest else None
+    result = subprocess.run(command, input=text, capture_output=True, text=True)
+    assert result.returncode == 0, result.stderr
+    return result.stdout
 
 
 def workers(phase: str = "") -> list[str]:
@@ -95,42 +97,42 @@ def kill(pod: str, container: str) -> None:
     subprocess.run(f"kill -9 $(processes {pod} {container} -n {NAMESPACE})", shell=True, check=True)
 
 
-@pytest.mark.skipif("CLUSTER" not in os.environ, reason="no cluster: run this by way of tests/node/up.sh")
+@pytest.mark.skipif("CLUSTER" not in os.environ, reason="no cluster: run this through tests/node/up.sh")
 def test_workers_are_pods(tmp_path: Path) -> None:
-    rootfs.make(tmp_path)
+    rootfs.build(tmp_path)
     subprocess.run(["image", IMAGE, tmp_path, "--env", "PYTHONPATH=/site", "--", "python"], check=True)
     kubectl("create", "namespace", NAMESPACE)
-    kubectl("apply", "-f", str(RIGHTS))
+    kubectl("apply", "-f", str(RBAC_MANIFEST))
     notebook = {"name": "notebook", "image": IMAGE, "command": ["python", "-c", PROGRAM]}
     spec = {"serviceAccountName": "driver", "restartPolicy": "Never", "containers": [notebook]}
-    kubectl("create", "-f", "-", given={"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "notebook"}, "spec": spec})
+    kubectl("create", "-f", "-", manifest={"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "notebook"}, "spec": spec})
 
-    def says(word: str) -> bool:
+    def has_logged(text: str) -> bool:
         phase = kubectl("get", "pod", "notebook", "-o", "jsonpath={.status.phase}")
         log = kubectl("logs", "notebook") if phase not in ("", "Pending") else ""
         assert phase not in ("Failed", "Succeeded"), log
-        return word in log
+        return text in log
 
-    until(lambda: says("of two CPUs: 2"))
-    until(lambda: says("closed at once"))
-    until(lambda: says("of less than one: 1 1 1"))
-    mine = workers("Running")
-    until(lambda: says("ready"))
-    assert set(workers("Running")) <= set(mine), "a restart keeps the pods"
-    chance, killed = random.Random(7), set[str]()
+    until(lambda: has_logged("concurrency with 2 CPUs: 2"))
+    until(lambda: has_logged("closed at once"))
+    until(lambda: has_logged("concurrency with 10m CPU: 1 1 1"))
+    original_pods = workers("Running")
+    until(lambda: has_logged("ready"))
+    assert set(workers("Running")) <= set(original_pods), "a restart keeps the pods"
+    rng, killed = random.Random(7), set[str]()
     for _ in range(4):
-        worker = chance.choice(until(lambda: sorted({*workers("Running")} - killed)))
+        worker = rng.choice(until(lambda: sorted({*workers("Running")} - killed)))
         kill(worker, "executor")
         killed.add(worker)
-    until(lambda: says("workers wait: no node fits: 0/1 nodes are available: 1 Insufficient memory"))
+    until(lambda: has_logged("workers are pending: no node fits: 0/1 nodes are available: 1 Insufficient memory"))
     kubectl("exec", "notebook", "--", "touch", "/tmp/enough")
-    until(lambda: says("right"))
-    until(lambda: says("scaled"))
+    until(lambda: has_logged("correct in"))
+    until(lambda: has_logged("scaled"))
     until(lambda: len(workers()) == 1)
     for worker in killed:
         assert f"worker {worker.partition('-exec-')[2]} was lost: app_failed, by SIGKILL" in kubectl("logs", "notebook")
 
-    # All of its processes at once, as when it runs out of memory.
+    # Kill all of the notebook's processes at once, as an OOM kill does.
     kill("notebook", "notebook")
     until(lambda: not workers("Running"))
     kubectl("delete", "pod", "notebook")

@@ -1,4 +1,4 @@
-"""A root file system with this Python, Dask, the package and its command: what an image for Dask has in it."""
+"""Builds the root file system of a Dask image from this Python, Dask, this package and the `evenkeel` command."""
 
 from __future__ import annotations
 
@@ -13,47 +13,47 @@ from pathlib import Path
 import dask_evenkeel
 
 #: Parts of Python that no worker needs.
-NOT_NEEDED = shutil.ignore_patterns("*-packages", "test", "tests", "idlelib", "tkinter", "ensurepip", "config-*")
+EXCLUDED = shutil.ignore_patterns("*-packages", "test", "tests", "idlelib", "tkinter", "ensurepip", "config-*")
 
 
 def copy(source: str, target: str) -> str:
-    """As it is; but an image changes the times of files, and what was compiled is to count all the same."""
+    """Copies a file. A .pyc file is marked as unchecked, so that it stays valid when the image changes timestamps."""
     shutil.copy2(source, target)
     if source.endswith(".pyc"):
         with open(target, "r+b") as compiled:
             compiled.seek(4)
-            compiled.write((1).to_bytes(4, "little"))  # "unchecked", as PEP 552 has it
+            compiled.write((1).to_bytes(4, "little"))  # the "unchecked hash" flag of PEP 552
     return target
 
 
-def parts(name: str, found: dict[Path, str]) -> dict[Path, str]:
-    """The files and folders of a distribution and of all that it needs, with their names in `site-packages`."""
+def collect_files(name: str, found: dict[Path, str]) -> dict[Path, str]:
+    """Adds the top-level paths of a distribution and its dependencies to `found`, mapped to their names in `site-packages`."""
     try:
         distribution = metadata.distribution(name)
-    except metadata.PackageNotFoundError:  # for another system
+    except metadata.PackageNotFoundError:  # a dependency for another platform
         return found
-    tops = {file.parts[0] for file in distribution.files or () if file.parts[0] not in ("..", "__pycache__")}
-    here = {Path(str(distribution.locate_file(top))): top for top in tops}
-    if not here.keys() <= found.keys():
-        found |= here
+    top_level = {file.parts[0] for file in distribution.files or () if file.parts[0] not in ("..", "__pycache__")}
+    paths = {Path(str(distribution.locate_file(top))): top for top in top_level}
+    if not paths.keys() <= found.keys():
+        found |= paths
         for requirement in distribution.requires or ():
             if "extra ==" not in requirement:
-                parts(re.split(r"[^\w.-]", requirement)[0], found)
+                collect_files(re.split(r"[^\w.-]", requirement)[0], found)
     return found
 
 
-def make(root: Path) -> None:
-    """Fills that folder. Python lies where it lies here, its packages in `/site`, the commands in `/bin`."""
+def build(root: Path) -> None:
+    """Populates `root`: Python at the same path as on this machine, packages in `/site`, and commands in `/bin`."""
     python, command = Path(sys.executable).resolve(), Path(dask_evenkeel.find_command())
     stdlib = Path(sysconfig.get_path("stdlib"))
     (root / "bin").mkdir(parents=True)
     (root / "bin/python").symlink_to(python)
     copy(str(command), str(root / "bin/evenkeel"))
-    shutil.copytree(stdlib, root / stdlib.relative_to("/"), copy_function=copy, ignore=NOT_NEEDED)
-    packages = parts("distributed", {Path(dask_evenkeel.__file__).parent: "dask_evenkeel"})
+    shutil.copytree(stdlib, root / stdlib.relative_to("/"), copy_function=copy, ignore=EXCLUDED)
+    packages = collect_files("distributed", {Path(dask_evenkeel.__file__).parent: "dask_evenkeel"})
     for path, name in packages.items():
         if path.is_dir():
-            shutil.copytree(path, root / "site" / name, copy_function=copy, ignore=NOT_NEEDED)
+            shutil.copytree(path, root / "site" / name, copy_function=copy, ignore=EXCLUDED)
         elif path.exists():
             copy(str(path), str(root / "site" / name))
     modules = [*(root / "site").rglob("*.so"), *(root / stdlib.relative_to("/")).rglob("*.so")]

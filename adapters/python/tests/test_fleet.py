@@ -1,4 +1,4 @@
-"""The client of the control API, on a simulated cluster."""
+"""Tests the control API clients against a simulated cluster."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ import pytest
 from conftest import until
 from dask_evenkeel import AsyncFleet, CommandError, Fleet, FleetError, Run, find_command
 
-FILE = {"fleet": "tried", "cluster": "fake", "groups": {"small": {"target": 2, "image": "worker:1"}}}
+FILE = {"fleet": "test", "cluster": "fake", "groups": {"small": {"target": 2, "image": "worker:1"}}}
 
 
 @pytest.fixture
@@ -21,7 +21,7 @@ def run(tmp_path: Path) -> Iterator[Run]:
     run.end()
 
 
-def test_plain(run: Run) -> None:
+def test_blocking_client(run: Run) -> None:
     fleet = Fleet(run.url, run.token)
     kinds = {}
     for notice in fleet.notices(since="0"):
@@ -32,12 +32,12 @@ def test_plain(run: Run) -> None:
     fleet.report(registered=kinds)
     until(lambda: fleet.status()["at_target"])
     fleet.scale("small", 1, release=["1-2"])
-    heard = (notice for notice in fleet.notices(since=notice.id) if notice.kind in ("drain", "lost"))
-    assert next(heard).executor == "1-2"
+    received = (notice for notice in fleet.notices(since=notice.id) if notice.kind in ("drain", "lost"))
+    assert next(received).executor == "1-2"
     fleet.report(drained=["1-2"])
-    lost = next(heard)
+    lost = next(received)
     assert (lost.executor, lost.cause) == ("1-2", "released")
-    assert [it["id"] for it in fleet.executors()] == ["1-1"]
+    assert [executor["id"] for executor in fleet.executors()] == ["1-1"]
     fleet.set_group("large", {"target": 1, "image": "worker:2"})
     until(lambda: len(fleet.executors()) == 2)
     fleet.remove_group("large")
@@ -49,38 +49,38 @@ def test_plain(run: Run) -> None:
 def test_asyncio(run: Run) -> None:
     async def engine() -> list[str]:
         fleet = AsyncFleet(run.url, run.token)
-        heard: list[str] = []
+        received: list[str] = []
         async for notice in fleet.notices(since="0", patience=1):
-            heard.append(notice.cause or notice.kind)
+            received.append(notice.cause or notice.kind)
             if notice.kind == "started":
                 await fleet.report(registered=[notice.executor])
-            if heard == ["started"] * 2:
+            if received == ["started"] * 2:
                 await fleet.failed(notice.executor, "it hangs")
             if notice.cause == "unhealthy":
                 await fleet.shutdown()
-        return heard
+        return received
 
     assert asyncio.run(asyncio.wait_for(engine(), 60))[:3] == ["started", "started", "unhealthy"]
 
 
-def test_refusals_say_why(run: Run) -> None:
+def test_errors_have_status_and_reason(run: Run) -> None:
     fleet = Fleet(run.url, run.token)
-    with pytest.raises(FleetError, match="nobody") as error:
-        fleet.scale("nobody", 1)
+    with pytest.raises(FleetError, match="no-such-group") as error:
+        fleet.scale("no-such-group", 1)
     assert error.value.status == 404
     with pytest.raises(FleetError) as error:
         Fleet(run.url).status()
     assert error.value.status == 401
-    with pytest.raises(ValueError, match="no address"):
+    with pytest.raises(ValueError, match="not a valid control API URL"):
         Fleet("ftp://a")
 
 
-def test_a_file_that_is_no_good_is_told(tmp_path: Path) -> None:
+def test_invalid_fleet_file_raises_command_error(tmp_path: Path) -> None:
     with pytest.raises(CommandError, match="imagine"):
         Run(tmp_path, {**FILE, "groups": {"small": {"imagine": "worker:1"}}})
 
 
-def test_a_command_that_is_not_there_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_missing_command_is_named_in_the_error(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("EVENKEEL_BIN", "/nowhere/evenkeel")
     with pytest.raises(CommandError, match="/nowhere/evenkeel"):
         find_command()

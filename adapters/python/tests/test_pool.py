@@ -1,4 +1,4 @@
-"""Workers that are hired from a pool."""
+"""Tests workers that are hired from a pool."""
 
 from __future__ import annotations
 
@@ -24,28 +24,28 @@ def pool(tmp_path: Path) -> Iterator[tuple[Pool, Fleet]]:
     run.end()
 
 
-def test_hired_workers_work_and_go_back(pool: tuple[Pool, Fleet], make: Callable[..., EvenkeelCluster]) -> None:
-    where, fleet = pool
-    cluster = make(1, pool=where, env={"MINE": "a $(b)"}, security=True)
+def test_hired_workers_run_tasks_and_are_released(pool: tuple[Pool, Fleet], make_cluster: Callable[..., EvenkeelCluster]) -> None:
+    pool_ref, fleet = pool
+    cluster = make_cluster(1, pool=pool_ref, env={"CUSTOM": "a $(b)"}, security=True)
     client = cluster.get_client()
 
-    def look() -> tuple[str, str, str, bool]:
-        print("said by a task", flush=True)
-        return str(get_worker().name), os.environ["EVENKEEL_GROUP"], os.environ["MINE"], "wave" in sys.modules
+    def inspect_worker() -> tuple[str, str, str, bool]:
+        print("printed by a task", flush=True)
+        return str(get_worker().name), os.environ["EVENKEEL_GROUP"], os.environ["CUSTOM"], "wave" in sys.modules
 
-    assert client.submit(look).result() == ("1-1", "dask", "a $(b)", True)
-    until(lambda: "said by a task" in cluster.worker_log("1-1"))
+    assert client.submit(inspect_worker).result() == ("1-1", "dask", "a $(b)", True)
+    until(lambda: "printed by a task" in cluster.worker_log("1-1"))
 
-    # What the pool needs back is drained as any worker: its results move.
+    # An executor that the pool reclaims is drained like any other worker, so its results move.
     held = client.submit(lambda: uuid.uuid4().hex)
     before = held.result()
     fleet.release(client.submit(os.getenv, "EVENKEEL_EXECUTOR_ID").result())
     until(lambda: list(cluster.workers) == ["1-2"] and len(cluster.scheduler.workers) == 1)
     assert held.result() == before
     cluster.close()
-    until(lambda: [it["id"] for it in fleet.executors() if it["registered"]] == ["1-3", "1-4"])
+    until(lambda: [executor["id"] for executor in fleet.executors() if executor["registered"]] == ["1-3", "1-4"])
 
 
-def test_a_pool_that_refuses_says_why(pool: tuple[Pool, Fleet]) -> None:
-    with pytest.raises(WorkersFailed, match="wants a token"):
+def test_pool_rejection_is_raised_with_its_reason(pool: tuple[Pool, Fleet]) -> None:
+    with pytest.raises(WorkersFailed, match="requires a token"):
         EvenkeelCluster(2, pool=pool[0].name, dashboard_address=None)

@@ -1,4 +1,4 @@
-"""Whose fault it is when a worker is gone: Dask's scheduler, with workers that need no processes."""
+"""Tests `EvenkeelScheduler` without a fleet: blame for lost workers, draining and the dashboard."""
 
 from __future__ import annotations
 
@@ -13,58 +13,60 @@ import pytest
 from distributed import Client, KilledWorker, Worker, get_worker
 from tornado.httpclient import AsyncHTTPClient, HTTPClientError
 
-from conftest import PATIENCE, Gate
+from conftest import TIMEOUT, Gate
 from dask_evenkeel import dashboard
-from dask_evenkeel.scheduler import End, EvenkeelScheduler
-from dask_evenkeel.workers import LASTING
+from dask_evenkeel.scheduler import EvenkeelScheduler, Termination
+from dask_evenkeel.workers import DRAINABLE_WORKER
 
 OPTIONS = {"dashboard": False, "dashboard_address": ":0", "host": "127.0.0.1", "allowed_failures": 0}
 
 
 def run(test: Callable[[], Awaitable[None]]) -> None:
-    async def in_time() -> None:
-        await asyncio.wait_for(test(), PATIENCE)
+    async def with_timeout() -> None:
+        await asyncio.wait_for(test(), TIMEOUT)
 
-    asyncio.run(in_time())
+    asyncio.run(with_timeout())
 
 
-async def until(what: Callable[[], Any]) -> None:
-    while not what():
+async def until(condition: Callable[[], Any]) -> None:
+    while not condition():
         await asyncio.sleep(0.01)
 
 
-async def slow_on_the_first() -> str:
+async def slow_on_first_worker() -> str:
     name = str(get_worker().name)
-    await asyncio.sleep(PATIENCE if name == "1-1" else 0)
+    await asyncio.sleep(TIMEOUT if name == "1-1" else 0)
     return name
 
 
-@pytest.mark.parametrize("excused", [True, False])
-def test_a_task_answers_for_ends_that_it_may_have_caused(excused: bool) -> None:
-    known = asyncio.Event()
+@pytest.mark.parametrize("external", [True, False])
+def test_task_is_blamed_unless_the_cause_is_external(external: bool) -> None:
+    cause_known = asyncio.Event()
 
-    async def end_of(name: str, patience: float) -> End:
-        await known.wait()
-        return End("told", excused)
+    async def termination_of(name: str, timeout: float) -> Termination:
+        await cause_known.wait()
+        return Termination("description", external)
 
     async def test() -> None:
         async with (
-            EvenkeelScheduler(end_of, lambda: 2, **OPTIONS) as scheduler,
+            EvenkeelScheduler(termination_of, lambda: 2, **OPTIONS) as scheduler,
             Worker(scheduler.address, name="1-1", nthreads=1) as first,
             Client(scheduler.address, asynchronous=True) as client,
         ):
-            held = client.submit(slow_on_the_first)
+            held = client.submit(slow_on_first_worker)
             await until(lambda: scheduler.workers[first.address].processing)
             async with Worker(scheduler.address, name="1-2", nthreads=1) as second:
                 removal = asyncio.create_task(scheduler.remove_worker(first.address, stimulus_id="test"))
                 await asyncio.sleep(0)
                 later = client.map(abs, range(20))
                 assert await client.gather(later) == list(range(20))
-                assert not first.state.tasks.keys() & {it.key for it in later}, "whoever is gone gets nothing new"
+                assert not first.state.tasks.keys() & {item.key for item in later}, (
+                    "a worker that is being removed gets no new tasks"
+                )
                 assert second.state.tasks
-                known.set()
+                cause_known.set()
                 await removal
-                if excused:
+                if external:
                     assert await held == "1-2"
                 else:
                     with pytest.raises(KilledWorker):
@@ -73,23 +75,23 @@ def test_a_task_answers_for_ends_that_it_may_have_caused(excused: bool) -> None:
     run(test)
 
 
-def test_a_pod_that_is_evicted_ends_when_it_is_drained(gate: Gate) -> None:
-    async def end_of(name: str, patience: float) -> End:
-        return End()
+def test_evicted_worker_exits_only_after_draining(gate: Gate) -> None:
+    async def termination_of(name: str, timeout: float) -> Termination:
+        return Termination()
 
     async def test() -> None:
         async with (
-            EvenkeelScheduler(end_of, lambda: 1, **OPTIONS) as scheduler,
+            EvenkeelScheduler(termination_of, lambda: 1, **OPTIONS) as scheduler,
             Client(scheduler.address, asynchronous=True) as client,
         ):
-            command = [sys.executable, "-c", LASTING, scheduler.address, "--no-nanny", "--no-dashboard", "--name", "1-1"]
+            command = [sys.executable, "-c", DRAINABLE_WORKER, scheduler.address, "--no-nanny", "--no-dashboard", "--name", "1-1"]
             process = await asyncio.create_subprocess_exec(*command, "--host", "127.0.0.1", "--nthreads", "1")
             try:
                 wait = gate.wait
-                running = client.submit(lambda: __import__("time").sleep(wait(2)) or 7)  # long enough to end, if it would
-                await until(lambda: any(it.executing for it in scheduler.workers.values()))
+                running = client.submit(lambda: __import__("time").sleep(wait(2)) or 7)  # time to exit on SIGTERM
+                await until(lambda: any(item.executing for item in scheduler.workers.values()))
                 process.terminate()
-                scheduler.take_back(next(iter(scheduler.workers.values())))
+                scheduler.reclaim_tasks(next(iter(scheduler.workers.values())))
                 gate.open()
                 assert await running == 7
                 assert process.returncode is None
@@ -119,20 +121,20 @@ def connect(application, server, scheduler, prefix=""):
 """
 
 
-def test_the_dashboard_comes_after_the_workers(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_requests_wait_for_the_deferred_dashboard(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     (tmp_path / "slow_pages.py").write_text(PAGES)
     monkeypatch.syspath_prepend(tmp_path)
     monkeypatch.setattr(dashboard, "PAGES", "slow_pages")
     monkeypatch.setattr("importlib.util.find_spec", lambda name: name)
 
-    async def end_of(name: str, patience: float) -> End:
-        return End()
+    async def termination_of(name: str, timeout: float) -> Termination:
+        return Termination()
 
     async def test() -> None:
         options = {**OPTIONS, "dashboard": True}
-        its = dashboard.Dashboard(options)
-        async with EvenkeelScheduler(end_of, lambda: 0, **options) as scheduler:
-            showing = asyncio.create_task(its.show(scheduler))
+        deferred = dashboard.Dashboard(options)
+        async with EvenkeelScheduler(termination_of, lambda: 0, **options) as scheduler:
+            showing = asyncio.create_task(deferred.show(scheduler))
             await asyncio.sleep(0)
             address = f"http://127.0.0.1:{scheduler.http_server.port}"
             page = await AsyncHTTPClient().fetch(f"{address}/status")
@@ -141,6 +143,6 @@ def test_the_dashboard_comes_after_the_workers(tmp_path: Path, monkeypatch: pyte
             with pytest.raises(HTTPClientError, match="404"):
                 await AsyncHTTPClient().fetch(f"{address}/nowhere")
 
-    # Where it is missing, Dask adds a page that says so to its settings, for good.
+    # Without Bokeh, Dask permanently adds a route for its "Bokeh is missing" page to the config.
     with dask.config.set({"distributed.scheduler.http.routes": ["distributed.http.health"]}):
         run(test)

@@ -1,4 +1,4 @@
-"""What becomes of a cluster's arguments, as the command reads it."""
+"""Tests the translation of a cluster's arguments into a fleet file."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ import pytest
 from dask_evenkeel import find_command
 from dask_evenkeel.workers import Workers
 
-TOLERATES = {
+TEMPLATE = {
     "spec": {"tolerations": [{"key": "gpu", "operator": "Exists"}], "containers": [{"env": [{"name": "A", "value": "1"}]}]}
 }
 
@@ -23,29 +23,29 @@ TOLERATES = {
     [
         {"image": "dask:1", "memory": "8GiB", "cpu": 0.5, "env": {"A": "$(B)"}, "resources": {"GPU": 1}},
         {"image": "dask:1", "keys": {"restricted": True, "claims": {"size": "10Gi"}}},
-        {"image": "dask:1", "memory": 1e9, "template": TOLERATES, "env": {"A": "2"}},
+        {"image": "dask:1", "memory": 1e9, "template": TEMPLATE, "env": {"A": "2"}},
     ],
 )
-def test_pods_are_described_as_the_command_wants_them(options: dict[str, Any], tmp_path: Path) -> None:
+def test_pod_groups_pass_validation(options: dict[str, Any], tmp_path: Path) -> None:
     group = Workers(**options).group("tcp://10.0.0.1:8786", 3)
     file = tmp_path / "fleet.json"
-    file.write_text(json.dumps({"fleet": "tried", "cluster": "kube", "groups": {"workers": group}}))
-    told = subprocess.run([find_command(), "validate", "--offline", str(file)], capture_output=True, text=True)
-    assert told.returncode == 0, told.stderr
+    file.write_text(json.dumps({"fleet": "test", "cluster": "kube", "groups": {"workers": group}}))
+    result = subprocess.run([find_command(), "validate", "--offline", str(file)], capture_output=True, text=True)
+    assert result.returncode == 0, result.stderr
 
 
-def test_a_template_keeps_what_it_says() -> None:
-    group = Workers(image="dask:1", memory="1GiB", template=TOLERATES, env={"A": "2"}).group("tcp://10.0.0.1:8786", 1)
+def test_template_fields_are_preserved() -> None:
+    group = Workers(image="dask:1", memory="1GiB", template=TEMPLATE, env={"A": "2"}).group("tcp://10.0.0.1:8786", 1)
     spec = group["template"]["spec"]
-    assert spec["tolerations"] == TOLERATES["spec"]["tolerations"]
+    assert spec["tolerations"] == TEMPLATE["spec"]["tolerations"]
     (container,) = spec["containers"]
-    assert [it["value"] for it in container["env"] if it["name"] == "A"] == ["2"]
+    assert [item["value"] for item in container["env"] if item["name"] == "A"] == ["2"]
     assert container["resources"]["limits"] == {"memory": str(1 << 30)}
-    assert TOLERATES["spec"]["containers"] == [{"env": [{"name": "A", "value": "1"}]}], "the caller's own stays as it was"
+    assert TEMPLATE["spec"]["containers"] == [{"env": [{"name": "A", "value": "1"}]}], "the caller's template is not modified"
 
 
 @pytest.mark.parametrize("options", [{"memory": -1}, {"memory": "much"}, {"threads": 0}, {"worker_args": "--lifetime 1h"}])
-def test_nonsense_is_refused(options: dict[str, Any]) -> None:
+def test_invalid_options_are_rejected(options: dict[str, Any]) -> None:
     with pytest.raises((ValueError, TypeError)):
         Workers(**options)
 
@@ -58,20 +58,20 @@ def test_nonsense_is_refused(options: dict[str, Any]) -> None:
         ({"memory": 0}, ["--memory-limit", "0"], None),
     ],
 )
-def test_only_a_limit_that_was_given_ends_a_process(options: dict[str, Any], planned: list[str], limit: str | None) -> None:
+def test_only_an_explicit_memory_limit_is_enforced(options: dict[str, Any], planned: list[str], limit: str | None) -> None:
     (container,) = Workers(**options).group("tcp://10.0.0.1:8786", 1)["template"]["spec"]["containers"]
-    at = container["command"].index("--memory-limit")
-    assert container["command"][at : at + 2] == planned
+    index = container["command"].index("--memory-limit")
+    assert container["command"][index : index + 2] == planned
     assert container.get("resources", {}).get("limits", {}).get("memory") == limit
 
 
-def test_threads_and_memory_are_counted_in_workers() -> None:
+def test_cores_and_memory_convert_to_worker_counts() -> None:
     workers = Workers(threads=4, memory="1GiB")
-    assert workers.holding(9, "2.5GiB", math.ceil) == [3, 3]
-    assert workers.holding(None, 3 << 30, math.floor) == [3]
+    assert workers.counts_for(9, "2.5GiB", math.ceil) == [3, 3]
+    assert workers.counts_for(None, 3 << 30, math.floor) == [3]
     for unknown in ({"cores": 1, "memory": None}, {"cores": None, "memory": 1}):
-        with pytest.raises(ValueError, match="nobody knows"):
-            Workers(image="dask:1").holding(**unknown, whole=math.ceil)
+        with pytest.raises(ValueError, match="cannot compute the number of workers"):
+            Workers(image="dask:1").counts_for(**unknown, rounding=math.ceil)
 
 
 @pytest.mark.parametrize(
@@ -92,15 +92,15 @@ def test_pods_run_as_many_tasks_as_they_have_cpus(options: dict[str, Any], threa
     assert f'"--nthreads", "{threads}"' in text if threads else "--nthreads" not in text
 
 
-def test_a_dashboard_that_is_asked_for_has_its_pages() -> None:
+def test_requested_worker_dashboard_is_not_disabled() -> None:
     (container,) = Workers(worker_args=["--dashboard-address", ":0"]).group("tcp://10.0.0.1:8786", 1)["template"]["spec"][
         "containers"
     ]
     assert "--no-dashboard" not in container["command"]
 
 
-def test_tasks_may_need_all_that_a_worker_has() -> None:
+def test_resource_amounts_keep_full_precision() -> None:
     resources = {"MEMORY": 32 * 2**30, "GPU": 1}
     (container,) = Workers(resources=resources).group("tcp://10.0.0.1:8786", 1)["template"]["spec"]["containers"]
-    given = container["command"][container["command"].index("--resources") + 1]
-    assert {name: float(value) for name, value in (it.split("=") for it in given.split())} == resources
+    argument = container["command"][container["command"].index("--resources") + 1]
+    assert {name: float(value) for name, value in (item.split("=") for item in argument.split())} == resources

@@ -1,4 +1,4 @@
-"""Dask workers that Evenkeel keeps running, and a client of Evenkeel's control API.
+"""Dask clusters managed by Evenkeel, and clients for Evenkeel's control API.
 
 >>> from dask_evenkeel import EvenkeelCluster
 >>> cluster = EvenkeelCluster(n_workers=4)
@@ -31,7 +31,7 @@ __all__ = [
 
 
 def __getattr__(name: str) -> Any:
-    # Programs without Dask use the rest.
+    # Imported lazily, so that programs without Dask can use the rest of the package.
     if name in ("EvenkeelCluster", "WorkersFailed"):
         from dask_evenkeel import cluster
 

@@ -1,4 +1,4 @@
-"""Dask's adaptive scaling, on a fleet that chooses who goes and loses no results."""
+"""Dask's adaptive scaling for a fleet, which selects the workers to remove and drains them without losing results."""
 
 from __future__ import annotations
 
@@ -10,71 +10,76 @@ from distributed.deploy.adaptive import Adaptive
 if TYPE_CHECKING:
     from dask_evenkeel.cluster import EvenkeelCluster
 
-#: What can be set. Dask would keep the rest for its choice of who goes, which is the fleet's here.
+#: The options that `adapt` accepts. Dask passes any others to its selection of workers to close, which is not used here.
 OPTIONS = inspect.signature(Adaptive).parameters.keys() - {"cluster", "kwargs"}
 
 
 class EvenkeelAdaptive(Adaptive):
-    """Sets the target of the cluster's first group to what the scheduler says it needs."""
+    """Sets the target of the cluster's default group to the number of workers that the scheduler needs."""
 
     cluster: EvenkeelCluster
 
     def __init__(self, cluster: EvenkeelCluster, **options: Any) -> None:
-        self._wanted_less: list[int] = []
+        self._lower_targets: list[int] = []
         super().__init__(cluster, **options)
 
     async def target(self) -> int:
-        """What the scheduler needs, less what other groups give."""
+        """Returns the number of workers that the scheduler needs, minus the targets of the other groups."""
         needed = max(0, await super().target() - self.cluster.wanted_elsewhere())
-        self.cluster.wants(needed)
+        self.cluster.warn_if_over_capacity(needed)
         return needed
 
     async def recommendations(self, target: int) -> dict[str, Any]:
-        """Up at once; down when less was needed `wait_count` times in a row, and then to the most of these."""
-        now = self.cluster.target()
-        if target >= now:
-            self._wanted_less.clear()
-            return {"status": "up", "n": target} if target > now else {"status": "same"}
-        self._wanted_less.append(target)
-        if len(self._wanted_less) < self.wait_count:
+        """Scales up immediately, and down after `wait_count` lower targets in a row, to the highest of them."""
+        current = self.cluster.target()
+        if target >= current:
+            self._lower_targets.clear()
+            return {"status": "up", "n": target} if target > current else {"status": "same"}
+        self._lower_targets.append(target)
+        if len(self._lower_targets) < self.wait_count:
             return {"status": "same"}
-        target = max(self._wanted_less)
-        self._wanted_less.clear()
+        target = max(self._lower_targets)
+        self._lower_targets.clear()
         return {"status": "down", "workers": target}
 
     async def scale_down(self, workers: Any) -> None:
-        """The cluster drains those that it lets go."""
+        """Lowers the target to `workers`, which is a count here. The cluster drains the workers that it removes."""
         await self.scale_up(workers)
 
     async def scale_up(self, n: Any) -> None:
-        if _goes_on(self):
+        if _is_active(self):
             self.cluster.set_target(n)
 
 
-def _goes_on(adaptive: Adaptive) -> bool:
-    """A step that was under way when `scale` stopped it is not to undo that."""
+def _is_active(adaptive: Adaptive) -> bool:
+    """Whether `adaptive` may still set the target. A step in progress when `scale` stopped it must not undo that call."""
     return adaptive.state != "stopped"
 
 
-def for_fleet(kind: type[Adaptive]) -> type[Adaptive]:
-    """Dask's own class, or a user's, for a fleet: that has workers go itself, and would replace those that Dask retires."""
-    if issubclass(kind, EvenkeelAdaptive):
-        return kind
+def for_fleet(adaptive_class: type[Adaptive]) -> type[Adaptive]:
+    """Returns a subclass of Dask's or a user's adaptive class that scales through the fleet.
+
+    The fleet must remove workers itself: it would replace any that Dask retires.
+    """
+    if issubclass(adaptive_class, EvenkeelAdaptive):
+        return adaptive_class
 
     async def target(self: Any) -> int:
-        needed: int = await kind.target(self)
-        self.cluster.wants(needed)
+        needed: int = await adaptive_class.target(self)
+        self.cluster.warn_if_over_capacity(needed)
         return needed
 
     async def scale_up(self: Any, n: int) -> None:
-        if _goes_on(self):
+        if _is_active(self):
             self.cluster.set_target(n)
 
     async def scale_down(self: Any, workers: Any) -> None:
-        if _goes_on(self):
+        if _is_active(self):
             self.cluster.scale_down(workers)
 
-    ours = {"scale_up": scale_up, "scale_down": scale_down}
-    # What a user's class does itself stays.
-    dasks = {name: method for name, method in ours.items() if getattr(kind, name) is getattr(Adaptive, name)}
-    return type(kind.__name__, (kind,), {"target": target, **dasks})
+    replacements = {"scale_up": scale_up, "scale_down": scale_down}
+    # Keep the methods that a user's class overrides.
+    overrides = {
+        name: method for name, method in replacements.items() if getattr(adaptive_class, name) is getattr(Adaptive, name)
+    }
+    return type(adaptive_class.__name__, (adaptive_class,), {"target": target, **overrides})

@@ -1,4 +1,4 @@
-"""The arguments of Dask's `LocalCluster`, in the terms of its scheduler and of `dask worker`."""
+"""Translates the arguments of Dask's `LocalCluster` into scheduler options and `dask worker` arguments."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from dask.system import CPU_COUNT
 from distributed.deploy.utils import nprocesses_nthreads
 from distributed.security import Security
 
-#: Its arguments for the scheduler, and what that calls them.
+#: Maps `LocalCluster`'s scheduler arguments to the names that `Scheduler` uses.
 SCHEDULER = {
     "blocked_handlers": "blocked_handlers",
     "dashboard_address": "dashboard_address",
@@ -21,12 +21,12 @@ SCHEDULER = {
     "security": "security",
     "service_kwargs": "service_kwargs",
 }
-#: What the cluster says to `dask worker` itself.
-OURS = {"scheduler", "nanny", "n_workers", "name", "nthreads", "memory_limit", "resources", "preload_argv"}
+#: Options of `dask worker` that the cluster sets itself.
+RESERVED = {"scheduler", "nanny", "n_workers", "name", "nthreads", "memory_limit", "resources", "preload_argv"}
 
 
-def numbers(n_workers: int | None, threads: int | None) -> tuple[int, int]:
-    """How many processes there are, and how many tasks each runs at a time, so that every core has one."""
+def workers_and_threads(n_workers: int | None, threads: int | None) -> tuple[int, int]:
+    """Returns the number of processes and of threads per process, with defaults that give every core one thread."""
     if n_workers is None:
         return nprocesses_nthreads() if threads is None else (max(1, CPU_COUNT // threads), threads)
     if threads is None:
@@ -34,32 +34,32 @@ def numbers(n_workers: int | None, threads: int | None) -> tuple[int, int]:
     return n_workers, threads
 
 
-def for_scheduler(given: dict[str, Any], more: Mapping[str, Any]) -> dict[str, Any]:
-    """Takes the scheduler's part out of what was given; `more` has its own names, and counts."""
-    options = {SCHEDULER[name]: given.pop(name) for name in SCHEDULER.keys() & given.keys()}
+def for_scheduler(kwargs: dict[str, Any], overrides: Mapping[str, Any]) -> dict[str, Any]:
+    """Removes the scheduler's options from `kwargs` and returns them. `overrides` has `Scheduler` arguments, which win."""
+    options = {SCHEDULER[name]: kwargs.pop(name) for name in SCHEDULER.keys() & kwargs.keys()}
     if options.get("dashboard_address", "") is None:
         options["dashboard"] = False
-    options |= {**(given.pop("scheduler_kwargs", None) or {}), **more}
+    options |= {**(kwargs.pop("scheduler_kwargs", None) or {}), **overrides}
     security = options.get("security")
     if security is True:
         options["security"] = Security.temporary()
     elif not security:
         options.pop("security", None)
     elif not isinstance(security, (Security, dict)):
-        raise TypeError(f"security: True, or a Security object, not {security!r}")
+        raise TypeError(f"security must be True or a Security object, not {security!r}")
     return options
 
 
-def for_workers(given: Mapping[str, Any]) -> list[str]:
-    """The rest, as arguments of `dask worker`."""
-    if not given:
+def for_workers(kwargs: Mapping[str, Any]) -> list[str]:
+    """Converts the keyword arguments that `for_scheduler` left into arguments of `dask worker`."""
+    if not kwargs:
         return []
     from distributed.cli.dask_worker import main
 
-    options = {str(option.name): option for option in main.params if option.name not in OURS}
+    options = {str(option.name): option for option in main.params if option.name not in RESERVED}
     options["worker_dashboard_address"] = options["dashboard_address"]
     arguments = []
-    for name, value in given.items():
+    for name, value in kwargs.items():
         option = options.get(name)
         if option is None:
             raise TypeError(f"EvenkeelCluster() got an unexpected keyword argument {name!r}")
@@ -70,13 +70,13 @@ def for_workers(given: Mapping[str, Any]) -> list[str]:
         if isinstance(value, bool):
             arguments += option.opts[:1] if value else option.secondary_opts[:1]
             continue
-        for one in value if isinstance(value, (list, tuple)) else [value]:
-            arguments += [option.opts[0], str(one)]
+        for item in value if isinstance(value, (list, tuple)) else [value]:
+            arguments += [option.opts[0], str(item)]
     return arguments
 
 
 def network(options: Mapping[str, Any]) -> list[str]:
-    """Where processes listen: where their scheduler does."""
+    """Returns the arguments that make local workers listen on the same interface or host as the scheduler."""
     for name in ("interface", "host"):
         if options.get(name) is not None:
             return [f"--{name}", str(options[name])]

@@ -1,4 +1,4 @@
-"""`EvenkeelCluster`: a Dask cluster whose workers Evenkeel starts, replaces and lets go."""
+"""`EvenkeelCluster`: a Dask cluster whose workers Evenkeel starts, replaces and drains."""
 
 from __future__ import annotations
 
@@ -18,17 +18,17 @@ from distributed.system import MEMORY_LIMIT
 from distributed.utils import silence_logging_cmgr
 
 from dask_evenkeel import arguments
+from dask_evenkeel.base import GROUP, REQUEST_ERRORS, logger
 from dask_evenkeel.command import CommandError, Run
 from dask_evenkeel.dashboard import Dashboard
+from dask_evenkeel.directory import ClusterDirectory
 from dask_evenkeel.fleet import AsyncFleet
-from dask_evenkeel.folder import Folder
-from dask_evenkeel.lives import AWAITED, FAILURES, GONE, NAME, TO_END
-from dask_evenkeel.parts import GROUP, UNHEARD, logger
+from dask_evenkeel.lifecycle import AWAITED, EXIT_TIMEOUT, FAILURES, MAX_TERMINATED, NAME
+from dask_evenkeel.pending import PENDING_CHECK_INTERVAL, PendingWorkers, WorkersFailed
 from dask_evenkeel.pool import Pool
-from dask_evenkeel.scaling import Scaling, number, share
+from dask_evenkeel.scaling import Scaling, memory_per_worker, validate_count
 from dask_evenkeel.scheduler import EvenkeelScheduler
-from dask_evenkeel.waits import LOOK, Waits, WorkersFailed
-from dask_evenkeel.workers import Workers, inherited, refuse_secrets
+from dask_evenkeel.workers import Workers, reject_in_memory_keys, worker_environment
 
 __all__ = [
     "AWAITED",
@@ -44,9 +44,13 @@ __all__ = [
     "WorkersFailed",
 ]
 
+# Released names of constants that have since been renamed.
+GONE, LOOK, TO_END, UNHEARD = MAX_TERMINATED, PENDING_CHECK_INTERVAL, EXIT_TIMEOUT, REQUEST_ERRORS
+
 Self = TypeVar("Self", bound="EvenkeelCluster")
 
-#: What is different for Dask: it gives up a task that kills its workers, and workers may be let go at any time.
+#: Fleet config defaults for Dask. The scheduler itself gives up on a task that keeps killing workers, and any worker may be
+#: removed at any time.
 CONFIG = {
     "max_failures": 1000,
     "on_max_failures": "back_off",
@@ -55,11 +59,11 @@ CONFIG = {
 }
 
 
-class EvenkeelCluster(Scaling, Waits):
-    """Dask workers as processes of this machine or, with `image` or `template`, as pods; or, with `pool`, hired.
+class EvenkeelCluster(Scaling, PendingWorkers):
+    """A Dask cluster of local processes, of pods (with `image` or `template`), or of workers hired from a `pool`.
 
-    A worker that dies is replaced. Scaling down moves its results to other workers first. When this process ends, however
-    that happens, the workers go too.
+    A worker that dies is replaced. Scaling down moves its results to other workers first. The workers exit when this
+    process does, even if it is killed.
 
     >>> cluster = EvenkeelCluster(n_workers=4)
     >>> client = cluster.get_client()
@@ -68,24 +72,24 @@ class EvenkeelCluster(Scaling, Waits):
     Parameters
     ----------
     n_workers
-        How many workers; by default as many as suit this machine, or one pod.
+        Number of workers. The default is based on this machine's cores; for pods or a pool it is 1.
     image, cpu, memory, threads_per_worker, env, resources, worker_args, template, keys
-        What they are like: see `Workers`.
+        The specification of each worker; see `Workers`.
     pool
-        A pool to hire workers from, which have Python and Dask loaded already: its name on this machine, its URL, or a `Pool`.
+        A pool of executors that have already imported Dask: its name on this machine, its URL, or a `Pool`.
     namespace, context
-        Of the pods: by default the kubeconfig's, or the notebook's own inside a cluster.
+        Where the pods run. The defaults come from the kubeconfig or, inside a cluster, from this program's pod.
     name
-        The fleet's name, also in the names of its pods.
+        The fleet's name, which is also the prefix of its pod names.
     config
         Settings of the fleet, as under `config` in a fleet file.
     scheduler_options
         Further arguments of Dask's `Scheduler`, which runs in this process.
     silence_logs
-        Dask's own messages are shown from this level on; all, if it is None or False.
+        The minimum level of Dask's log messages to show. None or False shows all of them.
     like_local
         Any other argument of Dask's `LocalCluster`, such as `host`, `security=True`, `dashboard_address`, `memory_limit` or
-        `local_directory`. See docs/python.md for those that are not there.
+        `local_directory`. See docs/python.md for the unsupported ones.
     """
 
     _instances: ClassVar[weakref.WeakSet[EvenkeelCluster]] = weakref.WeakSet()
@@ -116,26 +120,26 @@ class EvenkeelCluster(Scaling, Waits):
         **like_local: Any,
     ) -> None:
         are_pods = image is not None or template is not None
-        n_workers = None if n_workers is None else number(n_workers)
+        n_workers = None if n_workers is None else validate_count(n_workers)
         pool = Pool(pool) if isinstance(pool, str) else pool
         if are_pods or pool:
             n_workers = 1 if n_workers is None else n_workers
         else:
-            n_workers, threads_per_worker = arguments.numbers(n_workers, threads_per_worker)
+            n_workers, threads_per_worker = arguments.workers_and_threads(n_workers, threads_per_worker)
         if not like_local.pop("processes", True):
-            raise ValueError("processes: workers are processes here; LocalCluster has threads of this one")
+            raise ValueError("processes=False is not supported; use LocalCluster to run workers as threads")
         limit = like_local.pop("memory_limit", "auto")
         if memory is None and limit != "auto":
             memory = MEMORY_LIMIT * limit if isinstance(limit, float) and limit <= 1 else limit or 0
         interval = like_local.pop("scheduler_sync_interval", 1)
         self._scheduler_options = arguments.for_scheduler(like_local, scheduler_options or {})
         if isinstance(worker_args, str):
-            raise TypeError("worker_args: a list of arguments, as ['--lifetime', '1h'], not a text")
+            raise TypeError("worker_args must be a list such as ['--lifetime', '1h'], not a string")
         workers = Workers(
             image=image,
             cpu=cpu,
             memory=memory,
-            planned_memory=share(n_workers),
+            planned_memory=memory_per_worker(n_workers),
             threads=threads_per_worker,
             env=env or {},
             resources=resources or {},
@@ -146,37 +150,37 @@ class EvenkeelCluster(Scaling, Waits):
         )
         self._groups = {GROUP: workers}
         self._targets = {GROUP: n_workers}
-        self._named = n_workers
+        self._last_manual_target = n_workers
         self._are_pods = are_pods
-        # Where a pool has none free, they wait for as long as it takes.
+        # Hired workers wait indefinitely for a free executor in the pool, so their registration must not time out.
         self._config = {**CONFIG, **({"register_timeout": "never"} if pool else {}), **(config or {})}
         self._namespace, self._context = namespace, context
         self.scheduler: EvenkeelScheduler = None  # type: ignore[assignment]
-        #: The scheduler's, which clients of this cluster take.
+        #: The scheduler's security settings, which clients of this cluster use too.
         self.security: Security | None = None
-        self._folder: Folder | None = None
+        self._directory: ClusterDirectory | None = None
         self._run: Run | None = None
         self._api: AsyncFleet | None = None
         self._tasks: set[asyncio.Future[Any]] = set()
-        self._leaving: set[str] = set()
-        self._asked: set[str] = set()
+        self._draining: set[str] = set()
+        self._chosen_for_removal: set[str] = set()
         self._names = {}
-        self._missed = set()
-        self._gone = {}
+        self._disconnected = set()
+        self._terminated = {}
         self._last_failure = ""
         self._failing = {}
-        self._probed: set[str] = set()
-        self._broken = None
+        self._failed_probe: set[str] = set()
+        self._fatal_error = None
         self._network: list[str] = []
-        self._watch: asyncio.Future[None] | None = None
+        self._scheduler_watcher: asyncio.Future[None] | None = None
         name = name or f"dask-{uuid.uuid4().hex[:8]}"
         super().__init__(asynchronous=asynchronous, loop=loop, quiet=quiet, name=name, scheduler_sync_interval=interval)
         self._silence = ExitStack()
         for root in ("distributed", "bokeh") if silence_logs else ():
             self._silence.enter_context(silence_logging_cmgr(silence_logs or logging.WARNING, root))
         scheduler_log = logging.getLogger("distributed.scheduler")
-        scheduler_log.addFilter(_is_true_here)
-        self._silence.callback(scheduler_log.removeFilter, _is_true_here)
+        scheduler_log.addFilter(_is_relevant)
+        self._silence.callback(scheduler_log.removeFilter, _is_relevant)
         EvenkeelCluster._instances.add(self)
         if not self.called_from_running_loop:
             self._loop_runner.start()
@@ -184,11 +188,11 @@ class EvenkeelCluster(Scaling, Waits):
                 self.sync(self._start)
             except BaseException:
                 with suppress(Exception):
-                    self.sync(self._abandon)
+                    self.sync(self._abort_start)
                 self._loop_runner.stop()
                 raise
 
-    # Its start and its end
+    # Startup and shutdown
 
     async def _start(self) -> None:
         while self.status == Status.starting:
@@ -207,48 +211,48 @@ class EvenkeelCluster(Scaling, Waits):
                 if options.get("host") is None and not options.get("interface"):
                     options["host"] = "127.0.0.1"
                 self._network = arguments.network(options)
-            self.scheduler = await EvenkeelScheduler(self._end_of, lambda: sum(self._targets.values()), **options)
+            self.scheduler = await EvenkeelScheduler(self._termination_of, lambda: sum(self._targets.values()), **options)
             self.security = security = self.scheduler.security
             if self._are_pods:
-                refuse_secrets(security)
+                reject_in_memory_keys(security)
             self.scheduler_comm = rpc(self.scheduler.address, connection_args=security.get_connection_args("client"))
             await self._run_fleet()
             await super()._start()
-            self._watch = asyncio.ensure_future(self._end_with_scheduler())
-            self._spawn(self._keep())
-            self._spawn(self._refuse_tasks())
-            self._spawn(self._tell_waits())
+            self._scheduler_watcher = asyncio.ensure_future(self._close_with_scheduler())
+            self._spawn(self._supervise())
+            self._spawn(self._fail_unrunnable_tasks())
+            self._spawn(self._log_pending_reasons())
             if not self._are_pods:
-                await self._until_connected(self._targets[GROUP], 60)
-            if dashboard.comes:
+                await self._wait_until_connected(self._targets[GROUP], 60)
+            if dashboard.enabled:
                 self._spawn(dashboard.show(self.scheduler))
         except BaseException:
             self.status = Status.failed
             await self._close()
             raise
 
-    async def _end_with_scheduler(self) -> None:
-        """It closes when it is idle for as long as Dask's settings say, or a client asks for it."""
+    async def _close_with_scheduler(self) -> None:
+        """Closes the cluster when the scheduler closes, after its idle timeout or at a client's request."""
         await self.scheduler.finished()
         if self.status == Status.running:
-            logger.warning("Dask's scheduler has closed (%s), and its workers go with it", self.scheduler.reason)
+            logger.warning("the Dask scheduler has closed (%s); stopping its workers", self.scheduler.reason)
             await self._close()
 
-    async def _abandon(self) -> None:
-        """An interrupted start has only begun to end what it began."""
+    async def _abort_start(self) -> None:
+        """Waits for an interrupted start to finish its cleanup, then closes the cluster."""
         while self.status == Status.starting:
             await asyncio.sleep(0.01)
         await self._close()
 
     def close(self, timeout: float | None = None) -> Any:
-        """Ends the workers and the scheduler."""
+        """Stops the workers and the scheduler."""
         closing = super().close(timeout)
         if not self.asynchronous:
             self._loop_runner.stop()
         return closing
 
-    def _file(self) -> dict[str, Any]:
-        """The fleet file, as things stand."""
+    def _fleet_file(self) -> dict[str, Any]:
+        """Returns the fleet file for the current groups and targets."""
         groups = {name: self._group_file(name) for name in self._groups}
         file = {
             "fleet": self.name,
@@ -261,49 +265,49 @@ class EvenkeelCluster(Scaling, Waits):
 
     async def _run_fleet(self) -> None:
         arguments = ["--context", self._context] if self._context else []
-        env = None if self._are_pods else inherited(self.scheduler.security)
-        self._folder = self._folder or Folder()
-        starting = asyncio.ensure_future(asyncio.to_thread(Run, self._folder.path, self._file(), arguments, env))
+        env = None if self._are_pods else worker_environment(self.scheduler.security)
+        self._directory = self._directory or ClusterDirectory()
+        starting = asyncio.ensure_future(asyncio.to_thread(Run, self._directory.path, self._fleet_file(), arguments, env))
         try:
             self._run = await asyncio.shield(starting)
         except asyncio.CancelledError:
-            self._run = await starting  # it is there all the same, and is to be ended
+            self._run = await starting  # the command starts despite the cancellation, and `_close` must stop it
             raise
         self._api = AsyncFleet(self._run.url, self._run.token)
 
-    async def _keep(self) -> None:
-        """Hears what becomes of the workers, and starts the command again if it was killed: it adopts them."""
-        since, pause, began = "0", 0.0, time.monotonic()
+    async def _supervise(self) -> None:
+        """Handles the fleet's notices, and restarts the `evenkeel` command if it dies. The new process adopts the workers."""
+        since, delay, started_at = "0", 0.0, time.monotonic()
         while self.status == Status.running and self._run:
-            with suppress(*UNHEARD):
+            with suppress(*REQUEST_ERRORS):
                 async for notice in self._fleet.notices(since, patience=0):
                     since = notice.id
-                    self._hear(notice)
-            if self.status != Status.running or not await _has_ended(self._run, 1):
+                    self._on_notice(notice)
+            if self.status != Status.running or not await _wait_for_exit(self._run, 1):
                 continue
-            if await asyncio.to_thread(self._run.was_ended):  # as the control API, its dashboard or a signal asked for it
-                self._broken = WorkersFailed("the fleet was ended")
-                logger.warning("%s", self._broken)
+            if await asyncio.to_thread(self._run.was_ended):  # by the control API, the dashboard or a signal
+                self._fatal_error = WorkersFailed("the fleet was shut down")
+                logger.warning("%s", self._fatal_error)
                 return
-            # At once, and then more and more slowly.
-            if time.monotonic() - began > 60:
-                pause = 0.0
-            await asyncio.sleep(pause)
-            pause, began = min(30.0, 2 * pause + 1), time.monotonic()
+            # Restart immediately the first time, then with exponential backoff.
+            if time.monotonic() - started_at > 60:
+                delay = 0.0
+            await asyncio.sleep(delay)
+            delay, started_at = min(30.0, 2 * delay + 1), time.monotonic()
             code = self._run.process.returncode
-            why = f"was killed by signal {-code}" if code < 0 else f"ended with status {code}: {self._run.said()}"
-            logger.warning("evenkeel %s; it is started again, and the workers go on", why)
+            reason = f"was killed by signal {-code}" if code < 0 else f"exited with status {code}: {self._run.log_tail()}"
+            logger.warning("evenkeel %s; restarting it while the workers keep running", reason)
             self._run.stop()  # closes its pipe
             try:
                 await self._run_fleet()
             except (CommandError, OSError) as error:
                 logger.error("%s", error)
-                self._broken = error
+                self._fatal_error = error
                 continue
-            since, self._broken = "0", None
-            self._failing.clear()  # it tells that anew
-            self._probed.clear()
-            for group in list(self._targets):  # one that was set meanwhile was heard by nobody
+            since, self._fatal_error = "0", None
+            self._failing.clear()  # the new process reports backoffs again
+            self._failed_probe.clear()
+            for group in list(self._targets):  # targets set while the command was down were not delivered
                 self._spawn(self._send_target(group))
 
     async def _close(self) -> None:
@@ -317,20 +321,21 @@ class EvenkeelCluster(Scaling, Waits):
             task.cancel()
         await asyncio.gather(*self._tasks, return_exceptions=True)
         if self._api:
-            with suppress(*UNHEARD):
+            with suppress(*REQUEST_ERRORS):
                 await self._fleet.shutdown("delete")
-        # Before it waits for the pods: they have time until they are killed, and end when they are told to.
+        # Close the scheduler before waiting for the pods: their workers exit at its request, but otherwise use their whole grace
+        # period.
         if self.scheduler and self._are_pods:
             await self.scheduler.close()
-        has_ended = True
+        has_exited = True
         if self._run:
             self._run.stop()
-            # A cluster that can't be reached may take longer; the command goes on trying without this process.
-            has_ended = await _has_ended(self._run, 60)
+            # An unreachable Kubernetes cluster may take longer. The command then keeps retrying after this process exits.
+            has_exited = await _wait_for_exit(self._run, 60)
         if self.scheduler:
             await self.scheduler.close()
-        if self._folder and has_ended:
-            self._folder.remove()
+        if self._directory and has_exited:
+            self._directory.remove()
         self._silence.close()
         await super()._close()
 
@@ -343,16 +348,19 @@ class EvenkeelCluster(Scaling, Waits):
         return started().__await__()
 
 
-async def _has_ended(run: Run, timeout: float) -> bool:
-    """As `run.wait`, without a thread: at the end of a program there are no new ones."""
-    end = time.monotonic() + timeout
-    while run.process.poll() is None and time.monotonic() < end:
+async def _wait_for_exit(run: Run, timeout: float) -> bool:
+    """Like `run.wait`, but without a thread, because none can be started during interpreter shutdown."""
+    deadline = time.monotonic() + timeout
+    while run.process.poll() is None and time.monotonic() < deadline:
         await asyncio.sleep(0.02)
     return run.process.poll() is not None
 
 
-def _is_true_here(record: logging.LogRecord) -> bool:
-    """Dask says of workers without its nanny that nobody restarts them, and warns of those that are about to end."""
+def _is_relevant(record: logging.LogRecord) -> bool:
+    """Log filter for two Dask warnings that don't apply here.
+
+    Dask warns that workers without a nanny are not restarted, and about heartbeats from workers that are already exiting.
+    """
     return not any(text in str(record.msg) for text in ("do not use a nanny", "heartbeat from unregistered worker"))
 
 

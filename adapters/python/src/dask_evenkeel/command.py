@@ -1,4 +1,4 @@
-"""The command `evenkeel`: where it is, and a run of it that ends with this process."""
+"""Locates the `evenkeel` command and runs it as a child that exits with this process."""
 
 from __future__ import annotations
 
@@ -17,33 +17,33 @@ from pathlib import Path
 from typing import IO, Any
 
 NAME = "evenkeel"
-#: The environment variable that names the command.
+#: The environment variable that overrides the command's path.
 VARIABLE = "EVENKEEL_BIN"
 
 
 class CommandError(RuntimeError):
-    """The command `evenkeel` is missing, or could not run the fleet. The message has what it said."""
+    """The `evenkeel` command is missing or failed to run the fleet. The message includes its error output."""
 
 
 def find_command() -> str:
-    """The command that `EVENKEEL_BIN` names, else the one that was installed with this package, else the one on PATH."""
-    if named := os.environ.get(VARIABLE):
-        found = shutil.which(os.path.expanduser(named))
+    """Returns the command's path: from `EVENKEEL_BIN`, else the one installed with this package, else the one on PATH."""
+    if configured := os.environ.get(VARIABLE):
+        found = shutil.which(os.path.expanduser(configured))
         if not found:
-            raise CommandError(f"{VARIABLE} is {named!r}, and there is no such program")
+            raise CommandError(f"{VARIABLE} is {configured!r}, which is not an executable")
         return os.path.abspath(found)
     user = sysconfig.get_preferred_scheme("user")
-    for folder in (sysconfig.get_path("scripts"), sysconfig.get_path("scripts", user)):
-        if found := shutil.which(NAME, path=folder):
+    for directory in (sysconfig.get_path("scripts"), sysconfig.get_path("scripts", user)):
+        if found := shutil.which(NAME, path=directory):
             return found
     if found := shutil.which(NAME):
         return found
     raise CommandError(
-        f"there is no command {NAME}: install a wheel of dask-evenkeel for your platform, or name the command in {VARIABLE}"
+        f"command {NAME} not found: install the dask-evenkeel wheel for your platform, or set {VARIABLE} to its path"
     )
 
 
-#: Forked children would keep the pipes open, and so the fleets alive, after this process has ended.
+#: All live runs. A forked child closes their pipes, or it would keep the fleets running after this process exits.
 _runs: weakref.WeakSet[Run] = weakref.WeakSet()
 
 
@@ -56,11 +56,12 @@ os.register_at_fork(after_in_child=_close_in_child)
 
 
 class Run:
-    """A run of `evenkeel run`, with the control API on a free port of this machine.
+    """An `evenkeel run` process that serves the control API on a free local port.
 
-    It ends when this process does, however that happens.
+    The command exits when this process does, even if it is killed. `folder` is an existing directory for the fleet file, the
+    token and the state of local executors.
 
-    >>> run = Run(folder, {"fleet": "mine", "cluster": "process", "groups": {"workers": {"command": ["sleep", "60"]}}})
+    >>> run = Run(folder, {"fleet": "demo", "cluster": "process", "groups": {"workers": {"command": ["sleep", "60"]}}})
     >>> Fleet(run.url, run.token).scale("workers", 2)
     """
 
@@ -72,7 +73,7 @@ class Run:
         env: Mapping[str, str] | None = None,
         timeout: float = 30.0,
     ) -> None:
-        #: What others on this machine can't know.
+        #: The control API's bearer token, which keeps other local users out.
         self.token = secrets.token_urlsafe(32)
         file, token = folder / "fleet.json", folder / "token"
         for path, text in ((file, json.dumps(fleet)), (token, self.token)):
@@ -82,91 +83,94 @@ class Run:
         options = ["--listen", "127.0.0.1:0", "--token-file", str(token), "--format", "json", "--with-parent"]
         if fleet.get("cluster") == "process":
             options += ["--state", str(folder / "state")]
-        self._said: collections.deque[str] = collections.deque(maxlen=50)
+        self._log_lines: collections.deque[str] = collections.deque(maxlen=50)
         self._url = ""
-        self._ended = False
-        self._told = threading.Event()
+        self._shut_down = False
+        self._startup_done = threading.Event()
         command = [find_command(), "run", str(file), *options, *arguments]
-        # While this process lives, and nobody closes it, the fleet runs.
-        theirs, self._pipe = os.pipe()
+        # The fleet runs until the write end of this pipe is closed, by `stop` or by the exit of this process.
+        read_end, self._pipe = os.pipe()
         try:
             self.process = subprocess.Popen(
                 command,
-                stdin=theirs,
+                stdin=read_end,
                 stdout=subprocess.PIPE,
                 stderr=subprocess.PIPE,
                 env=None if env is None else dict(env),
-                # Ctrl-C in a terminal is for this program, not for its fleet.
+                # Ctrl-C in a terminal should interrupt this program, not its fleet.
                 start_new_session=True,
             )
         except BaseException:
             self.stop()
             raise
         finally:
-            os.close(theirs)
+            os.close(read_end)
         _runs.add(self)
         self._readers = [
             threading.Thread(target=read, args=[pipe], daemon=True, name="evenkeel-output")
-            for read, pipe in ((self._read_log, self.process.stderr), (self._read, self.process.stdout))
+            for read, pipe in ((self._read_log, self.process.stderr), (self._read_output, self.process.stdout))
         ]
         for reader in self._readers:
             reader.start()
-        self._told.wait(timeout)
+        self._startup_done.wait(timeout)
         if not self._url:
             self.kill()
-            raise CommandError(f"evenkeel did not run the fleet: {self.said() or f'silent for {timeout:g} s'}")
+            raise CommandError(f"evenkeel failed to start the fleet: {self.said() or f'no output for {timeout:g} s'}")
 
-    def _read(self, pipe: IO[bytes]) -> None:
+    def _read_output(self, pipe: IO[bytes]) -> None:
         for line in pipe:
             if not self._url:
                 with contextlib.suppress(ValueError, AttributeError):
                     self._url = str(json.loads(line).get("url", ""))
             if self._url:
-                self._told.set()
+                self._startup_done.set()
             if b'"type":"stopping"' in line:
-                # Who is left running is for the next run.
-                self._ended = json.loads(line).get("shutdown") != "leave"
-        self._readers[0].join(1)  # what was wrong may still be on its way
-        self._told.set()
+                # With `leave`, the executors keep running for the next run to adopt.
+                self._shut_down = json.loads(line).get("shutdown") != "leave"
+        self._readers[0].join(1)  # the error message may not have been read yet
+        self._startup_done.set()
 
     def _read_log(self, pipe: IO[bytes]) -> None:
         for line in pipe:
-            self._said.append(line.decode(errors="replace").rstrip())
+            self._log_lines.append(line.decode(errors="replace").rstrip())
 
     @property
     def url(self) -> str:
-        """Where the control API is."""
+        """The URL of the control API."""
         return self._url
 
-    def said(self) -> str:
-        """The last lines of its log."""
-        return "\n".join(self._said)
+    def log_tail(self) -> str:
+        """Returns the last lines of the command's log."""
+        return "\n".join(self._log_lines)
+
+    #: The released name of `log_tail`.
+    said = log_tail
 
     def wait(self, timeout: float) -> bool:
-        """Whether it has ended, at the latest after so many seconds."""
+        """Waits up to `timeout` seconds for the command to exit, and returns whether it has."""
         with contextlib.suppress(subprocess.TimeoutExpired):
             self.process.wait(timeout)
         return self.process.returncode is not None
 
     def was_ended(self) -> bool:
-        """Of a run that has ended: whether somebody had the fleet end with it."""
-        self._readers[1].join(1)  # its last lines may still be on their way
-        return self._ended
+        """After the command has exited, returns whether it shut the fleet down, as opposed to leaving the executors running."""
+        self._readers[1].join(1)  # the last output lines may not have been read yet
+        return self._shut_down
 
     def stop(self) -> None:
-        """Has the fleet end as its file says; `wait` tells when it has."""
+        """Starts the shutdown that the fleet file specifies. Use `wait` to wait for it."""
         pipe, self._pipe = self._pipe, -1
         if pipe >= 0:
             os.close(pipe)
 
     def end(self, timeout: float = 30.0) -> None:
-        """Ends the fleet as its file says, and waits for that."""
+        """Shuts the fleet down and waits for the command to exit. Kills the command after `timeout` seconds."""
         self.stop()
         if not self.wait(timeout):
             self.kill()
 
     def kill(self) -> None:
-        """Ends the command at once; what it runs stays, and the next run with this folder takes it over."""
+        """Kills the command. Its executors keep running, and the next run in the same directory adopts them."""
         self.process.kill()
         self.process.wait()
         self.stop()

@@ -1,6 +1,6 @@
-"""The control API of a fleet, for any Python program: `Fleet` is plain, `AsyncFleet` the same by asyncio.
+"""Clients for a fleet's control API: the blocking `Fleet`, and `AsyncFleet` for asyncio.
 
-Neither needs Dask. docs/http.md says what each request does.
+Neither needs Dask. docs/http.md describes each request.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from typing import Any, Literal, TypedDict
 from urllib.parse import quote
 
 from dask_evenkeel.listener import Listener
-from dask_evenkeel.wire import SILENCE, FleetError, Notice, Wire, within
+from dask_evenkeel.transport import READ_TIMEOUT, FleetError, Notice, Transport, with_timeout
 
 __all__ = ["AsyncFleet", "Executor", "Fleet", "FleetError", "FleetStatus", "GroupStatus", "Life", "Notice"]
 
@@ -22,7 +22,7 @@ Reason = Literal["preempted", "evicted", "node_lost"]
 
 
 class GroupStatus(TypedDict):
-    """How a group stands."""
+    """The status of a group."""
 
     desired: int
     current: int
@@ -38,7 +38,7 @@ class GroupStatus(TypedDict):
 
 
 class FleetStatus(TypedDict):
-    """How a fleet stands."""
+    """The status of a fleet."""
 
     fleet: str
     now: int
@@ -59,11 +59,11 @@ Executor = TypedDict(
         "leaves_by": str | None,
     },
 )
-"""An executor that is not gone."""
+"""An executor that has not terminated."""
 
 
 class Life(TypedDict):
-    """All that is known of an executor."""
+    """An executor's history, termination and last output."""
 
     now: int
     id: str
@@ -80,12 +80,12 @@ class Life(TypedDict):
 Call = tuple[str, str, Mapping[str, Any] | None]
 
 
-def _executor(executor: str, what: str, body: Mapping[str, Any] | None = None) -> Call:
-    return "POST", f"/v1/executors/{quote(str(executor), safe='')}/{what}", body
+def _executor(executor: str, action: str, body: Mapping[str, Any] | None = None) -> Call:
+    return "POST", f"/v1/executors/{quote(str(executor), safe='')}/{action}", body
 
 
-def _group(method: str, group: str, body: Mapping[str, Any] | None = None, what: str = "") -> Call:
-    return method, f"/v1/groups/{quote(group, safe='')}{what}", body
+def _group(method: str, group: str, body: Mapping[str, Any] | None = None, action: str = "") -> Call:
+    return method, f"/v1/groups/{quote(group, safe='')}{action}", body
 
 
 def _scale(group: str, target: int | None, release: Iterable[str], kill: Iterable[str]) -> Call:
@@ -114,12 +114,12 @@ def _disrupted(executor: str, reason: Reason, within: float | None) -> Call:
     return _executor(executor, "disrupted", body if within is None else {**body, "within_ms": round(within * 1000)})
 
 
-def _encoded(body: Mapping[str, Any] | None) -> bytes:
+def _encode(body: Mapping[str, Any] | None) -> bytes:
     return b"" if body is None else json.dumps(body).encode()
 
 
 class Fleet:
-    """A fleet's control API.
+    """A blocking client for a fleet's control API.
 
     >>> fleet = Fleet("http://127.0.0.1:7370")
     >>> fleet.scale("workers", 5)
@@ -128,56 +128,56 @@ class Fleet:
     """
 
     def __init__(self, url: str, token: str | None = None, timeout: float = 30.0) -> None:
-        self._wire = Wire(url, token, timeout)
+        self._transport = Transport(url, token, timeout)
 
-    def _ask(self, call: Call) -> Any:
+    def _request(self, call: Call) -> Any:
         method, path, body = call
-        with self._wire.answer(method, path, _encoded(body)) as response:
+        with self._transport.request(method, path, _encode(body)) as response:
             text = response.read()
         return json.loads(text) if text else None
 
     def status(self) -> FleetStatus:
-        """How the fleet stands."""
-        status: FleetStatus = self._ask(("GET", "/v1/fleet", None))
+        """Returns the fleet's status."""
+        status: FleetStatus = self._request(("GET", "/v1/fleet", None))
         return status
 
     def executors(self) -> list[Executor]:
-        """All executors that are not gone."""
-        executors: list[Executor] = self._ask(("GET", "/v1/executors", None))["executors"]
+        """Returns all executors that have not terminated."""
+        executors: list[Executor] = self._request(("GET", "/v1/executors", None))["executors"]
         return executors
 
     def executor(self, executor: str) -> Life:
-        """The history of an executor, its end and its last output."""
-        life: Life = self._ask(("GET", f"/v1/executors/{quote(str(executor), safe='')}", None))
+        """Returns an executor's history, termination and last output."""
+        life: Life = self._request(("GET", f"/v1/executors/{quote(str(executor), safe='')}", None))
         return life
 
     def scale(self, group: str, target: int | None = None, *, release: Iterable[str] = (), kill: Iterable[str] = ()) -> None:
-        """Sets how many executors a group is to have and, in the same change, which of them go."""
-        self._ask(_scale(group, target, release, kill))
+        """Sets a group's target and, in the same update, releases or kills the given executors."""
+        self._request(_scale(group, target, release, kill))
 
     def set_group(self, group: str, keys: Mapping[str, Any]) -> None:
-        """Adds a group, or changes all of it: `keys` are those of a fleet file."""
-        self._ask(_group("PUT", group, keys))
+        """Adds or replaces a group. `keys` has the same format as a group in a fleet file."""
+        self._request(_group("PUT", group, keys))
 
     def remove_group(self, group: str) -> None:
         """Removes a group and releases its executors."""
-        self._ask(_group("DELETE", group))
+        self._request(_group("DELETE", group))
 
     def roll(self, group: str) -> None:
         """Replaces the executors of a group one by one."""
-        self._ask(_group("POST", group, what="/roll"))
+        self._request(_group("POST", group, action="/roll"))
 
     def suspend(self, suspended: bool = True) -> None:
-        """Releases all executors, until this is said again with False."""
-        self._ask(("PUT", "/v1/fleet/suspension", {"suspended": suspended}))
+        """Releases all executors and creates none until `suspend(False)` is called."""
+        self._request(("PUT", "/v1/fleet/suspension", {"suspended": suspended}))
 
     def resume(self) -> None:
-        """Ends a halt."""
-        self._ask(("POST", "/v1/fleet/resume", None))
+        """Resumes a halted fleet."""
+        self._request(("POST", "/v1/fleet/resume", None))
 
     def shutdown(self, executors: End = "delete") -> None:
-        """Ends the fleet."""
-        self._ask(("POST", "/v1/fleet/shutdown", {"executors": executors}))
+        """Shuts the fleet down. `executors` selects whether they are deleted, drained or left running."""
+        self._request(("POST", "/v1/fleet/shutdown", {"executors": executors}))
 
     def report(
         self,
@@ -187,102 +187,102 @@ class Fleet:
         idle: Mapping[str, int] | None = None,
         drained: Iterable[str] = (),
     ) -> None:
-        """Reports on many executors at once. Of idle ones, those with a higher number stay longer."""
-        self._ask(_report(registered, busy, idle or {}, drained))
+        """Reports the state of several executors. Idle executors with a higher value in `idle` are removed later."""
+        self._request(_report(registered, busy, idle or {}, drained))
 
     def release(self, executor: str) -> None:
-        """Has an executor drained, then deleted. The target stays."""
-        self._ask(_executor(executor, "release"))
+        """Drains an executor, then deletes it. The target is unchanged."""
+        self._request(_executor(executor, "release"))
 
     def kill(self, executor: str) -> None:
-        """Deletes an executor now. The target stays."""
-        self._ask(_executor(executor, "kill"))
+        """Deletes an executor immediately. The target is unchanged."""
+        self._request(_executor(executor, "kill"))
 
     def failed(self, executor: str, reason: str, *, within: float | None = None) -> None:
-        """Gives an executor up. With `within`, only if it has not ended by itself after so many seconds."""
-        self._ask(_failed(executor, reason, within))
+        """Reports an executor as failed. With `within`, it first gets that many seconds to exit by itself."""
+        self._request(_failed(executor, reason, within))
 
     def disrupted(self, executor: str, reason: Reason, *, within: float | None = None) -> None:
-        """Has an executor replaced that will be lost in so many seconds."""
-        self._ask(_disrupted(executor, reason, within))
+        """Reports that an executor will be lost in `within` seconds, so that the fleet replaces it."""
+        self._request(_disrupted(executor, reason, within))
 
     def metrics(self, executor: str, metrics: Mapping[str, int]) -> None:
-        """Reports numbers of an executor, such as `memory` in bytes."""
-        self._ask(_executor(executor, "metrics", metrics))
+        """Reports an executor's metrics, such as `memory` in bytes."""
+        self._request(_executor(executor, "metrics", metrics))
 
     def notices(self, since: str | None = None, patience: float = 10.0) -> Iterator[Notice]:
-        """What happens from now on, or since the notice with that id (`"0"`: all that is kept).
+        """Yields new notices, or those after the notice whose id is `since` (`"0"`: all retained notices).
 
-        A lost connection is taken up again. This ends when nobody has answered for `patience` seconds: the fleet has ended.
-        If nobody ever did, the last error is raised.
+        A lost connection is reopened. The iterator ends once the server has been unreachable for `patience` seconds, which means
+        that the fleet has shut down. If the server never responded, the last error is raised instead.
         """
         listener = Listener(since, patience)
         while True:
-            with listener.connection(), self._wire.answer("GET", "/v1/notices", headers=listener.headers()) as response:
-                listener.begin(response.headers)
+            with listener.connection(), self._transport.request("GET", "/v1/notices", headers=listener.headers()) as response:
+                listener.on_connect(response.headers)
                 for line in response:
-                    yield from listener.hear(line)
-            if listener.is_over():
+                    yield from listener.feed(line)
+            if listener.has_timed_out():
                 return
-            time.sleep(listener.pause)
+            time.sleep(listener.retry_delay)
 
 
 class AsyncFleet:
-    """A fleet's control API by asyncio: what `Fleet` has, to be awaited."""
+    """An asyncio client for a fleet's control API, with the same methods as `Fleet`."""
 
     def __init__(self, url: str, token: str | None = None, timeout: float = 30.0) -> None:
-        self._wire = Wire(url, token, timeout)
+        self._transport = Transport(url, token, timeout)
 
-    async def _ask(self, call: Call) -> Any:
+    async def _request(self, call: Call) -> Any:
         method, path, body = call
-        async with self._wire.stream(method, path, _encoded(body)) as answer:
-            text = await within(answer.read(), self._wire.timeout)
+        async with self._transport.stream(method, path, _encode(body)) as response:
+            text = await with_timeout(response.read(), self._transport.timeout)
         return json.loads(text) if text else None
 
     async def status(self) -> FleetStatus:
-        """How the fleet stands."""
-        status: FleetStatus = await self._ask(("GET", "/v1/fleet", None))
+        """Returns the fleet's status."""
+        status: FleetStatus = await self._request(("GET", "/v1/fleet", None))
         return status
 
     async def executors(self) -> list[Executor]:
-        """All executors that are not gone."""
-        executors: list[Executor] = (await self._ask(("GET", "/v1/executors", None)))["executors"]
+        """Returns all executors that have not terminated."""
+        executors: list[Executor] = (await self._request(("GET", "/v1/executors", None)))["executors"]
         return executors
 
     async def executor(self, executor: str) -> Life:
-        """The history of an executor, its end and its last output."""
-        life: Life = await self._ask(("GET", f"/v1/executors/{quote(str(executor), safe='')}", None))
+        """Returns an executor's history, termination and last output."""
+        life: Life = await self._request(("GET", f"/v1/executors/{quote(str(executor), safe='')}", None))
         return life
 
     async def scale(
         self, group: str, target: int | None = None, *, release: Iterable[str] = (), kill: Iterable[str] = ()
     ) -> None:
-        """Sets how many executors a group is to have and, in the same change, which of them go."""
-        await self._ask(_scale(group, target, release, kill))
+        """Sets a group's target and, in the same update, releases or kills the given executors."""
+        await self._request(_scale(group, target, release, kill))
 
     async def set_group(self, group: str, keys: Mapping[str, Any]) -> None:
-        """Adds a group, or changes all of it: `keys` are those of a fleet file."""
-        await self._ask(_group("PUT", group, keys))
+        """Adds or replaces a group. `keys` has the same format as a group in a fleet file."""
+        await self._request(_group("PUT", group, keys))
 
     async def remove_group(self, group: str) -> None:
         """Removes a group and releases its executors."""
-        await self._ask(_group("DELETE", group))
+        await self._request(_group("DELETE", group))
 
     async def roll(self, group: str) -> None:
         """Replaces the executors of a group one by one."""
-        await self._ask(_group("POST", group, what="/roll"))
+        await self._request(_group("POST", group, action="/roll"))
 
     async def suspend(self, suspended: bool = True) -> None:
-        """Releases all executors, until this is said again with False."""
-        await self._ask(("PUT", "/v1/fleet/suspension", {"suspended": suspended}))
+        """Releases all executors and creates none until `suspend(False)` is called."""
+        await self._request(("PUT", "/v1/fleet/suspension", {"suspended": suspended}))
 
     async def resume(self) -> None:
-        """Ends a halt."""
-        await self._ask(("POST", "/v1/fleet/resume", None))
+        """Resumes a halted fleet."""
+        await self._request(("POST", "/v1/fleet/resume", None))
 
     async def shutdown(self, executors: End = "delete") -> None:
-        """Ends the fleet."""
-        await self._ask(("POST", "/v1/fleet/shutdown", {"executors": executors}))
+        """Shuts the fleet down. `executors` selects whether they are deleted, drained or left running."""
+        await self._request(("POST", "/v1/fleet/shutdown", {"executors": executors}))
 
     async def report(
         self,
@@ -292,39 +292,39 @@ class AsyncFleet:
         idle: Mapping[str, int] | None = None,
         drained: Iterable[str] = (),
     ) -> None:
-        """Reports on many executors at once. Of idle ones, those with a higher number stay longer."""
-        await self._ask(_report(registered, busy, idle or {}, drained))
+        """Reports the state of several executors. Idle executors with a higher value in `idle` are removed later."""
+        await self._request(_report(registered, busy, idle or {}, drained))
 
     async def release(self, executor: str) -> None:
-        """Has an executor drained, then deleted. The target stays."""
-        await self._ask(_executor(executor, "release"))
+        """Drains an executor, then deletes it. The target is unchanged."""
+        await self._request(_executor(executor, "release"))
 
     async def kill(self, executor: str) -> None:
-        """Deletes an executor now. The target stays."""
-        await self._ask(_executor(executor, "kill"))
+        """Deletes an executor immediately. The target is unchanged."""
+        await self._request(_executor(executor, "kill"))
 
     async def failed(self, executor: str, reason: str, *, within: float | None = None) -> None:
-        """Gives an executor up. With `within`, only if it has not ended by itself after so many seconds."""
-        await self._ask(_failed(executor, reason, within))
+        """Reports an executor as failed. With `within`, it first gets that many seconds to exit by itself."""
+        await self._request(_failed(executor, reason, within))
 
     async def disrupted(self, executor: str, reason: Reason, *, within: float | None = None) -> None:
-        """Has an executor replaced that will be lost in so many seconds."""
-        await self._ask(_disrupted(executor, reason, within))
+        """Reports that an executor will be lost in `within` seconds, so that the fleet replaces it."""
+        await self._request(_disrupted(executor, reason, within))
 
     async def metrics(self, executor: str, metrics: Mapping[str, int]) -> None:
-        """Reports numbers of an executor, such as `memory` in bytes."""
-        await self._ask(_executor(executor, "metrics", metrics))
+        """Reports an executor's metrics, such as `memory` in bytes."""
+        await self._request(_executor(executor, "metrics", metrics))
 
     async def notices(self, since: str | None = None, patience: float = 10.0) -> AsyncIterator[Notice]:
-        """What happens from now on, or since the notice with that id; see `Fleet.notices`."""
+        """Yields new notices, or those after the notice whose id is `since`; see `Fleet.notices`."""
         listener = Listener(since, patience)
         while True:
             with listener.connection():
-                async with self._wire.stream("GET", "/v1/notices", headers=listener.headers()) as answer:
-                    listener.begin(answer.headers)
-                    while piece := await within(answer.piece(), SILENCE):
-                        for notice in listener.hear(piece):
+                async with self._transport.stream("GET", "/v1/notices", headers=listener.headers()) as response:
+                    listener.on_connect(response.headers)
+                    while chunk := await with_timeout(response.read_chunk(), READ_TIMEOUT):
+                        for notice in listener.feed(chunk):
                             yield notice
-            if listener.is_over():
+            if listener.has_timed_out():
                 return
-            await asyncio.sleep(listener.pause)
+            await asyncio.sleep(listener.retry_delay)

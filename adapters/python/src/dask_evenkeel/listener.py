@@ -1,4 +1,4 @@
-"""Hears notices, which come as server-sent events, over one connection after another."""
+"""Parses the stream of notices (server-sent events) and tracks its position across reconnects."""
 
 from __future__ import annotations
 
@@ -10,52 +10,53 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from email.message import Message
 
-from dask_evenkeel.wire import FleetError, Notice
+from dask_evenkeel.transport import FleetError, Notice
 
-#: So says a proxy whose server is away.
-AWAY = (502, 503, 504)
+#: Status codes with which a proxy reports that its upstream server is unavailable.
+UNAVAILABLE = (502, 503, 504)
 
 
 class Listener:
-    """One who listens from the notice with that id on, until nobody has answered for `patience` seconds."""
+    """A subscription to the notices after `since`. It ends when the server has been unreachable for `timeout` seconds."""
 
-    def __init__(self, since: str | None, patience: float) -> None:
+    def __init__(self, since: str | None, timeout: float) -> None:
         self._since = since
-        self._patience = patience
-        #: Since when nobody answers.
-        self._silent = time.monotonic()
-        #: Whether anybody ever did, and whether over this connection.
-        self._answered = self._answers = False
-        self._rest = b""
+        self._timeout = timeout
+        #: When the last connection closed, or the subscription began.
+        self._unreachable_since = time.monotonic()
+        #: Whether the server has responded on any connection, and on the current one.
+        self._ever_connected = self._connected = False
+        self._buffer = b""
         self._fields: dict[str, str] = {}
 
     @contextmanager
     def connection(self) -> Iterator[None]:
-        """Forgives a connection that is lost, or does not come about."""
-        self._answers = False
+        """Wraps one connection attempt, and suppresses the errors that call for a reconnect."""
+        self._connected = False
         try:
             yield
         except (FleetError, OSError, http.client.HTTPException, asyncio.TimeoutError) as error:
-            refused = isinstance(error, FleetError) and error.status not in AWAY
-            if refused or (self.is_over() and not self._answered):
+            is_fatal = isinstance(error, FleetError) and error.status not in UNAVAILABLE
+            if is_fatal or (self.has_timed_out() and not self._ever_connected):
                 raise
-        if self._answers:
-            self._silent = time.monotonic()
+        if self._connected:
+            self._unreachable_since = time.monotonic()
 
     def headers(self) -> dict[str, str]:
-        """What a request for the notices says."""
+        """Returns the request headers that resume the stream after the last notice."""
         return {} if self._since is None else {"Last-Event-ID": self._since}
 
-    def begin(self, headers: Message) -> None:
-        """The server answers."""
-        self._answered = self._answers = True
-        self._rest, self._fields = b"", {}
-        if self._since is None:  # or what comes between this connection and the next would be lost until a first notice was heard
+    def on_connect(self, headers: Message) -> None:
+        """Resets the parser when the server has responded with `headers`."""
+        self._ever_connected = self._connected = True
+        self._buffer, self._fields = b"", {}
+        # Record the stream's position now, or a reconnect before the first notice would skip notices.
+        if self._since is None:
             self._since = headers.get("Last-Event-ID")
 
-    def hear(self, piece: bytes) -> Iterator[Notice]:
-        """The notices that the answer's next piece completes."""
-        *lines, self._rest = (self._rest + piece).split(b"\n")
+    def feed(self, chunk: bytes) -> Iterator[Notice]:
+        """Parses the next chunk of the response, and yields the notices that it completes."""
+        *lines, self._buffer = (self._buffer + chunk).split(b"\n")
         for line in lines:
             if text := line.decode().rstrip("\r"):
                 name, _, value = text.partition(":")
@@ -67,11 +68,11 @@ class Listener:
                 self._since = fields.get("id", "")
                 yield Notice(str(data.get("notice", "")), data, self._since)
 
-    def is_over(self) -> bool:
-        """Whether nobody has answered for too long."""
-        return time.monotonic() - self._silent >= self._patience
+    def has_timed_out(self) -> bool:
+        """Whether the server has been unreachable for the whole timeout."""
+        return time.monotonic() - self._unreachable_since >= self._timeout
 
     @property
-    def pause(self) -> float:
-        """How long to wait before the next connection."""
-        return min(0.5, self._patience / 10)
+    def retry_delay(self) -> float:
+        """Seconds to wait before reconnecting."""
+        return min(0.5, self._timeout / 10)

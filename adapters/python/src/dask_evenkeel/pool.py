@@ -1,4 +1,4 @@
-"""Where workers are hired: a pool, whose executors have Python and Dask loaded already."""
+"""A reference to a pool, whose executors have already started Python and imported Dask."""
 
 from __future__ import annotations
 
@@ -14,26 +14,29 @@ from dask_evenkeel.command import find_command
 class Pool:
     """A fleet with `pool: true`."""
 
-    #: Its name, if it runs on this machine; else the URL of its control API.
+    #: The pool's name if it runs on this machine, otherwise the URL of its control API.
     name: str
-    #: Which of its groups; by default the only one that is a pool.
+    #: The group to hire from. The default is the fleet's only pool group.
     group: str | None = None
-    #: The file with your token for it.
+    #: The file that contains your token for the pool.
     token_file: str | os.PathLike[str] | None = None
 
     @property
     def is_here(self) -> bool:
-        """Whether it is named as one on this machine."""
+        """Whether `name` refers to this machine: a plain name or a loopback URL."""
         return ":" not in self.name or _host(self.name) in ("localhost", "127.0.0.1", "::1")
 
     def hire(self, variables: Iterable[str]) -> list[str]:
-        """The command that stands for one of its executors, which gets these variables of it, and the arguments that follow."""
-        words = [find_command(), "hire", self.name, *(f"--env={name}" for name in variables)]
+        """Returns the `evenkeel hire` command that acts as a local proxy for one of the pool's executors.
+
+        The executor receives the environment variables named in `variables`, and any arguments appended to the command.
+        """
+        argv = [find_command(), "hire", self.name, *(f"--env={name}" for name in variables)]
         if self.group is not None:
-            words.append(f"--group={self.group}")
+            argv.append(f"--group={self.group}")
         if self.token_file is not None:
-            words.append(f"--token-file={os.path.abspath(os.path.expanduser(self.token_file))}")
-        return [*(word.replace("$", "$$") for word in words), "--"]
+            argv.append(f"--token-file={os.path.abspath(os.path.expanduser(self.token_file))}")
+        return [*(word.replace("$", "$$") for word in argv), "--"]
 
 
 def _host(url: str) -> str | None:

@@ -1,4 +1,4 @@
-"""How many workers a cluster has, and which of them go."""
+"""Scaling: the target of each worker group, and the selection of workers to remove."""
 
 from __future__ import annotations
 
@@ -16,26 +16,26 @@ from distributed.system import MEMORY_LIMIT
 from distributed.utils import NoOpAwaitable
 
 from dask_evenkeel.adaptive import OPTIONS, EvenkeelAdaptive, for_fleet
+from dask_evenkeel.base import GROUP, ClusterBase, logger
 from dask_evenkeel.fleet import Executor, FleetError
-from dask_evenkeel.lives import AWAITED
-from dask_evenkeel.parts import GROUP, Parts, logger
+from dask_evenkeel.lifecycle import AWAITED
 from dask_evenkeel.pool import Pool
 from dask_evenkeel.scheduler import ID
 from dask_evenkeel.workers import Workers
 
 
-class Scaling(Parts):
-    """`scale`, `adapt`, and groups of workers."""
+class Scaling(ClusterBase):
+    """Implements `scale`, `adapt` and worker groups."""
 
     _lock: asyncio.Lock
-    #: How many workers of the first group a person wanted last.
-    _named: int
-    #: Those that `scale_down` was told of.
-    _asked: set[str]
-    #: Where processes listen.
+    #: The default group's last target from the constructor or `scale`.
+    _last_manual_target: int
+    #: Names of the workers that were passed to `scale_down`.
+    _chosen_for_removal: set[str]
+    #: The `dask worker` arguments that select the interface or host of local workers.
     _network: list[str]
-    #: How many the machine has room for, where nobody said how many there may be, and nobody was told yet.
-    _room: int | None = None
+    #: The implicit maximum of `adapt`, from this machine's capacity. None if the maximum is explicit or the warning was logged.
+    _capacity: int | None = None
 
     def scale(
         self,
@@ -45,28 +45,28 @@ class Scaling(Parts):
         cores: float | None = None,
         memory: float | str | None = None,
     ) -> Any:
-        """Sets how many workers there are, or how many threads and how much memory they have in all, at least.
+        """Sets a group's size to `n` workers, or to enough workers for a total of `cores` threads and `memory`.
 
-        Those that go finish their tasks, and their results move to others.
+        Workers that are removed finish their running tasks, and their results move to other workers.
         """
-        n = max([number(n), *self._group(worker_group).holding(cores, memory, math.ceil)])
+        n = max([validate_count(n), *self._group(worker_group).counts_for(cores, memory, math.ceil)])
         if worker_group == GROUP:
             self._stop_adapting()
-            self._named = n
+            self._last_manual_target = n
         self.set_target(n, worker_group)
         return NoOpAwaitable() if self.asynchronous else None
 
     def scale_down(self, workers: Iterable[str]) -> None:
-        """Lets these workers of the first group go, named as in `workers`."""
+        """Removes the given workers from the default group. The names are keys of `workers`."""
         names = {str(name) for name in workers}
         awaited = {name for name in names if name.startswith(AWAITED)}
-        going = {name for name in names if ID.fullmatch(name)} - self._asked - self._leaving
-        self._asked |= going
-        self.set_target(max(0, self.target() - len(awaited) - len(going)))
+        to_remove = {name for name in names if ID.fullmatch(name)} - self._chosen_for_removal - self._draining
+        self._chosen_for_removal |= to_remove
+        self.set_target(max(0, self.target() - len(awaited) - len(to_remove)))
 
     def _group(self, name: str) -> Workers:
         if name not in self._groups:
-            raise ValueError(f"there is no worker group {name!r}, but {', '.join(self._groups)}")
+            raise ValueError(f"unknown worker group {name!r}; the groups are: {', '.join(self._groups)}")
         return self._groups[name]
 
     def _stop_adapting(self) -> None:
@@ -74,14 +74,14 @@ class Scaling(Parts):
             self._adaptive.stop()
 
     def set_target(self, n: int, worker_group: str = GROUP) -> None:
-        """As `scale`, but adaptive scaling goes on."""
+        """Like `scale`, but does not stop adaptive scaling."""
         self._group(worker_group)
-        self._targets[worker_group] = number(n)
+        self._targets[worker_group] = validate_count(n)
         if self.status == Status.running and self.loop:
             self.loop.add_callback(lambda: self._spawn(self._send_target(worker_group)))
 
     def target(self, worker_group: str = GROUP) -> int:
-        """How many workers are wanted."""
+        """Returns the desired number of workers in a group."""
         return self._targets.get(worker_group, 0)
 
     def adapt(
@@ -95,47 +95,50 @@ class Scaling(Parts):
         maximum_memory: float | str | None = None,
         **kwargs: Any,
     ) -> Adaptive:
-        """Has the scheduler's work decide how many workers there are, within these limits.
+        """Scales the default group with the scheduler's load, within the given limits.
 
-        Without a maximum, there are at most as many processes as this machine has room for. `dask.distributed.Adaptive` has the
-        other arguments.
+        Without a maximum, local processes are limited to what this machine's cores and memory allow. See
+        `dask.distributed.Adaptive` for the other arguments.
         """
         if Adaptive is EvenkeelAdaptive and (unknown := kwargs.keys() - OPTIONS):
-            raise TypeError(f"adapt() has no argument {', '.join(sorted(unknown))}")
+            raise TypeError(f"adapt() got unexpected keyword arguments: {', '.join(sorted(unknown))}")
         workers = self._groups[GROUP]
-        if least := workers.holding(minimum_cores, minimum_memory, math.ceil):
-            minimum = max([minimum or 0, *least])
-        if most := workers.holding(maximum_cores, maximum_memory, math.floor):
-            maximum = min([math.inf if maximum is None else maximum, *most])
+        if minimums := workers.counts_for(minimum_cores, minimum_memory, math.ceil):
+            minimum = max([minimum or 0, *minimums])
+        if maximums := workers.counts_for(maximum_cores, maximum_memory, math.floor):
+            maximum = min([math.inf if maximum is None else maximum, *maximums])
             if not maximum:
-                raise ValueError("one worker alone has more than this maximum")
-        self._room = None
-        if maximum is None and workers.are_own and math.isinf(dask.config.get("distributed.adaptive.maximum", math.inf)):
-            self._room = maximum = max(self._room_here(), self._named, minimum or 0)
+                raise ValueError("the maximum is too low for a single worker")
+        self._capacity = None
+        if maximum is None and workers.are_local and math.isinf(dask.config.get("distributed.adaptive.maximum", math.inf)):
+            self._capacity = maximum = max(self._machine_capacity(), self._last_manual_target, minimum or 0)
         return super().adapt(Adaptive=for_fleet(Adaptive), minimum=minimum, maximum=maximum, **kwargs)
 
-    def _room_here(self) -> int:
-        """How many workers of the first group this machine has the cores and the memory for, beside those of other groups."""
+    def _machine_capacity(self) -> int:
+        """Returns the number of default-group workers that fit this machine's cores and memory beside the other groups."""
         cores, memory = float(CPU_COUNT), float(MEMORY_LIMIT)
         for name, workers in self._groups.items():
             if name != GROUP:
                 cores -= self._targets[name] * (workers.threads or CPU_COUNT)
                 memory -= self._targets[name] * workers.limit
-        first = self._groups[GROUP]
-        room = [cores / (first.threads or CPU_COUNT), *([memory / first.limit] if first.limit else [])]
-        return max(1, int(min(room)))
+        default_group = self._groups[GROUP]
+        counts = [cores / (default_group.threads or CPU_COUNT), *([memory / default_group.limit] if default_group.limit else [])]
+        return max(1, int(min(counts)))
 
-    def wants(self, n: int) -> None:
-        """Adaptive scaling says how many would have work."""
-        if self._room is None or n <= self._room:
+    def warn_if_over_capacity(self, n: int) -> None:
+        """Warns once if adaptive scaling needs `n` workers and the implicit maximum allows fewer."""
+        if self._capacity is None or n <= self._capacity:
             return
-        told = (
-            f"workers wait for room: {n} would have work, and this machine has room for {self._room}, by its cores and memory; "
-            f"adapt(maximum={n}) allows more"
+        message = (
+            f"adaptive scaling is limited by this machine: {n} workers are needed, but its cores and memory fit "
+            f"{self._capacity}; use adapt(maximum={n}) to allow more"
         )
-        self._room = None
-        self._cluster_manager_logs.append((datetime.datetime.now(), told))
-        logger.warning("%s", told)
+        self._capacity = None
+        self._cluster_manager_logs.append((datetime.datetime.now(), message))
+        logger.warning("%s", message)
+
+    #: The released name of `warn_if_over_capacity`.
+    wants = warn_if_over_capacity
 
     def _group_file(self, name: str) -> dict[str, Any]:
         return self._groups[name].group(self.scheduler.address, self._targets[name], self._network)
@@ -146,51 +149,56 @@ class Scaling(Parts):
                 target = self._targets.get(group)
                 if target is None:
                     return
-                going = self._who_goes(group, target, await self._fleet.executors())
+                to_remove = self._select_for_removal(group, target, await self._fleet.executors())
                 try:
-                    await self._fleet.scale(group, target, release=going)
+                    await self._fleet.scale(group, target, release=to_remove)
                 except FleetError as error:
                     if error.status != 404:
                         raise
                 else:
-                    self._leaving.update(going)
+                    self._draining.update(to_remove)
                     return
 
-    def _who_goes(self, group: str, target: int, executors: Iterable[Executor]) -> list[str]:
-        """First those that are not there yet, the newest first; then the idle ones, and those that hold least.
+    def _select_for_removal(self, group: str, target: int, executors: Iterable[Executor]) -> list[str]:
+        """Returns the ids of the executors to release so that `group` shrinks to `target`.
 
-        Actors can't move: their workers go last.
+        Workers passed to `scale_down` come first, then unconnected ones (newest first), then idle ones and those with the least
+        data. Workers with actors come last, because actors cannot move.
         """
-        there = self._connected()
-        mine = [it for it in executors if it["group"] == group and it["counting"] and not it["leaves_by"]]
+        connected = self._connected()
+        candidates = [
+            executor
+            for executor in executors
+            if executor["group"] == group and executor["counting"] and not executor["leaves_by"]
+        ]
 
-        def worth(executor: Executor) -> tuple[bool, bool, bool, bool, bool, int, list[int]]:
+        def retention_priority(executor: Executor) -> tuple[bool, bool, bool, bool, bool, int, list[int]]:
             newest = [-int(part) for part in executor["id"].split("-")]
-            worker, stays = there.get(executor["id"]), executor["id"] not in self._asked
+            worker, not_chosen = connected.get(executor["id"]), executor["id"] not in self._chosen_for_removal
             if worker is None:
-                return stays, False, False, False, False, 0, newest
+                return not_chosen, False, False, False, False, 0, newest
             busy = bool(worker.long_running), bool(worker.processing)
-            return stays, True, bool(worker.actors), *busy, worker.nbytes, newest
+            return not_chosen, True, bool(worker.actors), *busy, worker.nbytes, newest
 
-        return [it["id"] for it in sorted(mine, key=worth)[: max(0, len(mine) - target)]]
+        return [executor["id"] for executor in sorted(candidates, key=retention_priority)[: max(0, len(candidates) - target)]]
 
     def add_worker_group(self, name: str, n_workers: int = 1, **workers: Any) -> Any:
-        """Adds workers of another sort: `Workers` has the arguments, such as `memory="64GiB", resources={"GPU": 1}`.
+        """Adds a group of workers. The keyword arguments are those of `Workers`, such as `memory="64GiB", resources={"GPU": 1}`.
 
-        They have the image, the template and the pool of the first group, if no others are given.
+        The image, template and pool default to those of the default group.
         """
         if name in self._groups:
-            raise ValueError(f"there is a worker group {name!r} already")
+            raise ValueError(f"worker group {name!r} already exists")
         if "threads_per_worker" in workers:
             workers["threads"] = workers.pop("threads_per_worker")
-        first = self._groups[GROUP]
-        workers = {"image": first.image, "template": first.template, "pool": first.pool} | workers
+        default_group = self._groups[GROUP]
+        workers = {"image": default_group.image, "template": default_group.template, "pool": default_group.pool} | workers
         if isinstance(workers["pool"], str):
             workers["pool"] = Pool(workers["pool"])
-        group = Workers(**{"planned_memory": share(number(n_workers)), **workers})
+        group = Workers(**{"planned_memory": memory_per_worker(validate_count(n_workers)), **workers})
         if group.are_pods != self._are_pods:
-            raise ValueError("a cluster's workers are all processes, or all pods")
-        return self.sync(self._add_group, name, number(n_workers), group)
+            raise ValueError("a cluster cannot mix processes and pods")
+        return self.sync(self._add_group, name, validate_count(n_workers), group)
 
     async def _add_group(self, name: str, target: int, workers: Workers) -> None:
         async with self._lock:
@@ -199,9 +207,9 @@ class Scaling(Parts):
             self._groups[name], self._targets[name] = workers, target
 
     def delete_worker_group(self, name: str) -> Any:
-        """Lets the workers of a group go, and forgets it."""
+        """Drains the workers of a group and removes the group."""
         if name == GROUP or name not in self._groups:
-            raise ValueError(f"there is no worker group {name!r} that could be deleted")
+            raise ValueError(f"cannot delete worker group {name!r}: it is the default group or does not exist")
         return self.sync(self._delete_group, name)
 
     async def _delete_group(self, name: str) -> None:
@@ -209,20 +217,20 @@ class Scaling(Parts):
             await self._fleet.remove_group(name)
             del self._groups[name], self._targets[name]
             self._failing.pop(name, None)
-            self._probed.discard(name)
+            self._failed_probe.discard(name)
 
     def wanted_elsewhere(self) -> int:
-        """How many workers other groups are to have."""
+        """Returns the sum of the targets of all groups except the default group."""
         return sum(n for group, n in self._targets.items() if group != GROUP)
 
 
-def share(n_workers: int) -> int | None:
-    """Each worker's part of this machine's memory, as `LocalCluster` reckons it."""
+def memory_per_worker(n_workers: int) -> int | None:
+    """Returns each worker's share of this machine's memory, as `LocalCluster` computes it."""
     return MEMORY_LIMIT // n_workers if n_workers else None
 
 
-def number(n: Any) -> int:
-    """That number of workers, if it is one."""
+def validate_count(n: Any) -> int:
+    """Returns `n` as an int, or raises an error if it is not a valid number of workers."""
     if isinstance(n, bool) or int(n) != n or n < 0:
-        raise ValueError(f"the number of workers is a whole number from 0 on, not {n!r}")
+        raise ValueError(f"the number of workers must be a non-negative integer, not {n!r}")
     return int(n)

@@ -1,4 +1,4 @@
-"""Dask's scheduler, for workers that a fleet replaces and lets go."""
+"""A Dask scheduler for workers that a fleet replaces and drains."""
 
 from __future__ import annotations
 
@@ -15,101 +15,106 @@ from distributed.metrics import time
 from distributed.protocol.pickle import dumps, loads
 from distributed.scheduler import KilledWorker, Scheduler, WorkerState
 
-from dask_evenkeel.workers import ANEW
+from dask_evenkeel.workers import RESTART_REASON
 
-#: An id that Evenkeel gave. Workers that somebody started by hand have other names.
+#: Matches an Evenkeel executor id. Workers that were started manually have other names.
 ID = re.compile(r"\d+-\d+")
-#: So begin the ids of requests for tasks that a worker has not begun.
-TAKE_BACK = "take-back-"
+#: Prefix of the stimulus ids of requests that reclaim unstarted tasks from a draining worker.
+RECLAIM_PREFIX = "reclaim-"
 
 
-#: It takes so long to know how a worker ended: it may first have to be given up. Tasks that are not lost over it wait less.
-KNOWN, KNOWN_SOON = 7.0, 2.0
+#: Seconds to wait for the cause of a worker's termination. The longer timeout applies if a task would otherwise fail for good: it
+#: leaves time for the fleet to declare a disconnected worker failed.
+LAST_ATTEMPT_TIMEOUT, TERMINATION_TIMEOUT = 7.0, 2.0
 
 
-class End(NamedTuple):
-    """How a worker ended."""
+class Termination(NamedTuple):
+    """How a worker terminated."""
 
-    #: In words; none: nobody knows yet.
-    told: str = ""
-    #: Whether neither it nor its tasks had a part in it, as in an eviction.
-    excused: bool = False
+    #: A description for users; empty if the cause is not known yet.
+    description: str = ""
+    #: Whether the cause lies outside the worker and its tasks, as with an eviction.
+    external: bool = False
 
 
-def for_worker(plugin: NannyPlugin) -> WorkerPlugin:
-    """What a plugin would do with a nanny, done by the worker itself as it starts."""
+def as_worker_plugin(plugin: NannyPlugin) -> WorkerPlugin:
+    """Wraps a nanny plugin so that the worker itself runs it at startup."""
 
-    class InWorker(WorkerPlugin):  # made here, since it is then sent with its code: images have no file of this package
+    # A local class is pickled by value, which matters because worker images don't contain this package.
+    class NannyPluginAdapter(WorkerPlugin):
         async def setup(self, worker: Any) -> None:
             before, worker.env = dict(os.environ), os.environ
-            done = plugin.setup(nanny=worker)
-            if inspect.isawaitable(done):
-                await done
-            # A worker that begins anew has these from the start.
+            result = plugin.setup(nanny=worker)
+            if inspect.isawaitable(result):
+                await result
+            # Record the plugin's variables, so that a restarted worker has them from the start.
             getattr(type(worker), "env", {}).update(os.environ.items() - before.items())
 
         def teardown(self, worker: Any) -> Any:
             return plugin.teardown(nanny=worker)
 
-    return InWorker()
+    return NannyPluginAdapter()
 
 
 class EvenkeelScheduler(Scheduler):
-    """Where it gives up a task, it says how the last worker ended. A worker that is to go gives back what it has not begun.
+    """A scheduler that adds the termination cause to `KilledWorker` errors and reclaims tasks from draining workers.
 
-    The workers have no nanny. What programs ask of one is done without it.
+    The workers have no nanny, so this class also implements restarts and nanny plugins.
     """
 
-    def __init__(self, end_of: Callable[[str, float], Awaitable[End]], wanted: Callable[[], int], **options: Any) -> None:
-        self._end_of, self._wanted = end_of, wanted
-        self._ends: dict[str, str] = {}
-        #: The names of workers that begin anew, where they are.
-        self.anew: set[str] = set()
-        #: Why it closed.
+    def __init__(
+        self, termination_of: Callable[[str, float], Awaitable[Termination]], desired_workers: Callable[[], int], **options: Any
+    ) -> None:
+        self._termination_of, self._desired_workers = termination_of, desired_workers
+        self._termination_notes: dict[str, str] = {}
+        #: Names of the workers that are restarting in place.
+        self.restarting: set[str] = set()
+        #: The reason why the scheduler closed.
         self.reason = ""
         super().__init__(**options)
-        self._stolen = self.stream_handlers.get("steal-response")
-        self.stream_handlers["steal-response"] = self._answered
+        self._dask_steal_handler = self.stream_handlers.get("steal-response")
+        self.stream_handlers["steal-response"] = self._on_steal_response
 
     async def close(self, *args: Any, **options: Any) -> None:
-        """As Dask's."""
+        """Records the reason and closes the scheduler."""
         self.reason = self.reason or str(options.get("reason", ""))
         await super().close(*args, **options)
 
     async def remove_worker(self, address: str, *, stimulus_id: str, expected: bool = False, **options: Any) -> Any:
-        """As Dask's, which blames the tasks that ran there: so first the worker's end has to be known."""
+        """Removes a worker. Dask blames its running tasks, so this first waits to learn whether the cause was external."""
         worker = self.workers.get(address)
         if worker and worker.processing and not expected and self.status == Status.running:
             name = str(worker.name)
-            # What comes meanwhile is for others.
+            # Send no new tasks to this worker during the wait.
             self.handle_worker_status_change(Status.closing_gracefully, worker, stimulus_id)
-            is_last = any(task.suspicious >= self.allowed_failures for task in worker.processing)
-            end = End("", True) if name in self.anew else await self._end_of(name, KNOWN if is_last else KNOWN_SOON)
-            expected, self._ends[address] = end.excused, end.told
+            is_last_attempt = any(task.suspicious >= self.allowed_failures for task in worker.processing)
+            timeout = LAST_ATTEMPT_TIMEOUT if is_last_attempt else TERMINATION_TIMEOUT
+            termination = Termination(external=True) if name in self.restarting else await self._termination_of(name, timeout)
+            expected, self._termination_notes[address] = termination.external, termination.description
         try:
             return await super().remove_worker(address, stimulus_id=stimulus_id, expected=expected, **options)
         finally:
-            self._ends.pop(address, None)
+            self._termination_notes.pop(address, None)
 
     def transition(self, key: Any, finish: Any, *args: Any, **options: Any) -> Any:
-        """As Dask's."""
-        if finish == "erred" and (end := self._ends.get(options.get("worker", ""))):
+        """Transitions a task, adding the worker's termination cause to a `KilledWorker` error."""
+        if finish == "erred" and (note := self._termination_notes.get(options.get("worker", ""))):
             error = loads(options["exception"])
             if isinstance(error, KilledWorker) and hasattr(error, "add_note"):
-                error.add_note(end)
+                error.add_note(note)
                 options["exception"] = dumps(error)
         return super().transition(key, finish, *args, **options)
 
     async def register_nanny_plugin(self, comm: None, plugin: bytes, name: str, idempotent: bool = False) -> Any:
-        """Workers carry it out themselves, and begin anew where it wants that."""
-        it = loads(plugin)
-        answers = await self.register_worker_plugin(comm, dumps(for_worker(it)), name, idempotent=idempotent)
-        if it.restart and answers and all(answer["status"] == "OK" for answer in answers.values()):
+        """Registers a nanny plugin as a worker plugin, and restarts the workers if the plugin requires it."""
+        nanny_plugin = loads(plugin)
+        responses = await self.register_worker_plugin(comm, dumps(as_worker_plugin(nanny_plugin)), name, idempotent=idempotent)
+        if nanny_plugin.restart and responses and all(response["status"] == "OK" for response in responses.values()):
             await self.restart_workers(on_error="return", stimulus_id=f"plugin-{name}-{time()}")
-        return answers
+        return responses
 
     async def unregister_nanny_plugin(self, comm: None, name: str) -> Any:
-        """As for workers."""
+        """Unregisters the worker plugin that wraps a nanny plugin."""
         return await self.unregister_worker_plugin(comm, name)
 
     async def restart_workers(
@@ -121,37 +126,37 @@ class EvenkeelScheduler(Scheduler):
         on_error: Literal["raise", "return"] = "raise",
         **options: Any,
     ) -> Any:
-        """As Dask's. A worker begins anew where it is: a pod keeps its place, and one that can't is replaced."""
+        """Restarts workers in place, so that pods keep their nodes. The fleet replaces a worker that cannot restart."""
 
-        def stay() -> int:
+        def count_active() -> int:
             return sum(worker.status != Status.closing_gracefully for worker in self.workers.values())
 
-        before, end = min(stay(), self._wanted()), time() + timeout
+        before, deadline = min(count_active(), self._desired_workers()), time() + timeout
         for address in self.workers if workers is None else self.workers.keys() & set(workers):
             worker = self.workers[address]
             if ID.fullmatch(str(worker.name)) and worker.status != Status.closing_gracefully:
-                self.anew.add(str(worker.name))
-                self.worker_send(address, {"op": "close", "reason": ANEW})
-        ended = await super().restart_workers(workers, timeout=timeout, wait_for_workers=False, on_error=on_error, **options)
-        while wait_for_workers and stay() < before:
-            if time() > end and on_error == "raise":
-                raise asyncio.TimeoutError(f"{before - stay()} workers are not back after {timeout:g} s")
-            if time() > end:
-                return dict.fromkeys(ended, "timed out")
+                self.restarting.add(str(worker.name))
+                self.worker_send(address, {"op": "close", "reason": RESTART_REASON})
+        results = await super().restart_workers(workers, timeout=timeout, wait_for_workers=False, on_error=on_error, **options)
+        while wait_for_workers and count_active() < before:
+            if time() > deadline and on_error == "raise":
+                raise asyncio.TimeoutError(f"{before - count_active()} workers did not reconnect within {timeout:g} s")
+            if time() > deadline:
+                return dict.fromkeys(results, "timed out")
             await asyncio.sleep(0.05)
-        return dict.fromkeys(ended, "OK")
+        return dict.fromkeys(results, "OK")
 
     def identity(self, *args: Any, **options: Any) -> Any:
-        """As Dask's. Clients restart only workers that have a nanny: these have the fleet."""
-        known = super().identity(*args, **options)
-        for worker in known["workers"].values():
+        """Returns the scheduler's info with a placeholder nanny for fleet workers: clients only restart workers that have one."""
+        info = super().identity(*args, **options)
+        for worker in info["workers"].values():
             if ID.fullmatch(str(worker["name"])):
                 worker["nanny"] = worker["nanny"] or "evenkeel"
-        return known
+        return info
 
-    def take_back(self, worker: WorkerState) -> None:
-        """Has a worker start nothing more, and asks for what only waits there: Dask leaves that until the worker is gone."""
-        stimulus = f"{TAKE_BACK}{time()}"
+    def reclaim_tasks(self, worker: WorkerState) -> None:
+        """Stops a worker from starting tasks and reclaims its waiting ones, which Dask would leave there until it exits."""
+        stimulus = f"{RECLAIM_PREFIX}{time()}"
         if worker.status != Status.closing_gracefully:
             self.handle_worker_status_change(Status.closing_gracefully, worker, stimulus)
             change = {"op": "worker-status-change", "status": worker.status.name, "stimulus_id": stimulus}
@@ -159,15 +164,17 @@ class EvenkeelScheduler(Scheduler):
         for task in set(worker.processing) - {*worker.executing, *worker.long_running}:
             self.worker_send(worker.address, {"op": "steal-request", "key": task.key, "stimulus_id": stimulus})
 
-    def _answered(self, *, key: Any, state: str | None, stimulus_id: str, worker: str | None = None) -> None:
-        """A worker says whether it had begun a task, and has forgotten it if not."""
-        if not stimulus_id.startswith(TAKE_BACK):
-            if self._stolen:
-                self._stolen(key=key, state=state, stimulus_id=stimulus_id, worker=worker)
+    def _on_steal_response(self, *, key: Any, state: str | None, stimulus_id: str, worker: str | None = None) -> None:
+        """Handles a worker's response to a steal request. The worker has dropped the task unless it had already started it."""
+        if not stimulus_id.startswith(RECLAIM_PREFIX):
+            if self._dask_steal_handler:
+                self._dask_steal_handler(key=key, state=state, stimulus_id=stimulus_id, worker=worker)
         elif state in ("waiting", "ready", "constrained"):
             self._reschedule(key, worker, stimulus_id=stimulus_id)
 
-    def holds_more(self, worker: WorkerState) -> bool:
-        """Whether a worker has results that only those who go have, and that can move: those beside actors can't."""
-        goes = Status.closing_gracefully
-        return not worker.actors and any(all(it.status == goes for it in task.who_has or ()) for task in worker.has_what)
+    def has_unreplicated_results(self, worker: WorkerState) -> bool:
+        """Whether a worker has movable results that only draining workers hold. Results on a worker with actors cannot move."""
+        draining = Status.closing_gracefully
+        return not worker.actors and any(
+            all(holder.status == draining for holder in task.who_has or ()) for task in worker.has_what
+        )

@@ -1,6 +1,6 @@
-"""An executor of a pool: `python -m dask_evenkeel.standby [MODULE...]` imports Dask and these, and waits until it is hired.
+"""A pool executor: `python -m dask_evenkeel.standby [MODULE...]` imports Dask and the modules, then waits to be hired.
 
-It then goes on as Python would with the hirer's arguments: `-c CODE …`, `-m MODULE …` or `SCRIPT …`.
+It then runs the client's arguments as Python would: `-c CODE …`, `-m MODULE …` or `SCRIPT …`.
 """
 
 from __future__ import annotations
@@ -18,51 +18,51 @@ import types
 import urllib.parse
 from typing import Any
 
-#: What Dask's workers need before Python, or their libraries, have started; a group's own `env` overrides it.
-EARLY = {
+#: Variables for Dask workers that must be set before Python or native libraries start. A group's `env` overrides them.
+STARTUP_ENV = {
     "PYTHONHASHSEED": "6640",
     "MALLOC_TRIM_THRESHOLD_": "65536",
     "OMP_NUM_THREADS": "1",
     "MKL_NUM_THREADS": "1",
     "OPENBLAS_NUM_THREADS": "1",
 }
-#: A pool says something every 15 s.
-SILENCE = 45.0
-#: After so many seconds without its pool, an executor ends.
-AWAY = 600.0
-#: Refusals that stay, however often it asks.
-FINAL = (401, 403, 409)
+#: Read timeout in seconds. The pool sends a keepalive every 15 s.
+READ_TIMEOUT = 45.0
+#: The executor exits after this many seconds without contact with its pool.
+RECONNECT_TIMEOUT = 600.0
+#: HTTP status codes that a retry cannot fix.
+FATAL_STATUSES = (401, 403, 409)
 
 
-def wait(url: str, executor: str, token: str | None) -> dict[str, Any]:
-    """The arguments and variables of whoever hires this executor."""
-    at = urllib.parse.urlsplit(url)
-    connect = http.client.HTTPSConnection if at.scheme == "https" else http.client.HTTPConnection
+def wait_until_hired(url: str, executor: str, token: str | None) -> dict[str, Any]:
+    """Blocks until a client hires this executor, and returns the client's arguments and environment variables."""
+    parts = urllib.parse.urlsplit(url)
+    connection_class = http.client.HTTPSConnection if parts.scheme == "https" else http.client.HTTPConnection
     headers = {"Authorization": f"Bearer {token}"} if token else {}
-    heard, why = time.monotonic(), ""
-    while time.monotonic() - heard < AWAY:
-        connection = connect(at.netloc, timeout=SILENCE)
+    last_contact, last_error = time.monotonic(), ""
+    while time.monotonic() - last_contact < RECONNECT_TIMEOUT:
+        connection = connection_class(parts.netloc, timeout=READ_TIMEOUT)
         try:
-            connection.request("POST", f"{at.path.rstrip('/')}/v1/executors/{executor}/standby", headers=headers)
-            answer = connection.getresponse()
-            if answer.status == 200:
-                for line in answer:
-                    heard = time.monotonic()
+            connection.request("POST", f"{parts.path.rstrip('/')}/v1/executors/{executor}/standby", headers=headers)
+            response = connection.getresponse()
+            if response.status == 200:
+                for line in response:
+                    last_contact = time.monotonic()
                     if line.strip():
                         return dict(json.loads(line))
-            why = answer.read().decode(errors="replace")
-            if answer.status in FINAL:
+            last_error = response.read().decode(errors="replace")
+            if response.status in FATAL_STATUSES:
                 break
         except (OSError, ValueError, http.client.HTTPException) as error:
-            why = str(error)
+            last_error = str(error)
         finally:
             connection.close()
         time.sleep(1)
-    raise SystemExit(f"the pool at {url} does not take this executor: {why}")
+    raise SystemExit(f"cannot join the pool at {url}: {last_error}")
 
 
 def run(args: list[str]) -> None:
-    """Does what `python ARGS` does."""
+    """Runs `args` in this process, as `python ARGS` would."""
     sys.orig_argv = [sys.executable, *args]
     match args:
         case ["-c", code, *rest]:
@@ -77,26 +77,28 @@ def run(args: list[str]) -> None:
             sys.path.insert(0, os.path.dirname(os.path.abspath(script)))
             runpy.run_path(script, run_name="__main__")
         case _:
-            raise SystemExit("this executor is Python: its arguments begin with -c CODE, -m MODULE or a script")
+            raise SystemExit("this executor runs Python: the arguments must start with -c CODE, -m MODULE or a script path")
 
 
 def main() -> None:
-    """Gets ready, waits, and runs."""
+    """Imports the modules, waits to be hired, and runs the client's arguments."""
     if "EVENKEEL_URL" not in os.environ:
-        raise SystemExit("EVENKEEL_URL is not set: this is the command of a group with pool: true, and needs --advertise")
-    if EARLY.keys() - os.environ.keys():
-        os.execve(sys.executable, sys.orig_argv, EARLY | dict(os.environ))  # noqa: S606
-    signal.signal(signal.SIGTERM, lambda *_: os._exit(143))  # the first process of a pod ignores it otherwise
+        raise SystemExit(
+            "EVENKEEL_URL is not set: run this module as the command of a group with pool: true, and pass --advertise"
+        )
+    if STARTUP_ENV.keys() - os.environ.keys():
+        os.execve(sys.executable, sys.orig_argv, STARTUP_ENV | dict(os.environ))  # noqa: S606
+    signal.signal(signal.SIGTERM, lambda *_: os._exit(143))  # PID 1 in a container ignores SIGTERM by default
     import dask.config
 
     for module in ["distributed.cli.dask_worker", *sys.argv[1:]]:
         importlib.import_module(module)
     gc.freeze()
     token = os.environ.pop("EVENKEEL_EXECUTOR_TOKEN", None)
-    order = wait(os.environ["EVENKEEL_URL"], os.environ["EVENKEEL_EXECUTOR_ID"], token)
-    os.environ.update(order["env"])
+    assignment = wait_until_hired(os.environ["EVENKEEL_URL"], os.environ["EVENKEEL_EXECUTOR_ID"], token)
+    os.environ.update(assignment["env"])
     dask.config.update(dask.config.config, dask.config.collect_env())
-    run(order["args"])
+    run(assignment["args"])
 
 
 if __name__ == "__main__":

@@ -1,60 +1,62 @@
 #!/usr/bin/env python3
-"""Makes pod.txt anew, the fields of a pod template: make.py 34=FILE 35=FILE ..., where each FILE is api/openapi-spec/swagger.json of
-that Kubernetes, from the oldest to the newest.
+"""Regenerates pod.txt, the list of a pod template's fields.
 
-Each line is a type and its fields. Behind a field's name stands what it takes, where that is not text: * a list, % a map of text, # a
-whole number, ? true or false, ~ text or a number, & a map of those; after a colon the type whose fields its value has; and after an @
-which of these versions have it, where not all that have the type do: @36+ from 1.36 on, @35 only 1.35.
+Usage: make.py 34=FILE 35=FILE ..., where each FILE is api/openapi-spec/swagger.json of that Kubernetes minor version, oldest
+first.
+
+Each output line is a type followed by its fields. A suffix gives the kind of a field that is not a string: * list, % map of
+strings, # integer, ? boolean, ~ string or number, & map of strings or numbers. `:Type` names the type of a nested object. `@`
+lists the versions that have the field, if some versions have the type without it: @36+ means 1.36 and later, @35 only 1.35.
 """
 import json, pathlib, sys
 
-MARKS = {"array": "*", "object": "%", "integer": "#", "boolean": "?"}
+TYPE_SUFFIXES = {"array": "*", "object": "%", "integer": "#", "boolean": "?"}
 ROOT = "io.k8s.api.core.v1.PodTemplateSpec"
 
 
-def described(schema, definitions):
-    """What a field takes, and the type of what stands in it."""
-    mark = MARKS.get(schema.get("type"), "")
+def describe(schema, definitions):
+    """Returns a field's suffix, and the name of its nested object type or None."""
+    suffix = TYPE_SUFFIXES.get(schema.get("type"), "")
     if "$ref" in schema.get("additionalProperties", {}):
-        mark = "&"
+        suffix = "&"
     reference = schema.get("$ref") or schema.get("items", {}).get("$ref")
     if not reference:
-        return mark, None
-    of = reference.rsplit("/", 1)[1]
-    if "properties" in definitions[of]:
-        return mark, of
-    if definitions[of].get("type") == "object":
+        return suffix, None
+    type_name = reference.rsplit("/", 1)[1]
+    if "properties" in definitions[type_name]:
+        return suffix, type_name
+    if definitions[type_name].get("type") == "object":
         return "&", None
-    return mark or ("~" if of.endswith(("Quantity", "IntOrString")) else ""), None
+    return suffix or ("~" if type_name.endswith(("Quantity", "IntOrString")) else ""), None
 
 
-types, versions, having = {}, [], {}
+types, versions, type_versions = {}, [], {}
 for argument in sys.argv[1:]:
     version, file = argument.split("=", 1)
     versions.append(int(version))
-    definitions, found = json.loads(pathlib.Path(file).read_text())["definitions"], [ROOT]
-    for name in found:
+    definitions, reachable = json.loads(pathlib.Path(file).read_text())["definitions"], [ROOT]
+    for name in reachable:
         fields = types.setdefault(name, {})
-        having.setdefault(name, []).append(versions[-1])
+        type_versions.setdefault(name, []).append(versions[-1])
         for field, schema in definitions[name].get("properties", {}).items():
-            mark, of = described(schema, definitions)
-            text = field + mark + (f":{of.rsplit('.', 1)[1]}" if of else "")
+            suffix, type_name = describe(schema, definitions)
+            text = field + suffix + (f":{type_name.rsplit('.', 1)[1]}" if type_name else "")
             fields[field] = text, [*fields.get(field, ("", []))[1], versions[-1]]
-            if of and of not in found:
-                found.append(of)
+            if type_name and type_name not in reachable:
+                reachable.append(type_name)
 
 
-def dated(text, has, of):
-    """The field, and which versions have it."""
-    if has == having[of]:
+def with_versions(text, field_versions, type_name):
+    """Returns the field's text, with a version suffix unless every version of its type has the field."""
+    if field_versions == type_versions[type_name]:
         return text
-    if has[-1] == versions[-1]:
-        return f"{text}@{has[0]}+"
-    assert len(has) == 1, f"{text} came and went: say so in some way"
-    return f"{text}@{has[0]}"
+    if field_versions[-1] == versions[-1]:
+        return f"{text}@{field_versions[0]}+"
+    assert len(field_versions) == 1, f"{text} exists only in a range of older versions, which the format cannot express"
+    return f"{text}@{field_versions[0]}"
 
 
-lines = {name.rsplit(".", 1)[1]: [dated(*fields[it], name) for it in sorted(fields)] for name, fields in types.items()}
-assert len(lines) == len(types), "two types have one name"
+lines = {name.rsplit(".", 1)[1]: [with_versions(*fields[field], name) for field in sorted(fields)] for name, fields in types.items()}
+assert len(lines) == len(types), "two types have the same short name"
 out = "".join(" ".join([name, *fields]) + "\n" for name, fields in sorted(lines.items()))
 pathlib.Path(__file__).with_name("pod.txt").write_text(out)

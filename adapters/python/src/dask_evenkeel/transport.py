@@ -1,4 +1,4 @@
-"""HTTP as far as the control API needs it: one request a connection, plain or by asyncio, and what it tells."""
+"""A minimal HTTP client for the control API, blocking and asyncio, with one request per connection."""
 
 from __future__ import annotations
 
@@ -15,12 +15,12 @@ from typing import Any, TypeVar
 from urllib.parse import urlsplit
 
 T = TypeVar("T")
-#: A server that says nothing for this long is gone: it sends a comment every 15 s to those who listen.
-SILENCE = 60.0
+#: Seconds without data after which a stream counts as dead. The server sends a keepalive comment every 15 s.
+READ_TIMEOUT = 60.0
 
 
 class FleetError(Exception):
-    """The control API refused a request. The message says why, and often what to do."""
+    """The control API rejected a request. The message gives the reason and often a remedy."""
 
     def __init__(self, status: int, detail: str) -> None:
         super().__init__(detail)
@@ -30,17 +30,17 @@ class FleetError(Exception):
 
 @dataclass(frozen=True)
 class Notice:
-    """Something that happened: `started`, `drain`, `refuse`, `lost`, `backoff`, `halted`, `missed`, …"""
+    """An event in the fleet: `started`, `drain`, `refuse`, `lost`, `backoff`, `halted`, `missed`, …"""
 
     kind: str
-    #: All that was told, as docs/http.md has it.
+    #: The complete notice, as described in docs/http.md.
     data: Mapping[str, Any]
-    #: To go on after this one: `notices(since=notice.id)`.
+    #: The position in the stream. `notices(since=notice.id)` resumes after this notice.
     id: str
 
     @property
     def executor(self) -> str:
-        """The id of the executor that it is about; empty if it is about none."""
+        """The id of the affected executor; empty if the notice is not about an executor."""
         return str(self.data.get("executor", ""))
 
     @property
@@ -50,8 +50,8 @@ class Notice:
         return str(next(iter(cause), "")) if isinstance(cause, Mapping) else str(cause)
 
 
-def failure(status: int, reason: str, body: bytes) -> FleetError:
-    """What an answer says that is no success."""
+def error_from_response(status: int, reason: str, body: bytes) -> FleetError:
+    """Converts an error response into a `FleetError`."""
     try:
         detail = json.loads(body)["detail"]
     except (ValueError, KeyError, TypeError):
@@ -60,8 +60,8 @@ def failure(status: int, reason: str, body: bytes) -> FleetError:
 
 
 @dataclass
-class Answer:
-    """An answer by asyncio, to be read as it comes."""
+class AsyncResponse:
+    """An HTTP response whose body is read incrementally with asyncio."""
 
     status: int
     reason: str
@@ -69,36 +69,36 @@ class Answer:
     reader: asyncio.StreamReader
 
     def __post_init__(self) -> None:
-        self._in_chunks = self.headers.get("Transfer-Encoding", "").lower() == "chunked"
+        self._chunked = self.headers.get("Transfer-Encoding", "").lower() == "chunked"
         length = self.headers.get("Content-Length", "0" if self.status == 204 else None)
-        #: What is left to come; None: the connection's end is that of the answer.
-        self._left = None if length is None else int(length)
+        #: Unread bytes of the body; None if the body ends when the connection closes.
+        self._remaining = None if length is None else int(length)
 
-    async def piece(self) -> bytes:
-        """What comes next; empty once all has come."""
-        if self._in_chunks:
+    async def read_chunk(self) -> bytes:
+        """Returns the next part of the body, or empty bytes at its end."""
+        if self._chunked:
             size = int((await self.reader.readuntil(b"\r\n")).partition(b";")[0], 16)
             return (await self.reader.readexactly(size + 2))[:-2]
-        if self._left is None:
+        if self._remaining is None:
             return await self.reader.read(1 << 16)
-        size, self._left = self._left, 0
+        size, self._remaining = self._remaining, 0
         return await self.reader.readexactly(size)
 
     async def read(self) -> bytes:
-        """All of it."""
-        pieces = []
-        while piece := await self.piece():
-            pieces.append(piece)
-        return b"".join(pieces)
+        """Returns the rest of the body."""
+        chunks = []
+        while chunk := await self.read_chunk():
+            chunks.append(chunk)
+        return b"".join(chunks)
 
 
-class Wire:
-    """Where a control API is, and how it is asked."""
+class Transport:
+    """Sends requests to the control API at one URL."""
 
     def __init__(self, url: str, token: str | None, timeout: float) -> None:
         parts = urlsplit(url if "://" in url else f"http://{url}")
         if parts.scheme not in ("http", "https") or not parts.hostname:
-            raise ValueError(f"{url!r} is no address of a control API; write it as http://127.0.0.1:7370")
+            raise ValueError(f"{url!r} is not a valid control API URL; expected a URL such as http://127.0.0.1:7370")
         self.tls = ssl.create_default_context() if parts.scheme == "https" else None
         self.host = parts.hostname
         self.port = parts.port or (443 if self.tls else 80)
@@ -107,8 +107,8 @@ class Wire:
         self.token = token
         self.timeout = timeout
 
-    def _headers(self, body: bytes, more: Mapping[str, str]) -> dict[str, str]:
-        headers = {"Host": self.authority, "Content-Length": str(len(body)), **more}
+    def _headers(self, body: bytes, extra: Mapping[str, str]) -> dict[str, str]:
+        headers = {"Host": self.authority, "Content-Length": str(len(body)), **extra}
         if body:
             headers["Content-Type"] = "application/json"
         if self.token:
@@ -116,19 +116,19 @@ class Wire:
         return headers
 
     @contextmanager
-    def answer(
+    def request(
         self, method: str, path: str, body: bytes = b"", headers: Mapping[str, str] | None = None
     ) -> Iterator[http.client.HTTPResponse]:
-        """Asks, and gives the answer to be read while this is open."""
-        kind = http.client.HTTPSConnection if self.tls else http.client.HTTPConnection
-        connection = kind(self.host, self.port, timeout=self.timeout)
+        """Sends a request and yields the response, which is readable until the context exits."""
+        connection_class = http.client.HTTPSConnection if self.tls else http.client.HTTPConnection
+        connection = connection_class(self.host, self.port, timeout=self.timeout)
         try:
             connection.request(method, self.path + path, body, self._headers(body, headers or {}))
             response = connection.getresponse()
             if response.status >= 300:
-                raise failure(response.status, response.reason, response.read())
+                raise error_from_response(response.status, response.reason, response.read())
             if connection.sock:
-                connection.sock.settimeout(SILENCE)
+                connection.sock.settimeout(READ_TIMEOUT)
             yield response
         finally:
             connection.close()
@@ -136,30 +136,30 @@ class Wire:
     @asynccontextmanager
     async def stream(
         self, method: str, path: str, body: bytes = b"", headers: Mapping[str, str] | None = None
-    ) -> AsyncIterator[Answer]:
-        """The same by asyncio."""
+    ) -> AsyncIterator[AsyncResponse]:
+        """The asyncio version of `request`."""
         connecting = asyncio.open_connection(self.host, self.port, ssl=self.tls, limit=1 << 24)
-        reader, writer = await within(connecting, self.timeout)
+        reader, writer = await with_timeout(connecting, self.timeout)
         try:
             head = [f"{method} {self.path}{path} HTTP/1.1", "Connection: close"]
             head += [f"{name}: {value}" for name, value in self._headers(body, headers or {}).items()]
             writer.write("\r\n".join([*head, "", ""]).encode() + body)
             await writer.drain()
-            first, _, rest = (await within(reader.readuntil(b"\r\n\r\n"), self.timeout)).partition(b"\r\n")
-            _, status, *reason = first.decode(errors="replace").split(" ", 2)
-            answer = Answer(int(status), " ".join(reason), http.client.parse_headers(BytesIO(rest)), reader)
-            if answer.status >= 300:
-                raise failure(answer.status, answer.reason, await within(answer.read(), self.timeout))
-            yield answer
+            status_line, _, header_lines = (await with_timeout(reader.readuntil(b"\r\n\r\n"), self.timeout)).partition(b"\r\n")
+            _, status, *reason = status_line.decode(errors="replace").split(" ", 2)
+            response = AsyncResponse(int(status), " ".join(reason), http.client.parse_headers(BytesIO(header_lines)), reader)
+            if response.status >= 300:
+                raise error_from_response(response.status, response.reason, await with_timeout(response.read(), self.timeout))
+            yield response
         except asyncio.IncompleteReadError as error:
-            raise ConnectionResetError("the connection ended before the answer did") from error
+            raise ConnectionResetError("the connection closed before the response was complete") from error
         finally:
             writer.close()
 
 
-async def within(work: Awaitable[T], timeout: float) -> T:
-    """As `asyncio.wait_for`. Before Python 3.12 that forgets a cancellation that comes just after the answer."""
-    task = asyncio.ensure_future(work)
+async def with_timeout(awaitable: Awaitable[T], timeout: float) -> T:
+    """Like `asyncio.wait_for`, which before Python 3.12 swallows a cancellation that arrives just after the result."""
+    task = asyncio.ensure_future(awaitable)
     try:
         if not (await asyncio.wait({task}, timeout=timeout))[0]:
             raise asyncio.TimeoutError

@@ -1,0 +1,126 @@
+"""Reports why workers are pending or cannot start."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Awaitable
+from contextlib import suppress
+from typing import Any
+
+from distributed.core import Status
+from distributed.metrics import time as dask_time
+from distributed.protocol.pickle import dumps
+
+from dask_evenkeel.base import REQUEST_ERRORS, logger
+from dask_evenkeel.lifecycle import WorkerLifecycle
+
+#: Cluster statuses in which no more workers will connect.
+CLOSING_STATUSES = (Status.closing, Status.closed)
+#: Seconds between checks for the reasons why workers are pending.
+PENDING_CHECK_INTERVAL = 5.0
+#: Seconds after which a running worker that has not reached the scheduler causes a warning.
+CONNECT_WARNING_DELAY = 60.0
+
+
+class WorkersFailed(RuntimeError):
+    """No worker can start. The message contains the reason and the last output of a failed worker."""
+
+
+class PendingWorkers(WorkerLifecycle):
+    """Logs why workers are pending, and fails waiting calls and tasks if no worker can start."""
+
+    _fatal_error: Exception | None
+
+    def _on_backoff(self, group: str, started: bool) -> None:
+        if not started:
+            self._failing.pop(group, None)
+            self._failed_probe.discard(group)
+            return
+        if group in self._failing:
+            self._failed_probe.add(group)
+        self._failing[group] = f"workers of group {group!r} fail to start: {self._last_failure}"
+
+    async def _startup_error(self) -> Exception | None:
+        """Returns the error to raise if no worker is connected and none is expected to start, otherwise None."""
+        if self._connected() or not (self._failing or self._fatal_error):
+            return None
+        if self._fatal_error:
+            return self._fatal_error
+        active_groups = {group for group, target in self._targets.items() if target}
+        # A pod may have failed because of its node, so wait for the next attempt, which may use another node.
+        failing = self._failed_probe if self._are_pods else self._failing.keys()
+        if not active_groups or not active_groups <= failing:
+            return None
+        with suppress(*REQUEST_ERRORS):
+            executors = await self._fleet.executors()
+            if not any(
+                executor["group"] in active_groups and executor["counting"] for executor in executors
+            ):  # no attempt is in progress
+                return WorkersFailed("\n".join(self._failing[group] for group in sorted(active_groups & self._failing.keys())))
+        return None
+
+    async def _fail_unrunnable_tasks(self) -> None:
+        """Fails pending tasks with the startup error if no worker can start, so that they don't wait forever."""
+        scheduler = self.scheduler
+        while True:
+            await asyncio.sleep(0.25)
+            if not (error := await self._startup_error()):
+                continue
+            stimulus = f"workers-failed-{dask_time()}"
+            recommendations: dict[Any, Any] = {}
+            for task in [*scheduler.unrunnable, *scheduler.queued]:
+                follow_ups = scheduler.transition(task.key, "erred", exception=dumps(error), cause=task.key, stimulus_id=stimulus)
+                recommendations.update(follow_ups)
+            scheduler.transitions(recommendations, stimulus_id=stimulus)
+
+    async def _log_pending_reasons(self) -> None:
+        """Logs each reason why workers are pending, such as insufficient cluster capacity, once."""
+        logged: set[str] = set()
+        first_seen: dict[str, float] = {}
+        while True:
+            await asyncio.sleep(PENDING_CHECK_INTERVAL)
+            if len(self._connected()) >= sum(self._targets.values()):
+                logged.clear()
+                continue
+            with suppress(*REQUEST_ERRORS):
+                groups = (await self._fleet.status())["groups"].values()
+                reasons = [reason for group in groups for unmet in group["unmet"].values() for reason in unmet["says"]]
+                messages = {f"workers are pending: {reason['says']}" for reason in reasons if not reason["failed"]}
+                unregistered = [
+                    executor["id"]
+                    for executor in await self._fleet.executors()
+                    if executor["class"] == "running" and not executor["registered"]
+                ]
+                first_seen = {name: first_seen.get(name, time.monotonic()) for name in unregistered}
+                if first_seen and time.monotonic() - min(first_seen.values()) > CONNECT_WARNING_DELAY:
+                    uses_pool = any(workers.pool for workers in self._groups.values())
+                    prefix = "workers are waiting for their pool or" if uses_pool else "workers are running but"
+                    messages.add(
+                        f"{prefix} cannot reach the scheduler at {self.scheduler_address}: check firewalls and network policies"
+                    )
+                for reason in sorted(messages - logged):
+                    logger.warning("%s", reason)
+                logged |= messages
+
+    async def _wait_until_connected(self, n: int, timeout: float | None) -> None:
+        deadline = None if timeout is None else time.monotonic() + timeout
+        while min(len(self._connected()), len(self.scheduler_info["workers"])) < n:
+            if error := await self._startup_error():
+                raise error
+            if self.status in CLOSING_STATUSES or (deadline is not None and time.monotonic() > deadline):
+                return
+            await asyncio.sleep(0.02)
+
+    async def _wait_for_workers(self, n_workers: int = 0, timeout: Any = None) -> None:
+        waiting: Awaitable[None] = super()._wait_for_workers(n_workers, timeout)
+        failure_check = asyncio.ensure_future(self._wait_until_connected(n_workers, None))
+        done = asyncio.ensure_future(waiting)
+        try:
+            await asyncio.wait([done, failure_check], return_when=asyncio.FIRST_COMPLETED)
+            if failure_check.done():
+                failure_check.result()
+            await done
+        finally:
+            done.cancel()
+            failure_check.cancel()
