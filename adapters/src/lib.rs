@@ -43,6 +43,7 @@ mod encoding;
 pub mod fake;
 #[cfg(feature = "file")]
 pub mod file;
+mod host;
 #[cfg(feature = "http")]
 pub mod http;
 pub mod json;
@@ -60,10 +61,14 @@ pub mod pool;
 pub mod port;
 #[cfg(feature = "process")]
 pub mod process;
+#[cfg(feature = "kube")]
+mod reporter;
 pub mod shell;
 mod stat;
 pub mod status;
 pub mod template;
+#[cfg(any(feature = "http", feature = "kube"))]
+mod token;
 
 pub use evenkeel_api as api;
 pub use evenkeel_core as core;

@@ -332,6 +332,10 @@ pub struct Lease {
     pub spec: LeaseSpec,
 }
 
+/// The Lease annotation that stores the executor numbering. It outlives the fleet, so that numbers
+/// are never reused.
+pub(crate) const NUMBERS_ANNOTATION: &str = "evenkeel.dev/numbers";
+
 /// The contents of a Lease.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LeaseSpec {

@@ -25,6 +25,7 @@ mod gang_on_fake;
 mod http;
 #[cfg(feature = "kube")]
 mod kube_wire;
+mod layering;
 #[cfg(all(feature = "fake", feature = "http", feature = "kube"))]
 mod logs;
 #[cfg(feature = "fake")]

@@ -3,7 +3,10 @@
 //! are rejected. On a Unix socket, file permissions control access.
 
 use super::{Api, ServeError, executor_ref::ExecutorRef, peer::Peer, problem::Problem};
-use crate::{lock::lock, shell::ExecutorTokens};
+use crate::{
+    lock::lock,
+    token::{ExecutorTokens, constant_time_eq},
+};
 use axum::{
     extract::{ConnectInfo, Request, State},
     http::{HeaderMap, Method, StatusCode, Uri, header},
@@ -211,15 +214,6 @@ impl Auth {
 
 const FOREIGN_USER_ERROR: &str = "without a token, the server only accepts processes of the user that runs it; other users \
      may only request /healthz, /readyz and /metrics";
-
-/// Compares in constant time, so that a token cannot be guessed byte by byte from response times.
-pub(crate) fn constant_time_eq(given: &[u8], token: &[u8]) -> bool {
-    let differ = given
-        .iter()
-        .zip(token)
-        .fold(0, |bits, (a, b)| bits | (a ^ b));
-    differ == 0 && given.len() == token.len()
-}
 
 /// Rejects requests that a foreign web page made a browser send. Such requests have a non-local
 /// `Host` (DNS rebinding) or a foreign origin.

@@ -8,7 +8,10 @@ use super::{
     problem::{Problem, StatusResult, no_content},
 };
 use crate::{
-    file,
+    file::{
+        self,
+        running::{FleetContext, parse_group},
+    },
     shell::{AddError, kill_requests},
 };
 use axum::{
@@ -85,8 +88,13 @@ pub(super) async fn set(
     }
     peer.require_trusted(&api, "this request controls which commands run")?;
     let keys = Value::Object(body).to_string();
-    let spec = api.handle.parse_group(&group, &keys);
-    let spec = spec.map_err(unprocessable)?;
+    let (config, main_container, processes) = api.handle.group_context();
+    let context = FleetContext {
+        config: &config,
+        main_container,
+        processes,
+    };
+    let spec = parse_group(&keys, &group, context).map_err(unprocessable)?;
     no_content(api.handle.set_group_with_removals(group, spec, removals))
 }
 

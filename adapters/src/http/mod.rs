@@ -44,7 +44,6 @@ mod slots;
 pub use document::generated::document as openapi;
 
 pub use auth::PoolUser;
-pub(crate) use auth::constant_time_eq;
 
 use crate::{Event, Handle};
 use auth::Auth;

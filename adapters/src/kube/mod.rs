@@ -22,7 +22,7 @@
 mod client_manager;
 mod config;
 mod dry_run;
-mod events;
+pub(crate) mod events;
 mod lease;
 mod log;
 mod owner;
@@ -34,9 +34,9 @@ mod transport;
 mod version;
 mod watch;
 
+pub use crate::reporter::{Pace, Reporter};
 pub use config::{ConnectError, KubeOptions};
 pub use dry_run::Verdict;
-pub use events::{Pace, Reporter};
 pub use owner::{OwnerError, driver_pod};
 pub use version::lacks;
 

@@ -9,9 +9,9 @@ use super::{
 };
 use crate::{
     api::labels,
+    host::{boot_id, host_and_boot, is_gone, pid_namespace, process_start},
     lock::lock,
-    port::{Lease, LeaseError, LeaseRequest, LeaseSpec},
-    shell::{NUMBERS_ANNOTATION, boot_id, host_and_boot, is_gone, pid_namespace, process_start},
+    port::{Lease, LeaseError, LeaseRequest, LeaseSpec, NUMBERS_ANNOTATION},
 };
 use evenkeel_core::{ExecutorId, Revision, Uid};
 use jiff::Timestamp;

@@ -5,7 +5,7 @@ use super::{
     pods, procfs,
     state_dir::{Process, StoredPod},
 };
-use crate::{api::pod::Terminated, lock::lock, shell::process_start};
+use crate::{api::pod::Terminated, host::process_start, lock::lock};
 use evenkeel_core::Name;
 use rustix::process::{Pid, Signal, kill_process, kill_process_group};
 use std::{sync::Arc, time::Duration};

@@ -1,22 +1,25 @@
 //! The builder that configures and starts a fleet.
 
 use super::{
-    Identity, LeaseKeeper, RequestMaker, Sink,
-    clock::Clock,
-    costs,
-    desired::{DesiredState, GroupError},
-    diagnostics::Diagnostics,
-    eviction_protection,
-    fallbacks::FallbackReporter,
-    flight::Recorder,
-    grants::GrantReporter,
+    groups::{
+        desired::{DesiredState, GroupError},
+        request::RequestMaker,
+    },
     handle::{Events, Handle, Running},
-    lost::LostExecutors,
-    meter::Meter,
-    numbers::Numbers,
-    owner::OwnerState,
-    pending_reasons::{self, PendingReasons},
-    task::{Lease, Task, TaskResult},
+    lease::{LeaseKeeper, identity::Identity, numbers::Numbers},
+    record::flight::{Recorder, Sink},
+    reporting::{
+        costs,
+        diagnostics::Diagnostics,
+        fallbacks::FallbackReporter,
+        grants::GrantReporter,
+        meter::Meter,
+        pending_reasons::{self, PendingReasons},
+    },
+    task::{
+        Lease, Task, TaskResult, clock::Clock, eviction_protection, lost::LostExecutors,
+        owner::OwnerState,
+    },
 };
 use crate::{
     api::pod::OwnerReference,
@@ -80,7 +83,7 @@ pub struct FleetBuilder {
     recorder: Option<Sink>,
     record_buffer_bytes: usize,
     #[cfg(any(feature = "http", feature = "kube"))]
-    tokens: Option<super::token::ExecutorTokens>,
+    tokens: Option<crate::token::ExecutorTokens>,
 }
 
 /// Why a fleet could not be started.
@@ -208,7 +211,7 @@ impl FleetBuilder {
     #[cfg(any(feature = "http", feature = "kube"))]
     pub fn api_token(mut self, token: &str) -> Self {
         let fleet = &self.desired.requests.fleet;
-        self.tokens = Some(super::token::ExecutorTokens::new(fleet, token));
+        self.tokens = Some(crate::token::ExecutorTokens::new(fleet, token));
         self
     }
 

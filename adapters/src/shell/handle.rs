@@ -2,13 +2,13 @@
 //! events, and a future for completion.
 
 use super::{
-    clock::Clock,
-    desired::{DesiredState, GroupError},
-    diagnostics::Trouble,
-    message::Message,
-    numbers::Numbers,
-    pending_reasons::PendingReasons,
-    rolls::Rolls,
+    groups::{
+        desired::{DesiredState, GroupError},
+        rolls::Rolls,
+    },
+    lease::numbers::Numbers,
+    reporting::{diagnostics::Trouble, pending_reasons::PendingReasons},
+    task::{clock::Clock, message::Message},
 };
 use crate::{
     lock::lock,

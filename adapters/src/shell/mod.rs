@@ -47,46 +47,28 @@ mod query;
 mod record;
 mod reporting;
 mod task;
-#[cfg(any(feature = "http", feature = "kube"))]
-mod token;
 
-// Import the nested modules so that the rest of the shell can refer to them by short paths.
-use self::{
-    groups::{desired, request, rolls},
-    lease::{checkpoint, identity, numbers},
-    record::{buffer, flight, truncate},
-    reporting::{costs, diagnostics, fallbacks, grants, meter, pending_reasons},
-    task::{actions, clock, eviction_protection, lost, message, owner},
-};
-
-pub use buffer::Flight;
 pub use builder::{Fleet, FleetBuilder, StartError};
-pub use desired::GroupError;
-pub use diagnostics::Trouble;
-pub use flight::{ReplayError, Replayed, Sink, is_record, replay};
-pub use groups::GroupSpec;
+pub use groups::{GroupSpec, desired::GroupError};
 #[cfg(feature = "http")]
 pub(crate) use handle::kill_requests;
 pub use handle::{
     AddError, Closed, Disruption, Event, Events, Handle, NotReached, RunError, Running, ScaleError,
 };
-pub use identity::Identity;
-#[cfg(any(feature = "kube", feature = "process"))]
-pub(crate) use identity::host_and_boot;
-#[cfg(feature = "process")]
-pub(crate) use identity::{boot_id, is_gone, pid_namespace, process_start};
-#[cfg(feature = "process")]
-pub(crate) use numbers::NUMBERS_ANNOTATION;
-pub use pending_reasons::{Reasons, Said};
-#[cfg(feature = "http")]
-pub(crate) use token::ExecutorTokens;
+pub use lease::identity::Identity;
+pub use record::{
+    buffer::Flight,
+    flight::{ReplayError, Replayed, Sink, is_record, replay},
+};
+pub use reporting::{
+    diagnostics::Trouble,
+    pending_reasons::{Reasons, Said},
+};
 
 // Used by the simulator and the CLI. Engines do not need these.
 #[doc(hidden)]
 pub use self::{
-    checkpoint::memory_of,
-    flight::{Steps, open as open_record},
-    lease::{LeaseKeeper, LeaseStep, always_ours, keeper_of},
-    request::RequestMaker,
-    rolls::as_said,
+    groups::{request::RequestMaker, rolls::as_said},
+    lease::{LeaseKeeper, LeaseStep, always_ours, checkpoint::memory_of, keeper_of},
+    record::flight::{Steps, open as open_record},
 };

@@ -1,10 +1,10 @@
 //! The methods of [`Handle`] that query a fleet's status.
 
 use super::{
-    Flight, Handle, costs,
-    handle::{Closed, NotReached},
-    message::{Message, query},
-    pending_reasons::Reasons,
+    handle::{Closed, Handle, NotReached},
+    record::buffer::Flight,
+    reporting::{costs, pending_reasons::Reasons},
+    task::message::{Message, query},
 };
 use crate::{
     lock::lock,

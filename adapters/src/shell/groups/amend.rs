@@ -2,12 +2,10 @@
 //! between the old and new definitions are applied. All others keep their current value, including
 //! changes made at runtime.
 
+use super::{GroupSpec, desired::DesiredState};
 use crate::shell::{
-    Handle,
-    desired::DesiredState,
-    groups::GroupSpec,
-    handle::{AddError, Closed},
-    message::Message,
+    handle::{AddError, Closed, Handle},
+    task::message::Message,
 };
 use crate::{lock::lock, merge::merge, template::Template};
 use evenkeel_core::{

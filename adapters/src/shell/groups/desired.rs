@@ -2,7 +2,7 @@
 //! controller receives each change later, on another thread, so a template is stored here before
 //! any change that refers to it is sent.
 
-use crate::shell::{RequestMaker, rolls::Rolls};
+use super::{request::RequestMaker, rolls::Rolls};
 use crate::template::{
     CLAIM_PATH, ClaimPathError, PodTemplate, Template, Templates, names::is_label_value,
 };

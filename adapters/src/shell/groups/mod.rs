@@ -5,11 +5,10 @@ pub(in crate::shell) mod desired;
 pub(in crate::shell) mod request;
 pub(in crate::shell) mod rolls;
 
+use self::desired::DesiredState;
 use super::{
-    Handle,
-    desired::DesiredState,
-    handle::{AddError, Closed, ScaleError, kill_requests},
-    message::Message,
+    handle::{AddError, Closed, Handle, ScaleError, kill_requests},
+    task::message::Message,
 };
 use crate::{lock::lock, template::Template};
 use evenkeel_core::{
@@ -200,25 +199,14 @@ impl Handle {
         lock(&self.desired).requests.config.group(group).pool
     }
 
-    /// Parses a group definition in fleet-file syntax, using this fleet's config and cluster as
-    /// context.
-    ///
-    /// # Errors
-    /// The message names the invalid key and explains how to fix it.
+    /// Returns what a new group is validated against: the fleet's config, the name of its main
+    /// container if it sets one, and whether its executors are processes.
     #[cfg(feature = "http")]
-    pub(crate) fn parse_group(&self, name: &Group, keys: &str) -> Result<GroupSpec, String> {
+    pub(crate) fn group_context(&self) -> (evenkeel_core::Config, Option<String>, bool) {
+        let processes = self.cluster.runs_processes();
         let desired = lock(&self.desired);
-        let (config, main_container) = (
-            desired.requests.config.clone(),
-            desired.main_container.clone(),
-        );
-        drop(desired);
-        let context = crate::file::running::FleetContext {
-            config: &config,
-            main_container,
-            processes: self.cluster.runs_processes(),
-        };
-        crate::file::running::parse_group(keys, name, context)
+        let config = desired.requests.config.clone();
+        (config, desired.main_container.clone(), processes)
     }
 
     /// Rebases the group's fallbacks onto a new primary template (NEXT), so that each differs from

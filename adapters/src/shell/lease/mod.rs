@@ -6,12 +6,12 @@ pub(in crate::shell) mod checkpoint;
 pub(in crate::shell) mod identity;
 pub(in crate::shell) mod numbers;
 
-use super::{
+use self::{
     checkpoint::{restore_checkpoint, save_checkpoint},
     identity::Identity,
-    numbers::{Numbering as Counted, Numbers},
-    rolls::Rolls,
+    numbers::{Numbering, Numbers},
 };
+use super::groups::rolls::Rolls;
 use crate::port::{Lease, LeaseError, LeaseRequest, LeaseSpec};
 use evenkeel_core::{
     Span, Time,
@@ -354,7 +354,7 @@ impl LeaseKeeper {
         };
         save_checkpoint(&mut spec.annotations, &checkpoint, wall);
         if let Some(numbers) = &self.numbers {
-            let mut numbering = Counted::read(&spec.annotations);
+            let mut numbering = Numbering::read(&spec.annotations);
             numbers.update_for_release(&mut numbering);
             numbering.write(&mut spec.annotations);
         }
@@ -372,7 +372,7 @@ impl LeaseKeeper {
     /// used, the Lease is kept to preserve the numbering, with no holder and the rest of its state
     /// reset.
     fn remove_request(&self, wall: Timestamp, last_known: &Lease) -> LeaseRequest {
-        let numbering = Counted::read(&last_known.spec.annotations);
+        let numbering = Numbering::read(&last_known.spec.annotations);
         let numbers = self.numbers.as_ref();
         let Some(numbering) = numbers.and_then(|numbers| numbers.final_numbering(numbering)) else {
             return LeaseRequest::Delete {
@@ -400,7 +400,7 @@ impl LeaseKeeper {
         mut annotations: BTreeMap<String, String>,
     ) -> BTreeMap<String, String> {
         if let Some(numbers) = &self.numbers {
-            let mut numbering = Counted::read(&annotations);
+            let mut numbering = Numbering::read(&annotations);
             numbers.update_for_renewal(incarnation, &mut numbering);
             numbering.write(&mut annotations);
         }
@@ -411,7 +411,7 @@ impl LeaseKeeper {
     /// assigned.
     fn record_written(&mut self, lease: Lease) {
         if let Some(numbers) = &self.numbers {
-            numbers.set_persisted(Counted::read(&lease.spec.annotations));
+            numbers.set_persisted(Numbering::read(&lease.spec.annotations));
         }
         self.last_known = Some(lease);
     }
@@ -445,7 +445,7 @@ fn replace_request(lease: &Lease, spec: LeaseSpec) -> LeaseRequest {
 #[cfg(test)]
 mod tests {
     use super::{
-        super::checkpoint::tests::{backoff, group_with_grant},
+        checkpoint::tests::{backoff, group_with_grant},
         *,
     };
     use evenkeel_core::{

@@ -6,16 +6,13 @@
 //! Lease before they are assigned. If the engine has ever read a number, the Lease is kept after
 //! the fleet ends, containing only this data.
 
-use crate::lock::lock;
+use crate::{lock::lock, port::NUMBERS_ANNOTATION};
 use evenkeel_core::{ExecutorId, input::Refusal};
 use serde::{Deserialize, Serialize};
 use std::{
     collections::BTreeMap,
     sync::{Arc, Mutex},
 };
-
-/// The Lease annotation that stores the numbering.
-pub(crate) const NUMBERS_ANNOTATION: &str = "evenkeel.dev/numbers";
 
 /// How many numbers are reserved in advance. This exceeds the number assigned between two renewals.
 /// After a crash, the unused ones are skipped.

@@ -1,6 +1,6 @@
 //! Writes flight records as JSON lines while a fleet runs, and replays them.
 
-use crate::shell::buffer::RecordBuffer;
+use super::buffer::RecordBuffer;
 use evenkeel_core::{
     Config, Controller, Group, Input, Output, Time,
     config::GroupConfig,

@@ -1,7 +1,7 @@
 //! Messages about cost limits (COST): that the fleet is suspended for being idle, and when its
 //! budget will run out.
 
-use crate::shell::pending_reasons::{Reasons, Said};
+use super::pending_reasons::{Reasons, Said};
 use evenkeel_core::{
     Config, Snapshot, Span, Status,
     config::{AtRest, Costs},

@@ -5,10 +5,10 @@
 //! messages of rejected creates, the reasons of executors that failed before starting, and reasons
 //! from the Events of stuck pods whose status explains nothing.
 
+use super::fallbacks::GANG_RELEASED;
 use crate::shell::{
     Event,
-    fallbacks::GANG_RELEASED,
-    message::{Message, query},
+    task::message::{Message, query},
 };
 use crate::{
     api::waits::{Waits, is_pull, of_refusal},

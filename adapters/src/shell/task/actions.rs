@@ -1,16 +1,12 @@
 //! Executes the controller's actions: builds each request, sends it before its deadline, and
 //! reports exactly one result.
 
-#[cfg(any(feature = "http", feature = "kube"))]
-use crate::shell::token::TOKEN_ENV_VAR;
+use super::{Task, TaskResult, clock::Clock, message::Message};
 use crate::shell::{
-    clock::Clock,
-    diagnostics::RESTRICTED_PODS_MESSAGE,
-    handle::Event,
-    message::Message,
-    request::extras_for,
-    task::{Task, TaskResult},
+    groups::request::extras_for, handle::Event, reporting::diagnostics::RESTRICTED_PODS_MESSAGE,
 };
+#[cfg(any(feature = "http", feature = "kube"))]
+use crate::token::TOKEN_ENV_VAR;
 use crate::{
     api::answer::asks_for_restricted,
     lock::lock,

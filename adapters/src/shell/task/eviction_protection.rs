@@ -2,7 +2,7 @@
 //! executors (SPOT). Each pod is created with them, and they are removed while it is idle. Updates
 //! run in the background and do not affect the core's decisions.
 
-use crate::shell::message::{Message, query};
+use super::message::{Message, query};
 use crate::{port::Cluster, template::AUTOSCALER_ANNOTATIONS};
 use evenkeel_core::{
     ExecutorId, Name, Snapshot, Uid,

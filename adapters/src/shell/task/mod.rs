@@ -9,26 +9,22 @@ pub(in crate::shell) mod lost;
 pub(in crate::shell) mod message;
 pub(in crate::shell) mod owner;
 
-use super::{
-    LeaseKeeper, LeaseStep, RequestMaker,
+use self::{
     actions::PendingAction,
-    buffer::RecordBuffer,
     clock::Clock,
-    costs,
-    desired::DesiredState,
-    diagnostics::Diagnostics,
-    fallbacks::FallbackReporter,
-    flight::Recorder,
-    grants::GrantReporter,
-    handle::{Event, Handle, RunError},
-    lease,
     lost::{LostExecutors, kill_as_unhealthy},
     message::Message,
-    meter::Meter,
-    numbers::Numbers,
     owner::OwnerState,
-    pending_reasons::PendingReasons,
-    truncate::truncate_refusal,
+};
+use super::{
+    groups::{desired::DesiredState, request::RequestMaker},
+    handle::{Event, Handle, RunError},
+    lease::{self, LeaseKeeper, LeaseStep, numbers::Numbers},
+    record::{buffer::RecordBuffer, flight::Recorder, truncate::truncate_refusal},
+    reporting::{
+        costs, diagnostics::Diagnostics, fallbacks::FallbackReporter, grants::GrantReporter,
+        meter::Meter, pending_reasons::PendingReasons,
+    },
 };
 use crate::{
     api::pod::OwnerReference,
@@ -71,7 +67,7 @@ pub(super) struct Task {
     pub handle: Handle,
     /// Derives the executors' control API tokens, if the API requires a token.
     #[cfg(any(feature = "http", feature = "kube"))]
-    pub tokens: Option<super::token::ExecutorTokens>,
+    pub tokens: Option<crate::token::ExecutorTokens>,
     pub numbers: Numbers,
     pub owner_state: OwnerState,
     /// The nodes that the most recently created executor had to avoid (GROW-7).

@@ -7,7 +7,7 @@ use rustls::crypto::ring::cipher_suite::TLS13_AES_128_GCM_SHA256;
 use std::fmt::{self, Write};
 
 /// The environment variable that holds an executor's token.
-pub(super) const TOKEN_ENV_VAR: &str = "EVENKEEL_EXECUTOR_TOKEN";
+pub(crate) const TOKEN_ENV_VAR: &str = "EVENKEEL_EXECUTOR_TOKEN";
 
 /// HKDF salt that separates these tokens from anything else derived from the API's token.
 const PURPOSE: &[u8] = b"evenkeel executor token 1";
@@ -54,7 +54,7 @@ impl ExecutorTokens {
     pub fn verify(&self, presented: &[u8]) -> Option<ExecutorId> {
         let (id, _) = std::str::from_utf8(presented).ok()?.split_once('.')?;
         let id = id.parse().ok()?;
-        crate::http::constant_time_eq(presented, self.token_for(id).as_bytes()).then_some(id)
+        constant_time_eq(presented, self.token_for(id).as_bytes()).then_some(id)
     }
 }
 
@@ -62,6 +62,16 @@ impl fmt::Debug for ExecutorTokens {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("ExecutorTokens").finish_non_exhaustive()
     }
+}
+
+/// Compares in constant time, so that a token cannot be guessed byte by byte from response times.
+#[cfg(feature = "http")]
+pub(crate) fn constant_time_eq(given: &[u8], token: &[u8]) -> bool {
+    let differ = given
+        .iter()
+        .zip(token)
+        .fold(0, |bits, (a, b)| bits | (a ^ b));
+    differ == 0 && given.len() == token.len()
 }
 
 #[cfg(all(test, feature = "http"))]
