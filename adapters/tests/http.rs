@@ -534,13 +534,13 @@ fn dashboard_cause_texts_match_the_docs() {
         let failure = *failure == "yes";
         lines.push(format!("  {name}: [{meaning:?}, {todo:?}, {failure}],\n"));
     }
-    let script = include_str!("../src/http/dashboard/script/words.js");
+    let script = include_str!("../src/http/dashboard/script/causes.js");
     let missing: String = lines
         .iter()
         .filter(|line| !script.contains(*line))
         .cloned()
         .collect();
-    assert_eq!(missing, "", "not in script/words.js");
+    assert_eq!(missing, "", "not in script/causes.js");
     let listed = script.lines().filter(|line| line.starts_with("  "));
     assert_eq!(listed.count(), lines.len());
 }

@@ -1,12 +1,12 @@
-// Takes the pictures that the docs show, light and dark: npm run pictures
+// Takes the screenshots for the docs in both themes: npm run pictures
 
 import { spawnSync } from "node:child_process";
 import { mkdirSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { browse, run, until, visit } from "./kit.js";
+import { launchBrowser, run, until, visit } from "./helpers.js";
 
-const folder = fileURLToPath(new URL("../../docs/pictures", import.meta.url));
+const dir = fileURLToPath(new URL("../../docs/pictures", import.meta.url));
 
 const BUSY = `
 fleet: orders
@@ -28,39 +28,39 @@ groups:
 simulation: {seed: 3, nodes: 12, start: 1s, crash_rate: 90/min}
 `;
 
-const says = (page, word) => page.locator("#verdict-word", { hasText: word }).waitFor();
+const waitForHeadline = (page, word) => page.locator("#verdict-headline", { hasText: word }).waitFor();
 
-async function take(browser, url, name, prepare, size = {}) {
+async function screenshot(browser, url, name, prepare, size = {}) {
   for (const scheme of ["light", "dark"]) {
     const { page, close } = await visit(browser, url, { width: 1200, height: 780, ...size, scheme });
     await prepare(page);
-    // A moment for what is still being drawn.
+    // Let the page finish drawing.
     await page.waitForTimeout(1500);
-    await page.screenshot({ path: join(folder, `${name}-${scheme}.png`) });
+    await page.screenshot({ path: join(dir, `${name}-${scheme}.png`) });
     await close();
   }
 }
 
-mkdirSync(folder, { recursive: true });
-const browser = await browse();
+mkdirSync(dir, { recursive: true });
+const browser = await launchBrowser();
 const busy = await run(BUSY);
 const halted = await run(HALTED);
 try {
-  // Long enough for the lines to tell something.
+  // Run long enough for the charts to show some history.
   await until("some have failed", async () => (await busy.api("/v1/fleet")).now > 25_000);
   const openLoss = async (page) => {
-    await says(page, /At target|On its way/);
+    await waitForHeadline(page, /At target|Converging/);
     await page.locator("#notices li", { hasText: "lost" }).getByRole("button").first().click();
-    await page.locator("#detail .life li").first().waitFor();
+    await page.locator("#detail .history li").first().waitFor();
   };
-  await take(browser, busy.url, "dashboard", openLoss);
-  await take(browser, busy.url, "telephone", (page) => says(page, /At target|On its way/), { width: 360, height: 720 });
-  await take(browser, `${busy.url}/past`, "past", (page) => says(page, "Well."));
-  await take(browser, halted.url, "halted", (page) => says(page, "Halted."), { height: 480 });
+  await screenshot(browser, busy.url, "dashboard", openLoss);
+  await screenshot(browser, busy.url, "telephone", (page) => waitForHeadline(page, /At target|Converging/), { width: 360, height: 720 });
+  await screenshot(browser, `${busy.url}/past`, "past", (page) => waitForHeadline(page, "OK."));
+  await screenshot(browser, halted.url, "halted", (page) => waitForHeadline(page, "Halted."), { height: 480 });
 } finally {
   await Promise.all([busy.end(), halted.end()]);
   await browser.close();
 }
-// A third of the size, where Debian's package of that name is there.
-const all = readdirSync(folder).filter((name) => name.endsWith(".png"));
-spawnSync("pngquant", ["--force", "--strip", "--skip-if-larger", "--ext", ".png", ...all], { cwd: folder, stdio: "inherit" });
+// pngquant (a Debian package), if installed, shrinks the files to about a third.
+const all = readdirSync(dir).filter((name) => name.endsWith(".png"));
+spawnSync("pngquant", ["--force", "--strip", "--skip-if-larger", "--ext", ".png", ...all], { cwd: dir, stdio: "inherit" });

@@ -1,8 +1,8 @@
-// The dashboard on executors that are processes of this machine: what it kills is dead, and what it shows is what they said.
+// The dashboard on local processes: killing an executor kills its process, and the log shows the process's output.
 
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { browse, run, text, until, visit } from "./kit.js";
+import { launchBrowser, run, text, until, visit } from "./helpers.js";
 
 const FLEET = `
 fleet: laptop
@@ -14,7 +14,7 @@ groups:
     command: [sh, -c, "echo worker $(EVENKEEL_EXECUTOR_ID) works as $$$$; exec sleep 86400"]
 `;
 
-// Each writes what would be a page, were it taken for one, and goes on.
+// The executor prints HTML markup, which must not be rendered, and then keeps printing lines.
 const TALKERS = `
 fleet: talkers
 cluster: process
@@ -25,7 +25,7 @@ groups:
     command: [sh, -c, "echo '<b id=bold>markup</b>'; n=0; while sleep 0.2; do n=$((n+1)); echo line $n; done"]
 `;
 
-// More than is shown, without a line's end.
+// The executor prints more than the log panel keeps, without a newline.
 const LONG = `
 fleet: long
 cluster: process
@@ -39,7 +39,7 @@ groups:
 let browser;
 let fleet;
 before(async () => {
-  browser = await browse();
+  browser = await launchBrowser();
   fleet = await run(FLEET);
 });
 after(async () => {
@@ -47,33 +47,33 @@ after(async () => {
   await browser?.close();
 });
 
-test("shows what a process said, and what became of it", async () => {
-  const { page, complaints, close } = await visit(browser, fleet.url);
-  await page.locator("#verdict-says", { hasText: "2 executors in 1 group." }).waitFor();
+test("shows the output and the termination of a process", async () => {
+  const { page, errors, close } = await visit(browser, fleet.url);
+  await page.locator("#verdict-text", { hasText: "2 executors in 1 group." }).waitFor();
   const { id } = (await fleet.api("/v1/executors")).executors[0];
   await page.locator("#notices").getByRole("button", { name: id, exact: true }).first().click();
   const log = page.locator("#detail pre", { hasText: `worker ${id} works as` });
   const pid = Number(/works as (\d+)/.exec(await log.textContent())[1]);
 
-  // Somebody else kills it: that is a failure, and another takes its place.
+  // An external kill counts as a failure, and the executor is replaced.
   process.kill(pid, "SIGKILL");
-  await page.locator("#detail .end-of[data-failure=true]", { hasText: "137" }).waitFor();
-  await page.locator("#notices li[data-trouble=true]", { hasText: `lost ${id}` }).waitFor();
-  await until("another is there", async () => {
+  await page.locator("#detail .termination[data-failure=true]", { hasText: "137" }).waitFor();
+  await page.locator("#notices li[data-problem=true]", { hasText: `lost ${id}` }).waitFor();
+  await until("a replacement is running", async () => {
     const { executors } = await fleet.api("/v1/executors");
     return executors.length === 2 && executors.every((one) => one.id !== id && one.class === "running");
   });
 
-  // The dashboard kills one: so is its process.
-  await page.locator("#verdict[data-standing=well]").waitFor();
+  // Killing an executor from the dashboard kills its process.
+  await page.locator("#verdict[data-status=well]").waitFor();
   const next = (await fleet.api("/v1/executors")).executors[0].id;
   await page.locator("#notices").getByRole("button", { name: next, exact: true }).first().click();
-  const said = await page.locator("#detail pre", { hasText: `worker ${next} works as` }).textContent();
+  const output = await page.locator("#detail pre", { hasText: `worker ${next} works as` }).textContent();
   await page.getByRole("button", { name: "Kill" }).click();
   await page.getByRole("dialog").getByRole("button", { name: "Kill" }).click();
   await until("its process is dead", () => {
     try {
-      process.kill(Number(/works as (\d+)/.exec(said)[1]), 0);
+      process.kill(Number(/works as (\d+)/.exec(output)[1]), 0);
       return false;
     } catch {
       return true;
@@ -81,53 +81,53 @@ test("shows what a process said, and what became of it", async () => {
   });
   await page.getByLabel("Target of workers").fill("3");
   await page.getByRole("button", { name: "Scale workers" }).click();
-  await page.locator("#verdict-says", { hasText: "3 executors in 1 group." }).waitFor();
+  await page.locator("#verdict-text", { hasText: "3 executors in 1 group." }).waitFor();
   assert.match(await text(page, "#executors-title"), /executors/);
-  assert.deepEqual(complaints, []);
+  assert.deepEqual(errors, []);
   await close();
 });
 
-test("reads a log while it is written, as text", async () => {
+test("streams a log as plain text", async () => {
   const talkers = await run(TALKERS);
   try {
-    const { page, complaints, close } = await visit(browser, talkers.url);
-    await page.locator("#verdict[data-standing=well]").waitFor();
+    const { page, errors, close } = await visit(browser, talkers.url);
+    await page.locator("#verdict[data-status=well]").waitFor();
     const { id } = (await talkers.api("/v1/executors")).executors[0];
-    // What ends too early is read again.
+    // A stream that ends early is reopened.
     await page.route("**/log?*", (route) => route.fulfill({ body: "broken off" }), { times: 1 });
     await page.locator("#notices").getByRole("button", { name: id, exact: true }).first().click();
-    const log = page.getByLabel(`What ${id} writes`);
+    const log = page.getByLabel(`Log of ${id}`);
     await page.locator("#log-lines", { hasText: "broken off" }).waitFor();
     await until("more is written", async () => /line 1\n[^]*line 5\n/.test(await log.textContent()));
     assert.match(await log.textContent(), /^<b id=bold>markup<\/b>\nline 1\n/);
     assert.equal(await page.locator("#bold").count(), 0);
 
-    // What was read stays when its writer is gone.
+    // The log stays visible after the executor is gone.
     await talkers.api(`/v1/executors/${id}/kill`, "POST");
-    await page.locator("#detail .end-of", { hasText: "killed" }).waitFor();
+    await page.locator("#detail .termination", { hasText: "killed" }).waitFor();
     assert.match(await log.textContent(), /line 5\n/);
     await page.keyboard.press("Escape");
     await page.locator("#log").waitFor({ state: "hidden" });
-    assert.deepEqual(complaints, []);
+    assert.deepEqual(errors, []);
     await close();
   } finally {
     await talkers.end();
   }
 });
 
-test("shows the end of a log that has no lines", async () => {
+test("shows the end of a log that has no newlines", async () => {
   const long = await run(LONG);
   try {
-    const { page, complaints, close } = await visit(browser, long.url);
-    await page.locator("#verdict[data-standing=well]").waitFor();
+    const { page, errors, close } = await visit(browser, long.url);
+    await page.locator("#verdict[data-status=well]").waitFor();
     const { id } = (await long.api("/v1/executors")).executors[0];
     await page.locator("#notices").getByRole("button", { name: id, exact: true }).first().click();
-    const log = page.getByLabel(`What ${id} writes`);
-    await until("much is shown, and not all", async () => {
+    const log = page.getByLabel(`Log of ${id}`);
+    await until("the log is truncated", async () => {
       const { length } = await log.textContent();
       return length >= 150_000 && length <= 300_000;
     });
-    assert.deepEqual(complaints, []);
+    assert.deepEqual(errors, []);
     await close();
   } finally {
     await long.end();

@@ -1,19 +1,19 @@
-// Pages of what has happened, made by `report` of a simulated story or a flight record: what they show, and what they do.
+// Report pages, which `report` generates from a simulator test case or a flight record: their content and interaction.
 
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { barriers, browse, report, text, visit } from "./kit.js";
+import { accessibilityViolations, launchBrowser, report, text, visit } from "./helpers.js";
 
-// Two groups, a storm, and an unclear answer.
-const STORY = "tests/corpus/resize-seen-before-its-unclear-answer.yaml";
+// A test case with two groups, a storm, and a response with an unclear outcome.
+const TEST_CASE = "tests/corpus/resize-seen-before-its-unclear-answer.yaml";
 
 let browser;
 before(async () => {
-  browser = await browse();
+  browser = await launchBrowser();
 });
 after(() => browser?.close());
 
-// What was changed is drawn.
+// Waits until pending changes have been drawn.
 const settled = (page) => page.evaluate(() => new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done))));
 
 async function press(page, selector, ...keys) {
@@ -22,78 +22,78 @@ async function press(page, selector, ...keys) {
   await settled(page);
 }
 
-// Where the first mark of that kind that is drawn is, in the window.
-const placeOf = (page, kind) => page.evaluate((kind) => {
+// Returns the window coordinates of the first visible mark of a kind.
+const positionOf = (page, kind) => page.evaluate((kind) => {
   chart.scrollIntoView({ block: "center" });
   const box = canvas.getBoundingClientRect();
-  const hit = hits.find((hit) => hit.all?.some((which) => marks[which][1] === KIND[kind]) && hit.x > gutter && hit.y < size.height - 8);
+  const hit = hits.find((hit) => hit.all?.some((index) => marks[index][1] === KIND[kind]) && hit.x > gutter && hit.y < size.height - 8);
   return [box.left + hit.x, box.top + hit.y];
 }, kind);
 
 const lanes = async (page) => Number(await page.locator("#chart").getAttribute("data-lanes"));
 
-// The page, and what its file has.
+// Opens a report, and returns the page with its embedded data.
 async function open(file, options) {
-  const { page, complaints, close } = await visit(browser, file.url, { width: 1200, height: 1000, ...options });
+  const { page, errors, close } = await visit(browser, file.url, { width: 1200, height: 1000, ...options });
   return { page, data: file.data, done: async () => {
-    assert.deepEqual(complaints, []);
+    assert.deepEqual(errors, []);
     await close();
   } };
 }
 
-async function showsWhatIsIn(page, data) {
+async function assertShowsData(page, data) {
   assert.equal(await lanes(page), data.lanes.length);
   assert.equal(await text(page, "#title"), data.name);
-  assert.equal(await text(page, "#verdict-word"), "Well.");
+  assert.equal(await text(page, "#verdict-headline"), "OK.");
 
-  // The slider moves by keys and by the pointer, and the tables go with it.
+  // The slider responds to the keyboard and the pointer, and the tables follow it.
   await press(page, "#at", "Home");
-  assert.match(await text(page, "#executor-table"), /none is there/);
+  assert.match(await text(page, "#executor-table"), /no executors/);
   await press(page, "#at", "End");
   const gone = data.names.states.indexOf("gone");
-  const there = data.lanes.filter((lane) => (lane.changes.at(-1)[1] & 15) !== gone).length;
-  assert.match(await text(page, "#executor-table"), new RegExp(`Executors: ${there} there`));
-  assert.equal(await page.locator("#executor-table tbody tr").count(), there);
-  const last = await text(page, "#at-says");
+  const present = data.lanes.filter((lane) => (lane.changes.at(-1)[1] & 15) !== gone).length;
+  assert.match(await text(page, "#executor-table"), new RegExp(`Executors: ${present} present`));
+  assert.equal(await page.locator("#executor-table tbody tr").count(), present);
+  const last = await text(page, "#at-text");
   await press(page, "#at", "ArrowLeft");
-  assert.notEqual(await text(page, "#at-says"), last);
+  assert.notEqual(await text(page, "#at-text"), last);
   const box = await page.locator("#at").boundingBox();
   await page.mouse.click(box.x + box.width * 0.3, box.y + box.height / 2);
   const part = Number(await page.locator("#at").inputValue()) / data.ends;
   assert(part > 0.2 && part < 0.4, `${part}`);
 
-  // A mark tells on hover and on click what made it, and by which rule.
+  // Hovering over or clicking a mark shows its cause and its rule.
   await page.evaluate(() => setView(0, 4000));
   await settled(page);
-  const [x, y] = await placeOf(page, "create");
+  const [x, y] = await positionOf(page, "create");
   await page.mouse.move(x, y);
-  for (const words of ["create ", "(GROW-1)", "given: "]) await page.locator("#tip", { hasText: words }).waitFor();
+  for (const expected of ["create ", "(GROW-1)", "input: "]) await page.locator("#tip", { hasText: expected }).waitFor();
   await page.mouse.click(x, y);
-  for (const words of ["GROW-1", "a shortfall is made up", "was given", "and its plan was"]) {
-    await page.locator("#detail", { hasText: words }).waitFor();
+  for (const expected of ["GROW-1", "the group is below its target", "Input to process", "Resulting plan"]) {
+    await page.locator("#detail", { hasText: expected }).waitFor();
   }
   assert.equal(await page.locator("#executor-table tr.chosen").count(), 1);
 }
 
-test("shows a story, and what struck", async () => {
-  const { page, data, done } = await open(report(STORY));
-  await showsWhatIsIn(page, data);
+test("shows a simulation run and its faults", async () => {
+  const { page, data, done } = await open(report(TEST_CASE));
+  await assertShowsData(page, data);
   await page.evaluate(() => setView(0, data.ends));
   await settled(page);
-  await page.mouse.click(...(await placeOf(page, "fault")));
-  await page.locator("#detail", { hasText: "storm: " }).filter({ hasText: "As the story has it" }).waitFor();
+  await page.mouse.click(...(await positionOf(page, "fault")));
+  await page.locator("#detail", { hasText: "storm: " }).filter({ hasText: "Definition in the test case" }).waitFor();
   await done();
 });
 
 test("shows the flight record of a run", async () => {
   const { page, data, done } = await open(report("flight"));
-  await showsWhatIsIn(page, data);
+  await assertShowsData(page, data);
   assert.match(await text(page, "#facts"), /a flight record/);
   await done();
 });
 
-test("is light or dark, as the reader says last", async () => {
-  const { page, done } = await open(report(STORY));
+test("follows the system theme until the user selects one", async () => {
+  const { page, done } = await open(report(TEST_CASE));
   const seen = async () => {
     await settled(page);
     return page.evaluate(() => [getComputedStyle(document.documentElement).backgroundColor, colors.panel]);
@@ -101,7 +101,7 @@ test("is light or dark, as the reader says last", async () => {
   const light = await seen();
   await page.emulateMedia({ colorScheme: "dark" });
   const dark = await seen();
-  assert(light.every((color, which) => color !== dark[which]), `${light} ${dark}`);
+  assert(light.every((color, index) => color !== dark[index]), `${light} ${dark}`);
   await page.locator("#theme").click();
   assert.deepEqual([await text(page, "#theme"), await seen()], ["Theme: light", light]);
   await page.locator("#theme").click();
@@ -109,46 +109,46 @@ test("is light or dark, as the reader says last", async () => {
   await done();
 });
 
-test("opens where an invariant broke", async () => {
-  const broken = report(STORY, (data) => {
+test("opens at the time of an invariant violation", async () => {
+  const broken = report(TEST_CASE, (data) => {
     data.verdict = { standing: "broken", invariant: "S4", says: "S4 is broken: made up", at: 150_000 };
   });
   const { page, done } = await open(broken);
-  assert.deepEqual([await text(page, "#verdict-word"), await text(page, "#at-says")], ["Broken.", "00:02:30.000"]);
+  assert.deepEqual([await text(page, "#verdict-headline"), await text(page, "#at-text")], ["Invariant violated.", "00:02:30.000"]);
   await press(page, "#at", "Home");
   await page.locator("#verdict-go").click();
   await settled(page);
-  assert.equal(await text(page, "#at-says"), "00:02:30.000");
+  assert.equal(await text(page, "#at-text"), "00:02:30.000");
   assert.equal(await page.evaluate(() => ui.to - ui.from), 120_000);
   await done();
 });
 
-test("takes no name for markup", async () => {
-  const evil = "</script><script>window.struck = 1</script><img src=x onerror='window.struck = 2'><b>";
-  const named = report(STORY, (data) => {
-    data.name = data.fleet = data.verdict.says = evil;
-    for (const group of data.groups) group.name = evil;
-    for (const lane of data.lanes) lane.id = evil;
-    for (const mark of data.marks) mark[5] = evil;
-    for (const request of data.requests) request[0] = evil;
+test("never interprets names as HTML", async () => {
+  const markup = "</script><script>window.injected = 1</script><img src=x onerror='window.injected = 2'><b>";
+  const named = report(TEST_CASE, (data) => {
+    data.name = data.fleet = data.verdict.says = markup;
+    for (const group of data.groups) group.name = markup;
+    for (const lane of data.lanes) lane.id = markup;
+    for (const mark of data.marks) mark[5] = markup;
+    for (const request of data.requests) request[0] = markup;
   });
   const { page } = await open(named);
-  assert.equal(await text(page, "#title"), evil);
+  assert.equal(await text(page, "#title"), markup);
   await page.evaluate(() => {
-    chooseLane(0);
-    chooseMarks([marks.findIndex((mark) => mark[2] !== null)]);
-    setAt(data.ends);
+    selectLane(0);
+    selectMarks([marks.findIndex((mark) => mark[2] !== null)]);
+    setTime(data.ends);
   });
-  for (const place of ["#executor-table", "#near", "#detail"]) await page.locator(place, { hasText: evil }).waitFor();
+  for (const selector of ["#executor-table", "#near", "#detail"]) await page.locator(selector, { hasText: markup }).waitFor();
   assert.equal(await page.locator("img, b").count(), 0);
-  // And if markup did get in, nothing of it would run.
-  await page.evaluate(() => document.body.insertAdjacentHTML("beforeend", '<img src="data:," onerror="window.struck = 3">'));
+  // Even if markup were injected, the content security policy would keep it from running.
+  await page.evaluate(() => document.body.insertAdjacentHTML("beforeend", '<img src="data:," onerror="window.injected = 3">'));
   await settled(page);
-  assert.equal(await page.evaluate(() => window.struck), undefined);
+  assert.equal(await page.evaluate(() => window.injected), undefined);
 });
 
-test("leaves out what is not asked for", async () => {
-  const { page, data, done } = await open(report(STORY));
+test("filters by group, executor and kind of mark", async () => {
+  const { page, data, done } = await open(report(TEST_CASE));
   const first = page.locator("#groups input").first();
   await first.click();
   await settled(page);
@@ -169,8 +169,8 @@ test("leaves out what is not asked for", async () => {
   await done();
 });
 
-test("zooms, moves and chooses by keys and mouse", async () => {
-  const { page, data, done } = await open(report(STORY));
+test("zooms, pans and selects with keyboard and mouse", async () => {
+  const { page, data, done } = await open(report(TEST_CASE));
   const view = () => page.evaluate(() => [ui.from, ui.to]);
   const whole = await view();
   await press(page, "#chart", "+");
@@ -180,7 +180,7 @@ test("zooms, moves and chooses by keys and mouse", async () => {
   await settled(page);
   const earlier = await view();
   assert(earlier[0] < near[0], `${earlier}`);
-  // A drag to the left goes to later.
+  // Dragging to the left pans to later times.
   await page.locator("#chart").evaluate((chart) => chart.scrollIntoView({ block: "center" }));
   const box = await page.locator("#canvas").boundingBox();
   const [x, y] = [box.x + box.width * 0.6, box.y + box.height * 0.9];
@@ -195,33 +195,33 @@ test("zooms, moves and chooses by keys and mouse", async () => {
   await press(page, "#chart", "ArrowDown");
   assert((await text(page, "#detail")).startsWith(`executor ${data.lanes[0].id}`));
   await press(page, "#chart", "Home", "n");
-  assert.match(await text(page, "#detail"), /was given/);
+  assert.match(await text(page, "#detail"), /Input to process/);
   await done();
 });
 
-test("fits a telephone, and keeps nobody out", async () => {
-  const { page, done } = await open(report(STORY), { width: 390, scheme: "dark" });
+test("fits a phone screen and is accessible", async () => {
+  const { page, done } = await open(report(TEST_CASE), { width: 390, scheme: "dark" });
   assert(await page.evaluate(() => document.documentElement.scrollWidth) <= 390);
   await page.evaluate(() => {
-    chooseMarks([0]);
+    selectMarks([0]);
     document.getElementById("keys").open = true;
   });
   await settled(page);
-  assert.deepEqual(await barriers(page), []);
-  assert.equal(await page.locator("#at").getAttribute("aria-valuetext"), await text(page, "#at-says"));
+  assert.deepEqual(await accessibilityViolations(page), []);
+  assert.equal(await page.locator("#at").getAttribute("aria-valuetext"), await text(page, "#at-text"));
   await done();
 });
 
 test("shows the last of many executors", async () => {
-  const many = report(STORY, (data) => {
+  const pluralize = report(TEST_CASE, (data) => {
     data.lanes = Array.from({ length: 400 }, (_, n) => ({ ...data.lanes[n % data.lanes.length], id: `1-${n + 1}` }));
   });
-  const { page, done } = await open(many);
+  const { page, done } = await open(pluralize);
   assert.equal(await lanes(page), 400);
   await page.locator("#chart").evaluate((chart) => (chart.scrollTop = 1e9));
   await settled(page);
   const seen = await page.evaluate(() => {
-    const last = rows.rolling.at(-1);
+    const last = rows.scrolling.at(-1);
     return last.top + last.height + rows.pinnedHeight - chart.scrollTop <= size.height;
   });
   assert(seen);

@@ -24,11 +24,11 @@ const SCRIPT: &str = "text/javascript; charset=utf-8";
 
 /// The dashboard's scripts, in dependency order.
 const SCRIPTS: [&str; 11] = [
-    include_str!("script/words.js"),
+    include_str!("script/causes.js"),
     include_str!("script/state.js"),
-    include_str!("script/lines.js"),
-    include_str!("script/head.js"),
-    include_str!("script/act.js"),
+    include_str!("script/charts.js"),
+    include_str!("script/status.js"),
+    include_str!("script/actions.js"),
     include_str!("script/groups.js"),
     include_str!("script/grid.js"),
     include_str!("script/log.js"),

@@ -1,15 +1,15 @@
-// How states look: each has a pattern of its own, so that none is told by colour alone.
+// Draws executor states. Each state has its own pattern, so that color is never the only distinction.
 
 const CLASSES = ["requested", "created", "pending", "running", "unknown", "terminating", "failed", "succeeded"];
 let colors = {};
 let patterns = {};
 
-// Colours are the stylesheet's.
-function takeColors() {
+// Reads the colors from the stylesheet and rebuilds the patterns.
+function loadColors() {
   const style = getComputedStyle(document.documentElement);
   const all = [
-    "ground", "panel", "ink", "soft", "line", "faint", "accent", "chosen", "bad", "calm", "fault", "action", "told",
-    "engine", "answer", "well", "odd", ...CLASSES,
+    "ground", "panel", "ink", "soft", "line", "faint", "accent", "chosen", "bad", "calm", "fault", "action", "notice",
+    "engine", "diagnostic", "ok", "warning", ...CLASSES,
   ];
   colors = Object.fromEntries(all.map((name) => [name, style.getPropertyValue(`--${name}`).trim()]));
   patterns = {
@@ -54,9 +54,9 @@ function dots(color) {
   });
 }
 
-// A bar of a state: its `name`, whether it `serves`, and the `rule` by which it is to go. Requested: dashed outline; created:
-// outline; pending: hatched; running: half as high, and full once it is registered; unknown: dotted; terminating: hatched the
-// other way; failed: solid with a zigzag; succeeded: lined.
+// Draws the bar for a state, which has a `name`, whether the executor is ready (`isReady`), and the `rule` that marked it for
+// removal. Requested: dashed outline; created: outline; pending: hatched; running: half height, full height once registered;
+// unknown: dotted; terminating: hatched the other way; failed: solid with a zigzag; succeeded: horizontal lines.
 function drawBar(context, x0, x1, y, height, state) {
   const width = Math.max(x1 - x0, 1);
   const color = colors[state.name];
@@ -74,10 +74,10 @@ function drawBar(context, x0, x1, y, height, state) {
       context.strokeRect(x0 + 0.5, y + 0.5, width - 1, height - 1);
     }
   } else if (state.name === "running") {
-    const full = state.serves ? height : Math.ceil(height / 2);
+    const full = state.isReady ? height : Math.ceil(height / 2);
     context.fillStyle = color;
     context.fillRect(x0, y + height - full, width, full);
-    if (!state.serves) context.fillRect(x0, y, width, 1);
+    if (!state.isReady) context.fillRect(x0, y, width, 1);
   } else if (state.name === "failed") {
     context.fillStyle = color;
     context.fillRect(x0, y, width, height);
@@ -94,7 +94,7 @@ function drawBar(context, x0, x1, y, height, state) {
     context.fillRect(x0, y, width, 1);
     context.fillRect(x0, y + height - 1, width, 1);
   }
-  // One that is to go has a line through it.
+  // An executor that is marked for removal is struck through.
   if (state.rule && width > 2) {
     context.fillStyle = colors.panel;
     context.fillRect(x0, y + height / 2 - 1.5, width, 3);
@@ -110,7 +110,7 @@ const path = (context, points, closed) => {
   if (closed) context.closePath();
 };
 
-// A canvas as large as a word, for legends and lists.
+// Creates a small inline canvas for legends and lists.
 function swatch(width, height, paint) {
   const canvas = document.createElement("canvas");
   const scale = Math.max(window.devicePixelRatio || 1, 1);
@@ -125,7 +125,7 @@ function swatch(width, height, paint) {
   return canvas;
 }
 
-// What the lines of a group's numbers mean, as items of a legend.
+// Returns the legend items for the lines of a group's chart.
 function lineLegend() {
   const lines = [["desired", "accent", [6, 3]], ["current", "ink", []], ["ready", "running", [1.5, 2.5]]];
   const line = (color, dash) => swatch(22, 12, (context) => {
@@ -135,5 +135,5 @@ function lineLegend() {
     path(context, [[0, 6], [22, 6]], false);
     context.stroke();
   });
-  return lines.map(([name, color, dash]) => make("li", {}, line(color, dash), name));
+  return lines.map(([name, color, dash]) => createElement("li", {}, line(color, dash), name));
 }

@@ -1,4 +1,4 @@
-// The timeline: one canvas as large as what is seen of it, drawn anew for each change.
+// The timeline: a canvas that covers only the visible area and is redrawn on every change.
 
 const chart = document.getElementById("chart");
 const tall = document.getElementById("tall");
@@ -9,18 +9,18 @@ const SMALL = "11px system-ui, sans-serif";
 
 let size = { width: 0, height: 0 };
 let gutter = 130;
-// What can be hit, in the order in which it was drawn.
+// The clickable regions, in drawing order.
 let hits = [];
 
-// Marks at the very edges are to be seen whole.
+// Padding that keeps marks at the edges fully visible.
 const PAD = 9;
-const plot = () => size.width - gutter - 2 * PAD;
-const xOf = (time) => gutter + PAD + ((time - ui.from) / (ui.to - ui.from)) * plot();
-const timeOf = (x) => ui.from + ((x - gutter - PAD) / plot()) * (ui.to - ui.from);
-// Far beyond the edges is as good as the edge.
-const within = (time) => Math.min(Math.max(xOf(time), gutter - 20), size.width + 20);
+const plotWidth = () => size.width - gutter - 2 * PAD;
+const xOf = (time) => gutter + PAD + ((time - ui.from) / (ui.to - ui.from)) * plotWidth();
+const timeOf = (x) => ui.from + ((x - gutter - PAD) / plotWidth()) * (ui.to - ui.from);
+// Like `xOf`, but clamped to just outside the visible area.
+const clampedX = (time) => Math.min(Math.max(xOf(time), gutter - 20), size.width + 20);
 
-function fit() {
+function resizeCanvas() {
   const scale = window.devicePixelRatio || 1;
   size = { width: chart.clientWidth, height: chart.clientHeight };
   gutter = size.width < 600 ? 78 : 134;
@@ -37,13 +37,13 @@ function drawChart() {
   hits = [];
   context.fillStyle = colors.panel;
   context.fillRect(0, 0, size.width, size.height);
-  drawCalm();
+  drawFaultFreePeriod();
   drawGrid();
-  drawRolling();
+  drawScrollingRows();
   context.fillStyle = colors.panel;
   context.fillRect(0, 0, size.width, rows.pinnedHeight);
-  drawCalm(rows.pinnedHeight);
-  // What is below the pinned rows can't be hit through them.
+  drawFaultFreePeriod(rows.pinnedHeight);
+  // Regions that are covered by the pinned rows are not clickable.
   hits = hits.filter((hit) => hit.y > rows.pinnedHeight);
   for (const row of rows.pinned) {
     if (row.kind === "processes") drawProcesses(row);
@@ -51,15 +51,15 @@ function drawChart() {
   }
   drawAxis();
   drawGutter();
-  drawLines();
+  drawMarkers();
   chart.dataset.lanes = rows.lanes;
 }
 
-function drawCalm(height = size.height) {
+function drawFaultFreePeriod(height = size.height) {
   if (data.calm === null) return;
-  const x = Math.max(within(data.calm), gutter);
+  const x = Math.max(clampedX(data.calm), gutter);
   context.fillStyle = colors.calm;
-  context.fillRect(x, 0, within(data.ends) - x, height);
+  context.fillRect(x, 0, clampedX(data.ends) - x, height);
 }
 
 const TICKS = [
@@ -67,11 +67,11 @@ const TICKS = [
   1800000, 3600000, 7200000, 10800000, 21600000, 43200000, 86400000, 172800000, 604800000,
 ];
 function ticks() {
-  const fits = Math.max(plot() / (size.width < 600 ? 90 : 120), 1);
-  const every = TICKS.find((tick) => (ui.to - ui.from) / tick <= fits) ?? TICKS[TICKS.length - 1] * 4;
+  const fits = Math.max(plotWidth() / (size.width < 600 ? 90 : 120), 1);
+  const interval = TICKS.find((tick) => (ui.to - ui.from) / tick <= fits) ?? TICKS[TICKS.length - 1] * 4;
   const all = [];
-  for (let time = Math.ceil(ui.from / every) * every; time <= ui.to; time += every) all.push(time);
-  return { every, all };
+  for (let time = Math.ceil(ui.from / interval) * interval; time <= ui.to; time += interval) all.push(time);
+  return { interval, all };
 }
 
 function drawGrid() {
@@ -80,7 +80,7 @@ function drawGrid() {
 }
 
 function drawAxis() {
-  const { every, all } = ticks();
+  const { interval, all } = ticks();
   context.fillStyle = colors.soft;
   context.font = SMALL;
   context.textAlign = "left";
@@ -88,16 +88,16 @@ function drawAxis() {
   for (const time of all) {
     const x = Math.round(xOf(time));
     context.fillRect(x, AXIS - 8, 1, 8);
-    const text = clock(time);
-    context.fillText(every >= 1000 ? text.slice(0, -4) : text, x + 4, AXIS - 12);
+    const text = formatClock(time);
+    context.fillText(interval >= 1000 ? text.slice(0, -4) : text, x + 4, AXIS - 12);
   }
   context.fillStyle = colors.line;
   context.fillRect(0, AXIS - 1, size.width, 1);
   context.fillRect(0, rows.pinnedHeight - 1, size.width, 1);
 }
 
-// The moment, the end of faults, and where an invariant broke: above all else.
-function drawLines() {
+// Draws the vertical markers on top of everything else: the selected time, the end of faults, and an invariant violation.
+function drawMarkers() {
   const line = (time, color, dash, text, y) => {
     const x = xOf(time);
     if (x < gutter - 1 || x > size.width) return;
@@ -109,7 +109,7 @@ function drawLines() {
     context.stroke();
     context.font = SMALL;
     const width = context.measureText(text).width + 8;
-    // A long text stands before the line, where the gap is that it tells of.
+    // A long label goes to the left of the line, over the gap that it describes.
     const left = width > 140 ? Math.max(x - width, gutter) : Math.min(x, size.width - width);
     context.fillStyle = color;
     context.fillRect(left, y, width, 14);
@@ -119,10 +119,10 @@ function drawLines() {
     context.restore();
   };
   const verdict = data.verdict;
-  if (data.calm !== null) line(data.calm, colors.engine, [2, 3], "calm", AXIS);
-  if (verdict.at !== null) line(verdict.at, colors.bad, [6, 3], verdict.invariant ? `${verdict.invariant} broken` : "differs", AXIS);
-  if (leftOutLanes && leftOutLanes.before < data.ends) line(leftOutLanes.before, colors.soft, [1, 4], "executors gone before here are left out", rows.pinnedHeight);
-  line(ui.at, colors.accent, [], clock(ui.at), 0);
+  if (data.calm !== null) line(data.calm, colors.engine, [2, 3], "faults end", AXIS);
+  if (verdict.at !== null) line(verdict.at, colors.bad, [6, 3], verdict.invariant ? `${verdict.invariant} violated` : "diverged", AXIS);
+  if (omittedLanes && omittedLanes.before < data.ends) line(omittedLanes.before, colors.soft, [1, 4], "executors that ended earlier are omitted", rows.pinnedHeight);
+  line(ui.at, colors.accent, [], formatClock(ui.at), 0);
 }
 
 function drawGutter() {
@@ -130,9 +130,9 @@ function drawGutter() {
   context.fillRect(0, 0, gutter - 2, size.height);
   context.fillStyle = colors.line;
   context.fillRect(gutter - 2, 0, 1, size.height);
-  const start = rollingAt(chart.scrollTop);
-  for (let n = start; n < rows.rolling.length; n += 1) {
-    const row = rows.rolling[n];
+  const start = scrollingRowAt(chart.scrollTop);
+  for (let n = start; n < rows.scrolling.length; n += 1) {
+    const row = rows.scrolling[n];
     const y = row.top + rows.pinnedHeight - chart.scrollTop;
     if (y > size.height) break;
     if (row.kind === "lane") labelLane(row, y);
@@ -157,19 +157,19 @@ function label(text, y, color, font) {
 }
 
 function labelLane(row, y) {
-  const lane = lanes[row.which];
-  const chosen = row.which === ui.lane;
-  if (chosen) {
+  const lane = lanes[row.index];
+  const isSelected = row.index === ui.lane;
+  if (isSelected) {
     context.fillStyle = colors.chosen;
     context.fillRect(0, y, gutter - 2, row.height);
   }
   const name = groups.length > 1 ? `${lane.id} ${groups[lane.group].name}` : lane.id;
-  if (!ui.short) label(name, y + row.height / 2, chosen ? colors.ink : colors.soft, FONT);
-  else if (chosen || row.which % 2 === 0) label(name, y + row.height / 2, chosen ? colors.ink : colors.soft, "9px system-ui, sans-serif");
+  if (!ui.short) label(name, y + row.height / 2, isSelected ? colors.ink : colors.soft, FONT);
+  else if (isSelected || row.index % 2 === 0) label(name, y + row.height / 2, isSelected ? colors.ink : colors.soft, "9px system-ui, sans-serif");
 }
 
 function labelGroup(row, y) {
-  const group = groups[row.which];
+  const group = groups[row.index];
   label(group.name, y + 13, colors.ink, `bold ${FONT}`);
   const point = pointAt(group, ui.at);
   if (!point) return;
@@ -180,18 +180,18 @@ function labelGroup(row, y) {
 function drawProcesses(row) {
   const y = row.top + 2;
   const height = row.height - 4;
-  for (const which of row.all) {
-    const process = processes[which];
-    const x0 = within(process.began);
-    const x1 = within(process.died ?? data.ends);
+  for (const index of row.all) {
+    const process = processes[index];
+    const x0 = clampedX(process.began);
+    const x1 = clampedX(process.died ?? data.ends);
     if (x1 < gutter || x0 > size.width) continue;
     context.strokeStyle = colors.soft;
     context.lineWidth = 1;
     context.strokeRect(x0 + 0.5, y + 0.5, Math.max(x1 - x0 - 1, 1), height - 1);
     context.fillStyle = colors.engine;
     for (const [from, to] of process.led) {
-      const left = within(from);
-      context.fillRect(left, y, Math.max(within(to) - left, 1), height);
+      const left = clampedX(from);
+      context.fillRect(left, y, Math.max(clampedX(to) - left, 1), height);
     }
     if (process.died !== null && x1 <= size.width && x1 - x0 < 10) {
       context.fillStyle = colors.bad;
@@ -205,17 +205,17 @@ function drawProcesses(row) {
       context.stroke();
     }
     const left = Math.max(x0, gutter) + 4;
-    const leads = process.led.some(([from, to]) => within(from) <= left + 10 && within(to) > left + 10);
-    clipped(`${process.number}${leads ? " leads" : ""}`, left, row.top + row.height / 2, x1 - left - 4, leads ? colors.panel : colors.ink, SMALL);
-    hits.push({ x: (Math.max(x0, gutter) + x1) / 2, wide: (x1 - Math.max(x0, gutter)) / 2, y: row.top + row.height / 2, process: which });
+    const leads = process.led.some(([from, to]) => clampedX(from) <= left + 10 && clampedX(to) > left + 10);
+    drawClippedText(`${process.number}${leads ? " leads" : ""}`, left, row.top + row.height / 2, x1 - left - 4, leads ? colors.panel : colors.ink, SMALL);
+    hits.push({ x: (Math.max(x0, gutter) + x1) / 2, wide: (x1 - Math.max(x0, gutter)) / 2, y: row.top + row.height / 2, process: index });
   }
 }
 
-function clipped(text, x, y, room, color, font) {
-  if (room < 12) return;
+function drawClippedText(text, x, y, maxWidth, color, font) {
+  if (maxWidth < 12) return;
   context.save();
   context.beginPath();
-  context.rect(x, y - 9, room, 18);
+  context.rect(x, y - 9, maxWidth, 18);
   context.clip();
   context.fillStyle = color;
   context.font = font;
@@ -225,7 +225,7 @@ function clipped(text, x, y, room, color, font) {
   context.restore();
 }
 
-// Marks that would hide each other are one, and all of them are told on hover.
+// Merges overlapping marks of the same kind into clusters. The tooltip lists the marks of a cluster.
 function clusters(all) {
   const found = [];
   const newest = new Map();
@@ -244,40 +244,40 @@ function clusters(all) {
   }
   return found;
 }
-const firstFrom = (all, time) => lastAt(all, time - 1e-6, (which) => marks[which][0]) + 1;
+const firstFrom = (all, time) => lastAt(all, time - 1e-6, (index) => marks[index][0]) + 1;
 
 function drawStrip(row) {
   const y = row.top + row.height / 2;
-  if (row.all === faultMarks && !ui.hiddenSets.has(setOf[KIND.fault])) drawSpans(row);
+  if (row.all === faultMarks && !ui.hiddenCategories.has(categoryOf[KIND.fault])) drawSpans(row);
   const found = clusters(row.all).sort((a, b) => a.x - b.x);
   found.forEach((cluster, n) => {
     const next = found[n + 1]?.x ?? size.width;
-    const [, , , , , says] = marks[cluster.all[0]];
-    const text = cluster.all.length > 1 ? `×${cluster.all.length}` : says.split(":")[0];
-    clipped(text, cluster.x + 9, y, next - cluster.x - 17, colors.soft, SMALL);
+    const [, , , , , description] = marks[cluster.all[0]];
+    const text = cluster.all.length > 1 ? `×${cluster.all.length}` : description.split(":")[0];
+    drawClippedText(text, cluster.x + 9, y, next - cluster.x - 17, colors.soft, SMALL);
   });
   for (const cluster of found) drawCluster(cluster, y, 6);
 }
 
-// How long faults go on.
+// Draws the duration of each fault.
 function drawSpans(row) {
   context.fillStyle = colors.fault;
-  for (const which of row.all) {
-    const [at, , , , , , lasts] = marks[which];
-    if (lasts <= 0 || at > ui.to || at + lasts < ui.from) continue;
-    const x = within(at);
+  for (const index of row.all) {
+    const [at, , , , , , duration] = marks[index];
+    if (duration <= 0 || at > ui.to || at + duration < ui.from) continue;
+    const x = clampedX(at);
     context.globalAlpha = 0.22;
-    context.fillRect(x, row.top + 2, within(at + lasts) - x, row.height - 4);
+    context.fillRect(x, row.top + 2, clampedX(at + duration) - x, row.height - 4);
     context.globalAlpha = 1;
-    context.fillRect(x, row.top + row.height - 4, within(at + lasts) - x, 2);
+    context.fillRect(x, row.top + row.height - 4, clampedX(at + duration) - x, 2);
   }
 }
 
 function drawCluster(cluster, y, r) {
-  const chosen = cluster.all.includes(ui.mark);
-  const entry = mark(chosen ? ui.mark : cluster.all[0]);
+  const isSelected = cluster.all.includes(ui.mark);
+  const entry = mark(isSelected ? ui.mark : cluster.all[0]);
   drawMark(context, cluster.kind, cluster.x, y, r, isFailure(entry));
-  if (chosen) {
+  if (isSelected) {
     context.strokeStyle = colors.accent;
     context.lineWidth = 2;
     context.beginPath();
@@ -287,9 +287,9 @@ function drawCluster(cluster, y, r) {
   hits.push({ x: cluster.x, wide: r + 2, y, all: cluster.all });
 }
 
-function drawRolling() {
-  for (let n = rollingAt(chart.scrollTop); n < rows.rolling.length; n += 1) {
-    const row = rows.rolling[n];
+function drawScrollingRows() {
+  for (let n = scrollingRowAt(chart.scrollTop); n < rows.scrolling.length; n += 1) {
+    const row = rows.scrolling[n];
     const y = row.top + rows.pinnedHeight - chart.scrollTop;
     if (y > size.height) break;
     if (row.kind === "lane") drawLane(row, y);
@@ -300,8 +300,8 @@ function drawRolling() {
 const WEIGHT = names.kinds.map((name) => ["answer", "create", "delete", "finish", "end"].indexOf(name));
 
 function drawLane(row, y) {
-  const lane = lanes[row.which];
-  if (row.which === ui.lane) {
+  const lane = lanes[row.index];
+  if (row.index === ui.lane) {
     context.fillStyle = colors.chosen;
     context.fillRect(gutter, y, size.width, row.height);
   }
@@ -312,23 +312,23 @@ function drawLane(row, y) {
     const [at, bits] = lane.changes[n];
     if (at > ui.to) break;
     const until = n + 1 < lane.changes.length ? lane.changes[n + 1][0] : data.ends;
-    if (until >= ui.from) drawBar(context, within(at), within(until), top, height, stateOf(bits));
+    if (until >= ui.from) drawBar(context, clampedX(at), clampedX(until), top, height, stateOf(bits));
   }
   const middle = y + row.height / 2;
   if (lane.end && !ui.short && lane.end.at <= ui.to) {
-    const x = Math.max(within(Math.max(lane.end.at, endOf(lane))), gutter) + 10;
-    if (endOf(lane) < data.ends) clipped(lane.end.cause, x, middle, size.width - x, colors.soft, SMALL);
+    const x = Math.max(clampedX(Math.max(lane.end.at, endOf(lane))), gutter) + 10;
+    if (endOf(lane) < data.ends) drawClippedText(lane.end.cause, x, middle, size.width - x, colors.soft, SMALL);
   }
-  // Where they lie upon each other, the one that tells most is on top.
-  const found = clusters(marksOfLane[row.which]).sort((a, b) => WEIGHT[a.kind] - WEIGHT[b.kind]);
+  // Where marks overlap, draw the most informative one on top.
+  const found = clusters(marksOfLane[row.index]).sort((a, b) => WEIGHT[a.kind] - WEIGHT[b.kind]);
   for (const cluster of found) drawCluster(cluster, middle, ui.short ? 3 : 5);
 }
 
 function drawGroup(row, y) {
-  const { points } = groups[row.which];
-  const most = (groups[row.which].most ??= points.reduce((most, point) => Math.max(most, point[1], point[2]), 1));
+  const { points } = groups[row.index];
+  const max = (groups[row.index].max ??= points.reduce((max, point) => Math.max(max, point[1], point[2]), 1));
   const bottom = y + row.height - 7;
-  const scale = (row.height - 16) / most;
+  const scale = (row.height - 16) / max;
   context.fillStyle = colors.line;
   context.fillRect(gutter, Math.round(y + row.height - 1), size.width, 1);
   context.save();
@@ -336,17 +336,17 @@ function drawGroup(row, y) {
   context.rect(gutter, y, size.width, row.height);
   context.clip();
   const start = Math.max(lastAt(points, ui.from, first), 0);
-  const line = (which, color, width, dash) => {
+  const line = (index, color, width, dash) => {
     context.beginPath();
     let last = 0;
     for (let n = start; n < points.length && points[n][0] <= ui.to; n += 1) {
-      const x = within(points[n][0]);
-      const value = bottom - points[n][which] * scale;
+      const x = clampedX(points[n][0]);
+      const value = bottom - points[n][index] * scale;
       if (n > start) context.lineTo(x, last);
       context.lineTo(x, value);
       last = value;
     }
-    context.lineTo(within(data.ends), last);
+    context.lineTo(clampedX(data.ends), last);
     context.strokeStyle = color;
     context.lineWidth = width;
     context.setLineDash(dash);
@@ -358,7 +358,7 @@ function drawGroup(row, y) {
   context.restore();
 }
 
-// What is at that point: marks first, then a process, then a bar.
+// Returns the item at a point. Marks take precedence over processes, and processes over bars.
 function hitAt(x, y) {
   const all = [];
   for (const hit of hits) {
@@ -367,11 +367,11 @@ function hitAt(x, y) {
   if (all.length > 0) return { marks: all.sort((a, b) => a - b) };
   const process = hits.find((hit) => hit.process !== undefined && Math.abs(hit.x - x) <= hit.wide && Math.abs(hit.y - y) <= 7);
   if (process) return { process: process.process };
-  if (y <= rows.pinnedHeight || rows.rolling.length === 0) return {};
-  const row = rows.rolling[rollingAt(y - rows.pinnedHeight + chart.scrollTop)];
+  if (y <= rows.pinnedHeight || rows.scrolling.length === 0) return {};
+  const row = rows.scrolling[scrollingRowAt(y - rows.pinnedHeight + chart.scrollTop)];
   if (y - rows.pinnedHeight + chart.scrollTop > row.top + row.height) return {};
-  if (row.kind === "group") return { group: row.which };
-  const lane = lanes[row.which];
-  const which = lastAt(lane.changes, timeOf(x), first);
-  return { lane: row.which, change: which >= 0 && x >= gutter ? which : null };
+  if (row.kind === "group") return { group: row.index };
+  const lane = lanes[row.index];
+  const index = lastAt(lane.changes, timeOf(x), first);
+  return { lane: row.index, change: index >= 0 && x >= gutter ? index : null };
 }

@@ -1,23 +1,27 @@
-// What the page knows: its data, and what stood at any moment.
+// The report's data, and queries for the state at a given time.
 
 const data = JSON.parse(document.getElementById("data").textContent);
 const { names, groups, lanes, processes, requests, marks } = data;
 const GONE = names.states.indexOf("gone");
 const KIND = Object.fromEntries(names.kinds.map((name, kind) => [name, kind]));
 
-// Marks are filtered, and coloured, in these sets.
-const SETS = [
+// Categories by which marks are filtered and colored.
+const CATEGORIES = [
   { name: "faults", color: "--fault", kinds: ["fault"] },
   { name: "actions", color: "--action", kinds: ["create", "delete", "finish", "resize", "claim"] },
-  { name: "notices and ends", color: "--told", kinds: ["notice", "end"] },
-  { name: "the engine", color: "--engine", kinds: ["wish", "report"] },
-  { name: "lease and trouble", color: "--answer", kinds: ["lease", "answer", "trouble"] },
+  { name: "notices and terminations", color: "--notice", kinds: ["notice", "end"] },
+  { name: "engine", color: "--engine", kinds: ["wish", "report"] },
+  { name: "lease and errors", color: "--diagnostic", kinds: ["lease", "answer", "trouble"] },
 ];
-const setOf = names.kinds.map((kind) => SETS.findIndex((set) => set.kinds.includes(kind)));
+const categoryOf = names.kinds.map((kind) => CATEGORIES.findIndex((set) => set.kinds.includes(kind)));
 
-const mark = (which) => {
-  const [at, kind, lane, step, rule, says, lasts, detail] = marks[which];
-  return { which, at, kind, lane, step, rule, says, lasts, detail };
+// Display names for the kinds of marks whose name in the data is not self-explanatory.
+const KIND_LABELS = { wish: "desired state", report: "engine report", answer: "response", trouble: "warning", end: "termination" };
+const kindLabel = (kind) => KIND_LABELS[names.kinds[kind]] ?? names.kinds[kind];
+
+const mark = (index) => {
+  const [at, kind, lane, step, rule, says, lasts, detail] = marks[index];
+  return { index, at, kind, lane, step, rule, says, lasts, detail };
 };
 
 const first = (entry) => entry[0];
@@ -31,26 +35,26 @@ function stateOf(bits) {
     name: names.states[bits & 15],
     class: bits & 15,
     registered: (bits & 16) !== 0,
-    // Without an engine, running is as good as registered.
-    serves: (bits & 16) !== 0 || !data.engine,
+    // Without an engine, a running executor counts as ready.
+    isReady: (bits & 16) !== 0 || !data.engine,
     counts: (bits & 32) !== 0,
     open: (bits & 64) !== 0,
-    told: (bits & 128) !== 0,
+    reported: (bits & 128) !== 0,
     rule: rule > 0 ? names.rules[rule - 1] : null,
   };
 }
 
-function stateSays(bits) {
+function describeState(bits) {
   const state = stateOf(bits);
   const parts = [state.name];
   if (state.class === GONE) return state.name;
   if (state.registered) parts.push("registered");
-  if (state.rule) parts.push(`to go by ${state.rule}`);
-  if (state.open) parts.push("a write is open");
+  if (state.rule) parts.push(`marked for removal by ${state.rule}`);
+  if (state.open) parts.push("write in flight");
   return parts.join(", ");
 }
 
-// When a lane begins, and when its pod is gone.
+// The times at which a lane begins and at which its pod is gone.
 const beginOf = (lane) => (lane.changes.length > 0 ? lane.changes[0][0] : data.ends);
 function endOf(lane) {
   const last = lane.changes[lane.changes.length - 1];
@@ -60,13 +64,13 @@ function endOf(lane) {
 const marksOfLane = lanes.map(() => []);
 const faultMarks = [];
 const fleetMarks = [];
-marks.forEach((entry, which) => {
-  if (entry[1] === KIND.fault) faultMarks.push(which);
-  else if (entry[2] === null) fleetMarks.push(which);
-  else marksOfLane[entry[2]].push(which);
+marks.forEach((entry, index) => {
+  if (entry[1] === KIND.fault) faultMarks.push(index);
+  else if (entry[2] === null) fleetMarks.push(index);
+  else marksOfLane[entry[2]].push(index);
 });
 
-// The moments at which something happened, each once.
+// The sorted, distinct times at which something happened.
 const moments = (() => {
   const all = [0, data.ends];
   for (const entry of marks) all.push(entry[0]);
@@ -87,8 +91,8 @@ const aliveAt = (time) =>
 const openAt = (time) =>
   requests.filter(([, sent, until]) => sent <= time && (until === null || time < until));
 
-// The executors that are not on the page, if some are not.
-const leftOutLanes = data.left_out.find((left) => left.what === "executors");
+// Describes the executors that were omitted from the page; undefined if there are none.
+const omittedLanes = data.left_out.find((left) => left.what === "executors");
 
-// What a rule is for. Of an end, END-1 says that it is told; of a delete or a drain, why that is.
-const meaningOf = (rule, isEnd) => (isEnd ? "each end is told once, with its one cause" : names.meanings[names.rules.indexOf(rule)]);
+// Describes a rule. On a termination, END-1 means that it is reported; on a delete or a drain, the rule gives the reason.
+const meaningOf = (rule, isEnd) => (isEnd ? "each termination is reported once, with exactly one cause" : names.meanings[names.rules.indexOf(rule)]);

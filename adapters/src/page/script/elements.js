@@ -1,11 +1,11 @@
-// What all scripts build with: elements, and how times and numbers are written.
+// Helpers for all scripts: creating elements, and formatting times and numbers.
 
 const byId = (id) => document.getElementById(id);
 
-// An element with text or other elements in it. Texts are never markup.
-function make(tag, has = {}, ...children) {
+// Creates an element with attributes and children. Strings become text nodes and are never parsed as HTML.
+function createElement(tag, attributes = {}, ...children) {
   const element = document.createElement(tag);
-  for (const [name, value] of Object.entries(has)) {
+  for (const [name, value] of Object.entries(attributes)) {
     if (name === "click") element.addEventListener("click", value);
     else if (name === "class") element.className = value;
     else if (value !== undefined && value !== false) element.setAttribute(name, value === true ? "" : value);
@@ -14,14 +14,14 @@ function make(tag, has = {}, ...children) {
   return element;
 }
 
-// Fills an element anew; who had the focus in it gets it back.
-function refill(element, ...children) {
-  const had = element.contains(document.activeElement) ? document.activeElement.dataset.key : undefined;
+// Replaces an element's children, and restores the focus to the child with the same `data-key`.
+function replaceContent(element, ...children) {
+  const focusedKey = element.contains(document.activeElement) ? document.activeElement.dataset.key : undefined;
   element.replaceChildren(...children);
-  if (had !== undefined) element.querySelector(`[data-key="${CSS.escape(had)}"]`)?.focus();
+  if (focusedKey !== undefined) element.querySelector(`[data-key="${CSS.escape(focusedKey)}"]`)?.focus();
 }
 
-// A text beside the mouse; none where it is null.
+// Shows a tooltip next to the pointer, or hides it if `text` is null.
 function showTip(event, text) {
   const tip = byId("tip");
   tip.hidden = text === null;
@@ -37,29 +37,29 @@ function hideTip() {
   byId("tip").hidden = true;
 }
 
-// The last of the sorted `list` that is at `place` or before; -1: none.
-function lastAt(list, place, atOf) {
+// Binary search: returns the index of the last item in the sorted `list` whose key is at most `limit`, or -1.
+function lastAt(list, limit, keyOf) {
   let low = 0;
   let high = list.length;
   while (low < high) {
     const middle = (low + high) >> 1;
-    if (atOf(list[middle]) <= place) low = middle + 1;
+    if (keyOf(list[middle]) <= limit) low = middle + 1;
     else high = middle;
   }
   return low - 1;
 }
 
-// 2 d 03:04:05.678
-function clock(time) {
-  const two = (number) => String(number).padStart(2, "0");
+// Formats a time, such as "2 d 03:04:05.678".
+function formatClock(time) {
+  const pad2 = (number) => String(number).padStart(2, "0");
   const days = Math.floor(time / 86400000);
   const seconds = Math.floor(time / 1000);
-  const text = `${two(Math.floor(seconds / 3600) % 24)}:${two(Math.floor(seconds / 60) % 60)}:${two(seconds % 60)}`;
+  const text = `${pad2(Math.floor(seconds / 3600) % 24)}:${pad2(Math.floor(seconds / 60) % 60)}:${pad2(seconds % 60)}`;
   return `${days > 0 ? `${days} d ` : ""}${text}.${String(Math.floor(time % 1000)).padStart(3, "0")}`;
 }
 
-// 3 days 2 h, 4 min 5 s, 300 ms
-function span(time) {
+// Formats a duration, such as "3 d 2 h", "4 min 5 s" or "300 ms".
+function formatDuration(time) {
   const units = [[86400000, "d"], [3600000, "h"], [60000, "min"], [1000, "s"]];
   const largest = units.findIndex(([size]) => time >= size);
   if (largest < 0) return `${Math.round(time)} ms`;
@@ -71,4 +71,4 @@ function span(time) {
   return parts.join(" ");
 }
 
-const many = (count, one, more = `${one}s`) => `${count.toLocaleString("en")} ${count === 1 ? one : more}`;
+const pluralize = (count, singular, plural = `${singular}s`) => `${count.toLocaleString("en")} ${count === 1 ? singular : plural}`;

@@ -1,6 +1,6 @@
-// How marks look: each kind has a shape of its own, so that none is told by colour alone.
+// Draws marks. Each kind has its own shape, so that color is never the only distinction.
 
-// The shape of each kind, within `r` around x and y.
+// Draws each kind of mark within radius `r` of (x, y). The keys are the kind names in the data.
 const SHAPES = {
   fault(context, x, y, r) {
     path(context, [[x - r * 0.1, y - r], [x - r * 0.8, y + r * 0.25], [x - r * 0.1, y + r * 0.25], [x - r * 0.3, y + r], [x + r * 0.8, y - r * 0.3], [x + r * 0.1, y - r * 0.3], [x + r * 0.5, y - r]], true);
@@ -72,11 +72,11 @@ const SHAPES = {
   },
 };
 
-// A failure's end has a cross in it.
-function drawMark(context, kind, x, y, r, fails) {
-  const color = colors[SETS[setOf[kind]].color.slice(2)];
+// Draws a mark. A termination that is a failure gets a cross.
+function drawMark(context, kind, x, y, r, failed) {
+  const color = colors[CATEGORIES[categoryOf[kind]].color.slice(2)];
   context.save();
-  // A rim keeps it apart from the bar below.
+  // A halo separates the mark from the bar behind it.
   context.strokeStyle = colors.panel;
   context.fillStyle = colors.panel;
   context.beginPath();
@@ -84,11 +84,11 @@ function drawMark(context, kind, x, y, r, fails) {
   context.globalAlpha = 0.75;
   context.fill();
   context.globalAlpha = 1;
-  context.fillStyle = fails ? colors.bad : color;
+  context.fillStyle = failed ? colors.bad : color;
   context.strokeStyle = context.fillStyle;
   context.lineWidth = 1.6;
   SHAPES[names.kinds[kind]](context, x, y, r);
-  if (fails) {
+  if (failed) {
     context.strokeStyle = colors.panel;
     path(context, [[x - r * 0.5, y - r * 0.5], [x + r * 0.5, y + r * 0.5]], false);
     context.stroke();
@@ -98,8 +98,8 @@ function drawMark(context, kind, x, y, r, fails) {
   context.restore();
 }
 
-const markSwatch = (kind, fails) => swatch(14, 14, (context) => drawMark(context, kind, 7, 7, 5, fails));
+const markSwatch = (kind, failed) => swatch(14, 14, (context) => drawMark(context, kind, 7, 7, 5, failed));
 const barSwatch = (bits) => swatch(22, 12, (context) => drawBar(context, 1, 21, 1, 10, stateOf(bits)));
 
-// Whether a mark tells of a failure.
+// Returns whether a mark is a termination that counts as a failure.
 const isFailure = (entry) => entry.kind === KIND.end && entry.lane !== null && lanes[entry.lane].end?.failure === true;

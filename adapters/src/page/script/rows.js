@@ -1,11 +1,11 @@
-// What is shown: the moment, the part of the time, the filters, and the rows that follow from them.
+// View state: the selected time, the visible time range, the filters, and the resulting rows.
 
 const ui = {
   at: 0,
   from: 0,
   to: Math.max(data.ends, 1),
   hiddenGroups: new Set(),
-  hiddenSets: new Set(),
+  hiddenCategories: new Set(),
   search: "",
   alive: lanes.length > 60,
   short: lanes.length > 100,
@@ -17,19 +17,19 @@ const AXIS = 26;
 const PROCESS = 15;
 const STRIP = 22;
 const GROUP = 58;
-const MOST_PROCESS_ROWS = 4;
+const MAX_PROCESS_ROWS = 4;
 const rowHeight = () => (ui.short ? 9 : 20);
 
 // Processes that do not overlap share a row.
 const processRows = (() => {
   const rows = [];
-  processes.forEach((process, which) => {
+  processes.forEach((process, index) => {
     const ends = process.died ?? Infinity;
     let row = rows.find((row) => row.until <= process.began);
-    if (!row && rows.length < MOST_PROCESS_ROWS) rows.push((row = { until: 0, all: [] }));
+    if (!row && rows.length < MAX_PROCESS_ROWS) rows.push((row = { until: 0, all: [] }));
     row ??= rows[rows.length - 1];
     row.until = Math.max(row.until, ends);
-    row.all.push(which);
+    row.all.push(index);
   });
   return rows.map((row) => row.all);
 })();
@@ -41,7 +41,7 @@ const matches = (lane) => {
 };
 const isInView = (lane) => beginOf(lane) <= ui.to && endOf(lane) >= ui.from;
 
-let rows = { pinned: [], pinnedHeight: 0, rolling: [], height: 0, lanes: 0 };
+let rows = { pinned: [], pinnedHeight: 0, scrolling: [], height: 0, lanes: 0 };
 
 function layOut() {
   const pinned = [];
@@ -55,30 +55,30 @@ function layOut() {
   pin({ kind: "strip", height: STRIP, label: "fleet", all: fleetMarks });
   const pinnedHeight = top + 2;
 
-  const rolling = [];
+  const scrolling = [];
   top = 0;
-  const roll = (row) => {
-    rolling.push({ ...row, top });
+  const addRow = (row) => {
+    scrolling.push({ ...row, top });
     top += row.height;
   };
-  groups.forEach((group, which) => {
-    if (!ui.hiddenGroups.has(which) && group.points.length > 0) roll({ kind: "group", height: GROUP, which });
+  groups.forEach((group, index) => {
+    if (!ui.hiddenGroups.has(index) && group.points.length > 0) addRow({ kind: "group", height: GROUP, index });
   });
-  const before = rolling.length;
-  lanes.forEach((lane, which) => {
-    if (matches(lane) && (!ui.alive || isInView(lane))) roll({ kind: "lane", height: rowHeight(), which });
+  const before = scrolling.length;
+  lanes.forEach((lane, index) => {
+    if (matches(lane) && (!ui.alive || isInView(lane))) addRow({ kind: "lane", height: rowHeight(), index });
   });
-  rows = { pinned, pinnedHeight, rolling, height: top + 4, lanes: rolling.length - before };
+  rows = { pinned, pinnedHeight, scrolling, height: top + 4, lanes: scrolling.length - before };
 }
 
-// The first of the rolling rows that reaches below `y`.
-function rollingAt(y) {
-  const which = lastAt(rows.rolling, y, (row) => row.top);
-  return Math.max(which, 0);
+// Returns the index of the first scrolling row that extends below `y`.
+function scrollingRowAt(y) {
+  const index = lastAt(rows.scrolling, y, (row) => row.top);
+  return Math.max(index, 0);
 }
 
-const rowOfLane = (lane) => rows.rolling.find((row) => row.kind === "lane" && row.which === lane);
-const isShown = (which) => {
-  const [, kind, lane] = marks[which];
-  return !ui.hiddenSets.has(setOf[kind]) && (lane === null || matches(lanes[lane]));
+const rowOfLane = (lane) => rows.scrolling.find((row) => row.kind === "lane" && row.index === lane);
+const isShown = (index) => {
+  const [, kind, lane] = marks[index];
+  return !ui.hiddenCategories.has(categoryOf[kind]) && (lane === null || matches(lanes[lane]));
 };

@@ -1,33 +1,33 @@
-// Light, dark, or as the system has it: what was chosen is remembered.
+// The color theme: light, dark, or the system's setting. The choice is saved in local storage.
 
 const THEMES = ["auto", "light", "dark"];
 const prefersDark = matchMedia("(prefers-color-scheme: dark)");
-let theme = remembered();
+let theme = loadTheme();
 
 function applyTheme() {
   const shownAs = theme === "auto" ? (prefersDark.matches ? "dark" : "light") : theme;
   document.documentElement.dataset.theme = shownAs;
 }
 
-// Pages from files may have no storage.
-function remembered() {
+// Local storage may be unavailable on pages that are opened from a file.
+function loadTheme() {
   try {
-    const kept = localStorage.getItem("evenkeel-theme");
-    return THEMES.includes(kept) ? kept : "auto";
+    const saved = localStorage.getItem("evenkeel-theme");
+    return THEMES.includes(saved) ? saved : "auto";
   } catch {
     return "auto";
   }
 }
-function remember() {
+function saveTheme() {
   try {
     localStorage.setItem("evenkeel-theme", theme);
   } catch {
-    // It is asked for anew the next time.
+    // Without storage, the choice lasts until the page is reloaded.
   }
 }
 
-// The button goes through the themes; `repaint` draws what has colours of its own.
-function followTheme(button, repaint) {
+// Makes the button cycle through the themes. `repaint` redraws the canvases, which the stylesheet does not affect.
+function bindThemeButton(button, repaint) {
   const show = () => {
     applyTheme();
     button.textContent = `Theme: ${theme}`;
@@ -35,7 +35,7 @@ function followTheme(button, repaint) {
   };
   button.addEventListener("click", () => {
     theme = THEMES[(THEMES.indexOf(theme) + 1) % THEMES.length];
-    remember();
+    saveTheme();
     show();
   });
   prefersDark.addEventListener("change", show);

@@ -1,20 +1,20 @@
-// Asks the control API. Where it wants a token, the user is asked for it; it is kept for as long as the tab is open.
+// Client for the control API. If the API requires a token, the user is prompted for it, and it is kept until the tab is closed.
 
 const TOKEN = "evenkeel-token";
 
-// The API's own no, with the way out.
-class Refused extends Error {}
-// Nobody answered, or somebody on the way there.
-class Unanswered extends Error {}
+// The API rejected the request. The message says how to fix the problem.
+class ApiError extends Error {}
+// No response arrived, or the error response came from a proxy instead of the API.
+class NetworkError extends Error {}
 
-const PATIENCE_FOR_ANSWERS = 8000;
+const REQUEST_TIMEOUT = 8000;
 
-async function ask(path, { method = "GET", headers = {}, body, signal } = {}) {
+async function request(path, { method = "GET", headers = {}, body, signal } = {}) {
   for (;;) {
     const token = sessionStorage.getItem(TOKEN);
-    const answer = await fetch(path, {
+    const response = await fetch(path, {
       method,
-      signal: signal ?? AbortSignal.timeout(PATIENCE_FOR_ANSWERS),
+      signal: signal ?? AbortSignal.timeout(REQUEST_TIMEOUT),
       cache: "no-store",
       headers: {
         ...headers,
@@ -23,55 +23,55 @@ async function ask(path, { method = "GET", headers = {}, body, signal } = {}) {
       },
       body: body === undefined ? undefined : JSON.stringify(body),
     }).catch((error) => {
-      throw new Unanswered(error.message);
+      throw new NetworkError(error.message);
     });
-    if (answer.ok) return answer;
-    if (answer.status !== 401) {
-      const problem = await answer.json().catch(() => ({}));
-      if (problem.detail === undefined && answer.status >= 500) throw new Unanswered(`answered ${answer.status}`);
-      throw new Refused(problem.detail ?? `answered ${answer.status}`);
+    if (response.ok) return response;
+    if (response.status !== 401) {
+      const problem = await response.json().catch(() => ({}));
+      if (problem.detail === undefined && response.status >= 500) throw new NetworkError(`HTTP status ${response.status}`);
+      throw new ApiError(problem.detail ?? `HTTP status ${response.status}`);
     }
-    // Another question may have brought a new one meanwhile.
-    if (token === sessionStorage.getItem(TOKEN)) await askForToken(token !== null);
+    // A concurrent request may already have obtained a new token.
+    if (token === sessionStorage.getItem(TOKEN)) await promptForToken(token !== null);
   }
 }
 
-// The whole answer, which may break off.
-async function askFor(path, options, read = (answer) => answer.json()) {
-  const answer = await ask(path, options);
-  return read(answer).catch((error) => {
-    throw new Unanswered(error.message);
+// Sends a request and reads the whole response body. A truncated body counts as no response.
+async function fetchBody(path, options, read = (response) => response.json()) {
+  const response = await request(path, options);
+  return read(response).catch((error) => {
+    throw new NetworkError(error.message);
   });
 }
 
-// What is made of a whole record takes its time.
-const patiently = () => ({ signal: AbortSignal.timeout(120000) });
+// Options for slow requests, whose response is computed from the whole flight record.
+const longTimeout = () => ({ signal: AbortSignal.timeout(120000) });
 
-let asked = null;
+let tokenPrompt = null;
 
-// All who need it wait for the one answer.
-function askForToken(wasWrong) {
-  asked ??= new Promise((resolve) => {
-    const input = make("input", { id: "token", type: "password", required: true, autocomplete: "off", spellcheck: "false", pattern: "[!-~]+", title: "visible ASCII characters, without spaces", "aria-describedby": "token-says" });
-    const dialog = make("dialog", { "aria-labelledby": "token-title" },
-      make("form", {},
-        make("h2", { id: "token-title" }, "This fleet wants a token"),
-        make("p", { id: "token-says", role: wasWrong ? "alert" : undefined },
-          wasWrong ? "That was not the right one. " : "", "It stands in the file that --token-file named when the fleet was started, and is kept here until this tab is closed."),
-        make("label", { for: "token" }, "Token"),
+// Prompts for the token. Concurrent requests share one dialog.
+function promptForToken(wasWrong) {
+  tokenPrompt ??= new Promise((resolve) => {
+    const input = createElement("input", { id: "token", type: "password", required: true, autocomplete: "off", spellcheck: "false", pattern: "[!-~]+", title: "visible ASCII characters, without spaces", "aria-describedby": "token-help" });
+    const dialog = createElement("dialog", { "aria-labelledby": "token-title" },
+      createElement("form", {},
+        createElement("h2", { id: "token-title" }, "This fleet requires a token"),
+        createElement("p", { id: "token-help", role: wasWrong ? "alert" : undefined },
+          wasWrong ? "Invalid token. " : "", "The token is in the file that was passed to --token-file when the fleet was started. It is stored until this tab is closed."),
+        createElement("label", { for: "token" }, "Token"),
         input,
-        make("button", { type: "submit", class: "first" }, "Go on")));
+        createElement("button", { type: "submit", class: "primary" }, "Continue")));
     dialog.addEventListener("cancel", (event) => event.preventDefault());
     dialog.addEventListener("submit", (event) => {
       event.preventDefault();
       sessionStorage.setItem(TOKEN, input.value);
       dialog.close();
       dialog.remove();
-      asked = null;
+      tokenPrompt = null;
       resolve();
     });
     document.body.append(dialog);
     dialog.showModal();
   });
-  return asked;
+  return tokenPrompt;
 }

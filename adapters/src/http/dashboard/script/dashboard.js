@@ -1,21 +1,21 @@
-// Puts it all together: asks the fleet about once a second, and shows what it says.
+// Entry point of the dashboard: polls the fleet about once a second and renders its status.
 
-const EVERY = 1000;
-// Nobody looks, but the tab's title still says how it stands.
-const EVERY_HIDDEN = 5000;
-// Executors are asked for where something has changed, and now and then all the same.
-const STALE = 10000;
+const POLL_INTERVAL = 1000;
+// A hidden tab keeps polling, more slowly, because its title shows the status.
+const HIDDEN_POLL_INTERVAL = 5000;
+// The executor list is fetched when a group has changed, and otherwise when it is this old.
+const MAX_EXECUTOR_LIST_AGE = 10000;
 
 let timer = 0;
-let isAsking = false;
-let askAgain = false;
-// What the groups were when the executors were last asked for, when that was, and how long it took.
-let executorsOf = "";
-let executorsAt = -Infinity;
-let executorsTook = 0;
+let isPolling = false;
+let shouldPollAgain = false;
+// The last fetch of the executor list: the state of the groups at that time, when it finished, and how long it took.
+let groupsAtLastFetch = "";
+let lastFetchAt = -Infinity;
+let lastFetchDuration = 0;
 
-function soon() {
-  if (isAsking) askAgain = true;
+function pollSoon() {
+  if (isPolling) shouldPollAgain = true;
   else {
     clearTimeout(timer);
     timer = setTimeout(poll, 50);
@@ -24,113 +24,113 @@ function soon() {
 
 async function poll() {
   clearTimeout(timer);
-  isAsking = true;
-  askAgain = false;
+  isPolling = true;
+  shouldPollAgain = false;
   const began = performance.now();
   try {
-    const fleet = await askFor("/v1/fleet");
-    const anew = heardAt(fleet.now);
-    known.fleet = fleet;
-    if (anew) begin();
-    found();
+    const fleet = await fetchBody("/v1/fleet");
+    const isNewIncarnation = syncClock(fleet.now);
+    latest.fleet = fleet;
+    if (isNewIncarnation) reloadHistory();
+    markConnected();
     addToLines(fleet);
-    showHead();
+    showHeader();
     showGroups();
     drawGroups();
     if (!document.hidden) {
       await pollExecutors();
       refreshExecutor();
       followLog();
-      if (listens === null) listen();
+      if (noticeStream === null) streamNotices();
     }
   } catch (error) {
-    if (error instanceof Refused) refuse(error);
-    else if (error instanceof Unanswered) lose();
+    if (error instanceof ApiError) showApiError(error);
+    else if (error instanceof NetworkError) markDisconnected();
     else throw error;
   } finally {
-    isAsking = false;
-    const every = document.hidden ? EVERY_HIDDEN : EVERY;
-    timer = setTimeout(poll, askAgain ? 200 : Math.max(every - (performance.now() - began), 200));
+    isPolling = false;
+    const interval = document.hidden ? HIDDEN_POLL_INTERVAL : POLL_INTERVAL;
+    timer = setTimeout(poll, shouldPollAgain ? 200 : Math.max(interval - (performance.now() - began), 200));
   }
 }
 
-// Another life of the controller, or the first that is heard of: what was before is in its record.
-async function begin() {
+// Reloads the charts from the flight record. Runs on the first response, and after the controller has restarted.
+async function reloadHistory() {
   lines.clear();
-  executorsAt = -Infinity;
+  lastFetchAt = -Infinity;
   showNotices();
   try {
-    addPast(await askFor("/v1/past", patiently()));
-    showHead();
+    addHistory(await fetchBody("/v1/past", longTimeout()));
+    showHeader();
     drawGroups();
   } catch (error) {
-    // Without a record the lines begin here.
-    if (!(error instanceof Refused || error instanceof Unanswered)) throw error;
+    // Without a flight record, the charts start at the current time.
+    if (!(error instanceof ApiError || error instanceof NetworkError)) throw error;
   }
 }
 
 async function pollExecutors() {
-  const groups = JSON.stringify(known.fleet.groups);
-  const since = performance.now() - executorsAt;
-  // A large fleet's answer is long: it is asked for less often than it takes.
-  if ((groups === executorsOf && since < STALE) || since < executorsTook * 4) return;
+  const groups = JSON.stringify(latest.fleet.groups);
+  const since = performance.now() - lastFetchAt;
+  // The list of a large fleet is slow to fetch, so wait at least four times as long as the last fetch took.
+  if ((groups === groupsAtLastFetch && since < MAX_EXECUTOR_LIST_AGE) || since < lastFetchDuration * 4) return;
   const began = performance.now();
-  const { executors } = await askFor("/v1/executors");
-  executorsOf = groups;
-  executorsAt = performance.now();
-  executorsTook = executorsAt - began;
-  takeExecutors(executors);
+  const { executors } = await fetchBody("/v1/executors");
+  groupsAtLastFetch = groups;
+  lastFetchAt = performance.now();
+  lastFetchDuration = lastFetchAt - began;
+  updateExecutors(executors);
 }
 
-function refuse(error) {
+function showApiError(error) {
   byId("lost").hidden = false;
-  byId("lost").textContent = `The fleet refuses to answer: ${error.message}.`;
+  byId("lost").textContent = `The controller rejected the request: ${error.message}.`;
 }
 
-function lose() {
+function markDisconnected() {
   const banner = byId("lost");
-  if (known.lostSince !== null) return;
-  known.lostSince = new Date();
-  stopListening();
+  if (latest.disconnectedSince !== null) return;
+  latest.disconnectedSince = new Date();
+  stopNoticeStream();
   document.documentElement.dataset.lost = "true";
-  document.title = `? ${known.fleet?.fleet ?? "no answer"} · Evenkeel`;
-  const stands = known.fleet === null ? "" : " What you see below is from then.";
-  banner.textContent = `No answer from the fleet's controller since ${timeOfDay(known.lostSince)}.${stands} It is asked again every second. If it was stopped, its executors may run on: start it again with the same file.`;
+  document.title = `? ${latest.fleet?.fleet ?? "no response"} · Evenkeel`;
+  const staleNote = latest.fleet === null ? "" : " The data below is from that time.";
+  banner.textContent = `No response from the fleet's controller since ${timeOfDay(latest.disconnectedSince)}.${staleNote} Retrying every second. If the controller was stopped, its executors may still be running: restart it with the same fleet file.`;
   banner.hidden = false;
 }
 
-function found() {
+function markConnected() {
   byId("lost").hidden = true;
   delete document.documentElement.dataset.lost;
-  if (known.lostSince !== null) say("The controller answers again.");
-  known.lostSince = null;
+  if (latest.disconnectedSince !== null) showToast("Reconnected to the controller.");
+  latest.disconnectedSince = null;
 }
 
 function repaint() {
-  takeColors();
+  loadColors();
   sprites = new Map();
   byId("line-legend").replaceChildren(...lineLegend());
   paintSwatches();
   drawGrid();
   drawGroups();
-  if (life) showExecutor();
+  if (details) showExecutor();
 }
 
-followTheme(byId("theme"), repaint);
-followGrid();
+bindThemeButton(byId("theme"), repaint);
+bindGridEvents();
 byId("span").addEventListener("change", drawGroups);
-byId("trouble").addEventListener("change", showNotices);
-byId("one-close").addEventListener("click", closeExecutor);
-byId("flight").addEventListener("click", download);
+byId("only-problems").addEventListener("change", showNotices);
+byId("executor-close").addEventListener("click", closeExecutor);
+byId("flight").addEventListener("click", downloadFlightRecord);
 byId("suspend").addEventListener("click", suspend);
-byId("verdict-go").addEventListener("click", (event) => goOn(event.target.dataset.go));
+byId("verdict-go").addEventListener("click", (event) => resumeFleet(event.target.dataset.go));
 document.addEventListener("keydown", (event) => {
-  if (event.key === "Escape" && !byId("one").hidden && !document.querySelector("dialog")) closeExecutor();
+  if (event.key === "Escape" && !byId("executor").hidden && !document.querySelector("dialog")) closeExecutor();
 });
 document.addEventListener("visibilitychange", () => {
-  // A browser has few connections to one server: hidden tabs leave theirs to others.
-  if (document.hidden) stopListening();
-  else soon();
+  // Browsers limit the connections per server, so a hidden tab closes its streams.
+  if (document.hidden) stopNoticeStream();
+  else pollSoon();
   followLog();
 });
 window.addEventListener("resize", drawGroups);

@@ -1,79 +1,80 @@
-// One executor: what it is, its life and its end, and what can be done with it.
+// The detail panel of one executor: its state, history and termination, and the actions on it.
 
-// What was last heard of the one that is shown.
-let life = null;
+// The latest API response about the selected executor.
+let details = null;
 
 function openExecutor(id) {
-  chosen = id;
+  selectedId = id;
   drawGrid();
-  byId("one").hidden = false;
-  if (life?.id !== id) {
-    life = null;
-    byId("one-title").textContent = `Executor ${id}`;
-    showOnly(make("p", { class: "nothing" }, "Asking the fleet"));
+  byId("executor").hidden = false;
+  if (details?.id !== id) {
+    details = null;
+    byId("executor-title").textContent = `Executor ${id}`;
+    showPlaceholder(createElement("p", { class: "empty" }, "Loading…"));
     followLog();
   }
-  byId("one-title").focus({ preventScroll: true });
+  byId("executor-title").focus({ preventScroll: true });
   byId("side").scrollTop = 0;
   refreshExecutor();
 }
 
-// Nothing else is known.
-function showOnly(what) {
-  refill(byId("now"), what);
+// Replaces the panel's content with a single message.
+function showPlaceholder(content) {
+  replaceContent(byId("now"), content);
   byId("log").hidden = true;
-  byId("course").replaceChildren();
+  byId("history").replaceChildren();
 }
 
 function closeExecutor() {
-  const had = byId("one").contains(document.activeElement);
-  chosen = null;
-  life = null;
-  byId("one").hidden = true;
+  const hadFocus = byId("executor").contains(document.activeElement);
+  selectedId = null;
+  details = null;
+  byId("executor").hidden = true;
   followLog();
   drawGrid();
-  if (had) grid.focus({ preventScroll: true });
+  if (hadFocus) grid.focus({ preventScroll: true });
 }
 
-// An answer is made from the whole record. So one is asked for while something happens to the executor, and else now and then.
-const HAPPENS = 2500;
-const RESTS = 5000;
-let lifeOf = "";
+// The API computes each response from the whole flight record, which is expensive. The panel therefore refreshes on every poll
+// only for ACTIVE_PERIOD after the executor changed, and every IDLE_REFRESH_INTERVAL otherwise.
+const ACTIVE_PERIOD = 2500;
+const IDLE_REFRESH_INTERVAL = 5000;
+let lastFingerprint = "";
 let changedAt = 0;
-let lifeAt = 0;
-let lifeTook = 0;
-let askingFor = null;
+let detailsFetchedAt = 0;
+let detailsFetchDuration = 0;
+let fetchingId = null;
 
-function isLifeOld(id) {
+function areDetailsStale(id) {
   const now = performance.now();
   const newest = notices.findLast(({ notice }) => notice.executor === id)?.notice.at;
-  const is = JSON.stringify([id, byIdOf.get(id), newest]);
-  if (is !== lifeOf) changedAt = now;
-  lifeOf = is;
-  return now - lifeAt > Math.max(now - changedAt < HAPPENS ? 0 : RESTS, lifeTook * 4);
+  const fingerprint = JSON.stringify([id, executorsById.get(id), newest]);
+  if (fingerprint !== lastFingerprint) changedAt = now;
+  lastFingerprint = fingerprint;
+  return now - detailsFetchedAt > Math.max(now - changedAt < ACTIVE_PERIOD ? 0 : IDLE_REFRESH_INTERVAL, detailsFetchDuration * 4);
 }
 
 async function refreshExecutor() {
-  const id = chosen;
-  if (id === null || askingFor === id || (life !== null && !isLifeOld(id))) return;
-  askingFor = id;
+  const id = selectedId;
+  if (id === null || fetchingId === id || (details !== null && !areDetailsStale(id))) return;
+  fetchingId = id;
   const began = performance.now();
-  let said = null;
+  let fetched = null;
   try {
-    said = await askFor(`/v1/executors/${id}`, patiently());
+    fetched = await fetchBody(`/v1/executors/${id}`, longTimeout());
   } catch (error) {
-    if (error instanceof Refused) said = lifeOfNotice(id) ?? { id, refused: error.message };
+    if (error instanceof ApiError) fetched = detailsFromNotice(id) ?? { id, refused: error.message };
   }
-  lifeAt = performance.now();
-  lifeTook = lifeAt - began;
-  if (askingFor === id) askingFor = null;
-  if (said === null || id !== chosen || JSON.stringify({ ...said, now: 0 }) === JSON.stringify({ ...life, now: 0 })) return;
-  life = said;
+  detailsFetchedAt = performance.now();
+  detailsFetchDuration = detailsFetchedAt - began;
+  if (fetchingId === id) fetchingId = null;
+  if (fetched === null || id !== selectedId || JSON.stringify({ ...fetched, now: 0 }) === JSON.stringify({ ...details, now: 0 })) return;
+  details = fetched;
   showExecutor();
 }
 
-// Of one whose record is gone, its notice may still be there.
-function lifeOfNotice(id) {
+// Fallback for an executor that is no longer in the flight record: builds the details from its `lost` notice, if there is one.
+function detailsFromNotice(id) {
   const lost = notices.findLast(({ notice }) => notice.notice === "lost" && notice.executor === id)?.notice;
   if (!lost) return null;
   const { name, says } = causeOf(lost.cause);
@@ -81,68 +82,68 @@ function lifeOfNotice(id) {
   return { id, class: "gone", life: [], end: { at: lost.at, cause: says, failure: CAUSES[name]?.[2] === true, evidence } };
 }
 
-const sentence = (text) => text.charAt(0).toUpperCase() + text.slice(1);
-const pair = (term, ...value) => [make("dt", {}, term), make("dd", {}, ...value)];
-const ruleTag = (rule) => (rule ? make("span", { class: "rule", title: RULES[rule] }, rule) : null);
+const capitalize = (text) => text.charAt(0).toUpperCase() + text.slice(1);
+const pair = (term, ...value) => [createElement("dt", {}, term), createElement("dd", {}, ...value)];
+const ruleTag = (rule) => (rule ? createElement("span", { class: "rule", title: RULES[rule] }, rule) : null);
 
 function showExecutor() {
-  if (life.refused) {
-    showOnly(make("p", {}, `${sentence(life.refused)}.`));
+  if (details.refused) {
+    showPlaceholder(createElement("p", {}, `${capitalize(details.refused)}.`));
     return;
   }
-  refill(byId("now"), ...(life.end ? [endSays(life.end)] : []), factsOf(life), choicesOf(life));
-  refill(byId("course"), ...courseOf(life));
+  replaceContent(byId("now"), ...(details.end ? [renderTermination(details.end)] : []), renderFacts(details), renderActions(details));
+  replaceContent(byId("history"), ...renderHistory(details));
   followLog();
 }
 
-function endSays({ at, cause, failure, evidence }) {
+function renderTermination({ at, cause, failure, evidence }) {
   const { name, says } = causeOf(cause);
   const [meaning, todo] = CAUSES[name] ?? ["", ""];
-  return make("div", { class: "end-of", "data-failure": String(failure) },
-    make("p", {}, make("strong", {}, says), failure ? ", a failure" : "", " at ", wallTag(at)),
-    make("p", {}, `${sentence(meaning)}. `, make("span", { class: "todo" }, `What to do: ${todo}.`)),
-    evidence ? make("p", { class: "soft" }, `Seen: ${evidence}`) : null);
+  return createElement("div", { class: "termination", "data-failure": String(failure) },
+    createElement("p", {}, createElement("strong", {}, says), failure ? ", a failure" : "", " at ", renderWallTime(at)),
+    createElement("p", {}, `${capitalize(meaning)}. `, createElement("span", { class: "todo" }, `What to do: ${todo}.`)),
+    evidence ? createElement("p", { class: "soft" }, `Evidence: ${evidence}`) : null);
 }
 
-function factsOf({ id, group, node, registered, waits, class: name }) {
-  const goesBy = byIdOf.get(id)?.leaves_by ?? null;
+function renderFacts({ id, group, node, registered, waits, class: name }) {
+  const removalRule = executorsById.get(id)?.leaves_by ?? null;
   const state = name === "gone" ? name
-    : make("span", { class: "state" }, stateSwatch(stateOf({ class: name, registered, leaves_by: goesBy })), name, registered ? ", registered" : "");
-  return make("dl", {},
+    : createElement("span", { class: "state" }, stateSwatch(stateOf({ class: name, registered, leaves_by: removalRule })), name, registered ? ", registered" : "");
+  return createElement("dl", {},
     ...pair("state", state),
-    ...(goesBy ? pair("to go by", ruleTag(goesBy), ` ${RULES[goesBy] ?? ""}`) : []),
+    ...(removalRule ? pair("removal rule", ruleTag(removalRule), ` ${RULES[removalRule] ?? ""}`) : []),
     ...(group ? pair("group", group) : []),
     ...(node ? pair("node", node) : []),
-    ...(waits ? pair("held up by", waits) : []));
+    ...(waits ? pair("waiting for", waits) : []));
 }
 
-function choicesOf({ id, end, class: name }) {
-  const acts = name === "gone" || end ? [] : [
-    make("button", { type: "button", "data-key": "release", title: "Drained, then deleted; its group makes another", click: () => release(id) }, "Release"),
-    make("button", { type: "button", "data-key": "kill", title: "Deleted now; its group makes another", click: () => kill(id) }, "Kill"),
+function renderActions({ id, end, class: name }) {
+  const buttons = name === "gone" || end ? [] : [
+    createElement("button", { type: "button", "data-key": "release", title: "Drain and then delete this executor; its group creates a replacement", click: () => release(id) }, "Release"),
+    createElement("button", { type: "button", "data-key": "kill", title: "Delete this executor immediately; its group creates a replacement", click: () => kill(id) }, "Kill"),
   ];
-  return make("p", { class: "choice" }, ...acts, make("a", { class: "button", "data-key": "past", href: `/past#executor=${id}` }, "See it in the past"));
+  return createElement("p", { class: "choice" }, ...buttons, createElement("a", { class: "button", "data-key": "past", href: `/past#executor=${id}` }, "Show in history"));
 }
 
-// What it was for how long, and what happened to it.
-function courseOf({ life: all, now }) {
-  if (all.length === 0) return [make("p", { class: "nothing" }, "The record that is kept in memory does not go back to its life.")];
-  const gone = all.find(({ says }) => says === "gone");
-  const became = all.filter(({ says }) => CLASSES.includes(says));
-  const items = all.map(({ at, says, rule }) => make("li", {}, wallTag(at), make("span", {}, says, " ", ruleTag(rule))));
+// Renders the executor's history: a bar with the time spent in each state, and the list of events.
+function renderHistory({ life: events, now }) {
+  if (events.length === 0) return [createElement("p", { class: "empty" }, "This executor's history is no longer in the in-memory flight record.")];
+  const gone = events.find(({ says }) => says === "gone");
+  const transitions = events.filter(({ says }) => CLASSES.includes(says));
+  const items = events.map(({ at, says, rule }) => createElement("li", {}, renderWallTime(at), createElement("span", {}, says, " ", ruleTag(rule))));
   return [
-    make("h3", {}, gone && became.length > 0 ? `Its life: ${span(gone.at - became[0].at)}` : "Its life"),
-    became.length > 0 ? lifeLine(became, gone?.at ?? now) : null,
-    make("ol", { class: "life" }, ...items),
+    createElement("h3", {}, gone && transitions.length > 0 ? `History: ${formatDuration(gone.at - transitions[0].at)}` : "History"),
+    transitions.length > 0 ? renderStateBar(transitions, gone?.at ?? now) : null,
+    createElement("ol", { class: "history" }, ...items),
   ].filter((part) => part);
 }
 
-function lifeLine(became, ends) {
-  const from = became[0].at;
-  const until = (n) => became[n + 1]?.at ?? ends;
-  const says = became.map(({ at, says }, n) => `${says} for ${span(until(n) - at)}`).join(", ");
-  const line = make("canvas", { class: "life-line", role: "img", "aria-label": says, title: says });
-  // Its width is known when it is in the page.
+function renderStateBar(transitions, ends) {
+  const from = transitions[0].at;
+  const until = (n) => transitions[n + 1]?.at ?? ends;
+  const label = transitions.map(({ at, says }, n) => `${says} for ${formatDuration(until(n) - at)}`).join(", ");
+  const line = createElement("canvas", { class: "state-bar", role: "img", "aria-label": label, title: label });
+  // The canvas has a width only after it has been added to the page.
   requestAnimationFrame(() => {
     const scale = window.devicePixelRatio || 1;
     const width = line.clientWidth;
@@ -151,15 +152,15 @@ function lifeLine(became, ends) {
     const context = line.getContext("2d");
     context.scale(scale, scale);
     const xOf = (time) => ((time - from) / Math.max(ends - from, 1)) * width;
-    became.forEach(({ at, says }, n) => drawBar(context, xOf(at), xOf(until(n)), 0, 14, { name: says, serves: true, rule: null }));
+    transitions.forEach(({ at, says }, n) => drawBar(context, xOf(at), xOf(until(n)), 0, 14, { name: says, isReady: true, rule: null }));
   });
   return line;
 }
 
-const release = (id) => tell(`${id} is let go: drained, then deleted.`, `/v1/executors/${id}/release`, "POST");
+const release = (id) => sendAction(`Released ${id}: it will be drained and then deleted.`, `/v1/executors/${id}/release`, "POST");
 
 async function kill(id) {
-  if (await sure(`Kill ${id}?`, "It is deleted now, and what it works on is lost. Its group makes another.", "Kill")) {
-    await tell(`${id} is killed.`, `/v1/executors/${id}/kill`, "POST");
+  if (await confirmAction(`Kill ${id}?`, "The executor is deleted immediately, and its work in progress is lost. Its group creates a replacement.", "Kill")) {
+    await sendAction(`Killed ${id}.`, `/v1/executors/${id}/kill`, "POST");
   }
 }

@@ -1,67 +1,67 @@
-// All executors as one canvas of cells, as large as what is seen of it. Each keeps its place until it is gone, and who comes
-// in its stead gets that place: so what changes is seen where it changes.
+// The executor grid: one cell per executor, on a canvas that covers only the visible area. An executor keeps its slot until it is
+// gone, and its replacement takes that slot, so the other cells do not move.
 
 const grid = byId("grid");
 const gridCanvas = byId("grid-canvas");
-const HEAD = 20;
+const HEADER_HEIGHT = 20;
 
-// By group, the executors in their places; null: a free one.
-const places = new Map();
-const byIdOf = new Map();
+// The executors of each group by slot; null marks a free slot.
+const slotsByGroup = new Map();
+const executorsById = new Map();
 const hiddenClasses = new Set();
 let sprites = new Map();
-// What is laid out: heads of groups, and cells; in order from the top.
-let laid = { cell: 20, columns: 1, parts: [], order: [], height: 0 };
+// The current layout: group headers and rows of cells, from top to bottom.
+let layout = { cell: 20, columns: 1, parts: [], order: [], height: 0 };
 let active = null;
-let chosen = null;
+let selectedId = null;
 
-const numberOf = (id) => id.split("-").map(Number);
-const older = (a, b) => {
-  const [x, y] = [numberOf(a.id), numberOf(b.id)];
+const parseId = (id) => id.split("-").map(Number);
+const compareByAge = (a, b) => {
+  const [x, y] = [parseId(a.id), parseId(b.id)];
   return x[0] - y[0] || x[1] - y[1];
 };
-// As bars are drawn: its `name`, whether it `serves`, and the `rule` by which it goes.
+// Converts an executor to the state that `drawBar` takes.
 const stateOf = (executor) => ({
   name: executor.class,
-  serves: executor.registered || !known.engine,
+  isReady: executor.registered || !latest.engine,
   rule: executor.leaves_by,
 });
 
-function takeExecutors(all) {
-  // Without an engine nobody registers, and who runs is of use.
-  known.engine = all.some((executor) => executor.registered) || sumOf(known.fleet, "serving") === 0;
-  byIdOf.clear();
-  for (const executor of all) byIdOf.set(executor.id, executor);
-  const fresh = new Map();
-  const settled = new Set();
-  for (const [group, slots] of places) {
-    slots.forEach((old, place) => {
-      const executor = old && byIdOf.get(old.id);
-      slots[place] = executor?.group === group ? executor : null;
-      if (slots[place]) settled.add(executor.id);
+function updateExecutors(all) {
+  // Without an engine, no executor registers, and every running executor counts as ready.
+  latest.engine = all.some((executor) => executor.registered) || sumOf(latest.fleet, "serving") === 0;
+  executorsById.clear();
+  for (const executor of all) executorsById.set(executor.id, executor);
+  const addedByGroup = new Map();
+  const placed = new Set();
+  for (const [group, slots] of slotsByGroup) {
+    slots.forEach((old, index) => {
+      const executor = old && executorsById.get(old.id);
+      slots[index] = executor?.group === group ? executor : null;
+      if (slots[index]) placed.add(executor.id);
     });
   }
   for (const executor of all) {
-    if (settled.has(executor.id)) continue;
-    if (!fresh.has(executor.group)) fresh.set(executor.group, []);
-    fresh.get(executor.group).push(executor);
+    if (placed.has(executor.id)) continue;
+    if (!addedByGroup.has(executor.group)) addedByGroup.set(executor.group, []);
+    addedByGroup.get(executor.group).push(executor);
   }
-  for (const [group, newcomers] of fresh) {
-    const slots = places.get(group) ?? [];
-    places.set(group, slots);
-    newcomers.sort(older);
-    let place = 0;
-    for (const executor of newcomers) {
-      while (slots[place]) place += 1;
-      slots[place] = executor;
+  for (const [group, added] of addedByGroup) {
+    const slots = slotsByGroup.get(group) ?? [];
+    slotsByGroup.set(group, slots);
+    added.sort(compareByAge);
+    let index = 0;
+    for (const executor of added) {
+      while (slots[index]) index += 1;
+      slots[index] = executor;
     }
   }
-  for (const [group, slots] of places) {
+  for (const [group, slots] of slotsByGroup) {
     while (slots.length > 0 && !slots[slots.length - 1]) slots.pop();
-    const there = slots.filter((executor) => executor);
-    if (there.length === 0) places.delete(group);
-    // After a group got much smaller, the rest moves together.
-    else if (there.length < slots.length * 0.7) places.set(group, there);
+    const found = slots.filter((executor) => executor);
+    if (found.length === 0) slotsByGroup.delete(group);
+    // Compact the slots after a group has shrunk considerably.
+    else if (found.length < slots.length * 0.7) slotsByGroup.set(group, found);
   }
   showClasses(all);
   layOutGrid();
@@ -73,13 +73,13 @@ function showClasses(all) {
   const list = byId("classes");
   if (list.children.length === 1) {
     for (const name of CLASSES) {
-      const input = make("input", { type: "checkbox", checked: true });
+      const input = createElement("input", { type: "checkbox", checked: true });
       input.addEventListener("change", () => {
         if (input.checked) hiddenClasses.delete(name);
         else hiddenClasses.add(name);
         layOutGrid();
       });
-      list.append(make("label", { "data-class": name }, input, make("span", { class: "swatch" }), `${name} `, make("output", {})));
+      list.append(createElement("label", { "data-class": name }, input, createElement("span", { class: "swatch" }), `${name} `, createElement("output", {})));
     }
     paintSwatches();
   }
@@ -88,23 +88,23 @@ function showClasses(all) {
     label.querySelector("output").textContent = counts[name].toLocaleString("en");
     label.hidden = counts[name] === 0 && !hiddenClasses.has(name);
   }
-  byId("executors-title").textContent = many(all.length, "executor");
+  byId("executors-title").textContent = pluralize(all.length, "executor");
 }
 
 const stateSwatch = (state) => swatch(22, 12, (context) => drawBar(context, 1, 21, 1, 10, state));
 
 function paintSwatches() {
   for (const label of byId("classes").querySelectorAll("label")) {
-    label.querySelector(".swatch").replaceChildren(stateSwatch({ name: label.dataset.class, serves: true, rule: null }));
+    label.querySelector(".swatch").replaceChildren(stateSwatch({ name: label.dataset.class, isReady: true, rule: null }));
   }
 }
 
 function layOutGrid() {
   const search = byId("search").value.trim();
   const filters = search !== "" || hiddenClasses.size > 0;
-  const fits = (executor) =>
+  const matchesFilters = (executor) =>
     executor !== null && !hiddenClasses.has(executor.class) && (executor.id.includes(search) || executor.group.includes(search));
-  const groups = [...places].sort(([a], [b]) => (a < b ? -1 : 1)).map(([group, slots]) => [group, filters ? slots.filter(fits) : slots]);
+  const groups = [...slotsByGroup].sort(([a], [b]) => (a < b ? -1 : 1)).map(([group, slots]) => [group, filters ? slots.filter(matchesFilters) : slots]);
   const total = groups.reduce((sum, [, slots]) => sum + slots.length, 0);
   const cell = total <= 120 ? 26 : total <= 800 ? 18 : total <= 4000 ? 13 : 10;
   const columns = Math.max(Math.floor((grid.clientWidth - 12) / cell), 1);
@@ -113,8 +113,8 @@ function layOutGrid() {
   let top = 4;
   for (const [group, slots] of groups) {
     if (slots.length === 0) continue;
-    parts.push({ top, height: HEAD, group, count: slots.filter((executor) => executor).length });
-    top += HEAD;
+    parts.push({ top, height: HEADER_HEIGHT, group, count: slots.filter((executor) => executor).length });
+    top += HEADER_HEIGHT;
     for (let from = 0; from < slots.length; from += columns) {
       const row = slots.slice(from, from + columns);
       parts.push({ top, height: cell, row });
@@ -123,16 +123,16 @@ function layOutGrid() {
     }
     top += 6;
   }
-  laid = { cell, columns, parts, order, height: top, total, filters };
+  layout = { cell, columns, parts, order, height: top, total, filters };
   byId("grid-keys").hidden = total === 0;
   byId("grid-tall").style.height = `${Math.max(top, 44)}px`;
-  if (active !== null && !byIdOf.has(active)) activate(null);
+  if (active !== null && !executorsById.has(active)) activate(null);
   drawGrid();
 }
 
-// One picture for each state: cells are many.
+// Returns the cached image for a state. Drawing each of thousands of cells from scratch would be slow.
 function spriteOf(state, size) {
-  const key = `${state.name} ${state.serves} ${state.rule !== null} ${size}`;
+  const key = `${state.name} ${state.isReady} ${state.rule !== null} ${size}`;
   if (!sprites.has(key)) sprites.set(key, swatch(size, size, (context) => drawBar(context, 0, size, 0, size, state)));
   return sprites.get(key);
 }
@@ -147,7 +147,7 @@ function drawGrid() {
   gridCanvas.style.height = `${height}px`;
   const context = gridCanvas.getContext("2d");
   context.setTransform(scale, 0, 0, scale, 0, 0);
-  const { cell, parts } = laid;
+  const { cell, parts } = layout;
   const size = cell - (cell > 12 ? 3 : 2);
   context.textBaseline = "middle";
   const ring = (x, y, color) => {
@@ -162,11 +162,11 @@ function drawGrid() {
     if (!part.row) {
       context.fillStyle = colors.ink;
       context.font = "bold 12px system-ui, sans-serif";
-      context.fillText(part.group, 6, y + HEAD / 2);
+      context.fillText(part.group, 6, y + HEADER_HEIGHT / 2);
       const after = context.measureText(part.group).width + 12;
       context.fillStyle = colors.soft;
       context.font = "12px system-ui, sans-serif";
-      context.fillText(part.count.toLocaleString("en"), after, y + HEAD / 2);
+      context.fillText(part.count.toLocaleString("en"), after, y + HEADER_HEIGHT / 2);
       continue;
     }
     part.row.forEach((executor, column) => {
@@ -176,100 +176,100 @@ function drawGrid() {
         context.fillRect(x, y, size, size);
         return;
       }
-      if (executor.class === "running" && !executor.leaves_by && (executor.registered || !known.engine)) {
-        // Nearly all are so.
+      if (executor.class === "running" && !executor.leaves_by && (executor.registered || !latest.engine)) {
+        // Fast path for the most common state.
         context.fillStyle = colors.running;
         context.fillRect(x, y, size, size);
       } else context.drawImage(spriteOf(stateOf(executor), size), x, y, size, size);
-      if (executor.id === chosen) ring(x, y, colors.accent);
+      if (executor.id === selectedId) ring(x, y, colors.accent);
       if (executor.id === active && document.activeElement === grid) ring(x, y, colors.ink);
     });
   }
-  if (parts.length === 0 && known.fleet !== null) {
+  if (parts.length === 0 && latest.fleet !== null) {
     context.fillStyle = colors.soft;
     context.font = "italic 14px system-ui, sans-serif";
-    context.fillText(laid.filters ? "None is like that." : "There are none.", 8, 22);
+    context.fillText(layout.filters ? "No executors match the filters." : "No executors.", 8, 22);
   }
 }
 
-const lastPartAt = (y) => lastAt(laid.parts, y, (part) => part.top);
+const lastPartAt = (y) => lastAt(layout.parts, y, (part) => part.top);
 
 function executorAt(x, y) {
-  const part = laid.parts[lastPartAt(y + grid.scrollTop)];
+  const part = layout.parts[lastPartAt(y + grid.scrollTop)];
   if (!part?.row || y + grid.scrollTop > part.top + part.height) return null;
-  return part.row[Math.floor((x - 6) / laid.cell)] ?? null;
+  return part.row[Math.floor((x - 6) / layout.cell)] ?? null;
 }
 
-function executorSays(executor) {
+function describeExecutor(executor) {
   const parts = [`${executor.id} (${executor.group}): ${executor.class}`];
   if (executor.registered) parts.push("registered");
-  if (executor.leaves_by) parts.push(`to go by ${executor.leaves_by}: ${RULES[executor.leaves_by] ?? ""}`);
+  if (executor.leaves_by) parts.push(`marked for removal by ${executor.leaves_by}: ${RULES[executor.leaves_by] ?? ""}`);
   return parts.join(", ");
 }
 
-// The one that keys are about: who can't see it hears of it.
+// Moves the keyboard cursor to an executor and exposes that executor to screen readers.
 function activate(id) {
   active = id;
-  const place = laid.order.findIndex((one) => one.id === id);
-  const has = { role: "option", class: "hidden", "aria-selected": String(place >= 0 && id === chosen) };
-  const option = place < 0
-    ? make("div", has, "none")
-    : make("div", { ...has, id: `executor-${id}`, "aria-posinset": place + 1, "aria-setsize": laid.order.length }, executorSays(byIdOf.get(id)));
+  const index = layout.order.findIndex((entry) => entry.id === id);
+  const attributes = { role: "option", class: "hidden", "aria-selected": String(index >= 0 && id === selectedId) };
+  const option = index < 0
+    ? createElement("div", attributes, "none")
+    : createElement("div", { ...attributes, id: `executor-${id}`, "aria-posinset": index + 1, "aria-setsize": layout.order.length }, describeExecutor(executorsById.get(id)));
   grid.querySelector("[role=option]").replaceWith(option);
-  if (place < 0) {
+  if (index < 0) {
     grid.removeAttribute("aria-activedescendant");
     return;
   }
   grid.setAttribute("aria-activedescendant", option.id);
-  const part = laid.parts[laid.order[place].part];
-  if (part.top < grid.scrollTop + HEAD) grid.scrollTop = part.top - HEAD;
+  const part = layout.parts[layout.order[index].part];
+  if (part.top < grid.scrollTop + HEADER_HEIGHT) grid.scrollTop = part.top - HEADER_HEIGHT;
   else if (part.top + part.height > grid.scrollTop + grid.clientHeight) grid.scrollTop = part.top + part.height - grid.clientHeight + 4;
 }
 
-// Up and down: the nearest column of the next row that has cells.
+// Returns the nearest cell in the next non-empty row above (`by` = -1) or below (`by` = 1).
 function nextRow(from, by) {
-  const { order, parts } = laid;
+  const { order, parts } = layout;
   const { part, column } = order[from];
   for (let n = part + by; n >= 0 && n < parts.length; n += by) {
-    const there = order.reduce((best, one, which) =>
-      (one.part === n && (best < 0 || Math.abs(one.column - column) < Math.abs(order[best].column - column)) ? which : best), -1);
-    if (there >= 0) return there;
+    const found = order.reduce((best, entry, candidate) =>
+      (entry.part === n && (best < 0 || Math.abs(entry.column - column) < Math.abs(order[best].column - column)) ? candidate : best), -1);
+    if (found >= 0) return found;
   }
   return from;
 }
 
-function followGrid() {
-  const page = () => Math.max(Math.floor(grid.clientHeight / laid.cell) - 1, 1);
+function bindGridEvents() {
+  const page = () => Math.max(Math.floor(grid.clientHeight / layout.cell) - 1, 1);
   const repeat = (from, by, times) => {
-    let place = from;
-    for (let n = 0; n < times; n += 1) place = nextRow(place, by);
-    return place;
+    let index = from;
+    for (let n = 0; n < times; n += 1) index = nextRow(index, by);
+    return index;
   };
   const keys = {
-    ArrowLeft: (here) => here - 1,
-    ArrowRight: (here) => here + 1,
-    ArrowUp: (here) => nextRow(here, -1),
-    ArrowDown: (here) => nextRow(here, 1),
-    PageUp: (here) => repeat(here, -1, page()),
-    PageDown: (here) => repeat(here, 1, page()),
+    ArrowLeft: (current) => current - 1,
+    ArrowRight: (current) => current + 1,
+    ArrowUp: (current) => nextRow(current, -1),
+    ArrowDown: (current) => nextRow(current, 1),
+    PageUp: (current) => repeat(current, -1, page()),
+    PageDown: (current) => repeat(current, 1, page()),
     Home: () => 0,
-    End: () => laid.order.length - 1,
+    End: () => layout.order.length - 1,
   };
   grid.addEventListener("keydown", (event) => {
-    if (event.ctrlKey || event.metaKey || event.altKey || laid.order.length === 0) return;
-    const here = laid.order.findIndex((one) => one.id === active);
+    if (event.ctrlKey || event.metaKey || event.altKey || layout.order.length === 0) return;
+    const current = layout.order.findIndex((entry) => entry.id === active);
     if (event.key === "Enter" || event.key === " ") {
       event.preventDefault();
-      if (here >= 0) openExecutor(active);
+      if (current >= 0) openExecutor(active);
     } else if (keys[event.key]) {
       event.preventDefault();
-      const next = here < 0 ? 0 : keys[event.key](here);
-      activate(laid.order[Math.min(Math.max(next, 0), laid.order.length - 1)].id);
+      const next = current < 0 ? 0 : keys[event.key](current);
+      activate(layout.order[Math.min(Math.max(next, 0), layout.order.length - 1)].id);
       drawGrid();
     }
   });
   grid.addEventListener("focus", () => {
-    if (active === null && laid.order.length > 0) activate(chosen ?? laid.order[0].id);
+    if (active === null && layout.order.length > 0) activate(selectedId ?? layout.order[0].id);
     drawGrid();
   });
   grid.addEventListener("blur", drawGrid);
@@ -277,7 +277,7 @@ function followGrid() {
   gridCanvas.addEventListener("pointermove", (event) => {
     const executor = executorAt(event.offsetX, event.offsetY);
     gridCanvas.classList.toggle("points", executor !== null);
-    showTip(event, executor && executorSays(executor));
+    showTip(event, executor && describeExecutor(executor));
   });
   gridCanvas.addEventListener("pointerleave", hideTip);
   gridCanvas.addEventListener("click", (event) => {

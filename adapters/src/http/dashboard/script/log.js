@@ -1,65 +1,65 @@
-// What the chosen executor writes, as it writes it. It is text, whatever is in it.
+// Streams the log of the selected executor. The log is always rendered as plain text.
 
-// So much is shown of a long one.
+// Limits for long logs: the lines to request, and the characters to keep.
 const LOG_LINES = 500;
 const LOG_LENGTH = 300000;
-// What colours a terminal is no text.
-const COLOURS = /\x1b\[[\d;]*m/g;
+// ANSI color escape sequences, which are stripped.
+const ANSI_COLORS = /\x1b\[[\d;]*m/g;
 
-// So long after the end of what was read it is read again, while there may be more.
-const LOG_AGAIN = 5000;
-const WRITES_NO_MORE = ["gone", "failed", "succeeded"];
+// Delay before reopening a stream that ended while the executor may still write.
+const LOG_RETRY_DELAY = 5000;
+const TERMINAL_STATES = ["gone", "failed", "succeeded"];
 
-// Whose log is read, and how far that is.
-let reading = null;
+// The current log stream: its executor, the text so far, and when it ended.
+let logStream = null;
 
-// Begins to read, or ends it, as what is shown asks for it.
+// Starts or stops streaming to match the selected executor and the tab's visibility.
 function followLog() {
-  const id = chosen !== null && life?.id === chosen && !life.refused && !document.hidden ? chosen : null;
-  if (reading !== null && reading.id !== id) {
-    reading.stop.abort();
-    reading = null;
+  const id = selectedId !== null && details?.id === selectedId && !details.refused && !document.hidden ? selectedId : null;
+  if (logStream !== null && logStream.id !== id) {
+    logStream.stop.abort();
+    logStream = null;
   }
-  if (id !== null && (reading === null || mayHaveMore(reading))) readLog(id, life.class);
+  if (id !== null && (logStream === null || mayHaveMore(logStream))) readLog(id, details.class);
 }
 
-// Who read to an end may have lost the connection, or be told no more than what there was.
-function mayHaveMore({ text, of, endedAt }) {
+// A stream can end early, because the connection was lost or because the server returned only the existing lines.
+function mayHaveMore({ text, executorClass, endedAt }) {
   if (endedAt === null) return false;
-  // Where there was none yet, there may be one when the executor is something else.
-  if (text === "" && of !== life.class) return true;
-  return !WRITES_NO_MORE.includes(life.class) && performance.now() - endedAt > LOG_AGAIN;
+  // An empty log may have content once the executor's state has changed.
+  if (text === "" && executorClass !== details.class) return true;
+  return !TERMINAL_STATES.includes(details.class) && performance.now() - endedAt > LOG_RETRY_DELAY;
 }
 
-// What was read before stays until there is something else.
-async function readLog(id, of) {
-  const mine = { id, of, text: reading?.text ?? "", endedAt: null, stop: new AbortController() };
-  const isFirst = reading === null;
-  reading = mine;
+// Streams the log. The previous text stays visible until new text arrives.
+async function readLog(id, executorClass) {
+  const stream = { id, executorClass, text: logStream?.text ?? "", endedAt: null, stop: new AbortController() };
+  const isFirst = logStream === null;
+  logStream = stream;
   if (isFirst) showLog("");
   let text = "";
   let note = "";
   try {
-    const answer = await ask(`/v1/executors/${id}/log?follow=true&tail=${LOG_LINES}`, { signal: mine.stop.signal });
-    note = answer.headers.get("Evenkeel-Note") ?? "";
-    const pieces = answer.body.pipeThrough(new TextDecoderStream()).getReader();
-    for (let piece = await pieces.read(); !piece.done; piece = await pieces.read()) {
-      if (reading !== mine) return;
-      mine.text = text = shortened(text + piece.value.replace(COLOURS, ""));
+    const response = await request(`/v1/executors/${id}/log?follow=true&tail=${LOG_LINES}`, { signal: stream.stop.signal });
+    note = response.headers.get("Evenkeel-Note") ?? "";
+    const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
+    for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
+      if (logStream !== stream) return;
+      stream.text = text = truncateLog(text + chunk.value.replace(ANSI_COLORS, ""));
       showLog(note);
     }
   } catch (error) {
-    note = error instanceof Refused ? error.message : "the connection broke off";
-    // Its last lines may be told all the same.
-    if (reading === mine && error instanceof Refused) mine.text = life?.log ?? mine.text;
+    note = error instanceof ApiError ? error.message : "the connection was lost";
+    // The executor's details may still contain its last log lines.
+    if (logStream === stream && error instanceof ApiError) stream.text = details?.log ?? stream.text;
   }
-  if (reading !== mine) return;
-  mine.endedAt = performance.now();
-  showLog(note || (mine.text === "" ? "it has written nothing" : ""));
+  if (logStream !== stream) return;
+  stream.endedAt = performance.now();
+  showLog(note || (stream.text === "" ? "the log is empty" : ""));
 }
 
-// Cut where a line begins, if one does.
-function shortened(text) {
+// Drops the start of an overlong log, at a line boundary if there is one.
+function truncateLog(text) {
   if (text.length <= LOG_LENGTH) return text;
   const from = text.length - LOG_LENGTH / 2;
   const line = text.indexOf("\n", from) + 1;
@@ -67,13 +67,13 @@ function shortened(text) {
 }
 
 function showLog(note) {
-  const { id, text } = reading;
+  const { id, text } = logStream;
   const lines = byId("log-lines");
   const atEnd = lines.scrollTop + lines.clientHeight >= lines.scrollHeight - 4;
   byId("log").hidden = text === "" && note === "";
-  byId("log-note").textContent = note === "" ? "" : `${sentence(note)}.`;
+  byId("log-note").textContent = note === "" ? "" : `${capitalize(note)}.`;
   lines.hidden = text === "";
-  lines.setAttribute("aria-label", `What ${id} writes`);
+  lines.setAttribute("aria-label", `Log of ${id}`);
   if (lines.textContent !== text) lines.textContent = text;
   if (atEnd) lines.scrollTop = lines.scrollHeight;
 }

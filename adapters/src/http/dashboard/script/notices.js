@@ -1,16 +1,17 @@
-// What happens, as it is told: a stream that is taken up again where it broke off.
+// The list of notices, fed by an event stream that resumes where it was interrupted.
 
-const KEPT = 500;
-const SHOWN = 200;
-const TROUBLE = new Set(["refuse", "lost", "raised", "backoff", "halted", "trouble", "missed"]);
-const HARMLESS = new Set(["completed", "released", "killed", "shrunk", "rolled"]);
+const MAX_STORED_NOTICES = 500;
+const MAX_SHOWN_NOTICES = 200;
+const PROBLEM_NOTICES = new Set(["refuse", "lost", "raised", "backoff", "halted", "trouble", "missed"]);
+const EXPECTED_CAUSES = new Set(["completed", "released", "killed", "shrunk", "rolled"]);
 
 let notices = [];
-let lastHeard = "0";
-let listens = null;
+let lastEventId = "0";
+let noticeStream = null;
 
-// In the words of the command, with the executor apart: it can be chosen.
-function wordsOf(notice) {
+// Formats a notice as the command line does. Returns [prefix, executor, suffix], so that the executor can be rendered as a
+// button.
+function formatNotice(notice) {
   const { executor } = notice;
   switch (notice.notice) {
     case "started":
@@ -26,12 +27,12 @@ function wordsOf(notice) {
     case "raised":
     case "cleared": {
       const { title, what } = findingOf(notice.finding);
-      return [`${notice.notice === "raised" ? "finding" : "over"}: ${title}, ${what}`, null, ""];
+      return [`${notice.notice === "raised" ? "finding" : "resolved"}: ${title}, ${what}`, null, ""];
     }
     case "backoff":
-      return [`group ${notice.group} backs off${notice.until === null ? " no more" : ""}`, null, ""];
+      return [`group ${notice.group} is ${notice.until === null ? "no longer " : ""}backing off`, null, ""];
     case "halted":
-      return ["halted: the failure budget is spent, nothing more is created", null, ""];
+      return ["halted: the failure budget is exhausted, no more executors are created", null, ""];
     case "missed":
       return ["some notices before this one were missed", null, ""];
     default:
@@ -39,76 +40,76 @@ function wordsOf(notice) {
   }
 }
 
-const isTrouble = (notice) => TROUBLE.has(notice.notice) && !(notice.notice === "lost" && HARMLESS.has(causeOf(notice.cause).name));
+const isProblem = (notice) => PROBLEM_NOTICES.has(notice.notice) && !(notice.notice === "lost" && EXPECTED_CAUSES.has(causeOf(notice.cause).name));
 
 function noticeItem(entry) {
   if (entry.item) return entry.item;
   const { notice } = entry;
-  const [before, executor, after] = wordsOf(notice);
-  entry.item = make("li", { "data-trouble": String(isTrouble(notice)) },
-    notice.at === undefined ? null : wallTag(notice.at, entry.origin),
-    make("span", {}, before, executor && make("button", { type: "button", class: "plain", click: () => openExecutor(executor) }, executor), after));
+  const [before, executor, after] = formatNotice(notice);
+  entry.item = createElement("li", { "data-problem": String(isProblem(notice)) },
+    notice.at === undefined ? null : renderWallTime(notice.at, entry.origin),
+    createElement("span", {}, before, executor && createElement("button", { type: "button", class: "plain", click: () => openExecutor(executor) }, executor), after));
   return entry.item;
 }
 
-// The newest is on top. What is there already stays as it is, and so does the focus in it.
+// Renders the notices, newest first. Existing items are left in place, so that they keep the focus.
 function showNotices() {
-  const only = byId("trouble").checked;
+  const onlyProblems = byId("only-problems").checked;
   const list = byId("notices");
-  const shown = notices.filter((entry) => !only || isTrouble(entry.notice)).slice(-SHOWN).reverse().map(noticeItem);
+  const shown = notices.filter((entry) => !onlyProblems || isProblem(entry.notice)).slice(-MAX_SHOWN_NOTICES).reverse().map(noticeItem);
   if (shown.length === 0) {
-    list.replaceChildren(make("li", { class: "nothing" }, only ? "No trouble so far." : "Nothing has happened so far."));
+    list.replaceChildren(createElement("li", { class: "empty" }, onlyProblems ? "No problems so far." : "No notices yet."));
     return;
   }
-  const stay = new Set(shown);
-  for (const item of [...list.children]) if (!stay.has(item)) item.remove();
-  shown.forEach((item, place) => {
-    if (list.children[place] !== item) list.insertBefore(item, list.children[place] ?? null);
+  const keep = new Set(shown);
+  for (const item of [...list.children]) if (!keep.has(item)) item.remove();
+  shown.forEach((item, index) => {
+    if (list.children[index] !== item) list.insertBefore(item, list.children[index] ?? null);
   });
 }
 
-let waiting = false;
-function hear(notice) {
-  // Another life of the controller has another clock.
-  notices.push({ notice, origin: known.origin });
-  if (notices.length > KEPT) notices = notices.slice(-KEPT);
-  if (notice.notice === "missed" || notice.executor !== undefined) soon();
-  if (waiting) return;
-  waiting = true;
-  // Many may come at once.
+let isRenderScheduled = false;
+function onNotice(notice) {
+  // Store the clock origin with the notice, because a restarted controller has a new one.
+  notices.push({ notice, origin: latest.origin });
+  if (notices.length > MAX_STORED_NOTICES) notices = notices.slice(-MAX_STORED_NOTICES);
+  if (notice.notice === "missed" || notice.executor !== undefined) pollSoon();
+  if (isRenderScheduled) return;
+  isRenderScheduled = true;
+  // Render a burst of notices only once.
   setTimeout(() => {
-    waiting = false;
+    isRenderScheduled = false;
     showNotices();
   }, 100);
 }
 
-// Server-sent events, by fetch: an EventSource can't send the token.
-async function listen() {
+// Reads server-sent events with fetch, because an EventSource cannot send the token.
+async function streamNotices() {
   const stop = new AbortController();
-  listens = stop;
+  noticeStream = stop;
   try {
-    const answer = await ask("/v1/notices", { headers: { Accept: "text/event-stream", "Last-Event-ID": lastHeard }, signal: stop.signal });
-    const reader = answer.body.pipeThrough(new TextDecoderStream()).getReader();
-    let rest = "";
+    const response = await request("/v1/notices", { headers: { Accept: "text/event-stream", "Last-Event-ID": lastEventId }, signal: stop.signal });
+    const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
+    let buffered = "";
     for (;;) {
       const { value, done } = await reader.read();
       if (done) break;
-      const events = (rest + value).split("\n\n");
-      rest = events.pop();
+      const events = (buffered + value).split("\n\n");
+      buffered = events.pop();
       for (const event of events) {
         const fields = Object.fromEntries(event.split("\n").map((line) => /^(\w*): ?(.*)$/.exec(line)?.slice(1) ?? ["", ""]));
-        if (fields.id !== undefined) lastHeard = fields.id;
-        if (fields.data !== undefined) hear(JSON.parse(fields.data));
+        if (fields.id !== undefined) lastEventId = fields.id;
+        if (fields.data !== undefined) onNotice(JSON.parse(fields.data));
       }
     }
   } catch {
-    // It is taken up again by who watches over it.
+    // The next poll reopens the stream.
   } finally {
-    if (listens === stop) listens = null;
+    if (noticeStream === stop) noticeStream = null;
   }
 }
 
-function stopListening() {
-  listens?.abort();
-  listens = null;
+function stopNoticeStream() {
+  noticeStream?.abort();
+  noticeStream = null;
 }

@@ -1,18 +1,18 @@
-// The past: asks for what reports are made of, and then runs what draws them.
+// The history page: fetches the report data, then loads the script that renders it.
 
 async function load() {
-  const says = make("p", { role: "status" }, "Asking the fleet for its past");
-  byId("back").after(says);
+  const status = createElement("p", { role: "status" }, "Loading the fleet's history…");
+  byId("back").after(status);
   try {
-    const past = await askFor("/v1/past", patiently(), (answer) => answer.text());
+    const past = await fetchBody("/v1/past", longTimeout(), (response) => response.text());
     byId("taken").textContent = `as of ${new Date().toLocaleTimeString("en-GB")}`;
-    document.body.append(make("script", { type: "application/json", id: "data" }, past));
-    const script = make("script", { src: "/page.js" });
+    document.body.append(createElement("script", { type: "application/json", id: "data" }, past));
+    const script = createElement("script", { src: "/page.js" });
     document.body.append(script);
-    says.remove();
+    status.remove();
     document.body.dataset.ready = "true";
   } catch (error) {
-    says.textContent = error instanceof Refused ? `${error.message}.` : "The fleet does not answer. Load this page again when it does.";
+    status.textContent = error instanceof ApiError ? `${error.message}.` : "The controller is not responding. Reload this page to try again.";
   }
 }
 

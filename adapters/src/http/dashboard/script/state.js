@@ -1,60 +1,60 @@
-// What is known of the fleet, and of when: the API tells times by its controller's clock.
+// The latest known state of the fleet, and time conversions: the API reports times on the controller's clock.
 
-const known = {
+const latest = {
   fleet: null,
-  // The newest answers' moment, by the controller's clock and by ours.
+  // The time of the latest response, on the controller's clock and on the browser's.
   now: 0,
-  heard: 0,
-  // What the controller's clock began at, by the wall's.
+  receivedAt: 0,
+  // The wall-clock time at which the controller's clock was zero.
   origin: null,
-  // Nobody answers since then.
-  lostSince: null,
+  // When the controller stopped responding; null while it responds.
+  disconnectedSince: null,
 };
 
-const clockNow = () => known.now + (performance.now() - known.heard);
-const wallOf = (time, origin = known.origin) => new Date(origin + time);
+const clockNow = () => latest.now + (performance.now() - latest.receivedAt);
+const toWallTime = (time, origin = latest.origin) => new Date(origin + time);
 
-// How far two readings of one controller's clock may differ: more is another controller's, or a machine that slept.
-const SAME = 5000;
+// Maximum drift of the clock origin. A larger jump means that the controller restarted or the machine was suspended.
+const MAX_CLOCK_DRIFT = 5000;
 
-// Takes a new answer's moment; true where it is another life of the controller.
-function heardAt(now) {
+// Records the time of a response. Returns true if it is the first response of a controller incarnation.
+function syncClock(now) {
   const origin = Date.now() - now;
-  const anew = known.origin === null || Math.abs(origin - known.origin) > SAME || now < known.now;
-  if (anew) known.origin = origin;
-  known.now = now;
-  known.heard = performance.now();
-  return anew;
+  const isNewIncarnation = latest.origin === null || Math.abs(origin - latest.origin) > MAX_CLOCK_DRIFT || now < latest.now;
+  if (isNewIncarnation) latest.origin = origin;
+  latest.now = now;
+  latest.receivedAt = performance.now();
+  return isNewIncarnation;
 }
 
-const two = (number) => String(number).padStart(2, "0");
-const timeOfDay = (date) => `${two(date.getHours())}:${two(date.getMinutes())}:${two(date.getSeconds())}`;
+const pad2 = (number) => String(number).padStart(2, "0");
+const timeOfDay = (date) => `${pad2(date.getHours())}:${pad2(date.getMinutes())}:${pad2(date.getSeconds())}`;
 
-// The time of day, with the day where it is not today's; the controller's clock, which records have, is its title.
-function wallTag(time, origin) {
-  const date = wallOf(time, origin);
+// Renders a time of day, with the date unless it is today. The tooltip shows the controller's clock, which flight records use.
+function renderWallTime(time, origin) {
+  const date = toWallTime(time, origin);
   const day = date.toDateString() === new Date().toDateString() ? "" : `${date.toLocaleDateString("en", { month: "short", day: "numeric" })} `;
-  return make("time", { datetime: date.toISOString(), title: `${clock(time)} of the controller's clock` }, day + timeOfDay(date));
+  return createElement("time", { datetime: date.toISOString(), title: `${formatClock(time)} on the controller's clock` }, day + timeOfDay(date));
 }
 
-// Fills an element anew only where it is to say something else: what is selected, or read aloud, stays.
+// Replaces an element's content only if its text changes, so that text selection and screen readers are not disturbed.
 function update(element, ...children) {
   const next = document.createDocumentFragment();
   next.append(...children);
-  if (next.textContent !== element.textContent) refill(element, ...next.childNodes);
+  if (next.textContent !== element.textContent) replaceContent(element, ...next.childNodes);
 }
 
-// How long until that moment, in words; empty where it has come.
-function leftUntil(time) {
-  const left = time === null || time === undefined ? 0 : time - clockNow();
-  return left >= 1000 ? span(Math.floor(left / 1000) * 1000) : "";
+// Formats the time remaining until `time`; empty if less than a second remains.
+function formatTimeUntil(time) {
+  const remaining = time === null || time === undefined ? 0 : time - clockNow();
+  return remaining >= 1000 ? formatDuration(Math.floor(remaining / 1000) * 1000) : "";
 }
 
-// `app_failed(exit_code: 1)`, or what JSON has for it, by its name and the rest of it.
+// Returns the name and description of a cause, given as text such as `app_failed(exit_code: 1)` or in its JSON form.
 function causeOf(cause) {
   if (typeof cause !== "string") {
-    const [[name, more]] = Object.entries(cause);
-    const detail = Object.values(more)[0];
+    const [[name, fields]] = Object.entries(cause);
+    const detail = Object.values(fields)[0];
     return { name, says: detail === null ? name : `${name}, ${name === "app_failed" ? `exit code ${detail}` : detail}` };
   }
   return { name: /^\w+/.exec(cause)?.[0] ?? cause, says: cause };

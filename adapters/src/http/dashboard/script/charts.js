@@ -1,9 +1,9 @@
-// How each group stood over time: first what the record has from before this page was opened, then what is heard.
+// The chart of each group over time: the history from the flight record, followed by the polled values.
 
-// Each point: when, target, counting and serving.
+// The points of each group, as [time, target, counting, serving].
 const lines = new Map();
-// A group keeps no more changes than this.
-const MOST_POINTS = 20000;
+// Maximum number of points per group.
+const MAX_POINTS = 20000;
 
 const lineOf = (group) => {
   if (!lines.has(group)) lines.set(group, []);
@@ -12,9 +12,9 @@ const lineOf = (group) => {
 
 function extend(line, point) {
   const last = line[line.length - 1];
-  if (last && point.every((value, which) => which === 0 || value === last[which])) return;
+  if (last && point.every((value, index) => index === 0 || value === last[index])) return;
   line.push(point);
-  if (line.length > MOST_POINTS) line.splice(0, MOST_POINTS / 10);
+  if (line.length > MAX_POINTS) line.splice(0, MAX_POINTS / 10);
 }
 
 function addToLines(fleet) {
@@ -23,34 +23,34 @@ function addToLines(fleet) {
   }
 }
 
-// What was heard meanwhile stays.
-function addPast(past) {
+// Adds the history from the flight record, and keeps newer points that were polled while it was loading.
+function addHistory(past) {
   for (const { name, points } of past.groups) {
-    const heard = lineOf(name).filter(([at]) => at > past.ends);
+    const polled = lineOf(name).filter(([at]) => at > past.ends);
     const line = [];
     for (const point of points) extend(line, point.slice(0, 4));
-    for (const point of heard) extend(line, point);
-    lines.set(name, line.slice(-MOST_POINTS));
+    for (const point of polled) extend(line, point);
+    lines.set(name, line.slice(-MAX_POINTS));
   }
 }
 
-// Some of a large fleet are always being replaced: one in a hundred may be missing.
-const isOff = ([, target, counting, serving]) => serving < Math.ceil(target * 0.99) || counting > target;
+// Tolerates 1% of missing executors, because a large fleet is always replacing some.
+const isOffTarget = ([, target, counting, serving]) => serving < Math.ceil(target * 0.99) || counting > target;
 
-// Since when a group is not at its target; null: it is.
-function offSince(name) {
+// Returns the time since which a group has been off target, or null if it is at its target.
+function offTargetSince(name) {
   const line = lineOf(name);
   let since = null;
-  for (let n = line.length - 1; n >= 0 && isOff(line[n]); n -= 1) since = line[n][0];
+  for (let n = line.length - 1; n >= 0 && isOffTarget(line[n]); n -= 1) since = line[n][0];
   return since;
 }
 
-// How much of the past is drawn, in milliseconds; all of it where that is infinite.
+// The time range of the charts in milliseconds; Infinity shows everything.
 const shownSpan = () => Number(byId("span").value) || Infinity;
 
 const STEPS = [1000, 2000, 5000, 10000, 15000, 30000, 60000, 120000, 300000, 600000, 900000, 1800000, 3600000, 7200000, 21600000, 86400000, 604800000];
 
-// Draws a group's lines in the colours and dashes of reports; returns what turns a place into a moment.
+// Draws a group's chart in the style of the reports. Returns a function that maps an x coordinate to a time.
 function drawLines(canvas, name) {
   const width = canvas.clientWidth;
   const height = canvas.clientHeight;
@@ -68,40 +68,40 @@ function drawLines(canvas, name) {
   const AXIS = 15;
   const xOf = (time) => ((time - from) / (to - from)) * (width - 2);
   const start = Math.max(line.findLastIndex(([at]) => at <= from), 0);
-  const most = line.slice(start).reduce((most, point) => Math.max(most, point[1], point[2]), 1);
-  const yOf = (value) => height - AXIS - 3 - (value / most) * (height - AXIS - 7);
+  const max = line.slice(start).reduce((max, point) => Math.max(max, point[1], point[2]), 1);
+  const yOf = (value) => height - AXIS - 3 - (value / max) * (height - AXIS - 7);
 
   context.font = "11px system-ui, sans-serif";
   context.textBaseline = "alphabetic";
-  const every = STEPS.find((step) => (to - from) / step <= width / 90) ?? STEPS[STEPS.length - 1];
-  // Ticks are at full minutes of the day, not of the controller's clock.
-  const shift = known.origin - new Date(known.origin).getTimezoneOffset() * 60000;
-  for (let time = Math.ceil((from + shift) / every) * every - shift; time < to; time += every) {
+  const interval = STEPS.find((step) => (to - from) / step <= width / 90) ?? STEPS[STEPS.length - 1];
+  // Align ticks with local wall-clock time, not with the controller's clock.
+  const shift = latest.origin - new Date(latest.origin).getTimezoneOffset() * 60000;
+  for (let time = Math.ceil((from + shift) / interval) * interval - shift; time < to; time += interval) {
     const x = Math.round(xOf(time));
     context.fillStyle = colors.faint;
     context.fillRect(x, 0, 1, height - AXIS);
-    const text = timeOfDay(wallOf(time));
-    const says = every >= 60000 ? text.slice(0, 5) : text;
-    if (x + context.measureText(says).width + 3 > width) continue;
+    const text = timeOfDay(toWallTime(time));
+    const label = interval >= 60000 ? text.slice(0, 5) : text;
+    if (x + context.measureText(label).width + 3 > width) continue;
     context.fillStyle = colors.soft;
-    context.fillText(says, x, height - 3);
+    context.fillText(label, x, height - 3);
   }
   context.fillStyle = colors.line;
   context.fillRect(0, height - AXIS, width, 1);
 
-  const trace = (which) => {
+  const trace = (index) => {
     context.beginPath();
     let last = null;
     for (let n = start; n < line.length; n += 1) {
       const x = Math.max(xOf(line[n][0]), 0);
       if (last !== null) context.lineTo(x, last);
-      last = yOf(line[n][which]);
+      last = yOf(line[n][index]);
       context.lineTo(x, last);
     }
     if (last !== null) context.lineTo(xOf(to), last);
   };
-  const stroke = (which, color, dash) => {
-    trace(which);
+  const stroke = (index, color, dash) => {
+    trace(index);
     context.strokeStyle = color;
     context.lineWidth = 1.5;
     context.setLineDash(dash);
