@@ -1,14 +1,14 @@
-# 100,000 executors, of which one in a hundred crashes each minute: what a fleet that large asks of its controller.
+# A load test for the controller: 100,000 executors, of which 1% crash each minute.
 #
 #   cargo run --release -p evenkeel-sim -- run examples/churn.yaml --for 1h
 #
-# It takes some minutes, in virtual time: docs/performance.md has what comes of it.
+# It runs in virtual time and takes a few minutes. docs/performance.md has the results.
 fleet: churn
 cluster: fake
 
 config:
   engine: none
-  max_failures: 1000000   # that many are to be made good, and none of them is to stop the fleet
+  max_failures: 1000000   # high enough that the failures never halt the fleet
   backoff_after: 1000000
 
 groups:
@@ -17,6 +17,6 @@ groups:
 simulation:
   seed: 7
   nodes: 1000
-  schedule: 1ms          # a scheduler of its own; by default the fake places 60 pods a second
+  schedule: 1ms          # a fast scheduler; by default the fake cluster schedules 60 pods a second
   start: 1s
   crash_rate: 1000/min

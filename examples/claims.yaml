@@ -1,9 +1,9 @@
-# Executors that each have a volume of their own, and that grow where they run:
+# Executors that each have their own volume and are resized in place:
 #
 #   evenkeel run examples/claims.yaml
 #
-# A volume outlives its executor: the next one finds what the last one left there (shuffle files, say). The claims are
-# made as they are needed, used again, and deleted with the fleet.
+# A volume outlives its executor, so the replacement finds its data, such as shuffle files. Claims are created on
+# demand, reused, and deleted with the fleet.
 #
 # On Kubernetes (`--cluster kube`) this needs the verbs list, create, get and delete on persistentvolumeclaims, and
 # patch on pods/resize.
@@ -17,16 +17,17 @@ config: {max_failures: 100}
 groups:
   workers:
     target: 6
-    # PodTemplateSpecs may mount the volume `evenkeel-claim` for themselves; here the one container does, at `mount_path`.
+    # A pod template can mount the volume `evenkeel-claim` itself. Here it is mounted in the only container, at
+    # `mount_path`.
     image: registry.example/worker:1
     command: [worker, --spill-to, /scratch]
     resources: {cpu: "1", memory: 2Gi}
     claims:
       size: 10Gi
-      # storage_class: fast the cluster's default storage class where it is left out
+      # storage_class: fast   # if omitted, the cluster's default storage class
       mount_path: /scratch  # the default is /data
-      wait: true          # never more claims than the target: an executor waits for one to come free
-    # The engine reports what each executor uses, by the metric `memory`.
+      wait: true          # never more claims than the target: an executor waits for a free one
+    # The engine reports each executor's usage in the metric `memory`.
     resize: {threshold: 90, percent: 50, max: 8Gi}
 
 simulation:

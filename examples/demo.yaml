@@ -2,14 +2,14 @@
 #
 #   evenkeel run examples/demo.yaml
 #
-# It comes up, makes good what it loses, and ends by itself after 30 seconds.
+# The fleet starts, replaces the executors that it loses, and shuts down after 30 seconds.
 fleet: demo
 cluster: fake
 shutdown: delete
 for: 30s
 
 config:
-  engine: none        # no engine registers executors: one that runs is taken to work
+  engine: none        # no engine registers executors: a running executor counts as ready
   healthy_after: 1s
   max_failures: 100
 

@@ -2,15 +2,15 @@
 #
 #   evenkeel run examples/kube.yaml --until-converged
 #
-# However a run ends, its `shutdown` says what becomes of the executors: with `leave` they run on, and the next run
-# adopts them. To take them down, change it to `delete` and run the same command once more.
+# The `shutdown` setting decides what happens to the executors when a run ends. With `leave` they keep running, and the
+# next run adopts them. To remove them, change it to `delete` and run the command again.
 fleet: example
 cluster: kube
 shutdown: leave
 
 config:
-  engine: none        # no engine registers executors: one that runs is taken to work
-  owner: none         # nothing collects the executors when the command ends
+  engine: none        # no engine registers executors: a running executor counts as ready
+  owner: none         # the executors are not garbage-collected when the command exits
 
 groups:
   workers:

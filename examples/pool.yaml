@@ -1,4 +1,4 @@
-# Warm executors for the Dask and Spark programs of this machine (docs/pool.md):
+# A pool of warm executors for local Dask and Spark programs (docs/pool.md):
 #
 #   evenkeel run examples/pool.yaml
 #
@@ -13,11 +13,11 @@ groups:
   dask:
     target: 4
     pool: true
-    command: [python, -m, dask_evenkeel.standby]   # and modules to load: pandas, torch
+    command: [python, -m, dask_evenkeel.standby]   # append modules to preload, such as pandas or torch
     own_folder: true
   spark:
     target: 4
     pool: true
-    command: [spark-submit, --driver-memory, 1g, $(EVENKEEL_JAR)]   # each one's memory; then modules of Python to load
+    command: [spark-submit, --driver-memory, 1g, $(EVENKEEL_JAR)]   # memory per executor; append Python modules to preload
     inherit_env: [EVENKEEL_JAR, JAVA_HOME, PYSPARK_PYTHON, SPARK_HOME]
     own_folder: true

@@ -1,14 +1,14 @@
-# Three workers that are processes of this machine:
+# Three workers that run as local processes:
 #
 #   evenkeel run examples/processes.yaml
 #
-# Kill them (`pkill -f 'sleep 864'`), and others take their places. Kill the command itself (`kill -9`), and the workers run on:
-# started again, it adopts them. What they write is in ~/.local/state/evenkeel/laptop/pods.
+# Kill them (`pkill -f 'sleep 864'`), and they are replaced. Kill the driver (`kill -9`), and the workers keep running
+# until a restarted driver adopts them. Their output is in ~/.local/state/evenkeel/laptop/pods.
 fleet: laptop
 cluster: process
 
 config:
-  engine: none                # no engine registers executors: one that runs is taken to work
+  engine: none                # no engine registers executors: a running executor counts as ready
   on_max_failures: back_off   # if a group keeps failing, only that one slows down; by default the whole fleet halts
 
 groups:

@@ -1,4 +1,4 @@
-# Executors on spot nodes, and on on-demand nodes while there are no others:
+# Executors on spot nodes, with a fallback to on-demand nodes while no spot nodes are available:
 #
 #   evenkeel run --cluster kube examples/spot.yaml
 #
@@ -14,9 +14,9 @@ groups:
     resources: {cpu: "2", memory: 8Gi}
     node_selector: {karpenter.sh/capacity-type: spot}
     fallbacks:
-      - after: 2m         # no node for so long, or taken back repeatedly
+      - after: 2m         # after being unschedulable for this long, or preempted repeatedly
         node_selector: {karpenter.sh/capacity-type: on-demand}
-    replace_fallbacks: true  # back to spot nodes when there are some again…
-    roll: {max_surge: 4}     # …so many at a time
-    minimum: 8            # fewer are of no use: then none are kept, and all are tried again later
+    replace_fallbacks: true  # move back to spot nodes when they are available again…
+    roll: {max_surge: 4}     # …four executors at a time
+    minimum: 8            # gang size: with fewer executors, release all and retry later
     minimum_timeout: 15m

@@ -1,12 +1,12 @@
-# The `evenkeel` command in a small image that runs as nobody in particular. From the project's folder:
+# A small image that runs the `evenkeel` command as an unprivileged user. Build it from the repository root:
 #
 #   docker build -f examples/kubernetes/Dockerfile -t registry.example/evenkeel:0.1.0 .
 #
-# Both images are of one Debian release: the command needs the C library that it was linked with.
+# Both stages use the same Debian release, because the binary needs the C library that it was linked against.
 FROM rust:1.95-slim-trixie AS build
 WORKDIR /evenkeel
 COPY . .
-# What is cached is gone after the step, so the command is copied out of it.
+# Cache mounts are not part of the image, so the binary is copied out within the same step.
 RUN --mount=type=cache,target=/usr/local/cargo/registry \
     --mount=type=cache,target=/evenkeel/target \
     cargo build --locked --profile dist --package evenkeel-cli --bin evenkeel && \
@@ -15,7 +15,7 @@ RUN --mount=type=cache,target=/usr/local/cargo/registry \
 FROM gcr.io/distroless/cc-debian13:nonroot
 COPY --from=build /usr/local/bin/evenkeel /usr/local/bin/evenkeel
 COPY LICENSE LICENSE-THIRD-PARTY /usr/share/doc/evenkeel/
-# By number: Kubernetes can't tell of a name that it is not root's.
+# A numeric ID, because Kubernetes cannot verify that a named user is not root.
 USER 65532:65532
 ENTRYPOINT ["/usr/local/bin/evenkeel"]
 CMD ["--help"]

@@ -1,14 +1,14 @@
-# What a driver may do in its namespace: all that Evenkeel asks the API server for, and no more.
+# RBAC rules for a driver in its namespace: exactly the permissions that Evenkeel uses.
 #
 #   kubectl apply -f driver-rights.yaml
 #
-# Run the driver's pod with `serviceAccountName: driver`. The project's tests run under these very rules, and show for each
-# verb what is told where it is missing.
+# Run the driver's pod with `serviceAccountName: driver`. The project's tests run with these rules, and check the error
+# that is reported when each verb is missing.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: driver
-  namespace: engines          # where your drivers run
+  namespace: engines          # the namespace of your drivers
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -23,21 +23,21 @@ rules:
   resources: [leases]
   verbs: [get, create, update, delete]
 - apiGroups: [""]
-  resources: [persistentvolumeclaims]     # only where a group has `claims`
+  resources: [persistentvolumeclaims]     # only if a group has `claims`
   verbs: [list, create, get, delete]
 - apiGroups: [""]
-  resources: [pods/resize]                # only where a group has `resize`
+  resources: [pods/resize]                # only if a group has `resize`
   verbs: [patch]
 - apiGroups: [""]
-  resources: [pods/log]                   # only so that `evenkeel logs` and the dashboard show what executors write
+  resources: [pods/log]                   # only for executor logs in `evenkeel logs` and the dashboard
   verbs: [get]
 - apiGroups: [apps]
-  resources: [deployments]                # only where `owner` is the driver's Deployment
+  resources: [deployments]                # only if `owner` is the driver's Deployment
   resourceNames: [driver]
   verbs: [get]
 - apiGroups: [events.k8s.io]
-  resources: [events]                     # only so that `kubectl describe` says why a fleet is not well,
-  verbs: [create, patch, list]            # and `evenkeel explain` why a pod hangs whose status does not say it
+  resources: [events]                     # only so that `kubectl describe` shows why a fleet is unhealthy,
+  verbs: [create, patch, list]            # and `evenkeel explain` why a pod is stuck if its status does not
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

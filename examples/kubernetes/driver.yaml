@@ -1,4 +1,4 @@
-# The driver: `evenkeel run` for one fleet, and where engines find its control API. Applied by kustomization.yaml.
+# The driver (`evenkeel run` for one fleet) and the Service for its control API. Applied by kustomization.yaml.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -8,8 +8,8 @@ metadata:
     app.kubernetes.io/component: driver
 spec:
   replicas: 1
-  # The next driver is ready when it has the fleet's lease, and the last one holds that until it ends: side by side,
-  # each would wait for the other.
+  # A new driver is ready only once it has the fleet's lease, which the old one holds until it exits. A rolling update
+  # would therefore deadlock.
   strategy: {type: Recreate}
   selector:
     matchLabels: *labels
@@ -31,7 +31,7 @@ spec:
         - --token-file=/etc/evenkeel-token/token
         - --advertise=http://driver:7370    # EVENKEEL_URL in the executors: the Service below
         env:
-        - name: POD_NAME    # for `owner: driver`, and in Events: with hostNetwork the host name is the node's
+        - name: POD_NAME    # for `owner: driver` and for Events; with hostNetwork, the host name is the node's
           valueFrom: {fieldRef: {fieldPath: metadata.name}}
         ports:
         - {name: http, containerPort: 7370}
@@ -53,7 +53,7 @@ spec:
         - {name: fleet, mountPath: /etc/evenkeel, readOnly: true}
         - {name: token, mountPath: /etc/evenkeel-token, readOnly: true}
         - {name: tmp, mountPath: /tmp}      # so that `evenkeel status` and others find the fleet in this pod
-      # Where its node is lost, another driver starts after half a minute; by default it would be 5.
+      # If the node is lost, start another driver after 30 seconds instead of the default 5 minutes.
       tolerations:
       - {key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 30}
       - {key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 30}

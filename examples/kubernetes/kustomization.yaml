@@ -1,10 +1,10 @@
-# A driver that keeps a fleet, and all that it needs: docs/kubernetes.md says how to begin.
+# A driver that manages a fleet, with everything that it needs. See docs/kubernetes.md to get started.
 #
 #   kubectl apply -k examples/kubernetes
 #
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
-namespace: engines            # for all of it; it must be there
+namespace: engines            # applies to all resources; must already exist
 resources:
 - driver-rights.yaml
 - driver.yaml
@@ -14,6 +14,6 @@ images:
   newName: registry.example/evenkeel    # where you have pushed the image
   newTag: 0.1.0
 configMapGenerator:
-# Its name has a hash of what is in it: who changes the file and applies it again gets a driver that has read it.
+# The ConfigMap's name includes a hash of its content, so applying a changed file restarts the driver.
 - name: fleet
   files: [fleet.yaml]

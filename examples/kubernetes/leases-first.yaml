@@ -1,5 +1,5 @@
-# The API server answers a driver's renewals of its Lease apart from its other requests: a burst of creates, its own or
-# another driver's, can't hold them up until the lease has run out. docs/performance.md says when that matters.
+# Gives a driver's Lease renewals a separate API priority level, so that a burst of creates from any driver cannot delay
+# them until the lease expires. docs/performance.md explains when that matters.
 #
 #   kubectl apply -f leases-first.yaml
 apiVersion: flowcontrol.apiserver.k8s.io/v1
@@ -8,7 +8,7 @@ metadata:
   name: evenkeel-leases
 spec:
   priorityLevelConfiguration:
-    name: leader-election     # every cluster has it
+    name: leader-election     # built into every cluster
   matchingPrecedence: 150     # before the schema of all service accounts, which is at 9000
   distinguisherMethod:
     type: ByUser
@@ -16,7 +16,7 @@ spec:
   - subjects:
     - kind: ServiceAccount
       serviceAccount:
-        namespace: engines    # where your drivers run
+        namespace: engines    # the namespace of your drivers
         name: "*"
     resourceRules:
     - verbs: [get, create, update]

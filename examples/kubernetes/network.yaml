@@ -1,5 +1,5 @@
-# Who may connect to the driver's control API: pods of its own namespace. The kubelet's probes always may. It holds where the cluster's
-# network plug-in enforces such policies. Applied by kustomization.yaml.
+# Allows only pods in the driver's namespace to connect to its control API. The kubelet's probes are always allowed.
+# Requires a network plugin that enforces NetworkPolicies. Applied by kustomization.yaml.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -1,8 +1,9 @@
-# Which alerts fire when, and which do not:
+# Tests when the alerts fire and when they do not:
 #
 #   promtool test rules alerts.test.yaml
 #
-# Fleet a has a driver that stands by (instance 2), and a group where 8 of 10 are ready; fleet b has no leader; fleet c has an older driver.
+# Fleet a has a standby driver (instance 2) and a group with 8 of 10 executors ready. Fleet b has no leader. Fleet c has
+# an older driver.
 rule_files: [alerts.yaml]
 evaluation_interval: 1m
 tests:
@@ -53,5 +54,5 @@ tests:
     exp_alerts:
     - exp_labels: {severity: ticket, fleet: a}
       exp_annotations:
-        summary: Fleet a loses executors by no fault of theirs
+        summary: Fleet a is losing executors to external causes
         runbook: docs/operating.md#executors-are-lost

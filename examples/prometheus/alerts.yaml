@@ -1,23 +1,23 @@
-# Alerts for Prometheus on what a driver serves at /metrics. docs/operating.md has a section for each.
+# Prometheus alerts on the metrics that a driver serves at /metrics. docs/operating.md has a section for each.
 #
 #   promtool test rules alerts.test.yaml
 #
-# `max by` and `min by` take a fleet's drivers together, so that one that stands by raises no alarm.
-# Older drivers have evenkeel_executors_wanted and evenkeel_executors_serving only.
-# The first alert goes by the name of the scrape job: `evenkeel` here.
+# `max by` and `min by` aggregate over a fleet's drivers, so that a standby driver does not trigger alerts.
+# Older drivers export only evenkeel_executors_wanted and evenkeel_executors_serving.
+# The first alert assumes that the scrape job is named `evenkeel`.
 groups:
 - name: evenkeel
   rules:
-  # Nobody replaces executors. This is longer than a restart takes, with the 15 s of a lease.
+  # Lost executors are not replaced. Two minutes exceed a normal restart, including the 15 s lease.
   - alert: EvenkeelDriverGone
     expr: up{job="evenkeel"} == 0
     for: 2m
     labels: {severity: page}
     annotations:
-      summary: "A driver does not answer"
+      summary: "A driver is not responding"
       runbook: docs/operating.md#the-driver-does-not-answer
 
-  # Nothing new is created. That does not end by itself, so there is nothing to wait for.
+  # No executors are created. A halt never clears without an operator, so the alert fires immediately.
   - alert: EvenkeelHalted
     expr: max by (namespace, fleet) (evenkeel_unmet{reason="halted"}) > 0
     labels: {severity: page}
@@ -25,7 +25,7 @@ groups:
       summary: "Fleet {{ $labels.fleet }} is halted"
       runbook: docs/operating.md#halted
 
-  # No driver leads. After the end of one, the next takes over within 15 s.
+  # No driver holds the lease. Normally a standby takes over within 15 s after the leader exits.
   - alert: EvenkeelNoLeader
     expr: min by (namespace, fleet) (evenkeel_unmet{reason="no_lease"}) > 0
     for: 2m
@@ -34,8 +34,8 @@ groups:
       summary: "No driver leads fleet {{ $labels.fleet }}"
       runbook: docs/operating.md#no_lease
 
-  # Less than nine in ten are of use. 15 minutes are a start that was given up (start_timeout,
-  # 10 minutes), and another one.
+  # Fewer than 90% of the executors are ready. 15 minutes allow for one start that times out (start_timeout, 10 minutes)
+  # and a second attempt.
   - alert: EvenkeelShort
     expr: >
       max by (namespace, fleet, group) (evenkeel_executors_ready or evenkeel_executors_serving)
@@ -47,8 +47,8 @@ groups:
       summary: "{{ $labels.fleet }}/{{ $labels.group }} has only {{ $value }} executors"
       runbook: docs/operating.md#the-first-minute
 
-  # Somebody has to grant, raise or mend something. A quota may be full for a moment, and rights
-  # may come later than the driver.
+  # An operator must grant a permission, raise a quota or fix the cluster. The delay tolerates a quota that is briefly
+  # full, and RBAC rules that are applied after the driver starts.
   - alert: EvenkeelBlocked
     expr: >
       max by (namespace, fleet, group, reason)
@@ -56,20 +56,20 @@ groups:
     for: 5m
     labels: {severity: ticket}
     annotations:
-      summary: "{{ $labels.fleet }}/{{ $labels.group }} can't grow: {{ $labels.reason }}"
+      summary: "{{ $labels.fleet }}/{{ $labels.group }} cannot scale up: {{ $labels.reason }}"
       runbook: docs/operating.md#why-a-group-is-not-at-its-target
 
-  # What starts fails, or ends at once. By then three more have been tried, after 30, 90 and 210 s.
+  # New executors fail or exit immediately. Within 5 minutes there are three retries, after 30, 90 and 210 s.
   - alert: EvenkeelBackingOff
     expr: max by (namespace, fleet, group) (evenkeel_unmet{reason="backing_off"}) > 0
     for: 5m
     labels: {severity: ticket}
     annotations:
-      summary: "Executors of {{ $labels.fleet }}/{{ $labels.group }} fail, or end, at start"
+      summary: "Executors of {{ $labels.fleet }}/{{ $labels.group }} fail or exit at startup"
       runbook: docs/operating.md#backing_off
 
-  # More failures within failure_window (an hour) than executors are wanted. That is half of what
-  # max_failures allows by default; when all of it is spent, the fleet is halted.
+  # More failures within failure_window (one hour) than desired executors. That is half of the default max_failures; the
+  # fleet halts when the whole budget is exhausted.
   - alert: EvenkeelFailures
     expr: >
       sum by (namespace, fleet) (max by (namespace, fleet, group) (evenkeel_failures))
@@ -81,7 +81,7 @@ groups:
       summary: "Fleet {{ $labels.fleet }} has had {{ $value }} failures"
       runbook: docs/operating.md#executors-are-lost
 
-  # The cluster, or somebody, took away a fifth of the fleet within 10 minutes.
+  # The cluster or another client removed a fifth of the fleet within 10 minutes.
   - alert: EvenkeelLosses
     expr: >
       sum by (namespace, fleet) (increase(evenkeel_executors_lost_total{
@@ -91,23 +91,23 @@ groups:
       (evenkeel_executors_desired or evenkeel_executors_wanted)), 10)
     labels: {severity: ticket}
     annotations:
-      summary: "Fleet {{ $labels.fleet }} loses executors by no fault of theirs"
+      summary: "Fleet {{ $labels.fleet }} is losing executors to external causes"
       runbook: docs/operating.md#executors-are-lost
 
-  # More run than are wanted: they cost money, and only the engine may let them go.
+  # More executors are running than desired. They cost money, and only the engine may release them.
   - alert: EvenkeelExcess
     expr: max by (namespace, fleet, group) (evenkeel_unmet{reason="excess"}) > 0
     for: 30m
     labels: {severity: ticket}
     annotations:
-      summary: "{{ $labels.fleet }}/{{ $labels.group }} has {{ $value }} executors too many"
+      summary: "{{ $labels.fleet }}/{{ $labels.group }} has {{ $value }} excess executors"
       runbook: docs/operating.md#excess
 
-  # Most findings clear within a minute or two. What stays needs somebody.
+  # Most findings clear within a minute or two. One that persists needs an operator.
   - alert: EvenkeelFindings
     expr: max by (namespace, fleet) (evenkeel_findings) > 0
     for: 10m
     labels: {severity: ticket}
     annotations:
-      summary: "Something is not as it should be in fleet {{ $labels.fleet }}"
+      summary: "Fleet {{ $labels.fleet }} has unresolved findings"
       runbook: docs/operating.md#findings

@@ -1,8 +1,8 @@
-# Driver and workers are the same program, so one image does for both:
+# The driver and the workers are the same program, so they share one image:
 #
-#   docker build -t registry.example/wordcount:1 -f examples/wordcount/Dockerfile FOLDER
+#   docker build -t registry.example/wordcount:1 -f examples/wordcount/Dockerfile DIR
 #
-# FOLDER has the program, `wordcount`, and a file to count, `text`.
+# DIR contains the program, `wordcount`, and the input file, `text`.
 FROM debian:bookworm-slim
 COPY wordcount text /
 USER 1000

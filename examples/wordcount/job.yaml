@@ -1,4 +1,5 @@
-# The driver in a cluster. Its rights are those of examples/kubernetes/driver-rights.yaml; the workers are its own business.
+# Runs the driver in a cluster, with the permissions from examples/kubernetes/driver-rights.yaml. It creates the
+# workers.
 #
 #   kubectl apply -f job.yaml
 apiVersion: batch/v1
@@ -16,7 +17,7 @@ spec:
         image: registry.example/wordcount:1
         args: [--cluster, kube, --image, "registry.example/wordcount:1", /text]
         env:
-        - name: POD_NAME          # the workers' owner: they go with it
+        - name: POD_NAME          # the workers' owner: they are deleted with this pod
           valueFrom: {fieldRef: {fieldPath: metadata.name}}
-        - name: POD_IP            # where the workers find it
+        - name: POD_IP            # the address that the workers connect to
           valueFrom: {fieldRef: {fieldPath: status.podIP}}

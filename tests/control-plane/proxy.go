@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// proxy-of URL prints the proxy that kubectl takes there by the environment, as tests ask it. It sends nothing.
+// proxy-of URL prints the proxy that kubectl would use for URL in the current environment. It sends no request.
 func init() {
 	programs["proxy-of"] = func() *cobra.Command {
 		return &cobra.Command{Use: "proxy-of URL", Args: cobra.ExactArgs(1), RunE: func(_ *cobra.Command, args []string) error {

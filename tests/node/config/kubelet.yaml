@@ -8,24 +8,25 @@ failCgroupV1: false
 failSwapOn: false
 enforceNodeAllocatable: []
 featureGates:
-  KubeletInUserNamespace: true             # goes without what the root of a sandbox may not do
-# Only this cluster reaches it, so who asks may do all: the API server, for `kubectl logs` and `exec`.
+  KubeletInUserNamespace: true             # tolerates operations that root in a sandbox may not perform
+# Only the test cluster can reach the kubelet, so every request is allowed. The API server needs that for `kubectl logs` and
+# `exec`.
 authentication:
   anonymous: {enabled: true}
   webhook: {enabled: false}
 authorization: {mode: AlwaysAllow}
 healthzPort: 0
-# No DNS server runs: nothing listens there, so that a look-up fails at once instead of waiting.
+# There is no DNS server. Nothing listens at this address, so lookups fail immediately instead of timing out.
 clusterDNS: [10.89.0.1]
 clusterDomain: cluster.local
 resolvConf: ""
-# A full disk of the machine is no matter of the tests, and an image that is removed can't be pulled again.
+# No disk-based eviction: a full host disk should not affect the tests, and a removed image cannot be pulled again.
 evictionHard: {memory.available: 100Mi}
 imageGCHighThresholdPercent: 100
 imageGCLowThresholdPercent: 99
-# What takes minutes by default.
+# Shorten periods that default to minutes.
 evictionPressureTransitionPeriod: 10s
 volumeStatsAggPeriod: 5s
-# Where a node has a logind, see `nodectl shutdown`.
+# Applies to nodes that run logind; see `nodectl shutdown`.
 shutdownGracePeriod: 15s
 shutdownGracePeriodCriticalPods: 2s

@@ -1,6 +1,6 @@
-// Command logind is as much of systemd-logind as a kubelet needs, to hear that its node is about to shut down.
+// Command logind implements just enough of systemd-logind to notify a kubelet that its node is about to shut down.
 //
-// On SIGUSR1 it says so on the system bus, and ends when nobody holds the shutdown back any more.
+// On SIGUSR1 it announces the shutdown on the system bus, and exits once all inhibitor locks are released.
 package main
 
 import (
@@ -22,11 +22,11 @@ const (
 
 type manager struct {
 	mutex sync.Mutex
-	// Both ends of each lock's pipe: whoever holds the shutdown back has a copy of the second one.
+	// Both ends of each lock's pipe. The lock's holder has a copy of the second one.
 	locks [][2]*os.File
 }
 
-// Inhibit gives out a lock that holds the shutdown back until it is closed.
+// Inhibit returns a lock that delays the shutdown until it is closed.
 func (m *manager) Inhibit(what, who, why, mode string) (dbus.UnixFD, *dbus.Error) {
 	reader, writer, err := os.Pipe()
 	if err != nil {

@@ -1,19 +1,19 @@
-# Kubeconfigs as people have them: what kubectl makes of each, and Evenkeel, where that differs. The library's tests read this
-# table. What kubectl does is what its library, client-go 0.36.3, was seen to do.
+# Real-world kubeconfigs, with kubectl's result for each, and Evenkeel's where it differs. The library's tests read this table.
+# The kubectl results were observed with its library, client-go 0.36.3.
 #
-# A case is a plain kubeconfig with other words for its `cluster`, `user` or `context`, and `more` at its end; or it has `files` of
-# its own, of which `list` is KUBECONFIG. These words are filled in:
+# A case is a basic kubeconfig with its `cluster`, `user` or `context` replaced and with `more` appended. Alternatively it has its
+# own `files`, and `list` is the value of KUBECONFIG. These placeholders are substituted:
 #   SERVER   https://HOST:PORT of a server; ADDRESS without https://
 #   TOKEN    of the user `admin`; OTHER of the user `other`
-#   DATA     the server's authority, as base64; WRAPPED with line breaks, for text in double quotes
-# Beside the files stand `tok` with TOKEN, the authority as `with space/ca é.crt`, and plugins in `bin`: `plug` and `plug-beta` give
-# TOKEN in either version of the API, `asks` only where it is told of SERVER.
+#   DATA     the server's CA certificate, as base64; WRAPPED with line breaks, for text in double quotes
+# The directory also contains `tok` with TOKEN, the CA certificate as `with space/ca é.crt`, and exec plugins in `bin`: `plug` and
+# `plug-beta` return TOKEN in the two API versions, and `asks` returns it only if it is given SERVER as cluster info.
 #
-# A result is the namespace that is asked for; with `as other` by another user. `http`: in plain text, which no API server takes.
-# `no`: an error.
+# A result is the namespace of the request, followed by `as other` if it was sent as the user `other`. `http` means a plain-text
+# request, which no API server accepts. `no` means an error.
 
 cases:
-# What a file is.
+# File format.
 - {case: plain, kubectl: default}
 - case: JSON
   files: {k: '{"apiVersion": "v1", "kind": "Config", "current-context": "a", "clusters": [{"name": "c", "cluster": {"server": "SERVER", "insecure-skip-tls-verify": true}}], "users": [{"name": "u", "user": {"token": "TOKEN"}}], "contexts": [{"name": "a", "context": {"cluster": "c", "user": "u"}}]}'}
@@ -27,72 +27,72 @@ cases:
 
     contexts: [{name: a, context: {cluster: c, user: u}}]'}
   kubectl: default
-- case: a mark at the beginning, and the line ends of Windows
+- case: a byte order mark and CRLF line endings
   files: {k: "\uFEFFapiVersion: v1\r\nkind: Config\r\ncurrent-context: a\r\nclusters: [{name: c, cluster: {server: 'SERVER', insecure-skip-tls-verify: true}}]\r\nusers: [{name: u, user: {token: TOKEN}}]\r\ncontexts: [{name: a, context: {cluster: c, user: u}}]\r\n"}
   kubectl: default
-- {case: a second document without anything, more: "---", kubectl: default}
-- {case: fields that nobody knows, cluster: "server: 'SERVER', insecure-skip-tls-verify: true, colour: red", user: "token: TOKEN, shoe: 1", more: "other: [1]", kubectl: default}
+- {case: an empty second document, more: "---", kubectl: default}
+- {case: unknown fields, cluster: "server: 'SERVER', insecure-skip-tls-verify: true, colour: red", user: "token: TOKEN, shoe: 1", more: "other: [1]", kubectl: default}
 - {case: preferences and extensions, more: "preferences: {colors: true}\nextensions: [{name: x, extension: {a: 1}}]", kubectl: default}
 - {case: an anchor, user: "token: &t TOKEN", more: "x: *t", kubectl: default}
-- {case: "a key twice: the last one counts", user: "token: wrong, token: TOKEN", kubectl: default}
-- {case: a number as a namespace is text to us, context: "namespace: 2024", kubectl: "no", evenkeel: "2024"}
+- {case: "a duplicate key: the last one wins", user: "token: wrong, token: TOKEN", kubectl: default}
+- {case: a numeric namespace is read as a string, context: "namespace: 2024", kubectl: "no", evenkeel: "2024"}
 - {case: a number in quotes, context: 'namespace: "2024"', kubectl: "2024"}
-- {case: a context of no cluster beside, files: {k: "current-context: a\nclusters: [{name: c, cluster: {server: 'SERVER', insecure-skip-tls-verify: true}}]\nusers: [{name: u, user: {token: TOKEN}}]\ncontexts: [{name: b, context: {user: u}}, {name: a, context: {cluster: c, user: u}}, {name: d}]"}, kubectl: default}
-- {case: "two contexts of one name: the first one counts for us", files: {k: "current-context: a\nclusters: [{name: c, cluster: {server: 'SERVER', insecure-skip-tls-verify: true}}]\nusers: [{name: u, user: {token: TOKEN}}]\ncontexts: [{name: a, context: {cluster: c, user: u}}, {name: a, context: {cluster: d, user: u}}]"}, kubectl: "no", evenkeel: default}
-- {case: no YAML, files: {k: "clusters: ["}, kubectl: "no"}
+- {case: unused contexts without a cluster, files: {k: "current-context: a\nclusters: [{name: c, cluster: {server: 'SERVER', insecure-skip-tls-verify: true}}]\nusers: [{name: u, user: {token: TOKEN}}]\ncontexts: [{name: b, context: {user: u}}, {name: a, context: {cluster: c, user: u}}, {name: d}]"}, kubectl: default}
+- {case: "duplicate context names: Evenkeel uses the first", files: {k: "current-context: a\nclusters: [{name: c, cluster: {server: 'SERVER', insecure-skip-tls-verify: true}}]\nusers: [{name: u, user: {token: TOKEN}}]\ncontexts: [{name: a, context: {cluster: c, user: u}}, {name: a, context: {cluster: d, user: u}}]"}, kubectl: "no", evenkeel: default}
+- {case: invalid YAML, files: {k: "clusters: ["}, kubectl: "no"}
 
-# What is empty is not set.
+# Empty values count as unset.
 - {case: an empty namespace, context: 'namespace: ""', kubectl: default}
 - {case: empty strings, cluster: "server: 'SERVER', insecure-skip-tls-verify: true, proxy-url: '', tls-server-name: '', certificate-authority: '', certificate-authority-data: ''", user: "token: TOKEN, tokenFile: '', client-certificate: '', client-key-data: '', username: '', password: '', as: ''", kubectl: default}
 - {case: nulls, cluster: "server: 'SERVER', insecure-skip-tls-verify: true, certificate-authority: null, extensions: null", user: "token: TOKEN, username: null, exec: null, auth-provider: null", context: "namespace: null", kubectl: default}
 
 # Servers.
-- {case: a slash at the end, cluster: "server: 'SERVER/', insecure-skip-tls-verify: true", kubectl: default}
+- {case: a trailing slash, cluster: "server: 'SERVER/', insecure-skip-tls-verify: true", kubectl: default}
 - {case: a scheme in capitals, cluster: "server: 'HTTPS://ADDRESS', insecure-skip-tls-verify: true", kubectl: default}
-- {case: "no scheme, and something said of TLS", cluster: "server: 'ADDRESS', insecure-skip-tls-verify: true", kubectl: http, evenkeel: default}
+- {case: "no scheme, but a TLS setting", cluster: "server: 'ADDRESS', insecure-skip-tls-verify: true", kubectl: http, evenkeel: default}
 - {case: no scheme, cluster: "server: 'ADDRESS'", kubectl: http}
 - {case: no scheme and a path, cluster: "server: 'ADDRESS/path'", kubectl: "no"}
 - {case: no server, cluster: "insecure-skip-tls-verify: true", kubectl: "no"}
 - {case: "a proxy without a scheme", cluster: "server: 'SERVER', insecure-skip-tls-verify: true, proxy-url: 'ADDRESS'", kubectl: "no"}
 
-# Authorities.
-- {case: an authority in a file beside, cluster: "server: 'SERVER', certificate-authority: 'with space/ca é.crt'", kubectl: default}
-- {case: an authority by a way up and down, cluster: "server: 'SERVER', certificate-authority: './bin/../with space/ca é.crt'", kubectl: default}
-- {case: an authority as data, cluster: "server: 'SERVER', certificate-authority-data: DATA", kubectl: default}
-- {case: an authority as data with line breaks, cluster: "server: 'SERVER', certificate-authority-data: \"WRAPPED\"", kubectl: default}
-- {case: "an authority as data, folded into spaces", cluster: "server: 'SERVER', certificate-authority-data: ' DATA '", kubectl: "no", evenkeel: default}
-- {case: an authority that is no base64, cluster: "server: 'SERVER', certificate-authority-data: '%'", kubectl: "no"}
-- {case: an authority that is no certificate, cluster: "server: 'SERVER', certificate-authority-data: aGVsbG8K", kubectl: "no"}
-- {case: an authority that is not there, cluster: "server: 'SERVER', certificate-authority: gone.crt", kubectl: "no"}
-- {case: "an authority, and none to be asked for", cluster: "server: 'SERVER', insecure-skip-tls-verify: true, certificate-authority-data: DATA", kubectl: "no", evenkeel: default}
-- {case: "an authority as data, and in a file", cluster: "server: 'SERVER', certificate-authority-data: DATA, certificate-authority: tok", kubectl: "no", evenkeel: default}
+# Certificate authorities.
+- {case: a CA file with a relative path, cluster: "server: 'SERVER', certificate-authority: 'with space/ca é.crt'", kubectl: default}
+- {case: a CA path with dot segments, cluster: "server: 'SERVER', certificate-authority: './bin/../with space/ca é.crt'", kubectl: default}
+- {case: a CA as data, cluster: "server: 'SERVER', certificate-authority-data: DATA", kubectl: default}
+- {case: a CA as data with line breaks, cluster: "server: 'SERVER', certificate-authority-data: \"WRAPPED\"", kubectl: default}
+- {case: "a CA as data, surrounded by spaces", cluster: "server: 'SERVER', certificate-authority-data: ' DATA '", kubectl: "no", evenkeel: default}
+- {case: a CA that is not valid base64, cluster: "server: 'SERVER', certificate-authority-data: '%'", kubectl: "no"}
+- {case: a CA that is not a certificate, cluster: "server: 'SERVER', certificate-authority-data: aGVsbG8K", kubectl: "no"}
+- {case: a CA that does not exist, cluster: "server: 'SERVER', certificate-authority: gone.crt", kubectl: "no"}
+- {case: "a CA together with insecure-skip-tls-verify", cluster: "server: 'SERVER', insecure-skip-tls-verify: true, certificate-authority-data: DATA", kubectl: "no", evenkeel: default}
+- {case: "a CA as data, and in a file", cluster: "server: 'SERVER', certificate-authority-data: DATA, certificate-authority: tok", kubectl: "no", evenkeel: default}
 - {case: another name in the server's certificate, cluster: "server: 'SERVER', certificate-authority-data: DATA, tls-server-name: localhost", kubectl: default}
 
 # Users.
-- {case: a token in a file beside, user: "tokenFile: tok", kubectl: default}
-- {case: a token in a file goes first, user: "tokenFile: tok, token: OTHER", kubectl: default}
-- {case: a token in a file that is not there, user: "tokenFile: gone", kubectl: "no"}
-- {case: a token beside such a file, user: "tokenFile: gone, token: OTHER", kubectl: default as other}
+- {case: a token file with a relative path, user: "tokenFile: tok", kubectl: default}
+- {case: a token file takes precedence, user: "tokenFile: tok, token: OTHER", kubectl: default}
+- {case: a token in a file that does not exist, user: "tokenFile: gone", kubectl: "no"}
+- {case: a token and a missing token file, user: "tokenFile: gone, token: OTHER", kubectl: default as other}
 - {case: a key without a certificate, user: "token: TOKEN, client-key-data: aGVsbG8K", kubectl: default}
 - {case: a certificate without a key, user: "token: TOKEN, client-certificate-data: aGVsbG8K", kubectl: "no"}
 
 # Plugins.
-- {case: a plugin beside, user: "exec: {apiVersion: client.authentication.k8s.io/v1, interactiveMode: Never, command: ./bin/plug}", kubectl: default}
-- {case: a plugin beside without a dot, user: "exec: {apiVersion: client.authentication.k8s.io/v1, interactiveMode: Never, command: bin/plug}", kubectl: default}
-- {case: a plugin of PATH with arguments and variables, user: "exec: {apiVersion: client.authentication.k8s.io/v1, interactiveMode: Never, command: sh, args: [-c, 'exec \"$PLUG\"'], env: [{name: PLUG, value: 'FOLDER/bin/plug'}], installHint: none}", kubectl: default}
-- {case: an older plugin that does not say whether it asks, user: "exec: {apiVersion: client.authentication.k8s.io/v1beta1, command: ./bin/plug-beta}", kubectl: default}
-- {case: a plugin that does not say whether it asks, user: "exec: {apiVersion: client.authentication.k8s.io/v1, command: ./bin/plug}", kubectl: "no", evenkeel: default}
+- {case: a plugin with a relative path, user: "exec: {apiVersion: client.authentication.k8s.io/v1, interactiveMode: Never, command: ./bin/plug}", kubectl: default}
+- {case: a relative plugin path without a leading dot, user: "exec: {apiVersion: client.authentication.k8s.io/v1, interactiveMode: Never, command: bin/plug}", kubectl: default}
+- {case: a plugin on PATH with arguments and variables, user: "exec: {apiVersion: client.authentication.k8s.io/v1, interactiveMode: Never, command: sh, args: [-c, 'exec \"$PLUG\"'], env: [{name: PLUG, value: 'FOLDER/bin/plug'}], installHint: none}", kubectl: default}
+- {case: an older plugin without interactiveMode, user: "exec: {apiVersion: client.authentication.k8s.io/v1beta1, command: ./bin/plug-beta}", kubectl: default}
+- {case: a plugin without interactiveMode, user: "exec: {apiVersion: client.authentication.k8s.io/v1, command: ./bin/plug}", kubectl: "no", evenkeel: default}
 - {case: a plugin with nulls, user: "exec: {apiVersion: client.authentication.k8s.io/v1, interactiveMode: IfAvailable, command: ./bin/plug, args: null, env: null, provideClusterInfo: false}", kubectl: default}
-- {case: a plugin that is told of the cluster, user: "exec: {apiVersion: client.authentication.k8s.io/v1, interactiveMode: Never, command: ./bin/asks, provideClusterInfo: true}", kubectl: default}
-- {case: a plugin that is not told of the cluster, user: "exec: {apiVersion: client.authentication.k8s.io/v1, interactiveMode: Never, command: ./bin/asks}", kubectl: "no"}
-- {case: a plugin that is not there, user: "exec: {apiVersion: client.authentication.k8s.io/v1, interactiveMode: Never, command: no-such-cloud, installHint: Get it}", kubectl: "no"}
+- {case: a plugin that is given cluster info, user: "exec: {apiVersion: client.authentication.k8s.io/v1, interactiveMode: Never, command: ./bin/asks, provideClusterInfo: true}", kubectl: default}
+- {case: a plugin that is not given cluster info, user: "exec: {apiVersion: client.authentication.k8s.io/v1, interactiveMode: Never, command: ./bin/asks}", kubectl: "no"}
+- {case: a plugin that does not exist, user: "exec: {apiVersion: client.authentication.k8s.io/v1, interactiveMode: Never, command: no-such-cloud, installHint: Get it}", kubectl: "no"}
 - {case: a plugin that fails, user: "exec: {apiVersion: client.authentication.k8s.io/v1, interactiveMode: Never, command: 'false'}", kubectl: "no"}
 - {case: a plugin without a command, user: "exec: {apiVersion: client.authentication.k8s.io/v1, interactiveMode: Never}", kubectl: "no"}
-- {case: a plugin with a mode that nobody knows, user: "exec: {apiVersion: client.authentication.k8s.io/v1, interactiveMode: Now, command: ./bin/plug}", kubectl: "no"}
-- {case: a token goes before a plugin, user: "token: OTHER, exec: {apiVersion: client.authentication.k8s.io/v1, interactiveMode: Never, command: ./bin/plug}", kubectl: default as other}
+- {case: a plugin with an unknown mode, user: "exec: {apiVersion: client.authentication.k8s.io/v1, interactiveMode: Now, command: ./bin/plug}", kubectl: "no"}
+- {case: a token takes precedence over a plugin, user: "token: OTHER, exec: {apiVersion: client.authentication.k8s.io/v1, interactiveMode: Never, command: ./bin/plug}", kubectl: default as other}
 
 # Several files.
-- case: each says a part, and some are missing
+- case: partial files are merged, and missing ones are skipped
   files: &parts
     who: "users: [{name: u, user: {token: TOKEN}}]\ncontexts: [{name: a, context: {cluster: c, user: u, namespace: kube-public}}]"
     where: "current-context: a\nclusters: [{name: c, cluster: {server: 'SERVER', insecure-skip-tls-verify: true}}]"
@@ -102,16 +102,16 @@ cases:
     broken: "clusters: ["
   list: gone:who::where:who
   kubectl: kube-public
-- {case: the first one is right, files: *parts, list: "other:who:where", kubectl: default as other}
-- {case: an empty context is none, files: *parts, list: "none:empty:who:where", kubectl: kube-public}
-- {case: one that is broken, files: *parts, list: "who:where:broken", kubectl: "no"}
-- {case: a folder, files: *parts, list: "who:where:bin", kubectl: "no"}
-- case: paths are seen from the folder of their file
+- {case: the first file wins, files: *parts, list: "other:who:where", kubectl: default as other}
+- {case: an empty current-context is unset, files: *parts, list: "none:empty:who:where", kubectl: kube-public}
+- {case: an invalid file, files: *parts, list: "who:where:broken", kubectl: "no"}
+- {case: a directory, files: *parts, list: "who:where:bin", kubectl: "no"}
+- case: paths are relative to their file's directory
   files: {"bin/k": "users: [{name: u, user: {tokenFile: ../tok}}]", k: "current-context: a\nclusters: [{name: c, cluster: {server: 'SERVER', certificate-authority: with space/ca é.crt}}]\ncontexts: [{name: a, context: {cluster: c, user: u}}]"}
   list: bin/k:k
   kubectl: default
 
-# Which proxy is asked: `of` is what Go's programs say.
+# Proxy selection: `of` is the proxy that Go programs use.
 proxies:
 - {to: "https://api.example.org:6443", of: ""}
 - {to: "https://api.example.org:6443", HTTPS_PROXY: "http://p:1", of: "http://p:1"}
