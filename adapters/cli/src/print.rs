@@ -8,7 +8,8 @@ use std::{
     sync::atomic::{AtomicBool, Ordering::Relaxed},
 };
 
-/// The log target of diagnostics when they are written through the JSON log.
+/// The log target of diagnostics when they are written through the JSON log. Log collectors
+/// match on it, so it does not follow the name of this module.
 pub const TARGET: &str = "evenkeel::say";
 
 static USE_JSON_LOG: AtomicBool = AtomicBool::new(false);
@@ -50,7 +51,7 @@ fn sanitize(message: &impl Display) -> String {
 /// Prints a warning to standard error.
 pub fn warning(message: &impl Display) {
     if USE_JSON_LOG.load(Relaxed) {
-        tracing::warn!("{message}");
+        tracing::warn!(target: TARGET, "{message}");
     } else {
         let _ = writeln!(io::stderr(), "warning: {}", sanitize(message));
     }
@@ -59,7 +60,7 @@ pub fn warning(message: &impl Display) {
 /// Prints an error to standard error.
 pub fn error(message: &impl Display) {
     if USE_JSON_LOG.load(Relaxed) {
-        tracing::error!("{message}");
+        tracing::error!(target: TARGET, "{message}");
     } else {
         let _ = writeln!(io::stderr(), "error: {}", sanitize(message));
     }
@@ -68,7 +69,7 @@ pub fn error(message: &impl Display) {
 /// Prints an informational message, or details of an error, to standard error.
 pub fn info(message: &impl Display) {
     if USE_JSON_LOG.load(Relaxed) {
-        tracing::info!("{message}");
+        tracing::info!(target: TARGET, "{message}");
     } else {
         let _ = writeln!(io::stderr(), "{}", sanitize(message));
     }

@@ -282,6 +282,9 @@ fn unreached_target_is_status_1() {
     assert_eq!(status, 1, "{out}");
     assert_contains(&out, "time limit reached: deleting all executors");
     assert_contains(&out, "never reached its target");
+    // The JSON value is stable, whatever the wording of the text.
+    let (_, out, _) = run_cli(&["run", path_str(&path), "--for=300ms", "--format=json"]);
+    assert_contains(&out, r#""why":"the time is over""#);
 }
 
 #[test]

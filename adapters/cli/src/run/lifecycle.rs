@@ -62,6 +62,18 @@ const NEVER_LED: &str = "this process never held the lease and cannot reach the 
      left unchanged";
 const NEVER_LISTED: &str = "cannot list the executors; any existing executors are left unchanged";
 
+/// Returns the value of `why` in the JSON `stopping` line. Scripts match on these values, so they
+/// do not change with the text that is shown to the user.
+pub fn reason_in_json(reason: &str) -> &str {
+    match reason {
+        TIME_LIMIT => "the time is over",
+        HALTED => "halted, and will not get to its target",
+        IDLE => "nobody had work",
+        ORPHANED => "the program that started this is gone",
+        unchanged => unchanged,
+    }
+}
+
 /// The state of the run loop.
 struct Run<'a> {
     /// The run's options. Editing the fleet file can change them.

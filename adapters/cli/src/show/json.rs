@@ -4,6 +4,7 @@ use super::{RunInfo, RunView};
 use crate::{
     messages,
     run::{
+        lifecycle,
         running_fleet::Event,
         tally::{Summary, seconds},
     },
@@ -115,7 +116,8 @@ impl<W: Write + Send> RunView for Json<W> {
     }
 
     fn stopping(&mut self, now: Span, policy: Option<Shutdown>, reason: &str) -> io::Result<()> {
-        self.write_event("stopping", now, json!({"shutdown": policy, "why": reason}))
+        let why = lifecycle::reason_in_json(reason);
+        self.write_event("stopping", now, json!({"shutdown": policy, "why": why}))
     }
 
     fn end(&mut self, _: Span, summary: &Summary) -> io::Result<()> {
@@ -176,7 +178,7 @@ mod tests {
         let text = String::from_utf8(json.out).expect("valid UTF-8");
         let expected = [
             r#"{"type":"action","seconds":0.01,"action":"create","claims":[],"executor":"1-1","group":"small","id":1,"template":"0000000000000abc"}"#,
-            r#"{"type":"answer","seconds":0.02,"id":1,"trouble":"no clear answer: no answer in time"}"#,
+            r#"{"type":"answer","seconds":0.02,"id":1,"trouble":"outcome unknown: the request timed out"}"#,
             r#"{"type":"notice","seconds":0.03,"cause":{"app_failed":{"exit_code":1}},"evidence":{"disruption":null,"exit_code":null,"message":null,"phase":null,"reason":null},"executor":"1-1","notice":"lost"}"#,
             r#"{"type":"notice","seconds":0.04,"finding":{"stuck":"1-1"},"notice":"raised"}"#,
             r#"{"type":"notice","seconds":0.05,"notice":"halted"}"#,

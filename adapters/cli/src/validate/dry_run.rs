@@ -67,7 +67,18 @@ pub struct GroupPreview {
     /// Number of executors that a rollout would replace because their template is outdated.
     pub replace: u64,
     /// Number of executors that would be released, by reason.
-    pub release: BTreeMap<&'static str, u64>,
+    pub release: BTreeMap<ReleaseReason, u64>,
+}
+
+/// The reason that executors would be released. It is serialized as its key.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(transparent)]
+pub struct ReleaseReason {
+    /// The key in the JSON output. Scripts match on it, so it must not change.
+    key: &'static str,
+    /// The description in the text output.
+    #[serde(skip)]
+    description: &'static str,
 }
 
 /// Prints the predicted changes.
@@ -128,7 +139,7 @@ fn format_group(group: &Group, preview: &GroupPreview) -> String {
     let replaced = "to be replaced one at a time: the template has changed";
     add(preview.replace, replaced.to_owned());
     for (reason, count) in &preview.release {
-        add(*count, format!("to be released: {reason}"));
+        add(*count, format!("to be released: {}", reason.description));
     }
     let excess = (preview.keep + preview.replace).saturating_sub(preview.desired);
     let excess_description =
@@ -228,14 +239,31 @@ fn predict(file: &FleetFile, listing: Listing, memory: Memory) -> BTreeMap<Group
     previews
 }
 
-fn release_reason(reason: Why, is_in_file: bool) -> &'static str {
-    match reason {
+fn release_reason(reason: Why, is_in_file: bool) -> ReleaseReason {
+    let rule = meaning::rule(reason);
+    let (key, description) = match reason {
         // A dry run has no engine, so both kinds of scale-down come from the file's target.
-        Why::Shrink1 | Why::Shrink2 => "more than desired",
-        Why::Shrink4 if is_in_file => "the fleet or the group rests (max_idle, minimum)",
-        Why::Shrink4 => "the file has no such group",
-        reason => meaning::rule(reason),
-    }
+        Why::Shrink1 | Why::Shrink2 => ("more than desired", "more than desired"),
+        Why::Shrink4 if is_in_file => (
+            "the fleet or the group rests (max_idle, minimum)",
+            "the fleet or the group is suspended (max_idle, minimum)",
+        ),
+        Why::Shrink4 => ("the file has no such group", "the file has no such group"),
+        Why::Grow1 => ("a shortfall is made up", rule),
+        Why::Grow6 => ("it did not start, or did not register, in time", rule),
+        Why::End1 => (
+            "its pod is seen terminating, and nobody had asked the engine to drain it",
+            rule,
+        ),
+        Why::End2 => ("its pod has finished", rule),
+        Why::Live4 => ("the fleet is shut down", rule),
+        Why::See3 => ("it belongs to no executor", rule),
+        Why::Roll => ("it is replaced by a newer one", rule),
+        Why::Claim => ("an executor needs a claim, or nobody does any more", rule),
+        Why::Size => ("it needs more memory", rule),
+        Why::Spot => ("it will soon be lost", rule),
+    };
+    ReleaseReason { key, description }
 }
 
 #[cfg(test)]
@@ -281,6 +309,22 @@ mod tests {
             assert_eq!((preview.keep, preview.replace), (1 - replace, replace));
             assert_eq!(preview.create, 0);
         }
+    }
+
+    #[test]
+    fn json_keys_do_not_follow_the_descriptions() {
+        let preview = GroupPreview {
+            release: BTreeMap::from([(release_reason(Why::Spot, true), 2)]),
+            ..GroupPreview::default()
+        };
+        assert_eq!(
+            json!(preview)["release"],
+            json!({"it will soon be lost": 2})
+        );
+        assert_eq!(
+            format_group(&"a".into(), &preview),
+            "a: 0 desired; 2 to be released: it is about to be disrupted"
+        );
     }
 
     #[test]
