@@ -74,8 +74,8 @@ macro_rules! delegate_to_fake {
                     self.$fake.fleet()
                 }
 
-                async fn list(&self, wish: ListWish) -> Result<Listing, Failure> {
-                    self.$fake.list(wish).await
+                async fn list(&self, request: ListWish) -> Result<Listing, Failure> {
+                    self.$fake.list(request).await
                 }
 
                 async fn watch(

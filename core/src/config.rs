@@ -32,7 +32,7 @@ pub struct Config {
     /// Lease config (LIVE).
     pub living: Living,
     /// Limits on idle time and cost (COST).
-    #[serde(default, skip_serializing_if = "Costs::are_free")]
+    #[serde(default, skip_serializing_if = "Costs::is_default")]
     pub costs: Costs,
     /// Per-group config, by group name.
     pub groups: BTreeMap<Group, GroupConfig>,
@@ -265,7 +265,7 @@ pub struct Costs {
 }
 
 impl Costs {
-    fn are_free(&self) -> bool {
+    fn is_default(&self) -> bool {
         *self == Self::default()
     }
 }

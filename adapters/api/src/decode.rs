@@ -54,9 +54,9 @@ pub fn pod(
             known.see(&pod);
             view(&pod, fleet, server_now).map_err(|error| error.to_string())
         })
-        .map_err(|trouble| {
+        .map_err(|error| {
             let name = name_in(json);
-            tracing::warn!(pod = %name, trouble, "failed to decode a pod");
+            tracing::warn!(pod = %name, error, "failed to decode a pod");
             name
         })
 }

@@ -268,8 +268,11 @@ mod tests {
         let lines: Vec<_> = text.lines().skip(1).collect();
         let line = |start: &str| lines.iter().position(|line| line.starts_with(start));
         assert!(lines.contains(&"  3: image `shop:2` can't be pulled: not found."));
-        assert!(!text.contains("on a node, and not running"), "{text}");
-        assert!(line("  1: created, and not on a node").is_some(), "{text}");
+        assert!(!text.contains("scheduled, but not running yet"), "{text}");
+        assert!(
+            line("  1: the pod was created, but is not scheduled yet").is_some(),
+            "{text}"
+        );
         let (quota, detail) = (
             line("  5: a resource quota"),
             line("    exceeded quota: few."),

@@ -12,7 +12,7 @@ fn config(args: &[&str]) -> (i32, String, String) {
 fn every_key_has_its_rule_default_and_meaning() {
     let (status, out, err) = config(&[]);
     assert_eq!((status, err.as_str()), (0, ""));
-    let expected = "config.max_concurrent_creates   GROW-4\n    a whole number, at least 1; default: 128\n    The most creates";
+    let expected = "config.max_concurrent_creates   GROW-4\n    a whole number, at least 1; default: 128\n    Maximum creates";
     assert!(out.contains(expected), "{out}");
     let (_, json, _) = config(&["--format", "json"]);
     let keys: Vec<Value> = serde_json::from_str(&json).expect("an array");

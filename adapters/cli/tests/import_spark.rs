@@ -120,7 +120,7 @@ fn full_application_becomes_a_valid_fleet_file() {
             "spark.kubernetes.allocation.batch.size",
             "pods are created as fast as the API server accepts them",
         ),
-        ("spark.sql.shuffle.partitions", "Spark's own"),
+        ("spark.sql.shuffle.partitions", "internal to Spark"),
         ("hive.metastore.uris", "not a Spark key"),
     ] {
         assert!(
@@ -185,7 +185,7 @@ fn the_file_passes_validate() {
 
 /// Spark settings that cannot be carried over, each with the expected reason.
 const UNSUPPORTED: &str = "
-spark.kubernetes.executor.decommissionLabel gone | no label is put on a pod that is drained
+spark.kubernetes.executor.decommissionLabel gone | draining pods are not labeled
 spark.kubernetes.executor.annotation.id {{APP_ID}} | only Spark expands
 spark.kubernetes.executor.label.evenkeel.dev/x y | Evenkeel sets this itself
 spark.kubernetes.executor.label.x two words | not a valid label value

@@ -198,7 +198,7 @@ macro_rules! numbers {
     ($($name:ident)*) => {$(
         fn $name<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, DecodeError> {
             match self.quoted_number() {
-                Some(number) => visitor.visit_u64(number).map_err(|wrong: DecodeError| wrong.with_position(self.at)),
+                Some(number) => visitor.visit_u64(number).map_err(|error: DecodeError| error.with_position(self.at)),
                 None => self.deserialize_any(visitor),
             }
         }

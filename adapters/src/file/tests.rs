@@ -297,7 +297,7 @@ fleet: demo\nconfig: {engine: none}\ngroups: {a: {image: i, roll: {policy: {high
 fleet: demo\nconfig: {engine: none}\ngroups: {a: {image: i, resources: {memory: 1Gi}, resize: {}}}\n
     fleet.yaml:3:50: groups.a.resize: this key requires metrics, which are not reported with config.engine: none; remove it or set config.engine: registering
 group image: i, claims: {size: 1Gi, mount_path: data}
-    fleet.yaml:3:53: groups.small.claims.mount_path: "data" is no place for a claim; write an absolute path below /, as /data
+    fleet.yaml:3:53: groups.small.claims.mount_path: "data" is not a valid mount path for a claim; use an absolute path below /, such as /data
 group image: i, resources: {memory: 4Gi}, resize: {threshold: 100}
     fleet.yaml:3:67: groups.small.resize.threshold: 100 can never be exceeded, because the executor runs out of memory first; use a percentage from 1 to 99, such as 90
 group resize: {}, template: {spec: {containers: [{name: a, image: i, resources: {limits: {memory: 1Gi}}}]}}
@@ -315,9 +315,9 @@ group image: i, roll: {policy: youngest}
 group image: i, claims: {size: 10Gi, reuse: false, wait: true}
     fleet.yaml:3:62: groups.small.claims.wait: true conflicts with reuse: false, because no claim would ever become free; remove one of the two keys
 group claims: {size: 1Gi}, template: {spec: {containers: [{name: a, image: i, volumeMounts: [{name: v, mountPath: /data}]}]}}
-    fleet.yaml:3:11: groups.small.claims.mount_path: container "a" of the template mounts "v" at /data; write another path
+    fleet.yaml:3:11: groups.small.claims.mount_path: container "a" of the template already mounts "v" at /data; choose another path
 group template: {spec: {volumes: [{name: evenkeel-claim}], containers: [{name: a, image: i}]}}
-    fleet.yaml:3:46: groups.small.template.spec.volumes[0].name: evenkeel-claim is the volume that Evenkeel adds for an executor's own claim; name this one otherwise, or leave it out and mount it only
+    fleet.yaml:3:46: groups.small.template.spec.volumes[0].name: the volume name evenkeel-claim is reserved for the executor's claim; rename this volume, or remove it and keep only the mount
 group image: i, claims: {size: 0}
     fleet.yaml:3:36: groups.small.claims.size: 0 is not a valid size; use a quantity above 0, such as 10Gi
 group image: i, resize: {}
@@ -385,9 +385,9 @@ group target: 5, command: [worker]
 group target: 5
     fleet.yaml:3:3: groups.small: image or template is required; add image: NAME, or template: with a PodTemplateSpec
 group template: {spec: {nodeSelector: [a], containers: [{name: a, image: i}]}}, fallbacks: [{node_selector: {a: b}}]
-    fleet.yaml:3:29: groups.small.template.spec.nodeSelector: this must be a map of keys to values
+    fleet.yaml:3:29: groups.small.template.spec.nodeSelector: must be a map of keys to values
 group image: i, fallbacks: [{node_selector: {a: b}, template: {spec: {nodeSelector: a, containers: [{name: a, image: i}]}}}]
-    fleet.yaml:3:89: groups.small.fallbacks[0].template.spec.nodeSelector: this must be a map of keys to values
+    fleet.yaml:3:89: groups.small.fallbacks[0].template.spec.nodeSelector: must be a map of keys to values
 group template: {spec: {}}, image: i
     fleet.yaml:3:40: groups.small.image: image cannot be combined with template; set it in the template's container
 group template: {spec: {}}, restricted: true
@@ -397,9 +397,9 @@ group image: i, restricted: true, run_as_root: true
 group template: {spec: {}}
     fleet.yaml:3:22: groups.small.template.spec.containers: a pod needs at least one container
 group template: {spec: {restartPolicy: Always, containers: [{name: a, image: b}]}}
-    fleet.yaml:3:44: groups.small.template.spec.restartPolicy: Always is refused: an executor is never restarted in its pod, but replaced; leave it out or write Never
+    fleet.yaml:3:44: groups.small.template.spec.restartPolicy: Always is not allowed: executors are replaced, never restarted in their pod; remove it or set Never
 group image: ''
-    fleet.yaml:3:18: groups.small.image: this is missing, and must be given
+    fleet.yaml:3:18: groups.small.image: required key is missing
 group image: 5
     fleet.yaml:3:18: groups.small.image: found a number, expected a string; put the value in quotes
 group image: i, command: run
@@ -423,7 +423,7 @@ group template: {spec: {containers: [{name: a, image: i}]}}, grace_period: 5s
 group image: i, env: {LEVEL: 5}
     fleet.yaml:3:34: groups.small.env.LEVEL: found a number, expected a string; put the value in quotes
 group image: i, resources: {cpu: much}
-    fleet.yaml:3:38: groups.small.resources.cpu: "much" is no quantity; a quantity is a number with a unit or without, as 500m, 2, 1Gi
+    fleet.yaml:3:38: groups.small.resources.cpu: "much" is not a valid quantity; expected a number with an optional unit, such as 500m, 2 or 1Gi
 group image: i, resources: {cpu: -1}
     fleet.yaml:3:38: groups.small.resources.cpu: -1 is negative; a resource quantity must be 0 or more
 group image: i, resources: {cpu: 2, cpu_limit: 1500m}

@@ -66,7 +66,7 @@ pub(super) async fn set(
     let removal_keys: Map<_, _> = ["release", "kill"].into_iter().filter_map(take).collect();
     let is_scale_only = body.keys().all(|key| key == "target");
     if is_scale_only && body.is_empty() && removal_keys.is_empty() {
-        return Err(unprocessable("target: required field is missing"));
+        return Err(unprocessable("target: required key is missing"));
     }
     let parse = |map: Map<String, Value>| {
         let parsed = file::from_yaml::<Scale>(&Value::Object(map).to_string(), "");

@@ -143,8 +143,8 @@ impl ClientManager {
     }
 
     /// Builds a client from `config`.
-    pub(super) async fn from_config(from_config: LoadedConfig) -> Result<Self, ConnectError> {
-        let state = ClientState::new(from_config.client().await?, Some(from_config), 0);
+    pub(super) async fn from_config(config: LoadedConfig) -> Result<Self, ConnectError> {
+        let state = ClientState::new(config.client().await?, Some(config), 0);
         Ok(Self::new(state))
     }
 

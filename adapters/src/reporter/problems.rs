@@ -169,8 +169,9 @@ mod tests {
             ..Observations::default()
         };
         let notes = collect_problems(&status, &observations);
-        let note = "group a, group b: executors fail as they start, or end too soon (FAIL-2). What to do: look at the last causes; a probe is under \
-            way or due. The last failure: start_failed, ErrImagePull.";
+        let note = "group a, group b: executors fail at startup or exit too soon (FAIL-2). What to do: \
+            check the causes of the latest failures; a probe is running or scheduled. \
+            The last failure: start_failed, ErrImagePull.";
         assert_eq!(
             notes,
             BTreeMap::from([("BackingOff".to_owned(), note.to_owned())])

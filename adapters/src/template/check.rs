@@ -30,8 +30,8 @@ pub enum TemplateProblem {
     /// The value is not a string. Holds only its type, because the value may be secret.
     #[error("expected a string, found {0}; put the value in quotes")]
     NotText(&'static str),
-    /// A required field is missing.
-    #[error("required field is missing")]
+    /// A required key is missing.
+    #[error("required key is missing")]
     Missing,
     /// The pod has no containers.
     #[error("a pod needs at least one container")]

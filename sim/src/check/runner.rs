@@ -304,7 +304,7 @@ impl<'a> Runner<'a> {
                 };
                 let done = std::mem::take(&mut harness.observed);
                 let mismatches = done.mismatches(expect, options);
-                return Ok(Some(mismatches).filter(|wrong| !wrong.is_empty()));
+                return Ok(Some(mismatches).filter(|list| !list.is_empty()));
             }
             Step::State(groups) => {
                 let mut mismatches = Vec::new();
@@ -316,7 +316,7 @@ impl<'a> Runner<'a> {
                     }
                     self.compare_state(group, keys, &mut mismatches);
                 }
-                return Ok(Some(mismatches).filter(|wrong| !wrong.is_empty()));
+                return Ok(Some(mismatches).filter(|list| !list.is_empty()));
             }
             Step::Finished(expected) => {
                 let got = harness.finished;

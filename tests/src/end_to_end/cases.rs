@@ -13,10 +13,10 @@ pub type Case = for<'a> fn(&'a mut TestEnv) -> LocalBoxFuture<'a, ()>;
 /// Lists the cases of a suite: `cases! { MODULE: CASE, CASE; … }`.
 #[macro_export]
 macro_rules! cases {
-    ($($room:ident: $($case:ident),+;)+) => {
+    ($($module:ident: $($case:ident),+;)+) => {
         &[$($((
             stringify!($case),
-            (|stage: &mut $crate::end_to_end::TestEnv| ::std::boxed::Box::pin($room::$case(stage)) as _)
+            (|stage: &mut $crate::end_to_end::TestEnv| ::std::boxed::Box::pin($module::$case(stage)) as _)
                 as $crate::end_to_end::Case,
         ),)+)+]
     };

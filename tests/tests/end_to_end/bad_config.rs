@@ -18,7 +18,7 @@ async fn assert_fails_with(fleet: &Fleet, kubeconfig: &Path, code: i32, fragment
     let errors = output.errors();
     assert_eq!(output.code(), Some(code), "{errors}");
     // If the server is slow to respond, a waiting message precedes the error.
-    let waiting_message = "waiting for the cluster to answer; Ctrl-C ends this";
+    let waiting_message = "waiting for the cluster to respond; press Ctrl-C to cancel";
     let errors = errors.trim_start_matches(waiting_message).trim_start();
     assert_eq!(errors.trim_end().lines().count(), 1, "one line: {errors}");
     assert!(errors.starts_with("error: "), "{errors}");
@@ -99,13 +99,13 @@ pub async fn bad_kubeconfigs(env: &mut TestEnv) {
     let output = run().args(["--for", "3s"]).run(ERROR_TIMEOUT).await;
     let text = output.text();
     assert_eq!(output.code(), Some(1), "{text}");
-    assert!(text.contains("its namespace does not exist"), "{text}");
+    assert!(text.contains("the namespace does not exist"), "{text}");
     assert!(
-        text.contains("the time is over: the fleet was not kept"),
+        text.contains("time limit reached: this controller does not hold the lease"),
         "{text}"
     );
     let mut run = run().start();
-    let missing = |line: &Line| line.text.contains("its namespace does not exist");
+    let missing = |line: &Line| line.text.contains("the namespace does not exist");
     run.wait_for_line(
         "the command reports the missing namespace",
         crate::TIMEOUT,

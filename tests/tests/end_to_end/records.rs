@@ -107,7 +107,7 @@ pub async fn flight(env: &mut TestEnv) {
     let output = replay(&fleet, &broken).await;
     assert_eq!(output.code(), Some(0), "{}", output.errors());
     assert!(
-        output.errors().contains("middle of a line"),
+        output.errors().contains("the record is truncated"),
         "{}",
         output.errors()
     );

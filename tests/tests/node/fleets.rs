@@ -162,7 +162,7 @@ pub async fn logs_are_read(cluster: &Cluster) {
     let stopped = command(&["stop", namespace]).run(TIMEOUT).await;
     let stdout = stopped.text();
     assert!(
-        stdout.starts_with("logs has ended: ") && stdout.contains(" gone ("),
+        stdout.starts_with("logs has stopped: ") && stdout.contains(" terminated ("),
         "{stdout}{}",
         stopped.errors()
     );

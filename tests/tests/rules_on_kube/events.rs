@@ -144,7 +144,7 @@ async fn check_list_forbidden(env: &TestEnv) {
             let warnings = engine.warnings();
             let reported = warnings
                 .iter()
-                .filter(|warning| warning.contains("list on events"));
+                .filter(|warning| warning.contains("permission to list events"));
             reported.count() == 1
         })
         .await;

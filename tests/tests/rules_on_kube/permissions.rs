@@ -63,7 +63,7 @@ const PERMISSIONS: &[(&str, &str, Trigger, Report)] = &[
         "pods",
         "get",
         Trigger::NameTaken,
-        Report::Warning("looking at what has a name of ours"),
+        Report::Warning("reading the conflicting object"),
     ),
     (
         "pods",
@@ -117,7 +117,7 @@ const PERMISSIONS: &[(&str, &str, Trigger, Report)] = &[
         "persistentvolumeclaims",
         "get",
         Trigger::NameTaken,
-        Report::Warning("looking at what has a name of ours"),
+        Report::Warning("reading the conflicting object"),
     ),
     (
         "persistentvolumeclaims",

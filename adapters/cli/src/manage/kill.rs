@@ -45,7 +45,7 @@ pub fn kill(args: &KillArgs) -> Result<Exit, CliError> {
             candidate.id == *id
                 || candidate
                     .number
-                    .is_some_and(|candidate| candidate.to_string() == *id)
+                    .is_some_and(|number| number.to_string() == *id)
         };
         let Some(executor) = live.executors.iter().find(is_match) else {
             return Err(format!("{name} has no executor {id}{}", live.hint()).into());

@@ -154,8 +154,8 @@ impl ShutdownProgress {
         let remaining = match self.policy {
             Shutdown::Leave => format!("{remaining} left running for the next run"),
             Shutdown::Delete | Shutdown::Drain => {
-                let ids = Vec::from_iter(self.remaining.iter().map(String::as_str));
-                format!("{remaining} not confirmed terminated: {}", ids.join(", "))
+                let ids = messages::ids(self.remaining.iter().cloned().collect());
+                format!("{remaining} not confirmed terminated: {ids}")
             }
         };
         match (self.lost.is_empty(), self.remaining.is_empty()) {

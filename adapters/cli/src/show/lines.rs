@@ -90,7 +90,7 @@ impl<W: Write> Lines<W> {
 impl<W: Write + Send> RunView for Lines<W> {
     fn begin(&mut self, info: &RunInfo) -> io::Result<()> {
         let groups = messages::pluralize(info.groups as u64, "group");
-        let groups = format!("{groups}, {} executors desired", info.desired);
+        let groups = format!("{groups}, {} desired", messages::executors(info.desired));
         let text = format!("fleet {} on {}: {groups}", info.fleet, info.cluster);
         self.write_line(Level::INFO, Span(0), &text)?;
         if let Some(message) = listen_message(info) {
@@ -286,7 +286,7 @@ mod tests {
             lines.tick(Span(1100), &BTreeMap::new())?;
             lines.status(Span(1200), &status(3, true))?;
             lines.event(Span(1300), &Event::Notice(lost))?;
-            lines.stopping(Span(2000), Some(Shutdown::Delete), "the time is over")?;
+            lines.stopping(Span(2000), Some(Shutdown::Delete), "time limit reached")?;
             lines.status(Span(2100), &status(2, false))?;
             lines.status(Span(2400), &status(0, true))?;
             lines.end(
@@ -300,12 +300,12 @@ mod tests {
             "    0.0s  fleet demo on the fake: 1 group, 3 executors desired
     0.0s  create 1-1 (small)
     0.0s  create 1-1 (small)
-    0.0s  create 1-1 (small): no clear answer: no answer in time
+    0.0s  create 1-1 (small): outcome unknown: the request timed out
     0.1s  small 0/3 (3 starting)
     1.1s  small 1/3 (2 starting)
     1.2s  at target: small 3/3
     1.3s  lost 1-1: app_failed, exit code 1
-    2.0s  the time is over: deleting all executors
+    2.0s  time limit reached: deleting all executors
     2.1s  small 2/3 (1 starting)
     2.5s  never reached its target
     2.5s  created 0, deleted 0

@@ -17,7 +17,7 @@ pub(in crate::file) type Row = [&'static str; 6];
 macro_rules! keys {
     (
         $(#[$of_all:meta])*
-        $name:ident for $core:ty = $usual:expr, at $path:literal {
+        $name:ident for $core:ty = $base:expr, at $path:literal {
             $(
                 $(#[doc = $meaning:literal])+
                 $(#[serde($($serde:tt)*)])?
@@ -37,8 +37,8 @@ macro_rules! keys {
 
         impl Default for $name {
             fn default() -> Self {
-                let usual: $core = $usual;
-                Self { $($key: keys!(@default usual $(= $value)? $(=> $($field).+)?)),+ }
+                let base: $core = $base;
+                Self { $($key: keys!(@default base $(= $value)? $(=> $($field).+)?)),+ }
             }
         }
 
@@ -49,15 +49,15 @@ macro_rules! keys {
 
             /// Returns the core's default config, overridden by these keys.
             fn settings(&self) -> $core {
-                let mut settings: $core = $usual;
+                let mut settings: $core = $base;
                 $($(settings.$($field).+ = self.$key.clone().into();)?)+
                 settings
             }
         }
     };
-    (@default $usual:ident) => { Default::default() };
-    (@default $usual:ident = $value:literal) => { $value };
-    (@default $usual:ident => $($field:ident).+) => { $usual.$($field).+.clone().into() };
+    (@default $base:ident) => { Default::default() };
+    (@default $base:ident = $value:literal) => { $value };
+    (@default $base:ident => $($field:ident).+) => { $base.$($field).+.clone().into() };
 }
 
 pub(in crate::file) use keys;

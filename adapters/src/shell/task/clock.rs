@@ -31,7 +31,7 @@ impl Clock {
     pub fn start() -> Self {
         Self {
             start: Instant::now(),
-            suspended_before: suspended(),
+            suspended_before: suspended_since_boot(),
             suspended_ms: Arc::default(),
         }
     }
@@ -49,7 +49,7 @@ impl Clock {
 
     /// Returns how long the machine has been suspended since the clock started. Never decreases.
     pub fn suspended(&self) -> Duration {
-        let measured = suspended().saturating_sub(self.suspended_before);
+        let measured = suspended_since_boot().saturating_sub(self.suspended_before);
         let counted = Duration::from_millis(self.suspended_ms.load(Ordering::Relaxed));
         if measured.saturating_sub(counted) < MIN_SUSPENSION {
             return counted;
@@ -86,7 +86,7 @@ impl Clock {
 /// Returns how long the machine has been suspended since boot. Reading the clocks in this order
 /// never overestimates, even if the thread is preempted between the reads.
 #[cfg(target_os = "linux")]
-fn suspended() -> Duration {
+fn suspended_since_boot() -> Duration {
     use rustix::time::{ClockId, Timespec, clock_gettime};
     let since_boot = |time: Timespec| Duration::try_from(time).unwrap_or_default();
     let including_suspend = since_boot(clock_gettime(ClockId::Boottime));
@@ -95,7 +95,7 @@ fn suspended() -> Duration {
 
 /// Returns zero, because this platform does not report suspended time.
 #[cfg(not(target_os = "linux"))]
-fn suspended() -> Duration {
+fn suspended_since_boot() -> Duration {
     Duration::ZERO
 }
 

@@ -31,17 +31,17 @@ pub const FLEET: &str = "lives";
 const GROUP: &str = "a";
 
 const OUTCOMES_HEADER: &str = "\
-# What the library makes of these lives
+# How the library classifies these pod traces
 
-Each is the life of the one executor of a fleet, which registers as soon as it runs.
+Each trace is replayed as the only executor of a fleet. The executor registers as soon as it runs.
 
-- **Seen as** is its class (SEE-1), and what is read of its main container, step by step.
-- **Told** is what the engine hears when the executor is lost: the cause (END-1), and the evidence.
-- **End** is the row of [docs/causes.md](../../docs/causes.md) behind that.
+- **Observed** is the executor's class (SEE-1) and the state of its main container, step by step.
+- **Reported** is what the engine receives when the executor is lost: the cause (END-1) and the evidence.
+- **Termination** is the matching row of [docs/causes.md](../../docs/causes.md).
 
-`cargo test -p evenkeel-conformance --test lives` holds the library to this table; with `-- --ignored keep` it writes it anew.
+`cargo test -p evenkeel-conformance --test lives` checks this table; add `-- --ignored keep` to regenerate it.
 
-| life | what happens | seen as | told | end |
+| trace | what happens | observed | reported | termination |
 | --- | --- | --- | --- | --- |
 ";
 
@@ -222,13 +222,13 @@ fn table() -> String {
 }
 
 const EXPLANATIONS_HEADER: &str = "\
-# What is said of executors that don't get to run
+# Explanations for executors that do not start
 
-`evenkeel explain` prints this line for a group with one such executor. Lives that were held up for a while, and ran then, are here too.
+`evenkeel explain` prints this line for a group with one such executor. The table includes pods that started after a delay.
 
-`cargo test -p evenkeel-conformance --test lives` holds the library to this table; with `-- --ignored keep` it writes it anew.
+`cargo test -p evenkeel-conformance --test lives` checks this table; add `-- --ignored keep` to regenerate it.
 
-| life | what happens | what is said |
+| trace | what happens | explanation |
 | --- | --- | --- |
 ";
 
