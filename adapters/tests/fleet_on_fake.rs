@@ -297,7 +297,7 @@ async fn a_template_that_panics_fails_that_executor_alone() {
         evidence
             .message
             .as_deref()
-            .is_some_and(|message| message.contains("panicked for 1-2"))
+            .is_some_and(|message| message.contains("panicked for executor 1-2"))
     );
 }
 

@@ -268,7 +268,7 @@ PUT /v1/groups/small | Content-Type: application/json | {"image": "a", "roll": {
 PUT /v1/groups/small | Content-Type: application/json | {"image": "a", "claims": {"size": "1Gi", "path": "here"}} | 422 | claims.path:
 PUT /v1/groups/small | Content-Type: application/json | {"image": "a", "claims": {"size": "1Gi", "mount_path": "here"}} | 422 | claims.mount_path:
 PUT /v1/groups/small | Content-Type: application/json | {"template": {"spec": {"containers": []}}} | 422 | template.spec.containers
-PUT /v1/groups/small | Content-Type: application/json | {"target": 1, "maximum": 2} | 422 | neither image nor template is given
+PUT /v1/groups/small | Content-Type: application/json | {"target": 1, "maximum": 2} | 422 | image or template is required
 PUT /v1/groups/small |  | {"target": 1} | 415 | application/json
 POST /v1/executors/seven/busy |  |  | 404 | 1-17
 GET /v1/notices | Last-Event-ID: ä |  | 400 | Last-Event-ID

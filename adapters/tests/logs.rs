@@ -162,7 +162,7 @@ async fn pod_lookup_times_out() {
     tokio::time::pause();
     let error = log.await.expect("no panic").expect_err("there is no log");
     assert!(
-        matches!(&error, LogError::Failed(reason) if reason.contains("no answer")),
+        matches!(&error, LogError::Failed(reason) if reason.contains("no response")),
         "{error}"
     );
 }

@@ -155,12 +155,14 @@ fn invalid_log_level_is_reported() {
 fn the_log_is_json_on_demand() {
     let (_, err) = run_fleet(HEALTHY, &["--log", "debug", "--log-format", "json"], &[]);
     let logged = objects(&err);
-    let begun = logged.iter().find(|object| object["message"] == "begun");
-    let begun = begun.unwrap_or_else(|| panic!("{err}"));
-    assert_eq!(begun["level"], "DEBUG");
-    assert_eq!(begun["target"], "evenkeel::shell::task");
-    assert_eq!(begun["span"]["fleet"], "demo");
-    assert!(begun["action"].is_string(), "{begun}");
+    let started = logged
+        .iter()
+        .find(|object| object["message"] == "action started");
+    let started = started.unwrap_or_else(|| panic!("{err}"));
+    assert_eq!(started["level"], "DEBUG");
+    assert_eq!(started["target"], "evenkeel::shell::task");
+    assert_eq!(started["span"]["fleet"], "demo");
+    assert!(started["action"].is_string(), "{started}");
 
     // The CLI's own errors are JSON too, regardless of the log level.
     let json = ("EVENKEEL_LOG_FORMAT", "json");

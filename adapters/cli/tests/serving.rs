@@ -76,7 +76,7 @@ fn invalid_listen_options_are_reported() {
     for (args, expected) in [
         (&["--listen", "0.0.0.0:0"][..], "requires a token"),
         (&["--listen", &taken], "use port 0 to pick a free port"),
-        (&["--listen", "here"], "as 127.0.0.1:7370"),
+        (&["--listen", "here"], "e.g. 127.0.0.1:7370"),
         (&["--token-file", "empty"], "--listen"),
         (
             &["--listen", "127.0.0.1:0", "--token-file", "empty"],
