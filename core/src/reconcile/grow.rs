@@ -3,12 +3,13 @@
 
 use super::{GroupSummary, Planner, claim::ClaimSupply};
 use crate::{
-    config::Ramp,
+    config::{Failing, Ramp},
     output::{Action, Why},
     plan::{Decision, Unmet, WakeReason},
     snapshot::{
         groups::{HoldReason, Tally},
         record::{Executor, Write},
+        startup::Backoff,
     },
     types::{ExecutorId, Group, ID_PART_MAX, Time},
 };
@@ -53,6 +54,17 @@ struct Probing {
     due: bool,
     /// When the next probe is due, if that is in the future and no probe is in progress.
     next: Option<Time>,
+}
+
+impl Probing {
+    fn new(backoff: &Backoff, failing: &Failing, now: Time) -> Self {
+        let due = backoff.due(failing);
+        Self {
+            probe: backoff.probe,
+            due: backoff.probe.is_none() && due <= now,
+            next: Some(due).filter(|at| backoff.probe.is_none() && *at > now),
+        }
+    }
 }
 
 impl<'a> Planner<'a> {
@@ -143,56 +155,18 @@ impl<'a> Planner<'a> {
     /// Returns the creates that a group needs, or `None` if it needs none or may not create any
     /// now.
     fn demand_of(&mut self, index: usize, summary: &'a GroupSummary<'a>) -> Option<Demand<'a>> {
-        let (config, desired, now) = (self.config, self.desired, self.gate.now);
+        let (config, now) = (self.config, self.gate.now);
         let (state, group_config) = (summary.state, config.group(summary.group));
-        let stopped = self.stopped.is_some() || summary.target == 0;
-        let release_at = state.release_at(group_config, now);
-        let release_at = release_at.filter(|_| self.gate.is_open() && !stopped);
-        self.wake_at(release_at, WakeReason::StartTimeout);
         let tally = &state.tally;
-        self.record_shortfall(index, Unmet::WaitingForTermination, summary.waiting(), None);
-        let mut missing = summary.missing();
-        let (failing, startup) = (&config.failing, &state.startup);
-        let (delayed, until) = startup.delayed(failing, now, summary.target, missing);
-        self.record_shortfall(index, Unmet::BackingOff, delayed, until);
-        self.wake_at(until, WakeReason::Probe);
-        missing -= delayed;
-        // A successful exit needs no probe. Only the replacement in that executor's slot is
-        // delayed.
-        let (delayed, until) = state.restart_backoff.delayed(now, missing);
-        self.record_shortfall(index, Unmet::BackingOff, delayed, until);
-        self.wake_at(until, WakeReason::Probe);
-        missing -= delayed;
+        self.wake_for_gang_release(summary);
+        let missing = self.missing_without_delay(index, summary);
         let retrying = u64::from(tally.create_retrying);
         if missing == 0 && retrying == 0 {
-            if desired.suspended && desired.shutdown.is_none() {
-                self.record_shortfall(index, Unmet::Suspended, summary.requested, None);
-            } else if let Some(until) = state.gang.cooldown_until(now) {
-                self.record_shortfall(index, Unmet::BackingOff, summary.requested, Some(until));
-                self.wake_at(until, WakeReason::Probe);
-            }
+            self.record_pause(index, summary);
             return None;
         }
-        let hold = state.active_hold(now);
-        let by_gate = self.gate.blocking_reason();
-        let stopped = by_gate.or(self.stopped.map(|reason| (reason, None)));
-        let stopped = stopped.or(hold.map(|hold| (hold.reason.unmet(), Some(hold.until))));
-        if let Some((unmet, until)) = stopped {
-            self.record_shortfall(index, unmet, missing + retrying, until);
-            let reason = match hold {
-                Some(_) => WakeReason::Quota,
-                None => WakeReason::Ramp,
-            };
-            self.wake_at(until, reason);
+        if self.check_creates_blocked(index, summary, missing + retrying) {
             return None;
-        }
-        let probe = match state.reserved_slots {
-            0 => None,
-            _ => self.next_template_probe(summary),
-        };
-        let probes_template = probe.is_some_and(|(due, _)| due <= now);
-        if let Some((due, _)) = probe.filter(|_| !probes_template && self.is_over_pending_cap()) {
-            self.wake_at(due, WakeReason::Probe);
         }
         let max_pending = group_config.max_pending.unwrap_or(u64::MAX);
         let surge = summary.rolls.iter().filter(|(_, new)| new.is_none());
@@ -202,6 +176,7 @@ impl<'a> Planner<'a> {
             Some(_) => 1_u32.saturating_sub(tally.create_in_flight),
             None => u32::MAX,
         };
+        let backoff = state.startup.backoff.as_ref();
         Some(Demand {
             summary,
             index,
@@ -209,22 +184,92 @@ impl<'a> Planner<'a> {
             missing,
             allocated: 0,
             reserved: state.reserved_slots.min(missing),
-            probes_template,
+            probes_template: self.check_template_probe_due(summary),
             pending_capacity: max_pending.saturating_sub(u64::from(tally.pending)),
             batch_capacity: batch_capacity.min(single_create_limit),
             batch_next,
             single_create_reason,
             surge: surge.count() as u64,
-            probing: startup.backoff.as_ref().map(|backoff| {
-                let due = backoff.due(failing);
-                Probing {
-                    probe: backoff.probe,
-                    due: backoff.probe.is_none() && due <= now,
-                    next: Some(due).filter(|at| backoff.probe.is_none() && *at > now),
-                }
-            }),
+            probing: backoff.map(|backoff| Probing::new(backoff, &config.failing, now)),
             supply: None,
         })
+    }
+
+    /// GANG: requests a wake-up for the time at which a group below its minimum is released.
+    fn wake_for_gang_release(&mut self, summary: &GroupSummary<'_>) {
+        if self.gate.is_open() && self.stopped.is_none() && summary.target > 0 {
+            let group_config = self.config.group(summary.group);
+            let release_at = summary.state.release_at(group_config, self.gate.now);
+            self.wake_at(release_at, WakeReason::StartTimeout);
+        }
+    }
+
+    /// Returns the number of missing executors that may be created now. Records the rest of the
+    /// shortfall, which waits for leaving pods (GROW-1) or for a delay (FAIL-2).
+    fn missing_without_delay(&mut self, index: usize, summary: &GroupSummary<'_>) -> u64 {
+        let (state, now) = (summary.state, self.gate.now);
+        self.record_shortfall(index, Unmet::WaitingForTermination, summary.waiting(), None);
+        let mut missing = summary.missing();
+        let (failing, startup) = (&self.config.failing, &state.startup);
+        let (delayed, until) = startup.delayed(failing, now, summary.target, missing);
+        self.record_shortfall(index, Unmet::BackingOff, delayed, until);
+        self.wake_at(until, WakeReason::Probe);
+        missing -= delayed;
+        // A successful exit needs no probe. Only the replacement in that executor's slot is
+        // delayed.
+        let (delayed, until) = state.restart_backoff.delayed(now, missing);
+        self.record_shortfall(index, Unmet::BackingOff, delayed, until);
+        self.wake_at(until, WakeReason::Probe);
+        missing - delayed
+    }
+
+    /// Records the requested executors as a shortfall if the fleet is suspended (SHRINK-4) or the
+    /// group is in a gang cooldown (GANG).
+    fn record_pause(&mut self, index: usize, summary: &GroupSummary<'_>) {
+        if self.desired.suspended && self.desired.shutdown.is_none() {
+            self.record_shortfall(index, Unmet::Suspended, summary.requested, None);
+        } else if let Some(until) = summary.state.gang.cooldown_until(self.gate.now) {
+            self.record_shortfall(index, Unmet::BackingOff, summary.requested, Some(until));
+            self.wake_at(until, WakeReason::Probe);
+        }
+    }
+
+    /// Returns whether the group may not create any executor now. If so, also records the `needed`
+    /// executors as a shortfall and requests a wake-up for the end of the block.
+    fn check_creates_blocked(
+        &mut self,
+        index: usize,
+        summary: &GroupSummary<'_>,
+        needed: u64,
+    ) -> bool {
+        let hold = summary.state.active_hold(self.gate.now);
+        let by_gate = self.gate.blocking_reason();
+        let stopped = by_gate.or(self.stopped.map(|reason| (reason, None)));
+        let stopped = stopped.or(hold.map(|hold| (hold.reason.unmet(), Some(hold.until))));
+        if let Some((unmet, until)) = stopped {
+            self.record_shortfall(index, unmet, needed, until);
+            let reason = match hold {
+                Some(_) => WakeReason::Quota,
+                None => WakeReason::Ramp,
+            };
+            self.wake_at(until, reason);
+        }
+        stopped.is_some()
+    }
+
+    /// NEXT: returns whether a reserved slot of the group may probe a preferred template now. A
+    /// probe may exceed the fleet's `max_pending`, so in that case this also requests a wake-up for
+    /// the time at which one is due.
+    fn check_template_probe_due(&mut self, summary: &GroupSummary<'_>) -> bool {
+        let probe = match summary.state.reserved_slots {
+            0 => None,
+            _ => self.next_template_probe(summary),
+        };
+        let is_due = probe.is_some_and(|(due, _)| due <= self.gate.now);
+        if let Some((due, _)) = probe.filter(|_| !is_due && self.is_over_pending_cap()) {
+            self.wake_at(due, WakeReason::Probe);
+        }
+        is_due
     }
 
     /// Records that a group is short of `executors` for `reason`. `until` is when that reason

@@ -2,7 +2,7 @@
 //! each change.
 
 use super::{
-    Reducer,
+    FleetState, Reducer, Scope, Snapshot,
     index::{self, IndexKeys, MAX_ID},
     record::Executor,
 };
@@ -11,44 +11,36 @@ use crate::{
     types::{ExecutorId, Time},
 };
 
+/// A reducer that has no access to the executor records, because one of them is borrowed.
+type WithoutExecutors<'a, 'b> = Reducer<'a, &'b mut FleetState>;
+
 impl Reducer<'_> {
     /// Modifies an executor and updates the derived state. Returns `None` if there is no executor
     /// with this ID.
     pub(super) fn change<R>(
         &mut self,
         id: ExecutorId,
-        change: impl FnOnce(&mut Self, &mut Executor) -> R,
+        change: impl FnOnce(&mut WithoutExecutors<'_, '_>, &mut Executor) -> R,
     ) -> Option<R> {
         self.with_executor(id, |reducer, executor| {
             reducer.change_borrowed(id, executor, change)
         })
     }
 
-    /// Like [`Self::change`], for an executor that was already borrowed with
-    /// [`Self::with_executor`].
-    pub(super) fn change_borrowed<R>(
-        &mut self,
-        id: ExecutorId,
-        executor: &mut Executor,
-        change: impl FnOnce(&mut Self, &mut Executor) -> R,
-    ) -> R {
-        let before = self.index_keys(id, executor);
-        let result = change(self, executor);
-        self.reindex(id, executor, &before);
-        result
-    }
-
-    /// Calls `f` with mutable access to both the reducer and one executor. `self.executors` is
-    /// empty during the call.
+    /// Calls `f` with mutable access to one executor and to the rest of the snapshot, except the
+    /// other executors.
     pub(super) fn with_executor<R>(
         &mut self,
         id: ExecutorId,
-        f: impl FnOnce(&mut Self, &mut Executor) -> R,
+        f: impl FnOnce(&mut WithoutExecutors<'_, '_>, &mut Executor) -> R,
     ) -> Option<R> {
-        let mut executors = std::mem::take(&mut self.executors);
-        let result = executors.get_mut(&id).map(|executor| f(self, executor));
-        self.executors = executors;
-        result
+        let Snapshot { executors, state } = &mut *self.snapshot;
+        let executor = executors.get_mut(&id)?;
+        let mut reducer = Reducer {
+            config: self.config,
+            snapshot: &mut &mut *state,
+        };
+        Some(f(&mut reducer, executor))
     }
 
     /// Adds a new executor.
@@ -80,18 +72,6 @@ impl Reducer<'_> {
         }
     }
 
-    /// Updates the derived state of an executor that may have changed. It first applies transitions
-    /// that are already due, as with a zero timeout or a deadline that had passed by the time it
-    /// became known.
-    fn reindex(&mut self, id: ExecutorId, executor: &mut Executor, before: &IndexKeys) {
-        self.apply_due_transitions(id, executor);
-        let now = self.index_keys(id, executor);
-        let wanted = self.update_indices(id, executor, before, &now);
-        if !wanted || !self.findings.is_empty() {
-            self.refresh_group(&executor.group);
-        }
-    }
-
     /// Removes an executor and its derived state. Records that guard against late copies of its
     /// pod, such as tombstones, are unaffected.
     pub(super) fn drop_executor(&mut self, id: ExecutorId) {
@@ -102,6 +82,51 @@ impl Reducer<'_> {
         self.update_indices(id, &executor, &before, &IndexKeys::default());
         self.clear_probe(id, &executor.group);
         self.refresh_group(&executor.group);
+    }
+
+    /// Sets the clock to `at` and applies the executor deadlines that have passed.
+    pub(super) fn advance_executors(&mut self, at: Time) {
+        let first = self.index.deadlines.get_min();
+        if first.is_none_or(|(first, _, _)| *first > at) {
+            self.now = at;
+            return;
+        }
+        let due = self
+            .index
+            .deadlines
+            .range(..=(at, MAX_ID, WakeReason::LeaseRenew));
+        // Index keys depend on the time, so capture the old keys before moving the clock.
+        let before = self.collect_index_keys(due.map(|(_, id, _)| *id));
+        self.now = at;
+        self.reindex_all(before);
+    }
+}
+
+impl<S: Scope> Reducer<'_, S> {
+    /// Like [`Reducer::change`], for an executor that was already borrowed with
+    /// [`Reducer::with_executor`].
+    pub(super) fn change_borrowed<R>(
+        &mut self,
+        id: ExecutorId,
+        executor: &mut Executor,
+        change: impl FnOnce(&mut Self, &mut Executor) -> R,
+    ) -> R {
+        let before = self.index_keys(id, executor);
+        let result = change(self, executor);
+        self.reindex(id, executor, &before);
+        result
+    }
+
+    /// Updates the derived state of an executor that may have changed. It first applies transitions
+    /// that are already due, as with a zero timeout or a deadline that had passed by the time it
+    /// became known.
+    fn reindex(&mut self, id: ExecutorId, executor: &mut Executor, before: &IndexKeys) {
+        self.apply_due_transitions(id, executor);
+        let now = self.index_keys(id, executor);
+        let wanted = self.update_indices(id, executor, before, &now);
+        if !wanted || !self.findings.is_empty() {
+            self.refresh_group(&executor.group);
+        }
     }
 
     /// Updates the derived state for an executor whose keys changed from `before` to `now`. Returns
@@ -143,23 +168,6 @@ impl Reducer<'_> {
             self.findings.set(Finding::Stuck(id), stuck);
         }
         wanted
-    }
-
-    /// Sets the clock to `at` and applies the executor deadlines that have passed.
-    pub(super) fn advance_executors(&mut self, at: Time) {
-        let first = self.index.deadlines.get_min();
-        if first.is_none_or(|(first, _, _)| *first > at) {
-            self.now = at;
-            return;
-        }
-        let due = self
-            .index
-            .deadlines
-            .range(..=(at, MAX_ID, WakeReason::LeaseRenew));
-        // Index keys depend on the time, so capture the old keys before moving the clock.
-        let before = self.collect_index_keys(due.map(|(_, id, _)| *id));
-        self.now = at;
-        self.reindex_all(before);
     }
 
     /// Applies every time-based transition that is due. The index stores only the earliest

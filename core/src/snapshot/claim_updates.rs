@@ -2,7 +2,7 @@
 //! hold them.
 
 use super::{
-    Reducer, Snapshot,
+    FleetState, Reducer, Scope,
     claims::{Claim, ClaimPhase},
     groups::HoldReason,
     index::set_membership,
@@ -22,50 +22,6 @@ fn holders(index: &OrdSet<(Name, ExecutorId)>, name: &Name) -> impl Iterator<Ite
 }
 
 impl Reducer<'_> {
-    /// CLAIM: recomputes whether a claim is free, shared or lost. A claim is free if no existing
-    /// pod and no in-flight executor holds it.
-    pub(super) fn refresh_claim(&mut self, name: &Name) {
-        let held = self.is_held(name);
-        let shared = self.holders(name).nth(1).is_some();
-        set_membership(&mut self.claims.shared, name.clone(), shared);
-        let claims = &mut self.claims;
-        let Some(claim) = claims.all.get_mut(name) else {
-            return;
-        };
-        claim.used |= held;
-        let key = (claim.group.clone(), claim.created_at, name.clone());
-        let free = !held && claim.phase == ClaimPhase::Exists && !claim.deleting;
-        let lost = claim.bytes == 0;
-        set_membership(&mut claims.free, key, free && !lost);
-        set_membership(&mut claims.lost, name.clone(), free && lost);
-    }
-
-    /// Clears the problem flags of claims with which an executor has started running.
-    pub(super) fn mark_claims_working(&mut self, names: &[Name]) {
-        self.change_claims(names, |claim| {
-            (claim.suspect_since, claim.untried, claim.unschedulable) = (None, false, false);
-        });
-    }
-
-    /// Marks the claims of an executor that ended without ever getting a node.
-    pub(super) fn mark_claims_unschedulable(&mut self, names: &[Name]) {
-        self.change_claims(names, |claim| claim.unschedulable = true);
-    }
-
-    /// Marks claims as suspect because their executor timed out while waiting with them.
-    pub(super) fn mark_claims_suspect(&mut self, names: &[Name]) {
-        let now = self.now;
-        self.change_claims(names, |claim| claim.suspect_since = Some(now.into()));
-    }
-
-    fn change_claims(&mut self, names: &[Name], change: impl Fn(&mut Claim)) {
-        for name in names {
-            if let Some(claim) = self.claims.all.get_mut(name) {
-                change(claim);
-            }
-        }
-    }
-
     pub(super) fn on_claim_create_issued(&mut self, action: ActionId, name: &Name, group: &Group) {
         let now = self.now;
         let (tries, unclear) = match self.claims.all.get(name).map(|claim| claim.phase) {
@@ -220,7 +176,7 @@ impl Reducer<'_> {
     }
 
     fn set_claim_phase(&mut self, name: &Name, phase: ClaimPhase) {
-        let snapshot = &mut *self.snapshot;
+        let snapshot = &mut self.snapshot.state;
         if let Some(claim) = snapshot.claims.all.get_mut(name) {
             claim.phase = phase;
             if phase == ClaimPhase::Exists {
@@ -291,11 +247,58 @@ impl Reducer<'_> {
     }
 }
 
-impl Snapshot {
+impl<S: Scope> Reducer<'_, S> {
+    /// CLAIM: recomputes whether a claim is free, shared or lost. A claim is free if no existing
+    /// pod and no in-flight executor holds it.
+    pub(super) fn refresh_claim(&mut self, name: &Name) {
+        let held = self.is_held(name);
+        let shared = self.holders(name).nth(1).is_some();
+        set_membership(&mut self.claims.shared, name.clone(), shared);
+        let claims = &mut self.claims;
+        let Some(claim) = claims.all.get_mut(name) else {
+            return;
+        };
+        claim.used |= held;
+        let key = (claim.group.clone(), claim.created_at, name.clone());
+        let free = !held && claim.phase == ClaimPhase::Exists && !claim.deleting;
+        let lost = claim.bytes == 0;
+        set_membership(&mut claims.free, key, free && !lost);
+        set_membership(&mut claims.lost, name.clone(), free && lost);
+    }
+
+    /// Clears the problem flags of claims with which an executor has started running.
+    pub(super) fn mark_claims_working(&mut self, names: &[Name]) {
+        self.change_claims(names, |claim| {
+            (claim.suspect_since, claim.untried, claim.unschedulable) = (None, false, false);
+        });
+    }
+
+    /// Marks the claims of an executor that ended without ever getting a node.
+    pub(super) fn mark_claims_unschedulable(&mut self, names: &[Name]) {
+        self.change_claims(names, |claim| claim.unschedulable = true);
+    }
+
+    /// Marks claims as suspect because their executor timed out while waiting with them.
+    pub(super) fn mark_claims_suspect(&mut self, names: &[Name]) {
+        let now = self.now;
+        self.change_claims(names, |claim| claim.suspect_since = Some(now.into()));
+    }
+
+    fn change_claims(&mut self, names: &[Name], change: impl Fn(&mut Claim)) {
+        for name in names {
+            if let Some(claim) = self.claims.all.get_mut(name) {
+                change(claim);
+            }
+        }
+    }
+}
+
+impl FleetState {
     /// Returns the name of the `n`th new claim in a plan, counting from 0.
     pub(crate) fn claim_name(&self, n: u32) -> Name {
         let number = self.claims.next.saturating_add(n).saturating_add(1);
-        format!("{}-claim-{}-{number}", self.fleet, self.incarnation()).into()
+        let incarnation = self.leadership.incarnation;
+        format!("{}-claim-{incarnation}-{number}", self.fleet).into()
     }
 
     /// Returns the executors that hold the claim, ordered by ID.

@@ -178,10 +178,8 @@ impl Snapshot {
     /// the fleet. The saved targets are consumed. Returns `None` if there are none or the desired
     /// state is not known yet.
     fn take_targets_unchanged(&mut self) -> Option<bool> {
-        let saved_targets = self
-            .idle_state
-            .saved_targets
-            .take_if(|_| self.desired_known)?;
+        let desired_known = self.desired_known;
+        let saved_targets = self.idle_state.saved_targets.take_if(|_| desired_known)?;
         let mut targets = self.targets();
         Some(targets.all(|(group, target)| saved_targets.get(group) == Some(&target)))
     }
@@ -267,8 +265,9 @@ impl Snapshot {
             return;
         };
         let (group, created_at) = (executor.group.clone(), executor.created_at());
-        if let (Some(state), Some(created_at)) = (self.groups.get_mut(&group), created_at) {
+        if let (Some(state), Some(created_at)) = (self.state.groups.get_mut(&group), created_at) {
             let from = self
+                .state
                 .past_usage
                 .until
                 .map_or(created_at, |until| until.max(created_at));

@@ -1,7 +1,7 @@
 //! SHRINK-2 to SHRINK-4, LIVE-4: applies changes to the desired state and reports from the engine.
 
 use super::{
-    Reducer,
+    Reducer, Scope,
     extra_resources::ExtraResources,
     groups::GroupState,
     observe::drain_on_external_delete,
@@ -81,7 +81,7 @@ impl Reducer<'_> {
     /// Sets or removes a group's spec. Returns whether the group was added to or removed from the
     /// desired state.
     fn set_spec(&mut self, group: &Group, spec: Option<&GroupWish>) -> bool {
-        let snapshot = &mut *self.snapshot;
+        let snapshot = &mut self.snapshot.state;
         let state = snapshot.groups.get_or_new(group);
         let before = std::mem::replace(&mut state.spec, spec.cloned());
         let groups_changed = before.is_some() != spec.is_some();
@@ -141,16 +141,6 @@ impl Reducer<'_> {
             }
         }
         self.end_outdated_probe(group);
-    }
-
-    /// Returns whether the group's executors may keep running. All groups count as wanted until the
-    /// desired state is known, which also covers executors that were released for a suspension that
-    /// has since ended.
-    pub(super) fn is_group_wanted(&self, group: &Group) -> bool {
-        let state = self.groups.get(group);
-        let wanted = !self.desired_known || state.is_some_and(|state| state.spec.is_some());
-        let in_cooldown = |state: &GroupState| state.gang.cooldown_until(self.now).is_some();
-        self.shutdown.is_none() && !self.suspended && wanted && !state.is_some_and(in_cooldown)
     }
 
     /// Removes an executor if its group or the whole fleet is not wanted (SHRINK-4, LIVE-4). If the
@@ -374,6 +364,18 @@ impl Reducer<'_> {
                 change(idle);
             }
         });
+    }
+}
+
+impl<S: Scope> Reducer<'_, S> {
+    /// Returns whether the group's executors may keep running. All groups count as wanted until the
+    /// desired state is known, which also covers executors that were released for a suspension that
+    /// has since ended.
+    pub(super) fn is_group_wanted(&self, group: &Group) -> bool {
+        let state = self.groups.get(group);
+        let wanted = !self.desired_known || state.is_some_and(|state| state.spec.is_some());
+        let in_cooldown = |state: &GroupState| state.gang.cooldown_until(self.now).is_some();
+        self.shutdown.is_none() && !self.suspended && wanted && !state.is_some_and(in_cooldown)
     }
 }
 

@@ -1,6 +1,6 @@
 //! MORE: gives new executors more memory or disk after an executor has exceeded its own limit.
 
-use super::{Reducer, Snapshot, gang::Gang, groups::GroupState, record::Executor};
+use super::{Reducer, Scope, Snapshot, gang::Gang, groups::GroupState, record::Executor};
 use crate::{
     config::{Config, GroupConfig, More},
     ends,
@@ -81,7 +81,7 @@ impl GroupState {
     }
 }
 
-impl Reducer<'_> {
+impl<S: Scope> Reducer<'_, S> {
     /// Raises the resources for new executors if this executor ran out of memory or disk. Several
     /// executors that fail at the same size cause only one increase.
     pub(super) fn raise_resources(&mut self, executor: &Executor, cause: &Cause) {
@@ -154,11 +154,11 @@ impl Snapshot {
                     .get(group)
                     .is_none_or(|state| state.spec.is_none());
             if !unwanted {
-                let state = self.groups.get_or_new(group);
+                let state = self.state.groups.get_or_new(group);
                 if memory.grant != Grant::default() {
                     state.extra_resources.raise(memory.template, memory.grant);
                 }
-                state.gang = Gang::restore(self.now, memory);
+                state.gang = Gang::restore(self.state.now, memory);
             }
         }
     }

@@ -2,7 +2,7 @@
 //! failure budget.
 
 use super::{
-    Reducer, Snapshot,
+    Reducer, Scope, Snapshot,
     budget::{FailureBudget, RETAINED_FAILURES},
     groups::GroupState,
     record::{EngineState, Executor, Lifecycle},
@@ -28,7 +28,7 @@ pub(crate) struct CheckpointFingerprint {
     other: Memory,
 }
 
-impl Reducer<'_> {
+impl<S: Scope> Reducer<'_, S> {
     /// FAIL-1, FAIL-2: accounts for an executor that ended with `cause`. Each executor is counted
     /// only once.
     pub(super) fn count_end(&mut self, id: ExecutorId, executor: &mut Executor, cause: &Cause) {

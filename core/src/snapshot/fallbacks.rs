@@ -4,7 +4,7 @@
 //! Templates are identified by index: 0 is the group's own template, 1 is its first fallback, and
 //! so on.
 
-use super::{Reducer, groups::GroupState, record::Executor};
+use super::{Reducer, Scope, groups::GroupState, record::Executor};
 use crate::{
     config::{Failing, GroupConfig},
     ends,
@@ -192,6 +192,92 @@ impl GroupState {
 }
 
 impl Reducer<'_> {
+    /// Ends the current probe if its template is no longer one of the group's templates.
+    pub(super) fn end_outdated_probe(&mut self, group: &Group) {
+        let probe = self
+            .groups
+            .get(group)
+            .and_then(|state| state.templates.probe);
+        let executor = probe.and_then(|(id, _)| Some((id, self.executors.get(&id)?)));
+        if let Some((id, _)) = executor.filter(|(_, executor)| executor.outdated) {
+            self.end_template_probe(id, group);
+        }
+    }
+
+    /// Updates the group and its executors after a change to its fallbacks or to the template in
+    /// use.
+    pub(super) fn refresh_fallbacks(&mut self, group: &Group) {
+        let fallbacks = self.config.group(group).fallbacks.len();
+        let Some(state) = self.groups.get_mut(group) else {
+            return;
+        };
+        if fallbacks == 0 {
+            state.templates = TemplateSelection::default();
+        }
+        state.templates.applied_index = state.templates.active_index(fallbacks);
+        self.compare_templates(group);
+    }
+
+    /// Compares executors with the template in use again, in each group where that template has
+    /// changed.
+    pub(super) fn sync_active_templates(&mut self) {
+        let mut groups = self.config.every_group();
+        if groups.all(|group| group.fallbacks.is_empty()) {
+            return;
+        }
+        let synced = self.leadership.synced;
+        let differs = |(group, state): &(&Group, &GroupState)| {
+            let (templates, fallbacks) =
+                (&state.templates, self.config.group(group).fallbacks.len());
+            let needs_recovery = synced && !templates.recovered && state.spec.is_some();
+            fallbacks > 0
+                && (needs_recovery || templates.applied_index != templates.active_index(fallbacks))
+        };
+        let groups = self.groups.iter().filter(differs);
+        let groups: Vec<Group> = groups.map(|(group, _)| group.clone()).collect();
+        for group in groups {
+            if synced {
+                self.recover_active_template(&group);
+            }
+            self.refresh_fallbacks(&group);
+        }
+    }
+
+    /// LIVE-2: recovers the template that an earlier controller was using from the newest executor
+    /// that has a node. If none has a node, the least preferred template that was tried is used.
+    fn recover_active_template(&mut self, group: &Group) {
+        let (now, incarnation) = (self.now, self.incarnation());
+        let Some(state) = self
+            .groups
+            .get(group)
+            .filter(|state| !state.templates.recovered)
+        else {
+            return;
+        };
+        let group_config = self.config.group(group);
+        let adopted = self.executors.iter();
+        let adopted = adopted.filter(|(id, executor)| {
+            executor.group == *group && id.incarnation < incarnation && executor.counts()
+        });
+        let indices = adopted.filter_map(|(_, executor)| {
+            let on_node = executor.seen().is_some_and(|seen| seen.on_node);
+            let created_at = on_node.then(|| executor.created_at()).flatten();
+            Some((
+                created_at,
+                state.template_index(group_config, executor.template)?,
+            ))
+        });
+        let active_index = indices.max().map_or(0, |(_, index)| index);
+        if let Some(state) = self.groups.get_mut(group) {
+            state.templates.recovered = true;
+            for index in 0..active_index {
+                state.templates.pass_over(now, index, Lack::Earlier);
+            }
+        }
+    }
+}
+
+impl<S: Scope> Reducer<'_, S> {
     /// ROLL, NEXT: updates an executor's flags by comparing its template with the group's current
     /// templates. A pod without a template label is never considered outdated.
     pub(super) fn compare_template(&self, executor: &mut Executor) {
@@ -277,90 +363,6 @@ impl Reducer<'_> {
             let old = rolls.find(|(_, new)| **new == Some(id));
             if let Some(old) = old.map(|(old, _)| *old) {
                 state.rolls.remove(&old);
-            }
-        }
-    }
-
-    /// Ends the current probe if its template is no longer one of the group's templates.
-    pub(super) fn end_outdated_probe(&mut self, group: &Group) {
-        let probe = self
-            .groups
-            .get(group)
-            .and_then(|state| state.templates.probe);
-        let executor = probe.and_then(|(id, _)| Some((id, self.executors.get(&id)?)));
-        if let Some((id, _)) = executor.filter(|(_, executor)| executor.outdated) {
-            self.end_template_probe(id, group);
-        }
-    }
-
-    /// Updates the group and its executors after a change to its fallbacks or to the template in
-    /// use.
-    pub(super) fn refresh_fallbacks(&mut self, group: &Group) {
-        let fallbacks = self.config.group(group).fallbacks.len();
-        let Some(state) = self.groups.get_mut(group) else {
-            return;
-        };
-        if fallbacks == 0 {
-            state.templates = TemplateSelection::default();
-        }
-        state.templates.applied_index = state.templates.active_index(fallbacks);
-        self.compare_templates(group);
-    }
-
-    /// Compares executors with the template in use again, in each group where that template has
-    /// changed.
-    pub(super) fn sync_active_templates(&mut self) {
-        let mut groups = self.config.every_group();
-        if groups.all(|group| group.fallbacks.is_empty()) {
-            return;
-        }
-        let synced = self.leadership.synced;
-        let differs = |(group, state): &(&Group, &GroupState)| {
-            let (templates, fallbacks) =
-                (&state.templates, self.config.group(group).fallbacks.len());
-            let needs_recovery = synced && !templates.recovered && state.spec.is_some();
-            fallbacks > 0
-                && (needs_recovery || templates.applied_index != templates.active_index(fallbacks))
-        };
-        let groups = self.groups.iter().filter(differs);
-        let groups: Vec<Group> = groups.map(|(group, _)| group.clone()).collect();
-        for group in groups {
-            if synced {
-                self.recover_active_template(&group);
-            }
-            self.refresh_fallbacks(&group);
-        }
-    }
-
-    /// LIVE-2: recovers the template that an earlier controller was using from the newest executor
-    /// that has a node. If none has a node, the least preferred template that was tried is used.
-    fn recover_active_template(&mut self, group: &Group) {
-        let (now, incarnation) = (self.now, self.incarnation());
-        let Some(state) = self
-            .groups
-            .get(group)
-            .filter(|state| !state.templates.recovered)
-        else {
-            return;
-        };
-        let group_config = self.config.group(group);
-        let adopted = self.executors.iter();
-        let adopted = adopted.filter(|(id, executor)| {
-            executor.group == *group && id.incarnation < incarnation && executor.counts()
-        });
-        let indices = adopted.filter_map(|(_, executor)| {
-            let on_node = executor.seen().is_some_and(|seen| seen.on_node);
-            let created_at = on_node.then(|| executor.created_at()).flatten();
-            Some((
-                created_at,
-                state.template_index(group_config, executor.template)?,
-            ))
-        });
-        let active_index = indices.max().map_or(0, |(_, index)| index);
-        if let Some(state) = self.groups.get_mut(group) {
-            state.templates.recovered = true;
-            for index in 0..active_index {
-                state.templates.pass_over(now, index, Lack::Earlier);
             }
         }
     }

@@ -90,82 +90,99 @@ impl Tally {
 
     /// Updates the counts for an executor whose flags changed from `before` to `now`.
     pub fn change(&mut self, before: CounterFlags, now: CounterFlags) {
-        let mut changed_bits = before.0 ^ now.0;
-        while changed_bits != 0 {
-            let bit = changed_bits.trailing_zeros();
-            changed_bits &= changed_bits - 1;
-            let count = self.counter_mut(bit);
-            if now.0 & 1 << bit == 0 {
-                *count -= 1;
-            } else {
-                *count += 1;
+        if let Some(class) = before.class {
+            self.by_class[class as usize] -= 1;
+        }
+        if let Some(class) = now.class {
+            self.by_class[class as usize] += 1;
+        }
+        for counter in now.changed_since(before) {
+            match now.contains(counter) {
+                true => *self.counter_mut(counter) += 1,
+                false => *self.counter_mut(counter) -= 1,
             }
         }
     }
+}
 
-    fn counter_mut(&mut self, bit: u32) -> &mut u32 {
-        const FIRST: u32 = Counter::Counting as u32;
-        match bit.checked_sub(FIRST) {
-            None => &mut self.by_class[bit as usize],
-            Some(0) => &mut self.counting,
-            Some(1) => &mut self.ready,
-            Some(2) => &mut self.healthy,
-            Some(3) => &mut self.pending,
-            Some(4) => &mut self.create_in_flight,
-            Some(5) => &mut self.create_retrying,
-            Some(6) => &mut self.unscheduled,
-            Some(7) => &mut self.starting,
-            Some(8) => &mut self.unready,
-            Some(9) => &mut self.leaving,
-            Some(10) => &mut self.stopping,
-            Some(11) => &mut self.rolling_out,
-            Some(12) => &mut self.blocking_replacement,
-            Some(13) => &mut self.outdated,
-            Some(14) => &mut self.open_writes,
-            Some(15) => &mut self.busy,
-            Some(16) => &mut self.idle,
-            Some(17) => &mut self.billable,
-            Some(_) => &mut self.queued,
+/// Defines [`Counter`] from a list of variants, each with the field of [`Tally`] that it counts.
+macro_rules! counters {
+    ($($counter:ident => $field:ident,)*) => {
+        /// A counter of a [`Tally`], other than the per-class counters.
+        #[derive(Clone, Copy)]
+        pub(crate) enum Counter {
+            $($counter,)*
         }
-    }
+
+        impl Counter {
+            /// All counters, indexed by their discriminants.
+            const ALL: &[Self] = &[$(Self::$counter),*];
+        }
+
+        impl Tally {
+            fn counter_mut(&mut self, counter: Counter) -> &mut u32 {
+                match counter {
+                    $(Counter::$counter => &mut self.$field,)*
+                }
+            }
+        }
+    };
 }
 
-/// A bit set of the [`Tally`] counters that one executor contributes to.
+counters! {
+    Counting => counting,
+    Ready => ready,
+    Healthy => healthy,
+    Pending => pending,
+    CreateInFlight => create_in_flight,
+    CreateRetrying => create_retrying,
+    Unscheduled => unscheduled,
+    Starting => starting,
+    Unready => unready,
+    Leaving => leaving,
+    Stopping => stopping,
+    RollingOut => rolling_out,
+    BlockingReplacement => blocking_replacement,
+    Outdated => outdated,
+    OpenWrite => open_writes,
+    Busy => busy,
+    Idle => idle,
+    Billable => billable,
+    Queued => queued,
+}
+
+/// The [`Tally`] counters that one executor contributes to.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct CounterFlags(u32);
-
-/// The bit index of a [`Tally`] counter, in field order. The first eight bits are the per-class
-/// counters.
-#[derive(Clone, Copy)]
-pub(crate) enum Counter {
-    Counting = 8,
-    Ready,
-    Healthy,
-    Pending,
-    CreateInFlight,
-    CreateRetrying,
-    Unscheduled,
-    Starting,
-    Unready,
-    Leaving,
-    Stopping,
-    RollingOut,
-    BlockingReplacement,
-    Outdated,
-    OpenWrite,
-    Busy,
-    Idle,
-    Billable,
-    Queued,
+pub(crate) struct CounterFlags {
+    class: Option<Class>,
+    /// One bit for each [`Counter`].
+    bits: u32,
 }
+
+const _: () = assert!(Counter::ALL.len() <= u32::BITS as usize);
 
 impl CounterFlags {
     pub fn of_class(class: Class) -> Self {
-        Self(1 << class as u32)
+        let class = Some(class);
+        Self { class, bits: 0 }
     }
 
     pub fn add(&mut self, counter: Counter, counts: bool) {
-        self.0 |= u32::from(counts) << counter as u32;
+        self.bits |= u32::from(counts) << counter as u32;
+    }
+
+    fn contains(self, counter: Counter) -> bool {
+        self.bits & (1 << counter as u32) != 0
+    }
+
+    /// Returns the counters that are set in only one of `self` and `before`.
+    fn changed_since(self, before: Self) -> impl Iterator<Item = Counter> {
+        let mut changed = self.bits ^ before.bits;
+        std::iter::from_fn(move || {
+            let counter = Counter::ALL.get(changed.trailing_zeros() as usize)?;
+            changed &= changed.wrapping_sub(1);
+            Some(*counter)
+        })
     }
 }
 

@@ -5,7 +5,7 @@
 //! fleet.
 
 use super::{
-    Reducer,
+    Reducer, Scope,
     costs::{is_billable, is_busy},
     groups::{Counter, CounterFlags},
     orphans::OrphanPod,
@@ -264,7 +264,7 @@ fn replace<K: PartialEq, T: Ord + Clone>(
     }
 }
 
-impl Reducer<'_> {
+impl<S: Scope> Reducer<'_, S> {
     /// Computes an executor's index keys at the current time. Unless the executor changes, they
     /// stay valid until their `deadline`.
     pub(super) fn index_keys(&self, id: ExecutorId, executor: &Executor) -> IndexKeys {

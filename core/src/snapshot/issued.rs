@@ -2,7 +2,7 @@
 //! (SEE-5).
 
 use super::{
-    InFlightAction, Precondition, Reducer,
+    InFlightAction, Precondition, Reducer, Scope,
     record::{Executor, Lifecycle, Pod, StartDeadline, StartupPhase, Write, WriteKind},
 };
 use crate::{
@@ -29,7 +29,7 @@ impl Reducer<'_> {
         }
         for (id, group) in &plan.rolled {
             let snapshot = &mut *self.snapshot;
-            if let Some(state) = snapshot.groups.get_mut(group) {
+            if let Some(state) = snapshot.state.groups.get_mut(group) {
                 let new = state.rolls.remove(id).flatten();
                 let new = new.and_then(|new| snapshot.executors.get(&new));
                 if new.is_some_and(Executor::is_queued) {
@@ -159,7 +159,7 @@ impl Reducer<'_> {
         }
         let snapshot = &mut *self.snapshot;
         let counts = |id: &ExecutorId| snapshot.executors.get(id).is_some_and(Executor::counts);
-        let Some(state) = snapshot.groups.get_mut(group) else {
+        let Some(state) = snapshot.state.groups.get_mut(group) else {
             return;
         };
         state.count_batch_create(config, now);
@@ -242,21 +242,13 @@ impl Reducer<'_> {
         });
     }
 
-    /// SHRINK-5: counts the removal of one excess executor against the delete rate limit.
-    fn count_excess_delete(&mut self) {
-        let now = self.now;
-        if let Some(budget) = self.config.shrinking.max_deletes {
-            self.excess_deletes.record(now, budget.every);
-        }
-    }
-
     /// ROLL: starts replacing the executors in `olds`. If a periodic rollout was due, the schedule
     /// advances.
     fn on_rollout_issued(&mut self, group: &Group, olds: &[ExecutorId]) {
         let (now, every) = (self.now, self.config.group(group).roll.every);
         let snapshot = &mut *self.snapshot;
         let counts = |id: &ExecutorId| snapshot.executors.get(id).is_some_and(Executor::counts);
-        let Some(state) = snapshot.groups.get_mut(group) else {
+        let Some(state) = snapshot.state.groups.get_mut(group) else {
             return;
         };
         let rolls = state.rolls.iter().filter(|(id, _)| counts(id));
@@ -299,5 +291,15 @@ impl Reducer<'_> {
             precondition,
         };
         self.actions.insert(action, in_flight);
+    }
+}
+
+impl<S: Scope> Reducer<'_, S> {
+    /// SHRINK-5: counts the removal of one excess executor against the delete rate limit.
+    fn count_excess_delete(&mut self) {
+        let now = self.now;
+        if let Some(budget) = self.config.shrinking.max_deletes {
+            self.excess_deletes.record(now, budget.every);
+        }
     }
 }

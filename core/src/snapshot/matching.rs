@@ -1,7 +1,7 @@
 //! SEE-2, SEE-3: matches a pod observation against the known executors and tombstones.
 
 use super::{
-    Snapshot,
+    FleetState,
     record::{Executor, Pod},
     view::ViewSource,
 };
@@ -24,7 +24,7 @@ pub(super) enum PodMatch {
     NeverIssued,
 }
 
-impl Snapshot {
+impl FleetState {
     /// Matches an observation of a pod that has the name of a tracked executor.
     pub(super) fn match_executor(
         &self,

@@ -40,6 +40,7 @@ mod records;
 mod responses;
 mod restart_backoff;
 pub(crate) mod startup;
+mod stored;
 mod tombstones;
 mod view;
 
@@ -71,6 +72,7 @@ use record::{EarlyRegistration, Executor, Lifecycle, Tombstone, Write};
 use records::Records;
 use serde::{Deserialize, Serialize};
 use std::ops::{Deref, DerefMut};
+use stored::StoredExecutors;
 use view::{View, ViewSource};
 
 /// Maximum number of removed groups whose names are remembered, so that their late pods are not
@@ -96,7 +98,19 @@ pub enum Change<'a> {
 
 /// Everything the controller knows about the fleet at one point in time.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(from = "FleetState", into = "FleetState")]
 pub struct Snapshot {
+    pub(crate) executors: Records<ExecutorId, Executor>,
+    state: FleetState,
+}
+
+/// All of a [`Snapshot`] except the executor records. Code that modifies an executor borrows this
+/// part next to the executor, and so cannot look up executors.
+///
+/// The type is `pub` only because `Snapshot` dereferences to it. The crate does not export it.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename = "Snapshot")]
+pub struct FleetState {
     pub(crate) fleet: Name,
     pub(crate) now: Time,
     /// The sequence number for the next executor that this incarnation creates.
@@ -104,7 +118,8 @@ pub struct Snapshot {
     pub(crate) next_sequence: u32,
     /// Maps each earlier incarnation of this controller to its first unused sequence number.
     issued: OrdMap<u32, u32>,
-    pub(crate) executors: Records<ExecutorId, Executor>,
+    #[serde(rename = "executors")]
+    stored_executors: StoredExecutors,
     pub(crate) index: Indices,
     pub(crate) groups: Records<Group, GroupState>,
     /// Removed groups that the engine once declared. A late pod of such a group is not reported as
@@ -194,22 +209,47 @@ enum Precondition {
     Revision,
 }
 
-/// Applies updates to a snapshot under a given config. Dereferences to the snapshot.
-struct Reducer<'a> {
-    config: &'a Config,
-    snapshot: &'a mut Snapshot,
+#[doc(hidden)]
+impl Deref for Snapshot {
+    type Target = FleetState;
+
+    fn deref(&self) -> &FleetState {
+        &self.state
+    }
 }
 
-impl Deref for Reducer<'_> {
-    type Target = Snapshot;
+#[doc(hidden)]
+impl DerefMut for Snapshot {
+    fn deref_mut(&mut self) -> &mut FleetState {
+        &mut self.state
+    }
+}
 
-    fn deref(&self) -> &Snapshot {
+/// Applies updates to a snapshot under a given config. Dereferences to the snapshot.
+///
+/// While an executor is borrowed, `S` is only the [`FleetState`]. Methods that work in both cases
+/// are implemented for any [`Scope`].
+struct Reducer<'a, S = Snapshot> {
+    config: &'a Config,
+    snapshot: &'a mut S,
+}
+
+/// The part of a snapshot that a [`Reducer`] can access: all of it, or only its [`FleetState`].
+trait Scope: DerefMut<Target = FleetState> {}
+
+impl Scope for Snapshot {}
+impl Scope for &mut FleetState {}
+
+impl<S> Deref for Reducer<'_, S> {
+    type Target = S;
+
+    fn deref(&self) -> &S {
         self.snapshot
     }
 }
 
-impl DerefMut for Reducer<'_> {
-    fn deref_mut(&mut self) -> &mut Snapshot {
+impl<S> DerefMut for Reducer<'_, S> {
+    fn deref_mut(&mut self) -> &mut S {
         self.snapshot
     }
 }
@@ -224,10 +264,8 @@ impl Snapshot {
     /// Creates an empty snapshot for the fleet with the given name.
     #[must_use]
     pub fn new(config: &Config, fleet: Name) -> Self {
-        let mut snapshot = Self {
-            fleet,
-            ..Self::default()
-        };
+        let mut snapshot = Self::default();
+        snapshot.state.fleet = fleet;
         let limiter = &mut snapshot.limiter;
         limiter.window = limiter.window.min(config.growing.max_in_flight);
         snapshot
@@ -270,14 +308,6 @@ impl Snapshot {
         self.view.floor = self.view.newest.map(|newest| (self.now, newest));
     }
 
-    /// Returns whether this controller issued `id`, in any of its incarnations.
-    fn was_issued(&self, id: ExecutorId) -> bool {
-        match id.incarnation == self.leadership.incarnation {
-            true => id.sequence < self.next_sequence,
-            false => self.issued.get(&id.incarnation) > Some(&id.sequence),
-        }
-    }
-
     /// Returns whether the fleet is known never to have had an executor with this ID. Returns
     /// `false` for IDs from earlier incarnations that other controllers ran, because this
     /// controller cannot know.
@@ -287,69 +317,6 @@ impl Snapshot {
         let is_knowable =
             id.incarnation >= incarnation || self.issued.contains_key(&id.incarnation);
         self.leadership.synced && is_knowable && !self.is_known_id(id)
-    }
-
-    /// Returns whether this controller issued `id`, adopted an executor with that ID that has since
-    /// ended, or tracks an orphan pod under it.
-    fn is_known_id(&self, id: ExecutorId) -> bool {
-        self.was_issued(id) || self.ended_adopted.contains(&id) || self.orphans.contains_key(&id)
-    }
-
-    /// Raises or clears the finding that a group has executors but was never declared (LIVE-1), and
-    /// removes the group's state once nothing of it remains (SHRINK-4).
-    fn refresh_group(&mut self, group: &Group) {
-        let Some(state) = self.groups.get(group) else {
-            return;
-        };
-        let never_declared = || !state.declared && !self.removed_groups.contains(group);
-        let unknown = self.desired_known && !state.tally.is_empty() && never_declared();
-        // State restored from an earlier incarnation is kept until the engine has sent its desired
-        // state. On `shutdown: leave` it is kept for the next incarnation.
-        if state.is_gone() && self.desired_known && self.shutdown != Some(Shutdown::Leave) {
-            self.forget_group(group);
-        }
-        if unknown || !self.findings.is_empty() {
-            let finding = Finding::UnknownGroup(group.clone());
-            self.findings.set(finding, unknown);
-        }
-    }
-
-    /// SHRINK-4: removes the state of a deleted group. Removal waits until the engine has been
-    /// notified that the group's backoff is over.
-    fn forget_group(&mut self, group: &Group) {
-        let has_no_failures = |state: &GroupState| state.startup.has_no_failures();
-        if !self.groups.get(group).is_some_and(has_no_failures) {
-            self.groups.change(group, |state| state.startup.clear());
-        }
-        let can_remove = |state: &&GroupState| state.is_removable(self.now);
-        let Some(state) = self.groups.get(group).filter(can_remove) else {
-            return;
-        };
-        if state.declared {
-            self.removed_groups.insert(group.clone());
-        }
-        // Bound the set, because an engine may use a new group for every job.
-        if self.removed_groups.len() > MAX_REMOVED_GROUPS
-            && let Some(name) = self.removed_groups.get_min().cloned()
-        {
-            self.removed_groups.remove(&name);
-        }
-        self.groups.remove(group);
-    }
-
-    /// Calls [`Self::refresh_group`] for every group, which removes the groups that are gone.
-    fn refresh_groups(&mut self) {
-        let groups: Vec<Group> = self.groups.keys().cloned().collect();
-        groups.iter().for_each(|group| self.refresh_group(group));
-    }
-
-    /// Applies `change` to the state of every group.
-    fn change_groups(&mut self, change: impl Fn(&Group, &mut GroupState)) {
-        let groups: Vec<Group> = self.groups.keys().cloned().collect();
-        for group in groups {
-            self.groups.change(&group, |state| change(&group, state));
-            self.refresh_group(&group);
-        }
     }
 
     /// Returns the time of this snapshot.
@@ -511,6 +478,79 @@ impl Snapshot {
         match scan == *self {
             true => Ok(()),
             false => Err(format!("{self:?}\nbut a full scan gives {scan:?}")),
+        }
+    }
+}
+
+impl FleetState {
+    /// Returns whether this controller issued `id`, in any of its incarnations.
+    fn was_issued(&self, id: ExecutorId) -> bool {
+        match id.incarnation == self.leadership.incarnation {
+            true => id.sequence < self.next_sequence,
+            false => self.issued.get(&id.incarnation) > Some(&id.sequence),
+        }
+    }
+
+    /// Returns whether this controller issued `id`, adopted an executor with that ID that has since
+    /// ended, or tracks an orphan pod under it.
+    fn is_known_id(&self, id: ExecutorId) -> bool {
+        self.was_issued(id) || self.ended_adopted.contains(&id) || self.orphans.contains_key(&id)
+    }
+
+    /// Raises or clears the finding that a group has executors but was never declared (LIVE-1), and
+    /// removes the group's state once nothing of it remains (SHRINK-4).
+    fn refresh_group(&mut self, group: &Group) {
+        let Some(state) = self.groups.get(group) else {
+            return;
+        };
+        let never_declared = || !state.declared && !self.removed_groups.contains(group);
+        let unknown = self.desired_known && !state.tally.is_empty() && never_declared();
+        // State restored from an earlier incarnation is kept until the engine has sent its desired
+        // state. On `shutdown: leave` it is kept for the next incarnation.
+        if state.is_gone() && self.desired_known && self.shutdown != Some(Shutdown::Leave) {
+            self.forget_group(group);
+        }
+        if unknown || !self.findings.is_empty() {
+            let finding = Finding::UnknownGroup(group.clone());
+            self.findings.set(finding, unknown);
+        }
+    }
+
+    /// SHRINK-4: removes the state of a deleted group. Removal waits until the engine has been
+    /// notified that the group's backoff is over.
+    fn forget_group(&mut self, group: &Group) {
+        let has_no_failures = |state: &GroupState| state.startup.has_no_failures();
+        if !self.groups.get(group).is_some_and(has_no_failures) {
+            self.groups.change(group, |state| state.startup.clear());
+        }
+        let can_remove = |state: &&GroupState| state.is_removable(self.now);
+        let Some(state) = self.groups.get(group).filter(can_remove) else {
+            return;
+        };
+        if state.declared {
+            self.removed_groups.insert(group.clone());
+        }
+        // Bound the set, because an engine may use a new group for every job.
+        if self.removed_groups.len() > MAX_REMOVED_GROUPS
+            && let Some(name) = self.removed_groups.get_min().cloned()
+        {
+            self.removed_groups.remove(&name);
+        }
+        self.groups.remove(group);
+    }
+
+    /// Calls [`Self::refresh_group`] for every group, which removes the groups that are gone.
+    fn refresh_groups(&mut self) {
+        let groups: Vec<Group> = self.groups.keys().cloned().collect();
+        groups.iter().for_each(|group| self.refresh_group(group));
+    }
+
+    /// Applies `change` to the state of every group.
+    fn change_groups(&mut self, change: impl Fn(&Group, &mut GroupState)) {
+        let groups: Vec<Group> = self.groups.keys().cloned().collect();
+        for group in groups {
+            self.groups.change(&group, |state| change(&group, state));
+            self.refresh_group(&group);
         }
     }
 }

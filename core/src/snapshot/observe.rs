@@ -1,7 +1,7 @@
 //! SEE-1 to SEE-4: applies a single observation of a pod.
 
 use super::{
-    Reducer, cause,
+    Reducer, Scope, cause,
     classify::{self, Ownership},
     matching::PodMatch,
     orphans::OrphanKind,
@@ -19,6 +19,28 @@ use crate::{
     types::{ExecutorId, Group, Moment, Name, Revision, Span, Time},
 };
 use std::sync::Arc;
+
+/// How an observation changes the class of an executor's pod.
+struct Transition {
+    /// The previous class, or `None` if this is the first observation of the pod.
+    before: Option<Class>,
+    class: Class,
+    /// Whether this observation shows the pod as failed or succeeded.
+    finished: bool,
+    /// How long the executor ran, if this is the first observation that shows it as finished.
+    run_time: Option<Span>,
+}
+
+impl Transition {
+    fn is_first(&self) -> bool {
+        self.before.is_none()
+    }
+
+    /// Returns whether the observation shows a pod that is neither finished nor terminating.
+    fn is_alive(&self) -> bool {
+        !self.finished && self.class != Class::Terminating
+    }
+}
 
 impl Reducer<'_> {
     /// Applies an observation of an existing pod.
@@ -96,16 +118,6 @@ impl Reducer<'_> {
         }
     }
 
-    /// Like [`Self::apply_view`], for an executor that is already borrowed. Returns `true` if the
-    /// executor and its group are both wanted. Otherwise the caller must call `sync_lifecycle`.
-    fn apply_view_to(&mut self, id: ExecutorId, executor: &mut Executor, view: &PodView) -> bool {
-        self.change_borrowed(id, executor, |reducer, executor| {
-            reducer.update_from_view(id, executor, view);
-            matches!(executor.lifecycle, Lifecycle::Wanted)
-                && reducer.is_group_wanted(&executor.group)
-        })
-    }
-
     /// LIVE-1: adopts an executor of an earlier incarnation.
     fn adopt(&mut self, id: ExecutorId, group: &Group, view: &PodView, source: ViewSource) {
         let group = self.groups.shared_key(group);
@@ -158,153 +170,6 @@ impl Reducer<'_> {
         let gone = |claim: &Name| late && !self.claims.all.contains_key(claim);
         if view.claims.iter().any(gone) {
             self.mark_for_deletion(id, Why::Claim, Cause::Released);
-        }
-    }
-
-    /// Updates an executor from a newer observation of its pod.
-    pub(super) fn update_from_view(
-        &mut self,
-        id: ExecutorId,
-        executor: &mut Executor,
-        view: &PodView,
-    ) {
-        let now = self.now;
-        // Use the previous state to decide whether the executor started successfully, because this
-        // observation may show that it has failed.
-        if executor.started_successfully(self.config, now).is_ok() {
-            self.mark_healthy(id, executor);
-        }
-        let class = classify::class(self.config, view);
-        let before = executor.seen();
-        let startup_phase = startup_phase(now, before, view);
-        let queued =
-            startup_phase.is_some_and(|(startup_phase, _)| startup_phase == StartupPhase::Queued);
-        let (startup_phase, startup_phase_since) = startup_phase.unzip();
-        let before = before.map(|seen| (seen.class, seen.since, seen.created_at));
-        let was_finished = executor.is_finished();
-        let finished = matches!(class, Class::Failed | Class::Succeeded);
-        let run_time = finished.then(|| executor.run_time(now));
-        if was_finished && !finished {
-            self.findings
-                .raise(Finding::IllegalState(view.name.clone()));
-        }
-        // The first cause is final: a finished pod stays finished.
-        let class = match before {
-            Some((known, ..)) if was_finished && !finished => known,
-            _ => class,
-        };
-        // An adopted pod without a node may have left a queue while no controller was watching.
-        let unknown = executor.adopted && before.is_none() && view.node.is_none();
-        if (executor.is_queued() || unknown) && !queued {
-            executor.node_wait_restarted_at = Some(now.into());
-        }
-        if let Some(node) = view.node.as_ref().filter(|_| executor.node.is_none()) {
-            executor.node = Some(self.nodes.intern_name(node));
-        }
-        let container_report = executor.seen().map(|seen| seen.container);
-        let by_age = || Moment::from(now).before(Span(view.age_ms));
-        executor.pod = Pod::Seen(Seen {
-            class,
-            since: before
-                .filter(|(known, ..)| *known == class)
-                .map_or(now, |(_, since, _)| since),
-            created_at: executor.created_at().unwrap_or_else(by_age),
-            uid: view.uid.clone(),
-            revision: view.revision,
-            deleting: view.deleting,
-            on_node: view.node.is_some(),
-            startup_phase,
-            startup_phase_since: startup_phase_since.unwrap_or_default(),
-            all_containers_done: matches!(view.phase, Phase::Succeeded | Phase::Failed),
-            container: container_report
-                .unwrap_or_default()
-                .after(view.main.as_ref()),
-        });
-        if before.is_none() && !executor.has_ended() {
-            // The pod exists, so drop the provisional termination reason from a rejection that
-            // followed an unclear attempt.
-            executor.termination_reason = None;
-        }
-        store_details(now, executor, view);
-        store_extra(self.config, executor, view);
-        close_write(executor, before.is_none());
-        executor.cancel_unneeded_resize(self.config);
-        if executor.termination_reason.is_none() && (finished || class == Class::Terminating) {
-            let termination_reason = cause::from_view(self.config, executor, view, finished);
-            self.count_early_end(executor, &termination_reason.cause);
-            executor.termination_reason = Some(termination_reason);
-        }
-        if view.disruption.is_some() && !finished {
-            match cause::classify_disruption(executor, view) {
-                Ok(kind) if class == Class::Terminating => {
-                    executor.disruption.get_or_insert(kind);
-                }
-                Ok(kind) => self.disrupt(executor, kind, None),
-                Err(cause) if matches!(executor.lifecycle, Lifecycle::Wanted) => {
-                    executor.lifecycle = Lifecycle::marked_for_deletion(Why::Grow6, cause, false);
-                }
-                Err(_) => {}
-            }
-        }
-        if class == Class::Running && before.is_none_or(|(known, ..)| known != class) {
-            self.mark_claims_working(executor.claims());
-        }
-        if let Some(run_time) = run_time.filter(|_| !was_finished) {
-            self.end(id, executor);
-            // The run time of an adopted executor that is first observed as finished is unknown.
-            if before.is_some() || !executor.adopted {
-                self.record_run_time(executor, run_time);
-            }
-        }
-        if class == Class::Terminating {
-            drain_on_external_delete(self.config, executor);
-            // The result of a delete can be observed before its response arrives.
-            self.count_failed_start(id, executor);
-        }
-        let precondition_outdated = matches!(
-            executor.lifecycle,
-            Lifecycle::MarkedForDeletion { precondition: Some(at), .. } if view.revision > at
-        );
-        let can_cancel = match executor.write {
-            Write::None => !finished && class != Class::Terminating,
-            Write::Retry { .. } => class == Class::Running,
-            Write::Sent(_) | Write::Acknowledged { .. } | Write::Stale { .. } => false,
-        };
-        if precondition_outdated && can_cancel {
-            // SHRINK-1: the pod is still alive at a newer revision, so the conditional delete had
-            // no effect and can no longer succeed. Cancel the deletion and let the next plan decide
-            // again.
-            executor.write = Write::None;
-            self.cancel_deletion(executor);
-        }
-    }
-
-    /// SHRINK-1, GROW-6: makes the executor wanted again, unless it is disrupted or a release or
-    /// kill arrived in the meantime.
-    pub(super) fn cancel_deletion(&mut self, executor: &mut Executor) {
-        let lifecycle = std::mem::replace(&mut executor.lifecycle, Lifecycle::Wanted);
-        executor.delete_issued = false;
-        if lifecycle.reserves_slot()
-            && let Some(state) = self.groups.get_mut(&executor.group)
-        {
-            state.reserved_slots = state.reserved_slots.saturating_sub(1);
-        }
-        if let Lifecycle::MarkedForDeletion {
-            deferred: Some(deferred),
-            ..
-        } = lifecycle
-        {
-            executor.lifecycle = match *deferred {
-                DeferredRequest::Release(rule, cause) => {
-                    Lifecycle::released(rule, cause, executor.needs_drain(self.config))
-                }
-                DeferredRequest::Delete(rule, cause) => {
-                    Lifecycle::marked_for_deletion(rule, cause, false)
-                }
-            };
-        }
-        if let Some(kind) = executor.disruption {
-            self.disrupt(executor, kind, None);
         }
     }
 
@@ -365,6 +230,234 @@ impl Reducer<'_> {
         }
     }
 
+    /// Ends an executor whose pod is gone. `revision` is the revision of the deletion, if known.
+    pub(super) fn end_gone(&mut self, id: ExecutorId, revision: Option<Revision>) {
+        let already_reported = self.change(id, |reducer, executor| {
+            if executor.termination_reason.is_none() {
+                executor.termination_reason = Some(cause::from_absence(executor));
+            }
+            reducer.end(id, executor);
+            reducer.add_tombstone(id, executor.uid().cloned(), revision, true);
+            executor.pod = Pod::Gone;
+            executor.write = Write::None;
+            matches!(executor.lifecycle, Lifecycle::Ended { reported: true })
+        });
+        if already_reported == Some(true) {
+            self.forget(id);
+        }
+    }
+}
+
+impl<S: Scope> Reducer<'_, S> {
+    /// Like [`Reducer::apply_view`], for an executor that is already borrowed. Returns `true` if the
+    /// executor and its group are both wanted. Otherwise the caller must call `sync_lifecycle`.
+    fn apply_view_to(&mut self, id: ExecutorId, executor: &mut Executor, view: &PodView) -> bool {
+        self.change_borrowed(id, executor, |reducer, executor| {
+            reducer.update_from_view(id, executor, view);
+            matches!(executor.lifecycle, Lifecycle::Wanted)
+                && reducer.is_group_wanted(&executor.group)
+        })
+    }
+
+    /// Updates an executor from a newer observation of its pod. The order of the steps matters: each
+    /// one sees the executor as the previous steps left it.
+    pub(super) fn update_from_view(
+        &mut self,
+        id: ExecutorId,
+        executor: &mut Executor,
+        view: &PodView,
+    ) {
+        // Use the previous state to decide whether the executor started successfully, because this
+        // observation may show that it has failed.
+        if executor.started_successfully(self.config, self.now).is_ok() {
+            self.mark_healthy(id, executor);
+        }
+        let transition = self.classify_transition(executor, view);
+        self.store_view(executor, view, &transition);
+        close_write(executor, transition.is_first());
+        executor.cancel_unneeded_resize(self.config);
+        self.set_termination_reason(executor, view, &transition);
+        self.apply_disruption_condition(executor, view, &transition);
+        self.apply_class_change(id, executor, &transition);
+        self.cancel_outdated_deletion(executor, view, &transition);
+    }
+
+    /// Compares an observation with the executor's known state. Raises a finding if a finished pod
+    /// appears to be alive again.
+    fn classify_transition(&mut self, executor: &Executor, view: &PodView) -> Transition {
+        let class = classify::class(self.config, view);
+        let before = executor.seen().map(|seen| seen.class);
+        let was_finished = executor.is_finished();
+        let finished = matches!(class, Class::Failed | Class::Succeeded);
+        if was_finished && !finished {
+            self.findings
+                .raise(Finding::IllegalState(view.name.clone()));
+        }
+        // The first cause is final: a finished pod stays finished.
+        let class = match before {
+            Some(known) if was_finished && !finished => known,
+            _ => class,
+        };
+        Transition {
+            before,
+            class,
+            finished,
+            run_time: (finished && !was_finished).then(|| executor.run_time(self.now)),
+        }
+    }
+
+    /// Replaces the known state of the executor's pod with the observation.
+    fn store_view(&mut self, executor: &mut Executor, view: &PodView, transition: &Transition) {
+        let (now, first) = (self.now, transition.is_first());
+        let (startup_phase, startup_phase_since) =
+            startup_phase(now, executor.seen(), view).unzip();
+        // An adopted pod without a node may have left a queue while no controller was watching.
+        let unknown = executor.adopted && first && view.node.is_none();
+        if (executor.is_queued() || unknown) && startup_phase != Some(StartupPhase::Queued) {
+            executor.node_wait_restarted_at = Some(now.into());
+        }
+        if let Some(node) = view.node.as_ref().filter(|_| executor.node.is_none()) {
+            executor.node = Some(self.nodes.intern_name(node));
+        }
+        let before = executor.seen();
+        let same_class = before.filter(|seen| seen.class == transition.class);
+        let container_report = before.map(|seen| seen.container).unwrap_or_default();
+        let by_age = || Moment::from(now).before(Span(view.age_ms));
+        executor.pod = Pod::Seen(Seen {
+            class: transition.class,
+            since: same_class.map_or(now, |seen| seen.since),
+            created_at: executor.created_at().unwrap_or_else(by_age),
+            uid: view.uid.clone(),
+            revision: view.revision,
+            deleting: view.deleting,
+            on_node: view.node.is_some(),
+            startup_phase,
+            startup_phase_since: startup_phase_since.unwrap_or_default(),
+            all_containers_done: matches!(view.phase, Phase::Succeeded | Phase::Failed),
+            container: container_report.after(view.main.as_ref()),
+        });
+        if first && !executor.has_ended() {
+            // The pod exists, so drop the provisional termination reason from a rejection that
+            // followed an unclear attempt.
+            executor.termination_reason = None;
+        }
+        store_details(now, executor, view);
+        store_extra(self.config, executor, view);
+    }
+
+    /// END-1: sets the termination reason if this is the first observation that shows the end.
+    fn set_termination_reason(
+        &mut self,
+        executor: &mut Executor,
+        view: &PodView,
+        transition: &Transition,
+    ) {
+        if executor.termination_reason.is_none() && !transition.is_alive() {
+            let termination_reason =
+                cause::from_view(self.config, executor, view, transition.finished);
+            self.count_early_end(executor, &termination_reason.cause);
+            executor.termination_reason = Some(termination_reason);
+        }
+    }
+
+    /// SPOT, GROW-6: acts on the disruption condition of a pod that has not finished.
+    fn apply_disruption_condition(
+        &mut self,
+        executor: &mut Executor,
+        view: &PodView,
+        transition: &Transition,
+    ) {
+        if view.disruption.is_none() || transition.finished {
+            return;
+        }
+        match cause::classify_disruption(executor, view) {
+            Ok(kind) if transition.class == Class::Terminating => {
+                executor.disruption.get_or_insert(kind);
+            }
+            Ok(kind) => self.disrupt(executor, kind, None),
+            Err(cause) if matches!(executor.lifecycle, Lifecycle::Wanted) => {
+                executor.lifecycle = Lifecycle::marked_for_deletion(Why::Grow6, cause, false);
+            }
+            Err(_) => {}
+        }
+    }
+
+    /// Handles a pod that has started running, has finished, or is terminating.
+    fn apply_class_change(
+        &mut self,
+        id: ExecutorId,
+        executor: &mut Executor,
+        transition: &Transition,
+    ) {
+        if transition.class == Class::Running && transition.before != Some(Class::Running) {
+            self.mark_claims_working(executor.claims());
+        }
+        if let Some(run_time) = transition.run_time {
+            self.end(id, executor);
+            // The run time of an adopted executor that is first observed as finished is unknown.
+            if !transition.is_first() || !executor.adopted {
+                self.record_run_time(executor, run_time);
+            }
+        }
+        if transition.class == Class::Terminating {
+            drain_on_external_delete(self.config, executor);
+            // The result of a delete can be observed before its response arrives.
+            self.count_failed_start(id, executor);
+        }
+    }
+
+    /// SHRINK-1: cancels a conditional delete if the pod is still alive at a newer revision. The
+    /// delete then had no effect and can no longer succeed, so the next plan decides again.
+    fn cancel_outdated_deletion(
+        &mut self,
+        executor: &mut Executor,
+        view: &PodView,
+        transition: &Transition,
+    ) {
+        let precondition_outdated = matches!(
+            executor.lifecycle,
+            Lifecycle::MarkedForDeletion { precondition: Some(at), .. } if view.revision > at
+        );
+        let can_cancel = match executor.write {
+            Write::None => transition.is_alive(),
+            Write::Retry { .. } => transition.class == Class::Running,
+            Write::Sent(_) | Write::Acknowledged { .. } | Write::Stale { .. } => false,
+        };
+        if precondition_outdated && can_cancel {
+            executor.write = Write::None;
+            self.cancel_deletion(executor);
+        }
+    }
+
+    /// SHRINK-1, GROW-6: makes the executor wanted again, unless it is disrupted or a release or
+    /// kill arrived in the meantime.
+    pub(super) fn cancel_deletion(&mut self, executor: &mut Executor) {
+        let lifecycle = std::mem::replace(&mut executor.lifecycle, Lifecycle::Wanted);
+        executor.delete_issued = false;
+        if lifecycle.reserves_slot()
+            && let Some(state) = self.groups.get_mut(&executor.group)
+        {
+            state.reserved_slots = state.reserved_slots.saturating_sub(1);
+        }
+        if let Lifecycle::MarkedForDeletion {
+            deferred: Some(deferred),
+            ..
+        } = lifecycle
+        {
+            executor.lifecycle = match *deferred {
+                DeferredRequest::Release(rule, cause) => {
+                    Lifecycle::released(rule, cause, executor.needs_drain(self.config))
+                }
+                DeferredRequest::Delete(rule, cause) => {
+                    Lifecycle::marked_for_deletion(rule, cause, false)
+                }
+            };
+        }
+        if let Some(kind) = executor.disruption {
+            self.disrupt(executor, kind, None);
+        }
+    }
+
     /// END-1: ends an executor whose pod was observed finished or gone.
     pub(super) fn end(&mut self, id: ExecutorId, executor: &mut Executor) {
         if executor.has_ended() {
@@ -384,23 +477,6 @@ impl Reducer<'_> {
         // before it saved the larger size (LIVE-2).
         self.raise_resources(executor, &cause);
         self.count_end(id, executor, &cause);
-    }
-
-    /// Ends an executor whose pod is gone. `revision` is the revision of the deletion, if known.
-    pub(super) fn end_gone(&mut self, id: ExecutorId, revision: Option<Revision>) {
-        let already_reported = self.change(id, |reducer, executor| {
-            if executor.termination_reason.is_none() {
-                executor.termination_reason = Some(cause::from_absence(executor));
-            }
-            reducer.end(id, executor);
-            reducer.add_tombstone(id, executor.uid().cloned(), revision, true);
-            executor.pod = Pod::Gone;
-            executor.write = Write::None;
-            matches!(executor.lifecycle, Lifecycle::Ended { reported: true })
-        });
-        if already_reported == Some(true) {
-            self.forget(id);
-        }
     }
 
     /// END-1: ends an executor whose pod is overdue, or is terminating without ever having had a

@@ -2,7 +2,7 @@
 //! deleted independently of that executor.
 
 use super::{
-    Reducer, classify,
+    Reducer, Scope, classify,
     index::MAX_ID,
     limiter::INITIAL_RETRY_DELAY,
     record::{Sent, Write, WriteKind},
@@ -103,16 +103,9 @@ impl Reducer<'_> {
         Some(orphan)
     }
 
-    /// SEE-5: returns whether the delete of the orphan with this ID has been open for too long.
-    pub(super) fn is_orphan_stuck(&self, id: ExecutorId) -> bool {
-        let orphan = self.orphans.get(&id);
-        let at = orphan.and_then(|orphan| orphan.stuck_at(self.config));
-        at.is_some_and(|at| at <= self.now)
-    }
-
     /// Raises a `Stuck` finding for each orphan whose delete became stuck after `since`.
     pub(super) fn raise_stuck_orphans(&mut self, since: Time) {
-        let snapshot = &mut *self.snapshot;
+        let snapshot = &mut self.snapshot.state;
         if since < snapshot.now && !snapshot.index.orphan_stuck.is_empty() {
             let elapsed = (
                 Bound::Excluded((since, MAX_ID)),
@@ -225,5 +218,14 @@ impl Reducer<'_> {
             outcome => sent.retry_after_failure(now, outcome),
         };
         self.change_orphan_write(id, |write| *write = next_write);
+    }
+}
+
+impl<S: Scope> Reducer<'_, S> {
+    /// SEE-5: returns whether the delete of the orphan with this ID has been open for too long.
+    pub(super) fn is_orphan_stuck(&self, id: ExecutorId) -> bool {
+        let orphan = self.orphans.get(&id);
+        let at = orphan.and_then(|orphan| orphan.stuck_at(self.config));
+        at.is_some_and(|at| at <= self.now)
     }
 }

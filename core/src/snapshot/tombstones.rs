@@ -2,7 +2,7 @@
 //! are ignored.
 
 use super::{
-    Snapshot,
+    FleetState,
     record::Tombstone,
     view::{ListBounds, ViewSource},
 };
@@ -12,7 +12,7 @@ use crate::{
 };
 use std::{collections::BTreeMap, sync::Arc};
 
-impl Snapshot {
+impl FleetState {
     pub(super) fn add_tombstone(
         &mut self,
         id: ExecutorId,

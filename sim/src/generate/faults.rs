@@ -68,277 +68,261 @@ fn random_verb(rng: &mut Generator) -> Verb {
     ])
 }
 
-/// Generates one fault, as a list of events with their offsets from the start of the fault.
-fn generate_fault(
-    rng: &mut Generator,
-    kind: Kind,
-    size: Size,
-    case: &TestCase,
-) -> Vec<(Span, Event)> {
-    let now = Span(0);
-    let groups: Vec<Group> = case.groups.keys().cloned().collect();
-    let call = |rng: &mut Generator, fault: RequestFault| {
-        let verb = random_verb(rng);
-        vec![(now, Event::Call { verb, fate: fault })]
-    };
-    let pod = |rng: &mut Generator, fault: PodFault| {
-        let pod = rng.below(256) as u32;
-        vec![(now, Event::Pod { pod, fate: fault })]
-    };
-    let report = |rng: &mut Generator, report: ExecutorReport| {
-        let pod = rng.below(256) as u32;
-        vec![(now, Event::Report { pod, report })]
-    };
-    let short = |rng: &mut Generator| rng.span(500, 30_000);
-    let long = |rng: &mut Generator| rng.span(5000, 300_000);
-    match kind {
-        Kind::ReplyLost => call(rng, RequestFault::ReplyLost),
-        Kind::RequestLost => {
-            let fault = rng.choose(&[RequestFault::RequestLost, RequestFault::NotSent]);
-            call(rng, fault)
-        }
+/// The events of one fault, each with its offset from the start of the fault.
+type Events = Vec<(Span, Event)>;
+
+/// The offset of an event that starts a fault.
+const NOW: Span = Span(0);
+
+/// Generates one fault.
+///
+/// The order in which a fault draws its random numbers determines the test case of every seed.
+/// Changing it invalidates the seeds that are stored for the planted bugs.
+fn generate_fault(rng: &mut Generator, kind: Kind, size: Size, case: &TestCase) -> Events {
+    let single = request_fault(rng, kind, case)
+        .or_else(|| server_fault(rng, kind, size))
+        .or_else(|| watch_fault(rng, kind))
+        .or_else(|| pod_fault(rng, kind))
+        .or_else(|| node_fault(rng, kind))
+        .or_else(|| cluster_fault(rng, kind, size, case))
+        .or_else(|| controller_fault(rng, kind))
+        .or_else(|| engine_fault(rng, kind));
+    let events = single.map(|event| vec![(NOW, event)]);
+    events
+        .or_else(|| combined_fault(rng, kind))
+        .or_else(|| spec_changes(rng, kind, size, case))
+        .unwrap_or_else(|| unreachable!("no generator for the fault kind {kind}"))
+}
+
+fn short(rng: &mut Generator) -> Span {
+    rng.span(500, 30_000)
+}
+
+fn long(rng: &mut Generator) -> Span {
+    rng.span(5000, 300_000)
+}
+
+/// Returns a pod index, which the simulation reduces modulo the number of pods.
+fn random_pod(rng: &mut Generator) -> u32 {
+    rng.below(256) as u32
+}
+
+fn group_names(case: &TestCase) -> Vec<Group> {
+    case.groups.keys().cloned().collect()
+}
+
+/// Generates a fault that affects a single request.
+fn request_fault(rng: &mut Generator, kind: Kind, case: &TestCase) -> Option<Event> {
+    let fault = match kind {
+        Kind::ReplyLost => RequestFault::ReplyLost,
+        Kind::RequestLost => rng.choose(&[RequestFault::RequestLost, RequestFault::NotSent]),
         Kind::LandsLate => {
             let timeout = case.config.growing.request_timeout.0;
-            let delay = rng.span(timeout, timeout + 60_000);
-            call(rng, RequestFault::LandsLate(delay))
+            RequestFault::LandsLate(rng.span(timeout, timeout + 60_000))
         }
-        Kind::Slow => {
-            let delay = short(rng);
-            call(rng, RequestFault::Slow(delay))
-        }
-        Kind::Twice => {
-            let after = long(rng);
-            call(rng, RequestFault::Twice(after))
-        }
+        Kind::Slow => RequestFault::Slow(short(rng)),
+        Kind::Twice => RequestFault::Twice(long(rng)),
         Kind::ServerError => {
             let code = rng.choose(&[500, 503, 504]);
-            let fault = rng.choose(&[
+            rng.choose(&[
                 RequestFault::ServerError(code),
                 RequestFault::ServerErrorAfter(code),
-            ]);
-            call(rng, fault)
+            ])
         }
-        Kind::Throttled => {
-            let retry_after = rng.choose(&[None, Some(1000), Some(15_000)]);
-            call(rng, RequestFault::Throttled(retry_after))
-        }
-        Kind::Rejected => {
-            let fault = rng.choose(&[RequestFault::Invalid, RequestFault::Forbidden]);
-            vec![(
-                now,
-                Event::Call {
-                    verb: rng.choose(&[Verb::Create, Verb::Create, Verb::Delete, Verb::Patch]),
-                    fate: fault,
-                },
-            )]
-        }
-        Kind::Rejecting => vec![(now, Event::Rejecting(long(rng)))],
-        Kind::LateEngine => vec![
-            (
-                now,
-                Event::LateEngine {
-                    by: rng.span(1000, 60_000),
-                    lasts: long(rng),
-                },
-            ),
-            (
-                Span(1),
-                Event::Crash {
-                    back: rng.choose(&[Span(0), Span(1000), Span(20_000)]),
-                    elsewhere: false,
-                },
-            ),
-        ],
-        Kind::ClaimDeleted => vec![(now, Event::ClaimDeleted(rng.below(16) as u32))],
-        Kind::QuotaRace => vec![(
-            now,
-            Event::Call {
-                verb: Verb::Create,
-                fate: RequestFault::QuotaRace,
-            },
-        )],
-        Kind::Unauthorized => call(rng, RequestFault::Unauthorized),
-        Kind::Outage => vec![(now, Event::Outage(long(rng)))],
-        Kind::Storm => vec![(
-            now,
-            Event::Storm {
-                percent: rng.choose(&[10, 30, 80]),
-                lasts: long(rng),
-            },
-        )],
-        Kind::WatchSlow => vec![(
-            now,
-            Event::WatchSlow {
-                by: rng.span(10, 60_000),
-                lasts: long(rng),
-            },
-        )],
-        Kind::WatchShuffle => vec![(
-            now,
-            Event::WatchShuffle {
-                by: rng.span(10, 20_000),
-                lasts: long(rng),
-            },
-        )],
-        Kind::WatchCoalesce => vec![
-            (now, Event::WatchCoalesce(Span(120_000))),
-            (
-                now,
-                Event::WatchSlow {
-                    by: rng.span(100, 20_000),
-                    lasts: Span(120_000),
-                },
-            ),
-        ],
-        Kind::EventLost => pod(rng, PodFault::EventLost),
-        Kind::WatchStall => vec![(now, Event::WatchStall)],
-        Kind::WatchClose => vec![(now, Event::WatchClose)],
-        Kind::WatchExpire => vec![(now, Event::WatchExpire)],
-        Kind::WatchReplay => vec![(now, Event::WatchReplay(1 + rng.below(20) as u32))],
-        Kind::ListStale => {
-            let behind = rng.choose(&[1, 3, 10, 40]);
-            vec![
-                (now, Event::ListStale(behind)),
-                (Span(1), Event::WatchClose),
-            ]
-        }
-        Kind::ListPartial => {
-            let percent = rng.choose(&[10, 30, 60, 100]);
-            vec![
-                (now, Event::ListPartial(percent)),
-                (Span(1), Event::WatchExpire),
-            ]
-        }
-        Kind::ListFails => {
-            let fault = rng.choose(&[
-                RequestFault::ServerError(500),
-                RequestFault::RequestLost,
-                RequestFault::Throttled(None),
-            ]);
-            let verb = Verb::List;
-            vec![(now, Event::Call { verb, fate: fault })]
-        }
-        Kind::ReplicaLag => vec![(
-            now,
-            Event::ReplicaLag {
-                by: rng.span(50, 20_000),
-                lasts: long(rng),
-            },
-        )],
-        Kind::PodFails => {
-            let code = rng.choose(&[1, 2, 137, 143]);
-            pod(rng, PodFault::Fails(code))
-        }
-        Kind::PodCompletes => pod(rng, PodFault::Completes),
-        Kind::OutOfMemory => pod(rng, PodFault::OutOfMemory),
+        Kind::Throttled => RequestFault::Throttled(rng.choose(&[None, Some(1000), Some(15_000)])),
+        Kind::Rejected => rng.choose(&[RequestFault::Invalid, RequestFault::Forbidden]),
+        Kind::QuotaRace => RequestFault::QuotaRace,
+        Kind::Unauthorized => RequestFault::Unauthorized,
+        Kind::ListFails => rng.choose(&[
+            RequestFault::ServerError(500),
+            RequestFault::RequestLost,
+            RequestFault::Throttled(None),
+        ]),
+        _ => return None,
+    };
+    let verb = match kind {
+        Kind::Rejected => rng.choose(&[Verb::Create, Verb::Create, Verb::Delete, Verb::Patch]),
+        Kind::QuotaRace => Verb::Create,
+        Kind::ListFails => Verb::List,
+        _ => random_verb(rng),
+    };
+    Some(Event::Call { verb, fate: fault })
+}
+
+/// Generates a fault of the API server or its admission control that lasts for a while.
+fn server_fault(rng: &mut Generator, kind: Kind, size: Size) -> Option<Event> {
+    Some(match kind {
+        Kind::Rejecting => Event::Rejecting(long(rng)),
+        Kind::Outage => Event::Outage(long(rng)),
+        Kind::Storm => Event::Storm {
+            percent: rng.choose(&[10, 30, 80]),
+            lasts: long(rng),
+        },
+        Kind::Webhook => Event::Webhook(long(rng)),
+        Kind::SecondOwner => Event::SecondOwner(long(rng)),
+        Kind::Quota => Event::Quota {
+            pods: rng.below(size.executors()),
+            lasts: long(rng),
+        },
+        Kind::Forbidden => Event::Deny {
+            verb: random_verb(rng),
+            lasts: long(rng),
+        },
+        Kind::NamespaceEnding => Event::NamespaceEnding(long(rng)),
+        _ => return None,
+    })
+}
+
+/// Generates a fault that delays, reorders or interrupts watch events.
+fn watch_fault(rng: &mut Generator, kind: Kind) -> Option<Event> {
+    Some(match kind {
+        Kind::WatchSlow => Event::WatchSlow {
+            by: rng.span(10, 60_000),
+            lasts: long(rng),
+        },
+        Kind::WatchShuffle => Event::WatchShuffle {
+            by: rng.span(10, 20_000),
+            lasts: long(rng),
+        },
+        Kind::WatchStall => Event::WatchStall,
+        Kind::WatchClose => Event::WatchClose,
+        Kind::WatchExpire => Event::WatchExpire,
+        Kind::WatchReplay => Event::WatchReplay(1 + rng.below(20) as u32),
+        Kind::ReplicaLag => Event::ReplicaLag {
+            by: rng.span(50, 20_000),
+            lasts: long(rng),
+        },
+        _ => return None,
+    })
+}
+
+/// Generates a fault that affects a single pod.
+fn pod_fault(rng: &mut Generator, kind: Kind) -> Option<Event> {
+    let fault = match kind {
+        Kind::EventLost => PodFault::EventLost,
+        Kind::PodFails => PodFault::Fails(rng.choose(&[1, 2, 137, 143])),
+        Kind::PodCompletes => PodFault::Completes,
+        Kind::OutOfMemory => PodFault::OutOfMemory,
         Kind::Sidecar => {
-            let index = rng.below(256) as u32;
-            let exit_code = rng.choose(&[0, 1]);
-            vec![(
-                now,
-                Event::Sidecar {
-                    pod: index,
-                    exit_code,
-                },
-            )]
+            return Some(Event::Sidecar {
+                pod: random_pod(rng),
+                exit_code: rng.choose(&[0, 1]),
+            });
         }
-        Kind::Evicted => pod(rng, PodFault::Evicted),
-        Kind::EvictedByNode => pod(rng, PodFault::EvictedByNode),
+        Kind::Evicted => PodFault::Evicted,
+        Kind::EvictedByNode => PodFault::EvictedByNode,
         Kind::Ends => {
             let mut terminations = Termination::all();
             terminations.retain(|termination| !termination.is_caused_by_queue());
-            let termination = rng.choose(&terminations);
-            pod(rng, PodFault::Ends(termination))
+            PodFault::Ends(rng.choose(&terminations))
         }
-        Kind::Preempted => pod(rng, PodFault::Preempted),
-        Kind::Tainted => pod(rng, PodFault::Tainted),
-        Kind::NodeLost => vec![(
-            now,
-            Event::NodeLost {
-                node: rng.below(16) as u32,
-                back: long(rng),
-            },
-        )],
-        Kind::Unschedulable => vec![(now, Event::Unschedulable(long(rng)))],
-        Kind::PullError => vec![(
-            now,
-            Event::PullError {
-                percent: rng.choose(&[30, 100]),
-                lasts: long(rng),
-            },
-        )],
-        Kind::KubeletRejects => vec![(now, Event::KubeletRejects(1 + rng.below(6) as u32))],
-        Kind::SlowStart => vec![(
-            now,
-            Event::SlowStart {
-                percent: rng.choose(&[30, 100]),
-                lasts: long(rng),
-            },
-        )],
-        Kind::SlowStop => vec![(
-            now,
-            Event::SlowStop {
-                stop: rng.span(5000, 600_000),
-                lasts: long(rng),
-            },
-        )],
-        Kind::Finalizer => {
-            let duration = long(rng);
-            pod(rng, PodFault::Finalizer(duration))
-        }
-        Kind::Restart => pod(rng, PodFault::Restarts),
-        Kind::Webhook => vec![(now, Event::Webhook(long(rng)))],
-        Kind::SecondOwner => vec![(now, Event::SecondOwner(long(rng)))],
-        Kind::StrangerDeletes => pod(rng, PodFault::StrangerDeletes),
-        Kind::StrangerForces => pod(rng, PodFault::StrangerForces),
-        Kind::StrangerCreates => vec![(now, Event::Stranger(random_foreign_pod(rng, &groups)))],
-        Kind::StrangerRelabels => {
-            let restore_after = rng.percent(50).then(|| short(rng));
-            pod(rng, PodFault::LosesLabel(restore_after))
-        }
-        Kind::OwnerGone => vec![(now, Event::OwnerGone(short(rng)))],
-        Kind::Crash => vec![(
-            now,
-            Event::Crash {
-                back: rng.choose(&[Span(0), Span(1000), Span(90_000)]),
-                elsewhere: rng.percent(50),
-            },
-        )],
-        Kind::CrashAtEffect => vec![(
-            now,
-            Event::CrashAtEffect {
-                nth: rng.below(6) as u32,
-                after: rng.percent(60),
-                back: rng.choose(&[Span(0), Span(1000), Span(20_000)]),
-            },
-        )],
-        Kind::SecondController => vec![(now, Event::SecondController)],
-        Kind::Pause => vec![(now, Event::Pause(rng.span(1000, 400_000)))],
-        Kind::ClockJump => {
-            let offset = rng.below(7_200_000) as i64 - 3_600_000;
-            vec![(now, Event::ClockJump(offset))]
-        }
-        Kind::LeaseTaken => vec![(now, Event::LeaseTaken(Span(0)))],
-        Kind::LeaseRemoved => vec![(now, Event::LeaseRemoved)],
-        Kind::LateRegistration => vec![(
-            now,
-            Event::Engine(EngineFault::Late {
-                by: long(rng),
-                lasts: long(rng),
-            }),
-        )],
-        Kind::DoubleRegistration => vec![(now, Event::Engine(EngineFault::Twice(long(rng))))],
-        Kind::NeverRegisters => vec![(now, Event::Engine(EngineFault::Never(long(rng))))],
-        Kind::DeafDrain => vec![(now, Event::Engine(EngineFault::DeafDrain(long(rng))))],
+        Kind::Preempted => PodFault::Preempted,
+        Kind::Tainted => PodFault::Tainted,
+        Kind::Finalizer => PodFault::Finalizer(long(rng)),
+        Kind::Restart => PodFault::Restarts,
+        Kind::StrangerDeletes => PodFault::StrangerDeletes,
+        Kind::StrangerForces => PodFault::StrangerForces,
+        Kind::StrangerRelabels => PodFault::LosesLabel(rng.percent(50).then(|| short(rng))),
+        _ => return None,
+    };
+    let pod = random_pod(rng);
+    Some(Event::Pod { pod, fate: fault })
+}
+
+/// Generates a fault of the nodes, or of the workload that runs on them.
+fn node_fault(rng: &mut Generator, kind: Kind) -> Option<Event> {
+    Some(match kind {
+        Kind::NodeLost => Event::NodeLost {
+            node: rng.below(16) as u32,
+            back: long(rng),
+        },
+        Kind::PullError => Event::PullError {
+            percent: rng.choose(&[30, 100]),
+            lasts: long(rng),
+        },
+        Kind::KubeletRejects => Event::KubeletRejects(1 + rng.below(6) as u32),
+        Kind::SlowStart => Event::SlowStart {
+            percent: rng.choose(&[30, 100]),
+            lasts: long(rng),
+        },
+        Kind::SlowStop => Event::SlowStop {
+            stop: rng.span(5000, 600_000),
+            lasts: long(rng),
+        },
+        Kind::ShortLives => Event::ShortLives {
+            life: rng.span(1000, 90_000),
+            lasts: rng.span(60_000, 3_600_000),
+        },
+        Kind::Outgrown => Event::Outgrown {
+            memory: rng.choose(&[1 << 30, 3 << 29, 2 << 30, 3 << 30, 9 << 30]),
+            lasts: rng.span(60_000, 3_600_000),
+        },
+        _ => return None,
+    })
+}
+
+/// Generates a shortage of capacity, or an interference by another client.
+fn cluster_fault(rng: &mut Generator, kind: Kind, size: Size, case: &TestCase) -> Option<Event> {
+    Some(match kind {
+        Kind::Unschedulable => Event::Unschedulable(long(rng)),
+        Kind::FullCluster => Event::Full(rng.span(5000, 7_200_000)),
+        Kind::Gated => Event::Gated(rng.span(5000, 7_200_000)),
+        Kind::Queue => Event::Queue {
+            pods: 1 + rng.below(size.executors()),
+            then: rng.below(size.executors()),
+            lasts: rng.span(5000, 7_200_000),
+        },
+        Kind::SoldOut => Event::SoldOut(rng.span(5000, 3_600_000)),
+        Kind::SpotWave => Event::SpotWave(rng.span(1000, 3_600_000)),
+        Kind::ClaimDeleted => Event::ClaimDeleted(rng.below(16) as u32),
+        Kind::StrangerCreates => Event::Stranger(random_foreign_pod(rng, &group_names(case))),
+        Kind::BrokenGroup => Event::Break(group_names(case).swap_remove(0)),
+        _ => return None,
+    })
+}
+
+/// Generates a fault of the controller's process, its lease or its owner.
+fn controller_fault(rng: &mut Generator, kind: Kind) -> Option<Event> {
+    Some(match kind {
+        Kind::OwnerGone => Event::OwnerGone(short(rng)),
+        Kind::Crash => Event::Crash {
+            back: rng.choose(&[Span(0), Span(1000), Span(90_000)]),
+            elsewhere: rng.percent(50),
+        },
+        Kind::CrashAtEffect => Event::CrashAtEffect {
+            nth: rng.below(6) as u32,
+            after: rng.percent(60),
+            back: rng.choose(&[Span(0), Span(1000), Span(20_000)]),
+        },
+        Kind::SecondController => Event::SecondController,
+        Kind::Pause => Event::Pause(rng.span(1000, 400_000)),
+        Kind::ClockJump => Event::ClockJump(rng.below(7_200_000) as i64 - 3_600_000),
+        Kind::LeaseTaken => Event::LeaseTaken(Span(0)),
+        Kind::LeaseRemoved => Event::LeaseRemoved,
+        _ => return None,
+    })
+}
+
+/// Generates a fault of the engine, or one of its reports about an executor.
+fn engine_fault(rng: &mut Generator, kind: Kind) -> Option<Event> {
+    let report = |rng: &mut Generator, report: ExecutorReport| {
+        let pod = random_pod(rng);
+        Event::Report { pod, report }
+    };
+    Some(match kind {
+        Kind::LateRegistration => Event::Engine(EngineFault::Late {
+            by: long(rng),
+            lasts: long(rng),
+        }),
+        Kind::DoubleRegistration => Event::Engine(EngineFault::Twice(long(rng))),
+        Kind::NeverRegisters => Event::Engine(EngineFault::Never(long(rng))),
+        Kind::DeafDrain => Event::Engine(EngineFault::DeafDrain(long(rng))),
         Kind::FalseRegistration => match rng.percent(60) {
             true => report(rng, ExecutorReport::Registered),
-            false => vec![(
-                now,
-                Event::Unknown {
-                    incarnation: rng.below(4) as u32,
-                    sequence: rng.below(40) as u32,
-                },
-            )],
+            false => Event::Unknown {
+                incarnation: rng.below(4) as u32,
+                sequence: rng.below(40) as u32,
+            },
         },
         Kind::Silence => report(rng, ExecutorReport::Unhealthy),
         Kind::Warning => {
@@ -347,95 +331,85 @@ fn generate_fault(
         }
         Kind::Released => report(rng, ExecutorReport::Release),
         Kind::Killed => report(rng, ExecutorReport::Kill),
-        Kind::Quota => vec![(
-            now,
-            Event::Quota {
-                pods: rng.below(size.executors()),
+        Kind::Resting => Event::Resting,
+        _ => return None,
+    })
+}
+
+/// Generates a fault that has no effect by itself, together with an event that exposes it.
+fn combined_fault(rng: &mut Generator, kind: Kind) -> Option<Events> {
+    let (fault, offset, trigger) = match kind {
+        Kind::LateEngine => (
+            Event::LateEngine {
+                by: rng.span(1000, 60_000),
                 lasts: long(rng),
             },
-        )],
-        Kind::Forbidden => vec![(
-            now,
-            Event::Deny {
-                verb: random_verb(rng),
-                lasts: long(rng),
+            Span(1),
+            Event::Crash {
+                back: rng.choose(&[Span(0), Span(1000), Span(20_000)]),
+                elsewhere: false,
             },
-        )],
-        Kind::NamespaceEnding => vec![(now, Event::NamespaceEnding(long(rng)))],
-        Kind::Flapping => {
-            let group = rng.choose(&groups);
-            let target = rng.below(size.executors() / groups.len() as u64 + 1);
-            vec![(now, Event::Wish(SpecChange::Target { group, target }))]
+        ),
+        Kind::WatchCoalesce => (
+            Event::WatchCoalesce(Span(120_000)),
+            NOW,
+            Event::WatchSlow {
+                by: rng.span(100, 20_000),
+                lasts: Span(120_000),
+            },
+        ),
+        Kind::ListStale => {
+            let behind = rng.choose(&[1, 3, 10, 40]);
+            (Event::ListStale(behind), Span(1), Event::WatchClose)
         }
+        Kind::ListPartial => {
+            let percent = rng.choose(&[10, 30, 60, 100]);
+            (Event::ListPartial(percent), Span(1), Event::WatchExpire)
+        }
+        _ => return None,
+    };
+    Some(vec![(NOW, fault), (offset, trigger)])
+}
+
+/// Generates changes to the desired state.
+fn spec_changes(rng: &mut Generator, kind: Kind, size: Size, case: &TestCase) -> Option<Events> {
+    let groups = group_names(case);
+    let share = size.executors() / groups.len() as u64;
+    let target = |group: Group, target| SpecChange::Target { group, target };
+    let changes = match kind {
+        Kind::Flapping => vec![(NOW, target(rng.choose(&groups), rng.below(share + 1)))],
         Kind::ToZero => {
             let duration = long(rng);
-            let mut events = Vec::new();
+            let mut changes = Vec::new();
             for group in groups {
-                let restored_target = 1 + rng.below(size.executors() / case.groups.len() as u64);
-                let target = |group: &Group, target| {
-                    Event::Wish(SpecChange::Target {
-                        group: group.clone(),
-                        target,
-                    })
-                };
-                events.push((now, target(&group, 0)));
-                events.push((duration, target(&group, restored_target)));
+                changes.push((NOW, target(group.clone(), 0)));
+                changes.push((duration, target(group, 1 + rng.below(share))));
             }
-            events
+            changes
         }
         Kind::GroupRemoved => {
             let group = rng.choose(&groups);
-            let mut events = vec![(now, Event::Wish(SpecChange::Remove(group.clone())))];
+            let mut changes = vec![(NOW, SpecChange::Remove(group.clone()))];
             if rng.percent(70) {
-                let target = 1 + rng.below(size.executors() / groups.len() as u64);
-                events.push((long(rng), Event::Wish(SpecChange::Target { group, target })));
+                let restored = target(group, 1 + rng.below(share));
+                changes.push((long(rng), restored));
             }
-            events
+            changes
         }
-        Kind::Suspended => {
-            let duration = long(rng);
-            vec![
-                (now, Event::Wish(SpecChange::Suspend(true))),
-                (duration, Event::Wish(SpecChange::Suspend(false))),
-            ]
+        Kind::Suspended => vec![
+            (NOW, SpecChange::Suspend(true)),
+            (long(rng), SpecChange::Suspend(false)),
+        ],
+        Kind::Template => {
+            let (group, version) = (rng.choose(&groups), rng.below(3) as u32);
+            vec![(NOW, SpecChange::Template { group, version })]
         }
-        Kind::Template => vec![(
-            now,
-            Event::Wish(SpecChange::Template {
-                group: rng.choose(&groups),
-                version: rng.below(3) as u32,
-            }),
-        )],
-        Kind::BrokenGroup => vec![(now, Event::Break(groups[0].clone()))],
+        // This kind changes the config of the test case and has no events.
         Kind::AbsurdConfig => Vec::new(),
-        Kind::FullCluster => vec![(now, Event::Full(rng.span(5000, 7_200_000)))],
-        Kind::Gated => vec![(now, Event::Gated(rng.span(5000, 7_200_000)))],
-        Kind::Queue => vec![(
-            now,
-            Event::Queue {
-                pods: 1 + rng.below(size.executors()),
-                then: rng.below(size.executors()),
-                lasts: rng.span(5000, 7_200_000),
-            },
-        )],
-        Kind::SoldOut => vec![(now, Event::SoldOut(rng.span(5000, 3_600_000)))],
-        Kind::SpotWave => vec![(now, Event::SpotWave(rng.span(1000, 3_600_000)))],
-        Kind::ShortLives => vec![(
-            now,
-            Event::ShortLives {
-                life: rng.span(1000, 90_000),
-                lasts: rng.span(60_000, 3_600_000),
-            },
-        )],
-        Kind::Resting => vec![(now, Event::Resting)],
-        Kind::Outgrown => vec![(
-            now,
-            Event::Outgrown {
-                memory: rng.choose(&[1 << 30, 3 << 29, 2 << 30, 3 << 30, 9 << 30]),
-                lasts: rng.span(60_000, 3_600_000),
-            },
-        )],
-    }
+        _ => return None,
+    };
+    let to_event = |(offset, change)| (offset, Event::Wish(change));
+    Some(changes.into_iter().map(to_event).collect())
 }
 
 fn random_foreign_pod(rng: &mut Generator, groups: &[Group]) -> ForeignPod {

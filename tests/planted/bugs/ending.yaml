@@ -23,8 +23,8 @@ revived:
   faults: [27, 48]
   edits:
     - file: core/src/snapshot/observe.rs
-      text: Some((known, ..)) if was_finished && !finished =>
-      becomes: Some((known, ..)) if was_finished && !finished && !PLANTED =>
+      text: Some(known) if was_finished && !finished =>
+      becomes: Some(known) if was_finished && !finished && !PLANTED =>
 
 lost-again:
   rule: END-1

@@ -9,9 +9,7 @@ one-too-many:
     - file: core/src/reconcile/grow.rs
       text: let retrying = u64::from(tally.create_retrying);
       becomes: |-
-        if missing > 0 && PLANTED {
-            missing += 1;
-        }
+        let missing = missing + u64::from(missing > 0 && PLANTED);
         let retrying = u64::from(tally.create_retrying);
 
 terminating-counts:

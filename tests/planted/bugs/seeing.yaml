@@ -23,7 +23,7 @@ first-to-run:
       becomes: |-
         let runs = |reducer: &Self| {
             let facts = reducer.groups.get(&executor.group);
-            facts.is_some_and(|facts| facts.tally.new(Class::Running) > 0)
+            facts.is_some_and(|facts| facts.tally.count_of(Class::Running) > 0)
         };
         let class = if PLANTED && class == Class::Running && runs(self) {
             Class::Pending

@@ -224,6 +224,28 @@ fn check_group(
     (cluster, namespace): (ClusterKind, Option<&str>),
     diagnostics: &mut Diagnostics,
 ) {
+    check_scaling_keys(group, path, config, diagnostics);
+    group::check_features(group, path, config, diagnostics);
+    fallbacks::check_fallbacks(group, path, diagnostics);
+    check_group_templates(group, path, namespace, diagnostics);
+    if cluster == ClusterKind::Process {
+        check_pod_only_keys(group, path, diagnostics);
+    }
+    check_cpu_limit(group, path, diagnostics);
+    if cluster != ClusterKind::Process {
+        check_process_only_keys(group, path, diagnostics);
+    }
+    check_container_keys(group, path, cluster, diagnostics);
+    check_pod_source(group, path, cluster, diagnostics);
+}
+
+/// Checks the keys that determine how a group grows and shrinks.
+fn check_scaling_keys(
+    group: &GroupKeys,
+    path: &FieldPath,
+    config: &ConfigKeys,
+    diagnostics: &mut Diagnostics,
+) {
     if let Some(maximum) = group.maximum.filter(|maximum| *maximum < group.target) {
         diagnostics.error(
             path.then("maximum"),
@@ -252,8 +274,15 @@ fn check_group(
             "has no effect without scale_down: idle",
         );
     }
-    group::check_features(group, path, config, diagnostics);
-    fallbacks::check_fallbacks(group, path, diagnostics);
+}
+
+/// Checks the fields of the group's template and of its fallbacks' templates.
+fn check_group_templates(
+    group: &GroupKeys,
+    path: &FieldPath,
+    namespace: Option<&str>,
+    diagnostics: &mut Diagnostics,
+) {
     let fallbacks = group.fallbacks.iter().enumerate();
     let fallbacks =
         fallbacks.map(|(index, fallback)| (&fallback.template, path.then("fallbacks").then(index)));
@@ -262,6 +291,10 @@ fn check_group(
             check_pod_fields(template, &path.then("template"), namespace, diagnostics);
         }
     }
+}
+
+/// Reports the keys that a group of processes sets although they apply only to pods.
+fn check_pod_only_keys(group: &GroupKeys, path: &FieldPath, diagnostics: &mut Diagnostics) {
     let pod_only_keys = [
         ("claims", group.claims.is_some()),
         ("resize", group.resize.is_some()),
@@ -271,7 +304,7 @@ fn check_group(
         ("more_disk", group.more_disk.is_some()),
     ];
     for (key, is_set) in pod_only_keys {
-        if is_set && cluster == ClusterKind::Process {
+        if is_set {
             let message =
                 "not supported with cluster: process; remove the key or use cluster: kube";
             diagnostics.error(path.then(key), message);
@@ -281,29 +314,46 @@ fn check_group(
     for (key, is_set) in [
         (path.then("restricted"), group.restricted),
         (path.then("run_as_root"), group.run_as_root),
-        (cpu_limit.clone(), group.resources.cpu_limit.is_some()),
+        (cpu_limit, group.resources.cpu_limit.is_some()),
     ] {
-        if is_set && cluster == ClusterKind::Process {
+        if is_set {
             diagnostics.warn(key, NO_EFFECT);
         }
     }
+}
+
+fn check_cpu_limit(group: &GroupKeys, path: &FieldPath, diagnostics: &mut Diagnostics) {
     if let (Some(request), Some(limit)) = (&group.resources.cpu, &group.resources.cpu_limit)
         && let (Ok(requested), Ok(allowed)) = (request.0.parse::<Quantity>(), limit.0.parse())
         && requested > allowed
     {
         let message = format!("{} is less than cpu ({})", limit.0, request.0);
+        let cpu_limit = path.then("resources").then("cpu_limit");
         diagnostics.error(cpu_limit, format!("{message}; raise it or lower cpu"));
     }
+}
+
+/// Warns about the keys that a group of pods sets although they apply only to processes.
+fn check_process_only_keys(group: &GroupKeys, path: &FieldPath, diagnostics: &mut Diagnostics) {
     let process_only_keys = [
         ("own_folder", group.own_folder),
         ("inherit_env", group.inherit_env != InheritEnv::default()),
     ];
     for (key, is_set) in process_only_keys {
-        if is_set && cluster != ClusterKind::Process {
+        if is_set {
             let message = "has no effect without cluster: process";
             diagnostics.warn(path.then(key), message);
         }
     }
+}
+
+/// Checks the working directory, the grace period and the security keys.
+fn check_container_keys(
+    group: &GroupKeys,
+    path: &FieldPath,
+    cluster: ClusterKind,
+    diagnostics: &mut Diagnostics,
+) {
     let uses_pods = cluster != ClusterKind::Process;
     if let Some(dir) = &group.working_dir {
         if group.own_folder {
@@ -335,6 +385,15 @@ fn check_group(
              of the two keys",
         );
     }
+}
+
+/// Checks that the executors are described in exactly one way: by a template, an image or a command.
+fn check_pod_source(
+    group: &GroupKeys,
+    path: &FieldPath,
+    cluster: ClusterKind,
+    diagnostics: &mut Diagnostics,
+) {
     let short_keys = group.short_keys();
     match (&group.template, short_keys.first().copied()) {
         (Some(_), Some(key @ ("restricted" | "run_as_root"))) => diagnostics.error(
