@@ -6,7 +6,7 @@ mod stale_lists;
 
 use super::{
     executor::{ExecutorRecord, FailedWrite, PendingAction, param_of, uid_of, verb},
-    ground_truth::{end_of, is_finished},
+    termination::{InjectedTerminations, is_finished},
 };
 use evenkeel::core::{
     ActionId, Config, ExecutorId, Group, RequestId, Revision, Time,
@@ -235,7 +235,7 @@ impl ControllerModel {
         }
     }
 
-    pub(super) fn on_input(&mut self, now: Time, input: &Input) {
+    pub(super) fn on_input(&mut self, now: Time, input: &Input, injected: &InjectedTerminations) {
         self.resolve_suspect_list(false);
         match input {
             Input::Desired(change) => self.on_desired_change(change),
@@ -278,7 +278,7 @@ impl ControllerModel {
                 let responses_at_request =
                     self.responses_at_list_request.remove(request).unwrap_or(0);
                 if let Ok(listing) = outcome {
-                    self.on_list(now, responses_at_request, listing);
+                    self.on_list(now, responses_at_request, listing, injected);
                 }
             }
             Input::Watched { request, event } => match event {
@@ -287,18 +287,20 @@ impl ControllerModel {
                 }
                 WatchEvent::Seen(view) => {
                     self.advance_revision(Some(view.revision));
-                    self.observe_pod(view, ObservedVia::WatchUpdate);
+                    self.observe_pod(view, ObservedVia::WatchUpdate, injected);
                 }
                 WatchEvent::Left(view) => {
                     self.advance_revision(Some(view.revision));
-                    self.observe_pod(view, ObservedVia::WatchRemoval);
+                    self.observe_pod(view, ObservedVia::WatchRemoval, injected);
                 }
                 WatchEvent::Bookmark(revision) => {
                     self.advance_revision(Some(*revision));
                 }
                 WatchEvent::Undecodable(_) => {}
             },
-            Input::Answered { action, outcome } => self.on_response(now, *action, outcome),
+            Input::Answered { action, outcome } => {
+                self.on_response(now, *action, outcome, injected)
+            }
             Input::Wake | Input::Relist => {}
         }
     }
@@ -448,7 +450,12 @@ impl ControllerModel {
     }
 
     /// Applies an observation of a pod, and returns the id of its executor.
-    fn observe_pod(&mut self, view: &PodView, via: ObservedVia) -> Option<ExecutorId> {
+    fn observe_pod(
+        &mut self,
+        view: &PodView,
+        via: ObservedVia,
+        injected: &InjectedTerminations,
+    ) -> Option<ExecutorId> {
         let id: ExecutorId = view.labels.executor.as_deref()?.parse().ok()?;
         let (check_all_containers, removed) =
             (self.check_all_containers, via == ObservedVia::WatchRemoval);
@@ -553,8 +560,9 @@ impl ControllerModel {
         record.create_confirmed = true;
         record.disrupted |= view.disruption.is_some();
         record.main_status_lost |= view.phase == Phase::Running && view.main.is_none();
-        if let Some(end) =
-            end_of(view, removed, check_all_containers).filter(|_| record.end.is_none())
+        if let Some(end) = injected
+            .end_of(view, removed, check_all_containers)
+            .filter(|_| record.end.is_none())
         {
             record.end = Some(end);
             record.end_unconfirmed = maybe_set_aside;
@@ -582,7 +590,13 @@ impl ControllerModel {
         Some(id)
     }
 
-    fn on_response(&mut self, now: Time, action: ActionId, outcome: &Outcome) {
+    fn on_response(
+        &mut self,
+        now: Time,
+        action: ActionId,
+        outcome: &Outcome,
+        injected: &InjectedTerminations,
+    ) {
         if let Outcome::Done { revision, .. } = outcome {
             self.advance_revision(*revision);
         }
@@ -656,7 +670,7 @@ impl ControllerModel {
                             record.end = record
                                 .end
                                 .take()
-                                .or_else(|| end_of(view, false, check_all_containers));
+                                .or_else(|| injected.end_of(view, false, check_all_containers));
                         }
                     }
                     None => record.rejected = true,

@@ -2,7 +2,7 @@
 //! exhausted and not afterward, and the controller predicts when that will happen (COST).
 
 use super::{
-    ConvergedFleet, Fact, FactKind, GroundTruth, Invariant, Result, ground_truth::is_finished,
+    ConvergedFleet, Fact, FactKind, GroundTruth, Invariant, Result, termination::is_finished,
     violated,
 };
 use evenkeel::core::{Group, Input, Output, Time, Uid, config::Costs, output::Action};

@@ -1,11 +1,17 @@
 //! The ground truth that all invariants share: the actual state of the cluster, and a model of each
 //! running controller. It is built only from facts, never from a controller's internal state.
 
-use super::{controller_model::ControllerModel, executor::ExecutorRecord, fact::Fact};
+pub use super::termination::End;
+
+use super::{
+    controller_model::ControllerModel,
+    executor::ExecutorRecord,
+    fact::Fact,
+    termination::{InjectedTerminations, is_finished},
+};
 use evenkeel::core::{
     Config, ExecutorId, Group, Name, Output, Time, Uid,
-    ends::{self, Told},
-    input::{ContainerView, Outcome, Phase, PodView},
+    input::{Outcome, Phase, PodView},
     output::{Action, LeaseWish},
 };
 use serde::Serialize;
@@ -42,6 +48,8 @@ pub struct GroundTruth {
     pub ids: BTreeMap<ExecutorId, u32>,
     /// The first actual termination of each executor: the pod's UID and how it ended.
     pub ends: BTreeMap<ExecutorId, (Uid, End)>,
+    #[serde(skip)]
+    pub(super) injected: InjectedTerminations,
     /// Time at which all faults were healed.
     #[serde(rename = "calm")]
     pub healed_at: Option<Time>,
@@ -98,63 +106,6 @@ impl ActualPod {
     }
 }
 
-/// Returns whether the pod or its main container has terminated. With `check_all_containers`, a
-/// failed sidecar also counts.
-pub(super) fn is_finished(view: &PodView, check_all_containers: bool) -> bool {
-    matches!(view.phase, Phase::Succeeded | Phase::Failed)
-        || matches!(view.main, Some(ContainerView::Terminated { .. }))
-        || (check_all_containers && view.sidecar_failed)
-}
-
-/// How a pod's termination began, according to the pod's status.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub enum End {
-    /// The main container exited with an error or was OOM-killed.
-    Failed {
-        /// Exit code of the main container.
-        exit_code: i32,
-    },
-    /// The main container exited with code 0, or the pod reached the end of its intended lifetime.
-    Completed,
-    /// The pod was evicted or deleted, which is not a failure of the executor.
-    Voluntary,
-    /// The pod failed without an exit code, because no container was ever created.
-    Refused,
-}
-
-/// Name of the termination table row for a pod that exceeded the disk limit in its own template.
-pub(super) const OWN_DISK_LIMIT: &str = "own_disk_limit";
-
-/// Classifies the pod's termination, or returns `None` if the pod is not terminating.
-pub(super) fn end_of(view: &PodView, gone: bool, check_all_containers: bool) -> Option<End> {
-    let finished = is_finished(view, check_all_containers);
-    if !finished && view.deleting.is_none() && !gone {
-        return None;
-    }
-    // An eviction for exceeding the pod's own disk limit is a failure, even if another disruption
-    // was also in progress.
-    let evicted = view.disruption.is_some() && ends::shown(view).name != OWN_DISK_LIMIT;
-    if !finished || view.deleting.is_some() || evicted {
-        return Some(End::Voluntary);
-    }
-    let exit_code = match &view.main {
-        Some(ContainerView::Terminated { exit_code, .. }) => Some(*exit_code),
-        _ => None,
-    };
-    Some(match ends::shown(view).told {
-        Told::Completed(_) => End::Completed,
-        Told::AppFailed | Told::OomKilled | Told::StartFailed(_) => {
-            exit_code.map_or(End::Refused, |exit_code| End::Failed { exit_code })
-        }
-        Told::Decision
-        | Told::Report
-        | Told::Evicted
-        | Told::Preempted
-        | Told::NodeLost
-        | Told::DeletedByOther => End::Voluntary,
-    })
-}
-
 /// Returns the controller's record of `pod`, if the controller is responsible for that pod.
 fn responsible_record<'a>(
     model: &'a ControllerModel,
@@ -189,6 +140,7 @@ impl GroundTruth {
             processes: BTreeMap::new(),
             ids: BTreeMap::new(),
             ends: BTreeMap::new(),
+            injected: InjectedTerminations::default(),
             healed_at: None,
             claims_lost: false,
             deleted_late: BTreeSet::new(),
@@ -356,7 +308,7 @@ impl GroundTruth {
                 if let Some(model) = self.processes.get_mut(process)
                     && model.awaits(input)
                 {
-                    model.on_input(now, input);
+                    model.on_input(now, input, &self.injected);
                 }
             }
             Fact::Output {
@@ -397,11 +349,14 @@ impl GroundTruth {
 
     fn on_pod_changed(&mut self, executor: Option<ExecutorId>, view: &PodView, gone: bool) {
         let check_all_containers = self.config.seeing.check_all_containers;
-        let ended =
-            end_of(view, gone, check_all_containers).filter(|_| view.labels.executor.is_some());
+        let ended = self.injected.end_of(view, gone, check_all_containers);
+        let ended = ended.filter(|_| view.labels.executor.is_some());
         if let (Some(executor), Some(end)) = (executor, ended) {
-            let uid = view.uid.clone();
-            self.ends.entry(executor).or_insert((uid, end));
+            let known = self.ends.entry(executor);
+            let (uid, first) = known.or_insert_with(|| (view.uid.clone(), end.clone()));
+            if *uid == view.uid && self.injected.overrides_disruption(view) {
+                *first = end;
+            }
         }
         let before = self.pods.remove(&view.name);
         if let Some(before) = &before {

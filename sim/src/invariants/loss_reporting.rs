@@ -2,12 +2,10 @@
 //! executor did not cause does not count as its failure.
 
 use super::{
-    ConvergedFleet, Fact, FactKind, GroundTruth, Invariant, Result,
-    ground_truth::{End, OWN_DISK_LIMIT},
-    violated,
+    ConvergedFleet, Fact, FactKind, GroundTruth, Invariant, Result, ground_truth::End, violated,
 };
 use evenkeel::core::{
-    Output, Status, ends,
+    Output, Status,
     output::{Cause, Notice},
 };
 
@@ -25,17 +23,15 @@ impl Invariant for LossReporting {
     }
 
     fn check(&mut self, fact: &Fact<'_>, ground_truth: &GroundTruth) -> Result {
-        let (process, executor, cause, evidence) = match fact {
+        let (process, executor, cause) = match fact {
             Fact::Output {
                 process,
                 output:
                     Output::Notice(Notice::Lost {
-                        executor,
-                        cause,
-                        evidence,
+                        executor, cause, ..
                     }),
                 ..
-            } => (process, executor, cause, evidence),
+            } => (process, executor, cause),
             Fact::Output {
                 process,
                 output: Output::Status(status),
@@ -171,12 +167,7 @@ impl Invariant for LossReporting {
             .ends
             .get(executor)
             .filter(|(uid, _)| record.uid.as_ref() == Some(uid));
-        // The kubelet may evict a pod for its own disk limit after another disruption has begun.
-        // The status then no longer shows the first cause.
-        let exceeded_disk_limit = matches!(observed_end, Some(End::Failed { .. }))
-            && ends::of(cause, evidence).is_some_and(|end| end.name == OWN_DISK_LIMIT);
         if let Some((_, End::Voluntary)) = actual_end
-            && !exceeded_disk_limit
             && matches!(cause, Cause::AppFailed { .. } | Cause::OomKilled)
         {
             return violated(format!(

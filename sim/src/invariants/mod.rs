@@ -25,13 +25,17 @@ mod one_open_write;
 mod pending_limit;
 pub mod properties;
 mod status_explains_shortfall;
+mod termination;
 mod unique_ids;
 
 pub use convergence::unconverged_reason;
 pub use fact::{Fact, FactKind};
 pub use ground_truth::GroundTruth;
+pub(crate) use termination::Injected;
 
-use evenkeel::core::{Config, Controller, ExecutorId, Group, Input, Name, Span, Time};
+use evenkeel::core::{
+    Config, Controller, ExecutorId, Group, Input, Name, Revision, Span, Time, Uid,
+};
 use std::{collections::BTreeSet, sync::Arc};
 
 /// UID of the extra owner that the simulated webhook adds to pods. It is not an owner that the
@@ -190,6 +194,12 @@ impl Checker {
     /// considering them gone.
     pub fn mark_omitted(&mut self, names: &[Name]) {
         self.ground_truth.mark_omitted(names);
+    }
+
+    /// Records that a fault terminated the pod with this UID, as its views show from revision
+    /// `since`.
+    pub(crate) fn mark_terminated(&mut self, uid: Uid, since: Revision, injected: Injected) {
+        self.ground_truth.injected.record(uid, since, injected);
     }
 
     /// Returns whether `input` carries older data than this process has already received.

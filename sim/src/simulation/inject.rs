@@ -5,7 +5,7 @@ use super::{
     network::{InFlightWrite, ScheduledEvent},
 };
 use crate::test_case::{
-    EngineFault, Event, ExecutorReport, ForeignPod, PodFault, SpecChange, Verb,
+    EngineFault, Event, ExecutorReport, ForeignPod, PodFault, SpecChange, Termination, Verb,
 };
 use evenkeel::{
     api::{
@@ -13,8 +13,8 @@ use evenkeel::{
         pod::{OwnerReference, Pod},
     },
     core::{
-        ExecutorId, Group, Input, Name, Span, Time,
-        input::{DesiredChange, EngineReport, GroupWish, KillReason},
+        ExecutorId, Group, Input, Name, Revision, Span, Time,
+        input::{DesiredChange, EngineReport, GroupWish, KillReason, PodView},
         output::Cause,
     },
     fake::{
@@ -414,9 +414,7 @@ impl Simulation {
                     self.try_world(|world| world.evict_by_kubelet(name));
                 }
             }
-            PodFault::Ends(termination) => {
-                self.try_world(|world| world.end_as(name, termination.example()))
-            }
+            PodFault::Ends(termination) => self.terminate_pod(name, termination),
             PodFault::StrangerDeletes => self.try_world(|world| world.delete_as_stranger(name)),
             PodFault::StrangerForces => self.force_delete(name),
             PodFault::LosesLabel(restore_after) => {
@@ -440,6 +438,26 @@ impl Simulation {
                 world.restart_container(name, &Exit::with_code(1), RESTART_DELAY)
             }),
         }
+    }
+
+    /// Terminates a pod as in an example of the termination table. If that had an effect, the
+    /// invariants are told what really happened.
+    fn terminate_pod(&mut self, name: &Name, termination: Termination) {
+        let outcome = |view: &PodView| (view.reason.clone(), view.main.clone());
+        let before = self.pod_view(name);
+        self.try_world(|world| world.end_as(name, termination.example()));
+        if let (Some(before), Some(after)) = (before, self.pod_view(name))
+            && outcome(&before) != outcome(&after)
+            && let (Some(checker), Some(injected)) = (&mut self.checker, termination.injected())
+        {
+            let since = Revision(before.revision.0.saturating_add(1));
+            checker.mark_terminated(after.uid, since, injected);
+        }
+    }
+
+    pub(super) fn pod_view(&mut self, name: &Name) -> Option<PodView> {
+        let pod = self.world.pod(name)?.clone();
+        self.world.view(&pod, &self.setup.fleet).ok()
     }
 
     fn note_claims_lost(&mut self) {

@@ -1,5 +1,6 @@
 //! References to the examples in the core's termination table, written like `own_disk_limit/1`.
 
+use crate::invariants::Injected;
 use evenkeel::core::ends::{self, End, Example};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error as _};
 use std::fmt;
@@ -39,6 +40,20 @@ impl Termination {
     pub fn is_caused_by_queue(self) -> bool {
         let reason = self.example().disruption.map(|(reason, _)| reason);
         reason.is_some_and(ends::is_by_queue)
+    }
+
+    /// Returns what the invariants must be told about this termination. The list is independent of
+    /// the causes in the table, so that the invariants can check those.
+    pub(crate) fn injected(self) -> Option<Injected> {
+        match self.row_name {
+            "own_disk_limit" => Some(Injected::OwnDiskLimit),
+            "node_refuses_for_good" | "ended_unseen" | "never_started" => {
+                Some(Injected::PodFailure)
+            }
+            "deadline" => Some(Injected::Deadline),
+            "node_restarted" | "container_lost" => Some(Injected::NodeFailure),
+            _ => None,
+        }
     }
 
     /// Returns the status that a pod has after this termination.

@@ -3,7 +3,7 @@
 //! tracks that uncertainty.
 
 use super::{ControllerModel, ObservedVia};
-use crate::invariants::ground_truth::End;
+use crate::invariants::termination::{End, InjectedTerminations};
 use evenkeel::core::{
     Time, Uid,
     input::{Listing, PodView},
@@ -46,7 +46,13 @@ impl ControllerModel {
 
     /// Applies a list. `responses_at_request` is the number of action responses that had arrived
     /// when the list was requested.
-    pub(super) fn on_list(&mut self, now: Time, responses_at_request: u64, listing: &Listing) {
+    pub(super) fn on_list(
+        &mut self,
+        now: Time,
+        responses_at_request: u64,
+        listing: &Listing,
+        injected: &InjectedTerminations,
+    ) {
         let is_older = self.is_older_than_known(listing);
         let is_stale = self.should_ignore_list(now, listing);
         if is_older {
@@ -77,7 +83,9 @@ impl ControllerModel {
         let mut present = BTreeSet::new();
         let maybe_set_aside = suspicion == Suspicion::Possible;
         for view in &listing.pods {
-            if let Some(id) = self.observe_pod(view, ObservedVia::List { maybe_set_aside }) {
+            if let Some(id) =
+                self.observe_pod(view, ObservedVia::List { maybe_set_aside }, injected)
+            {
                 present.insert(id);
             }
         }
