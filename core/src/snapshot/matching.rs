@@ -1,7 +1,7 @@
 //! SEE-2, SEE-3: matches a pod observation against the known executors and tombstones.
 
 use super::{
-    FleetState,
+    FleetState, classify,
     record::{Executor, Pod},
     view::ViewSource,
 };
@@ -100,6 +100,15 @@ impl FleetState {
         } else {
             self.match_by_id(id)
         }
+    }
+
+    /// Returns whether a watch event for a pod that cannot be an executor is out of date: it is not
+    /// newer than the last list, or than the last event that was applied for the pod's name.
+    pub(super) fn is_stale_event(&self, view: &PodView, source: ViewSource) -> bool {
+        let id = classify::id_by_name(&self.fleet, &view.name);
+        let known = id.and_then(|id| self.tombstones.get(&id)?.revision);
+        self.is_covered(view, source)
+            || source == ViewSource::Event && known.is_some_and(|known| view.revision <= known)
     }
 
     /// Returns whether a watch event is already covered by the last list. If that list lacked the

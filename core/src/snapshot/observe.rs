@@ -51,6 +51,7 @@ impl Reducer<'_> {
         source: ViewSource,
     ) {
         match ownership {
+            Ownership::Malformed if self.is_stale_event(view, source) => {}
             Ownership::Malformed => {
                 self.findings
                     .raise(Finding::MalformedPod(view.name.clone()));
@@ -77,8 +78,10 @@ impl Reducer<'_> {
             return;
         }
         if id.incarnation > self.leadership.incarnation {
-            self.remember_unadopted(id, view);
-            self.on_superseded();
+            if !self.is_stale_event(view, source) {
+                self.remember_unadopted(id, view);
+                self.on_superseded();
+            }
             return;
         }
         // Most observations are of an executor's own pod, so match and apply them with a single

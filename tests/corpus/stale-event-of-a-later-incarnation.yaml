@@ -1,0 +1,121 @@
+# A watch event that was older than the last list was remembered for a pod of a later incarnation (S12).
+format: 1
+seed: 1145861887212197555
+lasts: 4070268
+lease: true
+owner: false
+config: {"ending":{"missing_tolerance":0,"stuck_after":60000},"failing":{"backoff_after":4,"backoff_first":5000,"backoff_max":60000,"backoff_window":1125899906842624,"failure_window":null,"max_failures":1099511627776,"short_life":null},"growing":{"avoid_nodes":{"lasts":60000,"most":2,"within":60000},"image_pull_patience":20000,"image_pull_timeout":600000,"max_in_flight":8,"register_timeout":60000,"request_timeout":5000,"start_timeout":120000},"living":{"lease_duration":60000},"other_groups":{"resize":{"max":null,"percent":10,"threshold":90},"roll":{"at_once":2}},"seed":4132291863,"seeing":{"check_all_containers":true,"watch_silence":75000}}
+cluster: {"grace":0,"latency":50,"nodes":4,"pods-per-node":110,"schedule":1,"start":2000,"stop":50}
+groups: {"a":{"sidecar":false,"target":6},"b":{"sidecar":false,"target":17}}
+engine: {"drains-after":2000,"idle":true,"registers-after":1000,"releases-excess":true}
+absurd: true
+happenings:
+  - {"at":28000,"wish":{"target":{"group":"a","target":16}}}
+  - {"at":32000,"quota":{"lasts":233675,"pods":2}}
+  - {"at":106840,"pod":{"fate":"stranger-forces","pod":160}}
+  - {"at":108000,"pod":{"fate":"stranger-forces","pod":8}}
+  - {"at":108000,"pod":{"fate":"stranger-forces","pod":78}}
+  - {"at":109000,"pod":{"fate":"stranger-forces","pod":170}}
+  - {"at":109000,"pod":{"fate":"stranger-forces","pod":34}}
+  - {"at":109000,"pod":{"fate":"stranger-forces","pod":70}}
+  - {"at":109000,"pod":{"fate":"stranger-forces","pod":107}}
+  - {"at":110000,"pod":{"fate":"stranger-forces","pod":40}}
+  - {"at":110000,"pod":{"fate":"stranger-forces","pod":159}}
+  - {"at":110000,"pod":{"fate":"stranger-forces","pod":55}}
+  - {"at":111000,"pod":{"fate":"stranger-forces","pod":92}}
+  - {"at":111000,"pod":{"fate":"stranger-forces","pod":135}}
+  - {"at":111000,"pod":{"fate":"stranger-forces","pod":238}}
+  - {"at":111000,"pod":{"fate":"stranger-forces","pod":20}}
+  - {"at":111000,"pod":{"fate":"stranger-forces","pod":65}}
+  - {"at":111000,"pod":{"fate":"stranger-forces","pod":162}}
+  - {"at":113000,"pod":{"fate":"stranger-forces","pod":31}}
+  - {"at":131000,"report":{"pod":33,"report":{"disrupted":10478}}}
+  - {"at":131000,"watch-stall":null}
+  - {"at":131000,"report":{"pod":32,"report":{"disrupted":25462}}}
+  - {"at":132000,"report":{"pod":44,"report":{"disrupted":9700}}}
+  - {"at":132000,"report":{"pod":48,"report":{"disrupted":27551}}}
+  - {"at":248000,"pod":{"fate":"event-lost","pod":45}}
+  - {"at":377125,"wish":{"suspend":true}}
+  - {"at":389000,"wish":{"suspend":false}}
+  - {"at":409000,"report":{"pod":147,"report":"unhealthy"}}
+  - {"at":614000,"watch-expire":null}
+  - {"at":619000,"wish":{"suspend":true}}
+  - {"at":650000,"call":{"fate":{"throttled":1000},"verb":"lease"}}
+  - {"at":738000,"wish":{"suspend":false}}
+  - {"at":802000,"call":{"fate":{"twice":298550},"verb":"delete"}}
+  - {"at":825000,"watch-close":null}
+  - {"at":873000,"watch-slow":{"by":57508,"lasts":268930}}
+  - {"at":898000,"storm":{"lasts":201410,"percent":30}}
+  - {"at":909509,"wish":{"suspend":true}}
+  - {"at":913000,"watch-expire":null}
+  - {"at":928000,"replica-lag":{"by":9573,"lasts":267425}}
+  - {"at":956000,"watch-coalesce":120000}
+  - {"at":959000,"wish":{"suspend":true}}
+  - {"at":982000,"wish":{"suspend":false}}
+  - {"at":1021000,"pull-error":{"lasts":105679,"percent":100}}
+  - {"at":1105000,"watch-expire":null}
+  - {"at":1115000,"report":{"pod":202,"report":"release"}}
+  - {"at":1151000,"pod":{"fate":"event-lost","pod":160}}
+  - {"at":1194000,"watch-expire":null}
+  - {"at":1209000,"watch-stall":null}
+  - {"at":1223000,"second-controller":null}
+  - {"at":1240000,"report":{"pod":249,"report":"release"}}
+  - {"at":1283000,"wish":{"target":{"group":"b","target":15}}}
+  - {"at":1358000,"wish":{"suspend":true}}
+  - {"at":1365000,"watch-expire":null}
+  - {"at":1382000,"pod":{"fate":"evicted-by-node","pod":107}}
+  - {"at":1402000,"pod":{"fate":{"loses-label":null},"pod":88}}
+  - {"at":1411000,"report":{"pod":16,"report":"unhealthy"}}
+  - {"at":1424000,"call":{"fate":{"slow":19511},"verb":"watch"}}
+  - {"at":1425000,"call":{"fate":{"slow":13155},"verb":"create"}}
+  - {"at":1425000,"call":{"fate":{"slow":9998},"verb":"create"}}
+  - {"at":1425000,"call":{"fate":{"slow":4851},"verb":"lease"}}
+  - {"at":1426000,"call":{"fate":{"slow":7746},"verb":"create"}}
+  - {"at":1428000,"call":{"fate":{"slow":14030},"verb":"delete"}}
+  - {"at":1506000,"wish":{"suspend":false}}
+  - {"at":1574000,"call":{"fate":{"twice":126349},"verb":"create"}}
+  - {"at":1613000,"wish":{"remove":"b"}}
+  - {"at":1686000,"call":{"fate":"request-lost","verb":"create"}}
+  - {"at":1694000,"wish":{"target":{"group":"b","target":16}}}
+  - {"at":1707000,"pod":{"fate":"preempted","pod":35}}
+  - {"at":1713000,"watch-expire":null}
+  - {"at":1752000,"outage":115207}
+  - {"at":1810000,"break":"a"}
+  - {"at":1820000,"pod":{"fate":{"loses-label":9237},"pod":21}}
+  - {"at":1840000,"watch-slow":{"by":17061,"lasts":255520}}
+  - {"at":1962000,"call":{"fate":"quota-race","verb":"create"}}
+  - {"at":1988000,"call":{"fate":{"throttled":null},"verb":"create"}}
+  - {"at":2024000,"watch-slow":{"by":56403,"lasts":55263}}
+  - {"at":2097000,"wish":{"suspend":true}}
+  - {"at":2153000,"wish":{"suspend":false}}
+  - {"at":2247000,"wish":{"target":{"group":"b","target":15}}}
+  - {"at":2248000,"pull-error":{"lasts":79390,"percent":100}}
+  - {"at":2255000,"pod":{"fate":"event-lost","pod":139}}
+  - {"at":2268000,"wish":{"target":{"group":"b","target":22}}}
+  - {"at":2290000,"watch-expire":null}
+  - {"at":2305000,"call":{"fate":"not-sent","verb":"create"}}
+  - {"at":2305000,"wish":{"target":{"group":"a","target":23}}}
+  - {"at":2317000,"wish":{"suspend":true}}
+  - {"at":2339000,"call":{"fate":"not-sent","verb":"list"}}
+  - {"at":2400000,"call":{"fate":"not-sent","verb":"lease"}}
+  - {"at":2429000,"call":{"fate":{"throttled":15000},"verb":"create"}}
+  - {"at":2459000,"watch-close":null}
+  - {"at":2503000,"wish":{"suspend":true}}
+  - {"at":2510000,"wish":{"suspend":false}}
+  - {"at":2517000,"watch-coalesce":120000}
+  - {"at":2517000,"watch-slow":{"by":1044,"lasts":120000}}
+  - {"at":2544000,"report":{"pod":19,"report":{"idle":1}}}
+  - {"at":3077000,"watch-expire":null}
+  - {"at":3086000,"watch-expire":null}
+  - {"at":3102000,"outage":103812}
+  - {"at":3164000,"unknown":{"incarnation":1,"sequence":1}}
+  - {"at":3184000,"unknown":{"incarnation":0,"sequence":12}}
+  - {"at":3325000,"pod":{"fate":"stranger-forces","pod":109}}
+  - {"at":3331000,"call":{"fate":{"lands-late":17195},"verb":"list"}}
+  - {"at":3344000,"call":{"fate":{"slow":5374},"verb":"create"}}
+  - {"at":3383000,"watch-coalesce":120000}
+  - {"at":3384000,"wish":{"target":{"group":"a","target":22}}}
+  - {"at":3387000,"watch-slow":{"by":33956,"lasts":193973}}
+  - {"at":3425000,"call":{"fate":{"throttled":1000},"verb":"create"}}
+  - {"at":3441000,"watch-shuffle":{"by":9267,"lasts":234184}}
+  - {"at":3448000,"watch-shuffle":{"by":1173,"lasts":119350}}
