@@ -301,20 +301,20 @@ impl Rates {
     }
 }
 
-fn show_progress(progress: &Arc<Progress>, seeds: u64) -> Option<ProgressLine> {
+fn show_progress(progress: &Arc<Progress>, seeds: u64) -> ProgressLine {
     let (counters, start) = (Arc::clone(progress), Instant::now());
     progress::show(move || {
         let (done, elapsed) = (counters.seeds.load(Ordering::Relaxed), start.elapsed());
         let rate = done as f64 / elapsed.as_secs_f64();
-        let seconds_remaining = (seeds - done) as f64 / rate.max(0.001);
+        let remaining = match done {
+            0 => String::new(),
+            _ => format!(", {:.0} s remaining", (seeds - done) as f64 / rate),
+        };
         let stopping = if counters.stop.load(Ordering::Relaxed) {
             " (stopping; press Ctrl-C again to exit immediately)"
         } else {
             ""
         };
-        format!(
-            "{done} of {seeds} test cases, {rate:.0}/s, {seconds_remaining:.0} s \
-             remaining{stopping}"
-        )
+        format!("{done} of {seeds} test cases, {rate:.1}/s{remaining}{stopping}")
     })
 }
