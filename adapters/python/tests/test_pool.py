@@ -8,6 +8,7 @@ import uuid
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
+import dask.config
 import pytest
 from distributed import get_worker
 
@@ -26,8 +27,10 @@ def pool(tmp_path: Path) -> Iterator[tuple[Pool, Fleet]]:
 
 def test_hired_workers_run_tasks_and_are_released(pool: tuple[Pool, Fleet], make_cluster: Callable[..., EvenkeelCluster]) -> None:
     pool_ref, fleet = pool
-    cluster = make_cluster(1, pool=pool_ref, env={"CUSTOM": "a $(b)"}, security=True)
+    with dask.config.set({"custom.path": Path("/data")}):
+        cluster = make_cluster(1, pool=pool_ref, env={"CUSTOM": "a $(b)"}, security=True)
     client = cluster.get_client()
+    assert client.submit(lambda: dask.config.get("custom.path")).result() == Path("/data")
 
     def inspect_worker() -> tuple[str, str, str, bool]:
         print("printed by a task", flush=True)

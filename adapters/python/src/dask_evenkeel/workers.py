@@ -16,6 +16,7 @@ from dask.utils import parse_bytes
 from distributed.security import Security
 from distributed.system import MEMORY_LIMIT
 
+from dask_evenkeel.config import CONFIG_VARIABLE, RESTORE_PICKLED, serialize_config
 from dask_evenkeel.pool import Pool
 from dask_evenkeel.standby import STARTUP_ENV
 
@@ -25,8 +26,6 @@ GRACE_PERIOD = 2
 RESTART_REASON = "evenkeel-restart"
 #: All workers must share one hash seed, as they do under a nanny, because Dask partitions data by hash.
 HASH_SEED = STARTUP_ENV["PYTHONHASHSEED"]
-#: The environment variable that passes this program's Dask config to the workers.
-CONFIG_VARIABLE = "DASK_INTERNAL_INHERIT_CONFIG"
 
 #: The worker program: `dask worker` with a faster exit. The original waits for running tasks whose results are no longer needed,
 #: first for 30 s and then until they finish. When the scheduler requests a restart, the process re-executes itself, so a pod
@@ -35,7 +34,12 @@ WORKER = f"""
 import atexit, gc, os, signal, sys, yaml
 signal.signal(signal.SIGTERM, lambda *_: os._exit(143))  # until Dask installs its handler; PID 1 ignores SIGTERM by default
 gc.disable()  # imports dominate startup; disabling GC and using the C YAML loader shortens them by a sixth
-safe, yaml.SafeLoader = yaml.SafeLoader, getattr(yaml, "CSafeLoader", yaml.SafeLoader)
+safe, fast = yaml.SafeLoader, getattr(yaml, "CSafeLoader", yaml.SafeLoader)
+yaml.SafeLoader = fast
+import dask.config
+yaml.SafeLoader = safe  # unpickling may import the user's modules
+{RESTORE_PICKLED}
+yaml.SafeLoader = fast
 from distributed import Worker
 from distributed.cli import dask_worker
 yaml.SafeLoader = safe
@@ -254,8 +258,7 @@ def worker_environment(security: Security) -> dict[str, str]:
     """Returns the environment for workers: this process's variables, plus its Dask config, certificates and module path."""
     path = os.pathsep.join(os.path.abspath(directory) for directory in sys.path)
     settings = {"comm": _tls_config(security), "worker": _preloads()}
-    config = dask.config.merge(dask.config.global_config, {"distributed": settings})
-    return {**os.environ, "PYTHONPATH": path, CONFIG_VARIABLE: dask.config.serialize(config)}
+    return {**os.environ, "PYTHONPATH": path, CONFIG_VARIABLE: serialize_config({"distributed": settings})}
 
 
 def _preloads() -> dict[str, Any]:
