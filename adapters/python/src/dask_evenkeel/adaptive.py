@@ -7,6 +7,8 @@ from typing import TYPE_CHECKING, Any
 
 from distributed.deploy.adaptive import Adaptive
 
+from dask_evenkeel.lifecycle import AWAITED
+
 if TYPE_CHECKING:
     from dask_evenkeel.cluster import EvenkeelCluster
 
@@ -24,8 +26,8 @@ class EvenkeelAdaptive(Adaptive):
         super().__init__(cluster, **options)
 
     async def target(self) -> int:
-        """Returns the number of workers that the scheduler needs, minus the targets of the other groups."""
-        needed = max(0, await super().target() - self.cluster.wanted_elsewhere())
+        """Returns the number of workers that the default group needs."""
+        needed = await self.cluster._default_group_demand(await super().target(), self.target_duration)
         self.cluster.warn_if_over_capacity(needed)
         return needed
 
@@ -51,6 +53,38 @@ class EvenkeelAdaptive(Adaptive):
             self.cluster.set_target(n)
 
 
+class _GroupAwareAdaptive(Adaptive):
+    """Makes Dask's own algorithm compare its target with the default group only, and remove only that group's workers.
+
+    `for_fleet` inserts this class between a user's class and `Adaptive`, so that `super()` calls reach it.
+    """
+
+    cluster: EvenkeelCluster
+
+    async def target(self) -> int:
+        """Returns the number of workers that the whole cluster needs, as `Adaptive.target` does."""
+        needed = await self.cluster._default_group_demand(await super().target(), self.target_duration)
+        return needed + len(self.cluster._other_workers())
+
+    @property
+    def plan(self) -> Any:
+        if not self.cluster._has_other_groups:
+            return super().plan
+        connected = self.cluster._default_workers().keys()
+        return connected | {f"{AWAITED}{number + 1}" for number in range(self.cluster.target() - len(connected))}
+
+    @property
+    def requested(self) -> Any:
+        return self.plan
+
+    async def workers_to_close(self, target: int) -> list[str]:
+        if not self.cluster._has_other_groups:
+            return await super().workers_to_close(target)
+        ranked = await super().workers_to_close(0)
+        own = self.cluster._default_workers()
+        return [name for name in ranked if name in own][: max(0, len(own) - target)]
+
+
 def _is_active(adaptive: Adaptive) -> bool:
     """Whether `adaptive` may still set the target. A step in progress when `scale` stopped it must not undo that call."""
     return adaptive.state != "stopped"
@@ -63,9 +97,13 @@ def for_fleet(adaptive_class: type[Adaptive]) -> type[Adaptive]:
     """
     if issubclass(adaptive_class, EvenkeelAdaptive):
         return adaptive_class
+    bases = (_GroupAwareAdaptive,) if adaptive_class is Adaptive else (adaptive_class, _GroupAwareAdaptive)
+    base: Any = type(adaptive_class.__name__, bases, {})
 
     async def target(self: Any) -> int:
-        needed: int = await adaptive_class.target(self)
+        total: int = await base.target(self)
+        await self.cluster._refresh_groups()
+        needed = max(0, total - len(self.cluster._other_workers()))
         self.cluster.warn_if_over_capacity(needed)
         return needed
 
@@ -82,4 +120,4 @@ def for_fleet(adaptive_class: type[Adaptive]) -> type[Adaptive]:
     overrides = {
         name: method for name, method in replacements.items() if getattr(adaptive_class, name) is getattr(Adaptive, name)
     }
-    return type(adaptive_class.__name__, (adaptive_class,), {"target": target, **overrides})
+    return type(adaptive_class.__name__, (base,), {"target": target, **overrides})

@@ -165,6 +165,7 @@ class EvenkeelCluster(Scaling, PendingWorkers):
         self._draining: set[str] = set()
         self._chosen_for_removal: set[str] = set()
         self._names = {}
+        self._group_by_worker = {}
         self._disconnected = set()
         self._terminated = {}
         self._last_failure = ""

@@ -16,7 +16,8 @@ from distributed.system import MEMORY_LIMIT
 from distributed.utils import NoOpAwaitable
 
 from dask_evenkeel.adaptive import OPTIONS, EvenkeelAdaptive, for_fleet
-from dask_evenkeel.base import GROUP, ClusterBase, logger
+from dask_evenkeel.base import GROUP, logger
+from dask_evenkeel.demand import Demand
 from dask_evenkeel.fleet import Executor, FleetError
 from dask_evenkeel.lifecycle import AWAITED
 from dask_evenkeel.pool import Pool
@@ -24,7 +25,7 @@ from dask_evenkeel.scheduler import ID
 from dask_evenkeel.workers import Workers
 
 
-class Scaling(ClusterBase):
+class Scaling(Demand):
     """Implements `scale`, `adapt` and worker groups."""
 
     _lock: asyncio.Lock
