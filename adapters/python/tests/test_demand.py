@@ -102,3 +102,29 @@ def test_resources_in_worker_args_count_for_the_default_group(make_cluster: Make
         waiting = client.submit(str, "done", resources={"GPU": 1})
         until(lambda: waiting.key in cluster.scheduler.tasks)
         assert demand(cluster) == 1
+
+
+@pytest.mark.parametrize(
+    ("direct", "adaptive_class", "pending_group"),
+    [(False, EvenkeelAdaptive, False), (True, EvenkeelAdaptive, True), (False, Adaptive, False)],
+)
+def test_scatter_starts_a_worker(
+    make_cluster: MakeCluster, direct: bool, adaptive_class: type[Adaptive], pending_group: bool
+) -> None:
+    cluster = make_cluster(0)
+    if pending_group:
+        cluster.add_worker_group("pending", 1, keys=NEVER_CONNECTS)
+    cluster.adapt(adaptive_class, minimum=0, maximum=2, interval="100ms")
+    with Client(cluster) as client:
+        (numbers,) = client.scatter([(1, 2, 3)], direct=direct, timeout=TIMEOUT)
+        assert cluster.target() == 1
+        assert client.submit(sum, numbers).result(timeout=TIMEOUT) == 6
+        numbers.release()
+        until(lambda: cluster.target() == 0)
+
+
+def test_scatter_that_timed_out_is_no_longer_counted(make_cluster: MakeCluster) -> None:
+    cluster = make_cluster(0)
+    with Client(cluster) as client, pytest.raises(TimeoutError):
+        client.scatter([1], timeout=0.1)
+    assert demand(cluster) == 0

@@ -90,7 +90,8 @@ class Demand(ClusterBase):
         exclusive_threads = min(exclusive_tasks, max(1, math.ceil(exclusive_seconds / target_duration)))
         # An idle worker of another group does not replace one that Dask would keep for its running tasks or its results.
         in_use = own.keys() - {str(name) for name in scheduler.workers_to_close(attribute="name")}
-        return max(remainder, math.ceil(exclusive_threads / threads), len(in_use), int(bool(scheduler.queued) and not others))
+        needs_any_worker = not others and (bool(scheduler.queued) or scheduler.has_waiting_scatter)
+        return max(remainder, math.ceil(exclusive_threads / threads), len(in_use), int(needs_any_worker))
 
     def _duration(self, prefix: TaskPrefix) -> float:
         """Returns the expected duration of a task in seconds, as Dask estimates it."""

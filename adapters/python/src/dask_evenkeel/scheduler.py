@@ -6,7 +6,7 @@ import asyncio
 import inspect
 import os
 import re
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Iterable
 from typing import Any, Literal, NamedTuple
 
 from distributed.core import Status
@@ -26,6 +26,10 @@ RECLAIM_PREFIX = "reclaim-"
 #: Seconds to wait for the cause of a worker's termination. The longer timeout applies if a task would otherwise fail for good: it
 #: leaves time for the fleet to declare a disconnected worker failed.
 LAST_ATTEMPT_TIMEOUT, TERMINATION_TIMEOUT = 7.0, 2.0
+
+
+#: Seconds for which a direct `scatter` counts as waiting after its last poll for workers, which covers the start of its upload.
+DIRECT_SCATTER_WINDOW = 5.0
 
 
 class Termination(NamedTuple):
@@ -71,6 +75,8 @@ class EvenkeelScheduler(Scheduler):
         self.restarting: set[str] = set()
         #: The reason why the scheduler closed.
         self.reason = ""
+        self._waiting_scatters = 0
+        self._direct_scatter_deadline = 0.0
         super().__init__(**options)
         self._dask_steal_handler = self.stream_handlers.get("steal-response")
         self.stream_handlers["steal-response"] = self._on_steal_response
@@ -104,6 +110,30 @@ class EvenkeelScheduler(Scheduler):
                 error.add_note(note)
                 options["exception"] = dumps(error)
         return super().transition(key, finish, *args, **options)
+
+    @property
+    def has_waiting_scatter(self) -> bool:
+        """Whether a `scatter` call found no running worker and has not finished yet."""
+        return self._waiting_scatters > 0 or time() < self._direct_scatter_deadline
+
+    async def scatter(self, *args: Any, **options: Any) -> Any:
+        """Scatters data to workers, and records the call as waiting if none is running."""
+        waits = not self.running and options.get("workers") is None
+        self._waiting_scatters += waits
+        try:
+            return await super().scatter(*args, **options)
+        finally:
+            self._waiting_scatters -= waits
+
+    def get_ncores_running(self, workers: Iterable[str] | None = None) -> dict[str, int]:
+        """Returns the threads of each running worker. A client polls this during `scatter(direct=True)` until there is one."""
+        if not self.running and workers is None:
+            self._direct_scatter_deadline = time() + DIRECT_SCATTER_WINDOW
+        return super().get_ncores_running(workers)
+
+    def adaptive_target(self, *args: Any, **options: Any) -> int:
+        """Returns Dask's target, which counts only tasks and stored data, but at least 1 while a `scatter` waits."""
+        return max(super().adaptive_target(*args, **options), int(self.has_waiting_scatter))
 
     async def register_nanny_plugin(self, comm: None, plugin: bytes, name: str, idempotent: bool = False) -> Any:
         """Registers a nanny plugin as a worker plugin, and restarts the workers if the plugin requires it."""
