@@ -30,15 +30,16 @@ fn action_ids_are_hashed_by_rank() {
 
 #[test]
 fn revisions_are_ranked_per_pod_and_relative_to_lists() {
+    // The fingerprint recognizes the revision of a list by the names of its struct and field.
     #[derive(Serialize)]
-    struct Known {
+    struct ControllerModel {
         listed: Option<Revision>,
         seen: [Option<Revision>; 2],
     }
     let hash_of = |listed, seen: [u64; 2]| {
         let seen = seen.map(Revision::new);
         let listed = Revision::new(listed);
-        hash(&Known { listed, seen }, 0)
+        hash(&ControllerModel { listed, seen }, 0)
     };
     // The relative order of revisions of different pods does not matter.
     assert_eq!(hash_of(10, [3, 6]), hash_of(10, [7, 6]));

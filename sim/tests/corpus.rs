@@ -65,7 +65,7 @@ fn test_case_runs_deterministically() {
 fn invalid_test_case_is_rejected() {
     for (text, expected) in [
         ("", "format: missing"),
-        ("format: 99", "format: 99"),
+        ("format: 99", "format: unsupported version 99"),
         ("format: 1\nseed: many", "line 2"),
         ("{", "line 1"),
     ] {
