@@ -61,11 +61,15 @@ pub mod pool;
 pub mod port;
 #[cfg(feature = "process")]
 pub mod process;
+#[cfg(feature = "process")]
+mod process_testing;
 #[cfg(feature = "kube")]
 mod reporter;
 pub mod shell;
 mod stat;
 pub mod status;
+#[cfg(any(feature = "fake", feature = "process"))]
+mod store;
 pub mod template;
 #[cfg(any(feature = "http", feature = "kube"))]
 mod token;

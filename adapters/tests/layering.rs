@@ -149,6 +149,17 @@ fn cluster_adapters_depend_on_the_port_and_not_on_the_shell() {
     }
 }
 
+/// A change to the simulation must not change how local processes run in production.
+#[test]
+fn process_cluster_shares_only_the_store_with_the_fake() {
+    let graph = module_graph();
+    assert!(graph["process"].contains("store") && graph["fake"].contains("store"));
+    let simulation = ["fake", "process_testing"];
+    assert!(simulation.iter().all(|module| graph.contains_key(*module)));
+    assert_eq!(find_chain(&graph, "process", &simulation), None);
+    assert_eq!(find_chain(&graph, "store", &CLUSTER_ADAPTERS), None);
+}
+
 #[test]
 fn every_form_of_reference_is_found() {
     let source = "\

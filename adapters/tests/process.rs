@@ -627,7 +627,7 @@ async fn version_0_1_process_is_adopted() {
 
     let (cluster, mut fleet) = start(dir.path(), 1, script);
     at_target(&fleet).await;
-    let pods = cluster.store().world(|world| world.pods().count());
+    let pods = cluster.store_view().world(|world| world.pods().count());
     assert_eq!(pods, 1, "the executor is not duplicated");
     let log = cluster.log_tail("demo-exec-1-1").await;
     assert_eq!(log.as_deref(), Some("of old"));
@@ -772,7 +772,9 @@ async fn fleets_sharing_a_directory_never_reuse_ids() {
             at_target(fleet).await;
             let newest = ExecutorId::new(u32::try_from(nth).expect("small"), 1);
             let pod = newest.pod_name(cluster.fleet());
-            let exists = cluster.store().world(|world| world.pod(&pod).is_some());
+            let exists = cluster
+                .store_view()
+                .world(|world| world.pod(&pod).is_some());
             assert!(exists, "{pod}");
         }
         let mode = match nth {

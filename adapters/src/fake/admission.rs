@@ -123,7 +123,10 @@ impl World {
         let Some(quota) = &self.overrides.quota else {
             return Ok(());
         };
-        let (resource, used) = (Kind::Claims.resource(), self.claims.current().len() as u64);
+        let (resource, used) = (
+            Kind::Claims.resource(),
+            self.store.claims.current().len() as u64,
+        );
         let claims = quota.claims;
         let claims = claims.map(|max| (resource, [1, used, max], format_count as _));
         check_quota(&quota.name, resource, name, [claims])

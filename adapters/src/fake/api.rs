@@ -3,8 +3,6 @@
 use super::{
     Answer, ClaimList, DeleteOptions, ListOptions, ListRefused, Patch, PodList, Resize,
     audit::{Entry, Kind, Verb},
-    checks,
-    watch::WatchId,
     world::World,
 };
 use crate::{
@@ -13,6 +11,7 @@ use crate::{
         pod::{Pod, PodStatus},
     },
     port::{Lease, LeaseSpec},
+    store::{WatchId, checks},
 };
 use evenkeel_core::{Name, Revision, Uid};
 use std::sync::Arc;
@@ -135,7 +134,7 @@ impl Api<'_> {
 
     /// GET of one page of the pod list.
     pub fn list(&mut self, options: &ListOptions) -> Result<PodList, ListRefused> {
-        let result = self.world.list_pods(options);
+        let result = self.world.store.list_pods(options);
         let logged = result.as_ref().map(|list| Some(list.revision));
         let logged = logged.map_err(|refused| refused.answer.code);
         self.log(Kind::Pods, Verb::List, "", logged);
@@ -169,7 +168,7 @@ impl Api<'_> {
 
     /// GET of a persistent volume claim.
     pub fn get_claim(&mut self, name: &str) -> Answer<Arc<Claim>> {
-        let result = self.world.get_claim(name);
+        let result = self.world.store.get_claim(name);
         self.log_result(Kind::Claims, Verb::Get, name, result, claim_revision)
     }
 
@@ -181,14 +180,14 @@ impl Api<'_> {
 
     /// GET of all persistent volume claims that match `selector`, in a single page.
     pub fn list_claims(&mut self, selector: &str) -> Answer<ClaimList> {
-        let result = self.world.list_claims(selector);
+        let result = self.world.store.list_claims(selector);
         let revision = |list: &ClaimList| Some(list.revision);
         self.log_result(Kind::Claims, Verb::List, "", result, revision)
     }
 
     /// GET of a Lease.
     pub fn get_lease(&mut self, name: &str) -> Answer<Lease> {
-        let result = self.world.get_lease(name);
+        let result = self.world.store.get_lease(name);
         self.log_result(Kind::Leases, Verb::Get, name, result, lease_revision)
     }
 
@@ -206,13 +205,14 @@ impl Api<'_> {
         revision: Revision,
         spec: &LeaseSpec,
     ) -> Answer<Lease> {
-        let result = self.world.replace_lease(name, uid, revision, spec);
+        let World { store, config, .. } = self.world;
+        let result = store.replace_lease(&config.namespace, name, uid, revision, spec);
         self.log_result(Kind::Leases, Verb::Update, name, result, lease_revision)
     }
 
     /// DELETE of a Lease with preconditions. Returns the deleted Lease.
     pub fn delete_lease(&mut self, name: &str, uid: &Uid, revision: Revision) -> Answer<Lease> {
-        let result = self.world.delete_lease(name, uid, revision);
+        let result = self.world.store.delete_lease(name, uid, revision);
         self.log_result(Kind::Leases, Verb::Delete, name, result, lease_revision)
     }
 }

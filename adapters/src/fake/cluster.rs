@@ -1,11 +1,6 @@
 //! Implements [`Cluster`] for a [`World`], driven by tokio's clock.
 
-use super::{
-    Patch,
-    port_requests::{Pages, done},
-    watch::WatchId,
-    world::World,
-};
+use super::{Patch, WatchId, port_requests::Pages, world::World};
 use crate::{
     api::{
         answer::{self, Write},
@@ -16,6 +11,7 @@ use crate::{
     port::{
         Cluster, Lease, LeaseError, LeaseRequest, ListWish, LogError, LogText, LogWish, Request,
     },
+    store::{Store, results::done},
 };
 use async_trait::async_trait;
 use evenkeel_core::{
@@ -50,23 +46,51 @@ struct Shared {
     /// The instant that corresponds to the world's time 0.
     origin: Instant,
     /// Wakes watches when they may have new events.
-    changed: Notify,
+    changed: Arc<Notify>,
+    /// The store that the world operates on instead of its own, if any.
+    external: Option<Arc<Mutex<Store>>>,
+}
+
+/// Exclusive access to a world. An external store is swapped in for the lifetime of the guard.
+struct WorldGuard<'a> {
+    world: MutexGuard<'a, World>,
+    external: Option<MutexGuard<'a, Store>>,
+}
+
+impl WorldGuard<'_> {
+    fn swap_stores(&mut self) {
+        if let Some(external) = &mut self.external {
+            std::mem::swap(&mut self.world.store, external);
+        }
+    }
+}
+
+impl Drop for WorldGuard<'_> {
+    fn drop(&mut self) {
+        self.swap_stores();
+    }
 }
 
 impl Shared {
-    fn lock(&self) -> MutexGuard<'_, World> {
-        lock(&self.world)
+    fn lock(&self) -> WorldGuard<'_> {
+        let mut guard = WorldGuard {
+            world: lock(&self.world),
+            external: self.external.as_deref().map(lock),
+        };
+        guard.swap_stores();
+        guard
     }
 
     /// Advances the world to the current time, then calls `act` on it.
     fn with_world<R>(&self, act: impl FnOnce(&mut World) -> R) -> R {
-        let mut world = self.lock();
-        let before = world.signals;
+        let mut guard = self.lock();
+        let world = &mut *guard.world;
+        let before = world.signals();
         let now = self.origin.elapsed().as_millis();
         world.advance(Time(u64::try_from(now).unwrap_or(u64::MAX)));
-        let result = act(&mut world);
-        let changed = world.signals != before;
-        drop(world);
+        let result = act(world);
+        let changed = world.signals() != before;
+        drop(guard);
         if changed {
             self.changed.notify_waiters();
         }
@@ -89,7 +113,22 @@ impl FakeCluster {
             shared: Arc::new(Shared {
                 origin: now.checked_sub(elapsed).unwrap_or(now),
                 world: Mutex::new(world),
-                changed: Notify::new(),
+                changed: Arc::default(),
+                external: None,
+            }),
+            fleet: fleet.into(),
+        }
+    }
+
+    /// Creates a cluster whose world operates on the objects and the clock of `shared`.
+    #[cfg(feature = "process")]
+    pub(crate) fn over(shared: &crate::store::SharedStore, world: World, fleet: &str) -> Self {
+        Self {
+            shared: Arc::new(Shared {
+                world: Mutex::new(world),
+                origin: shared.origin,
+                changed: Arc::clone(&shared.changed),
+                external: Some(Arc::clone(&shared.store)),
             }),
             fleet: fleet.into(),
         }
@@ -267,6 +306,6 @@ impl OpenWatch {
 
 impl Drop for OpenWatch {
     fn drop(&mut self) {
-        self.cluster.shared.lock().watch_close(self.id);
+        self.cluster.shared.lock().world.watch_close(self.id);
     }
 }

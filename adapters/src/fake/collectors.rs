@@ -77,7 +77,7 @@ impl World {
 
     fn metadata(&self, kind: Kind, name: &str) -> Option<&Metadata> {
         match kind {
-            Kind::Claims => self.claims.get(name).map(|claim| &claim.metadata),
+            Kind::Claims => self.store.claims.get(name).map(|claim| &claim.metadata),
             _ => self.store.pods.get(name).map(|pod| &pod.metadata),
         }
     }
@@ -143,10 +143,10 @@ impl World {
             debug_assert!(deleted.is_ok(), "{deleted:?}");
         } else if let Some(pod) = self.pod_by_key(key) {
             self.update_pod(&pod, |pod| pod.metadata.owner_references = remaining);
-        } else if let Some(claim) = self.claims.get(&key.name) {
+        } else if let Some(claim) = self.store.claims.get(&key.name) {
             let mut claim = Claim::clone(claim);
             claim.metadata.owner_references = remaining;
-            self.write_claim(claim);
+            self.store.write_claim(claim);
         }
     }
 }

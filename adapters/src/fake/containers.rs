@@ -1,9 +1,9 @@
 //! Helpers that update container statuses, and the pod phase and conditions that follow from them.
 
 use crate::api::pod::{
-    Condition, Container, ContainerState, ContainerStatus, Pod, PodSpec, PodStatus, Running,
-    Terminated,
+    Container, ContainerState, ContainerStatus, Pod, PodSpec, PodStatus, Running, Terminated,
 };
+pub(super) use crate::store::pods::{is_finished, set_condition};
 use jiff::Timestamp;
 
 /// How a container exits.
@@ -51,11 +51,6 @@ pub(super) fn allocate_resources(pod: &mut Pod) {
             status.resources = Some(container_spec.resources.clone());
         }
     }
-}
-
-/// Returns whether the pod is in a terminal phase.
-pub(super) fn is_finished(pod: &Pod) -> bool {
-    matches!(pod.status.phase.as_str(), "Succeeded" | "Failed")
 }
 
 /// Builds a status for each container of `spec`, with the state that `state` returns.
@@ -135,26 +130,6 @@ pub(super) fn set_not_ready(status: &mut PodStatus, reason: &str) {
 pub(super) fn set_disrupted(status: &mut PodStatus, reason: &str, message: &str) {
     let kind = "DisruptionTarget";
     set_condition(status, kind, "True", Some(reason), Some(message));
-}
-
-/// Adds a condition, or replaces the existing one of that type.
-pub(super) fn set_condition(
-    status: &mut PodStatus,
-    kind: &str,
-    condition_status: &str,
-    reason: Option<&str>,
-    message: Option<&str>,
-) {
-    let new_condition = Condition {
-        kind: kind.to_owned(),
-        status: condition_status.to_owned(),
-        reason: reason.map(str::to_owned),
-        message: message.map(str::to_owned),
-    };
-    match status.conditions.iter_mut().find(|c| c.kind == kind) {
-        Some(existing) => *existing = new_condition,
-        None => status.conditions.push(new_condition),
-    }
 }
 
 /// Marks all running containers and the pod as ready or not ready. A pod cannot become ready unless

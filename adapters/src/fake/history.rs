@@ -2,13 +2,12 @@
 
 use super::{
     audit::{Kind, Verb},
-    selector::Selector,
-    views,
     world::World,
 };
 use crate::{
     api::{labels, pod::Pod},
     port::ListWish,
+    store::{Selector, results},
 };
 use evenkeel_core::{Revision, input::Listing};
 use std::sync::Arc;
@@ -51,10 +50,10 @@ impl World {
     pub fn listing_at(&mut self, fleet: &str, options: ListWish, revision: u64) -> Option<Listing> {
         let selector = Selector::parse(&labels::selector(fleet, options.all)).ok()?;
         let pods = self.store.kept_at(revision)?;
-        let claims = self.claims.at(revision).filter(|_| options.claims);
+        let claims = self.store.claims.at(revision).filter(|_| options.claims);
         let mut api = self.client(fleet.into(), true);
         api.log(Kind::Pods, Verb::List, "", Ok(Some(revision)));
-        let mut listing = views::empty_listing(Revision::new(revision)?);
+        let mut listing = results::empty_listing(Revision::new(revision)?);
         let pods = pods.values();
         let selected = pods.filter(|pod| selector.matches(&pod.metadata.labels));
         self.add_pod_views(selected, fleet, &mut listing);

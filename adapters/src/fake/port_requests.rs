@@ -2,11 +2,9 @@
 //! `FakeCluster` and the simulator share them, so that both behave the same.
 
 use super::{
-    DeleteOptions, ListOptions, Patch, Resize,
+    DeleteOptions, ListOptions, Patch, Resize, WatchId,
     audit::{Kind, Verb},
     injection::RequestError,
-    views,
-    watch::{Event, WatchId},
     world::World,
 };
 use crate::{
@@ -14,12 +12,13 @@ use crate::{
         answer::{self, Write},
         claim::Claim,
         decode, labels,
-        pod::{Metadata, Pod},
+        pod::Pod,
     },
     port::{Lease, LeaseError, LeaseRequest, ListWish, Request},
+    store::results::{self, done},
 };
 use evenkeel_core::{
-    Name, Revision, Span, Uid,
+    Name, Revision, Span,
     input::{Failure, Listing, Outcome, Refusal, WatchEnd, WatchEvent},
 };
 use std::sync::Arc;
@@ -180,22 +179,7 @@ impl World {
     /// `Ended`.
     pub fn watch_poll(&mut self, fleet: &str, id: WatchId) -> Option<WatchEvent> {
         let event = self.watch_event(id)?;
-        let mut to_event = |pod: &Arc<Pod>, event: fn(_) -> WatchEvent| {
-            self.view(pod, fleet).map_or_else(
-                |_| WatchEvent::Undecodable(pod.metadata.name.as_str().into()),
-                event,
-            )
-        };
-        Some(match event {
-            Event::Added(pod) | Event::Modified(pod) => to_event(&pod, WatchEvent::Seen),
-            Event::Deleted(pod) => to_event(&pod, WatchEvent::Left),
-            Event::Bookmark(revision) => match Revision::new(revision) {
-                Some(revision) => WatchEvent::Bookmark(revision),
-                None => WatchEvent::Ended(WatchEnd::Failed(Failure::Undecodable)),
-            },
-            Event::Error(refused) => WatchEvent::Ended(decode::gone(&refused)),
-            Event::Closed => WatchEvent::Ended(WatchEnd::Closed),
-        })
+        Some(results::watch_event(event, |pod| self.view(pod, fleet)))
     }
 
     /// Executes one request on the fleet's Lease.
@@ -210,7 +194,6 @@ impl World {
         let client_name: Name = fleet.into();
         let name = Self::lease_name(fleet);
         let target = |verb| (Kind::Leases, verb, &*name);
-        let is_create = matches!(request, LeaseRequest::Create(_));
         let result = match request {
             LeaseRequest::Get => self.send(&client_name, target(Verb::Get), |api| {
                 api.get_lease(&name).map(Some)
@@ -232,11 +215,7 @@ impl World {
             }
         };
         result.map_err(|error| match &error {
-            // For a create, 404 means that the namespace is missing, not the Lease.
-            RequestError::Refused(refused) if refused.code == 404 && !is_create => {
-                LeaseError::Absent
-            }
-            RequestError::Refused(refused) if refused.code == 409 => LeaseError::Conflict,
+            RequestError::Refused(refused) => results::lease_error(request, refused),
             _ => LeaseError::Failed(failure(&error)),
         })
     }
@@ -246,13 +225,6 @@ impl World {
         let total = self.rng.api.around(self.config.weather.api_latency);
         let before = Span(self.rng.api.between(0, total.0));
         (before, Span(total.0 - before.0))
-    }
-}
-
-pub(super) fn done(object: &Metadata) -> Outcome {
-    Outcome::Done {
-        revision: object.resource_version.parse().ok(),
-        uid: Some(Uid::from(object.uid.as_str())),
     }
 }
 
@@ -323,7 +295,7 @@ impl Pages {
         let revision = Revision::new(page.revision).ok_or(Failure::Undecodable)?;
         let listing = self
             .partial
-            .get_or_insert_with(|| views::empty_listing(revision));
+            .get_or_insert_with(|| results::empty_listing(revision));
         listing.revision = revision;
         world.add_pod_views(page.items.iter(), &self.fleet, listing);
         self.token = page.next;

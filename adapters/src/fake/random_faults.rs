@@ -1,11 +1,10 @@
 //! Injects random faults at the rates that the [`Weather`] specifies.
 
 use super::{
-    DeleteOptions, Rate, Weather,
+    DeleteOptions, Event, Rate, WatchId, Weather,
     containers::Exit,
     test_controls::Disruption,
     timers::{RandomFault, Timer},
-    watch::{Event, WatchId},
     world::World,
 };
 use crate::api::pod::Pod;
@@ -169,8 +168,8 @@ impl World {
     }
 
     fn random_watch(&mut self) -> Option<WatchId> {
-        let index = self.rng.faults.below(self.watches.len() as u64) as usize;
-        self.watches.keys().nth(index).copied()
+        let index = self.rng.faults.below(self.store.watches.len() as u64) as usize;
+        self.store.watches.keys().nth(index).copied()
     }
 
     fn expire_random_watch(&mut self) {

@@ -56,13 +56,13 @@ impl World {
 
     /// Returns all persistent volume claims, sorted by name.
     pub fn claims(&self) -> impl Iterator<Item = &Arc<Claim>> {
-        self.claims.current().values()
+        self.store.claims.current().values()
     }
 
     /// Returns the persistent volume claim with this name.
     #[must_use]
     pub fn claim(&self, name: &str) -> Option<&Arc<Claim>> {
-        self.claims.get(name)
+        self.store.claims.get(name)
     }
 
     /// Returns the newest revision.
@@ -141,7 +141,7 @@ impl World {
     /// earlier revision fails with 410.
     pub fn forget_history(&mut self) {
         self.store.discard_history();
-        self.signals += 1;
+        self.store.signals += 1;
     }
 
     /// Restarts the API server. All watches are closed, and resuming from an earlier revision fails

@@ -1,6 +1,6 @@
 //! Timers for future simulated events, ordered by due time and then by insertion order.
 
-use super::{audit::Kind, containers::Exit, overrides::Rejection, watch::WatchId};
+use super::{WatchId, audit::Kind, containers::Exit, overrides::Rejection};
 use crate::api::pod::{Metadata, PodStatus};
 use evenkeel_core::{Name, Time};
 use im::OrdMap;

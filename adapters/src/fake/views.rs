@@ -7,7 +7,7 @@ use crate::api::{
     view::{NoView, view},
 };
 use evenkeel_core::{
-    Name, Revision,
+    Name,
     input::{Listing, PodView},
 };
 use jiff::Timestamp;
@@ -96,15 +96,5 @@ impl World {
                     .push(claim.metadata.name.as_str().into()),
             }
         }
-    }
-}
-
-/// Returns an empty list at `revision`.
-pub(super) fn empty_listing(revision: Revision) -> Listing {
-    Listing {
-        revision,
-        pods: Vec::new(),
-        claims: Vec::new(),
-        undecodable: Vec::new(),
     }
 }

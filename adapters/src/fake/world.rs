@@ -8,23 +8,17 @@ use super::{
     overrides::Overrides,
     placement::Placement,
     random::Random,
-    store::Store,
     timers::{ObjectKey, PodStep, Timer, TimerQueue},
-    versioned_store::VersionedStore,
     views::ViewCache,
-    watch::{Event, Watch, WatchId},
 };
 use crate::{
-    api::{claim::Claim, pod::Pod},
-    port::Lease,
+    api::pod::Pod,
+    store::{Event, Server, Store, clock},
 };
 use evenkeel_core::{Name, Span, Time};
 use im::{OrdMap, OrdSet, Vector};
 use jiff::Timestamp;
 use std::sync::Arc;
-
-/// The wall-clock time at the world's time 0: 1 January 2026, 00:00 UTC.
-const EPOCH_MS: i64 = 1_767_225_600_000;
 
 /// How the kubelet terminates a deleted pod.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -112,15 +106,7 @@ pub struct World {
     pub(super) timers: TimerQueue,
     pub(super) store: Store,
     pub(super) views: ViewCache,
-    pub(super) leases: VersionedStore<Arc<Lease>>,
-    pub(super) claims: VersionedStore<Arc<Claim>>,
-    pub(super) watches: OrdMap<WatchId, Watch>,
-    pub(super) last_watch: u64,
-    /// Incremented whenever a watch may have a new event. Waiting readers poll again when it
-    /// changes.
-    pub(super) signals: u64,
     audit: Vector<Entry>,
-    pub(super) calls: OrdMap<(Name, Verb), u64>,
     // Node, scheduler and kubelet state.
     pub(super) nodes: OrdMap<Name, Room>,
     pub(super) nodes_created: u32,
@@ -161,13 +147,7 @@ impl World {
             timers: TimerQueue::default(),
             store: Store::new(config.history),
             views: ViewCache::default(),
-            leases: VersionedStore::new(config.history),
-            claims: VersionedStore::new(config.history),
-            watches: OrdMap::new(),
-            last_watch: 0,
-            signals: 0,
             audit: Vector::new(),
-            calls: OrdMap::new(),
             nodes: OrdMap::new(),
             nodes_created: 0,
             outages: 0,
@@ -219,33 +199,25 @@ impl World {
     /// Returns a counter that changes whenever a watch may have a new event.
     #[must_use]
     pub fn signals(&self) -> u64 {
-        self.signals
+        self.store.signals
     }
 
     /// Converts a time of the world to wall-clock time.
     #[must_use]
     pub fn wall(at: Time) -> Timestamp {
-        let ms = i64::try_from(at.0)
-            .unwrap_or(i64::MAX)
-            .saturating_add(EPOCH_MS);
-        Timestamp::from_millisecond(ms).unwrap_or(Timestamp::MAX)
+        clock::wall(at)
     }
 
     /// Returns the current wall-clock time in whole seconds, as in the `Date` header and in object
     /// timestamps.
     #[must_use]
     pub fn wall_second(&self) -> Timestamp {
-        self.wall_second_in(0)
-    }
-
-    pub(super) fn wall_second_in(&self, seconds: i64) -> Timestamp {
-        let second = Self::wall(self.now).as_second().saturating_add(seconds);
-        Timestamp::from_second(second).unwrap_or(Timestamp::MAX)
+        clock::timestamp(self.now, 0)
     }
 
     /// Converts a wall-clock timestamp to the world's time.
     pub(super) fn time_of(at: Timestamp) -> Time {
-        Time(u64::try_from(at.as_millisecond() - EPOCH_MS).unwrap_or(0))
+        Time(u64::try_from(at.as_millisecond() - clock::EPOCH_MS).unwrap_or(0))
     }
 
     /// Plans `timer` to fire `after` the current time.
@@ -285,7 +257,6 @@ impl World {
     /// a pod goes through this method or [`drop_pod`](Self::drop_pod).
     pub(super) fn write_pod(&mut self, pod: Pod) -> Arc<Pod> {
         let stored = self.store.write(pod);
-        self.signals += 1;
         self.admit(&stored);
         self.update_reservation(&stored);
         self.kubelet_sync(&stored);
@@ -297,7 +268,6 @@ impl World {
     pub(super) fn drop_pod(&mut self, name: &str) -> Option<Arc<Pod>> {
         let last = self.store.remove(name)?;
         self.views.evict(name);
-        self.signals += 1;
         if let Some(runtime) = self.runtimes.remove(name) {
             self.queue.remove(&runtime.number);
             self.parked.remove(&runtime.number);
@@ -330,15 +300,11 @@ impl World {
     /// Returns how many requests the client named `by` has sent, by verb.
     #[must_use]
     pub fn calls(&self, by: &str) -> std::collections::BTreeMap<&'static str, u64> {
-        self.calls
-            .iter()
-            .filter(|((client_name, _), _)| &**client_name == by)
-            .map(|((_, verb), count)| (verb.name(), *count))
-            .collect()
+        self.store.calls(by)
     }
 
     pub(super) fn count_call(&mut self, by: &Name, verb: Verb) {
-        *self.calls.entry((by.clone(), verb)).or_insert(0) += 1;
+        self.store.count_call(by, verb);
     }
 
     pub(super) fn record_request(&mut self, entry: Entry) {
@@ -347,5 +313,31 @@ impl World {
         if self.audit.len() > self.config.audit {
             self.audit.pop_front();
         }
+    }
+}
+
+impl Server for World {
+    fn store(&self) -> &Store {
+        &self.store
+    }
+
+    fn store_mut(&mut self) -> &mut Store {
+        &mut self.store
+    }
+
+    fn now(&self) -> Time {
+        self.now
+    }
+
+    fn new_uid(&mut self) -> String {
+        self.rng.names.uuid()
+    }
+
+    fn put_pod(&mut self, pod: Pod) -> Arc<Pod> {
+        self.write_pod(pod)
+    }
+
+    fn remove_pod(&mut self, name: &str) -> Option<Arc<Pod>> {
+        self.drop_pod(name)
     }
 }

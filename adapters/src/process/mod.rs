@@ -1,6 +1,6 @@
 //! A cluster that runs each pod as a process on the local machine.
 //!
-//! The in-memory fake API server handles revisions, watches, preconditions and graceful deletion.
+//! An in-memory API store handles revisions, watches, preconditions and graceful deletion.
 //! This module acts as the node: it runs each pod's single container as a real process, without
 //! shell interpretation of its command, and writes its output to a file.
 //!
@@ -39,31 +39,41 @@ mod node;
 mod pods;
 mod procfs;
 mod program;
+mod proxy;
 mod state_dir;
 mod supervisor;
 mod termination;
 
+pub(crate) use self::{node::NODE, proxy::Proxy};
+
 use self::{node::Node, program::Program, state_dir::StateDir};
 use crate::{
     api::waits::Waits,
-    fake::{FakeCluster, Weather, World, WorldConfig},
     port::{
         Cluster, Lease, LeaseError, LeaseRequest, ListWish, LogError, LogText, LogWish, Request,
     },
+    store::{SharedStore, StoreClient},
     template::{FieldPath, PodTemplate, modify_manifest},
 };
 use async_trait::async_trait;
 use evenkeel_core::{
-    Revision, Span,
+    Revision,
     input::{Failure, Listing, Outcome, Refusal, WatchEnd, WatchEvent},
 };
 use futures::stream::BoxStream;
-use std::{collections::BTreeMap, io, path::Path, sync::Arc};
+use std::{
+    collections::BTreeMap,
+    io,
+    path::Path,
+    sync::{Arc, OnceLock},
+};
 
 /// A client that runs one fleet's pods as local processes. Clones share the same state.
 #[derive(Clone, Debug)]
 pub struct ProcessCluster {
-    store: FakeCluster,
+    client: StoreClient,
+    /// This fleet's client of the node's proxy, once there is one.
+    proxy: OnceLock<Arc<dyn Proxy>>,
     node: Arc<Node>,
 }
 
@@ -98,7 +108,7 @@ impl ProcessCluster {
     /// # Errors
     /// Fails if the state directory cannot be read.
     pub async fn look(state: &Path, fleet: &str) -> Result<(Listing, Option<Lease>), Failure> {
-        let store = Self::empty_store(fleet);
+        let store = Arc::new(SharedStore::new());
         let stored = state_dir::scan_pods(state).map_err(|_| Failure::Unreachable)?;
         let stored = stored.into_iter().flatten();
         for pod in
@@ -106,37 +116,25 @@ impl ProcessCluster {
         {
             let _ = pods::restore(&store, &pod);
         }
-        let listing = store.list(ListWish::default()).await?;
+        let listing = StoreClient::new(&store, fleet)
+            .list(ListWish::default())
+            .await?;
         Ok((listing, state_dir::read_lease(state, fleet)))
     }
 
     fn open_with(state: &Path, fleet: &str, cordoned: bool) -> io::Result<Self> {
         // Raise the open-file limit before opening any files.
         supervisor::raise_nofile_limit();
-        let store = Self::empty_store(fleet);
-        let node = Node::new(store.clone(), StateDir::open(state)?, cordoned);
-        Ok(Self {
-            store,
-            node: Arc::new(node),
-        })
+        let node = Node::new(StateDir::open(state)?, cordoned);
+        Ok(Self::on_node(Arc::new(node), fleet))
     }
 
-    /// Creates an in-memory API server whose only node is this machine.
-    fn empty_store(fleet: &str) -> FakeCluster {
-        let faults = Weather {
-            nodes: 0,
-            api_latency: Span(0),
-            ..Weather::default()
-        };
-        let mut world = World::new(WorldConfig {
-            scheduler: false,
-            kubelet: false,
-            weather: faults,
-            ..WorldConfig::default()
-        });
-        // Register the node, or its pods would be garbage-collected.
-        world.add_node(node::NODE);
-        FakeCluster::new(world, fleet)
+    fn on_node(node: Arc<Node>, fleet: &str) -> Self {
+        Self {
+            client: StoreClient::new(&node.store, fleet),
+            proxy: OnceLock::new(),
+            node,
+        }
     }
 
     /// Returns why pods with this template cannot currently run on this machine, such as a missing
@@ -158,16 +156,7 @@ impl ProcessCluster {
     /// Returns a client for another fleet that shares this state directory.
     #[must_use]
     pub fn for_fleet(&self, fleet: &str) -> Self {
-        Self {
-            store: self.store.for_fleet(fleet),
-            node: Arc::clone(&self.node),
-        }
-    }
-
-    /// Returns the in-memory API server, for inspection and for tests to modify.
-    #[must_use]
-    pub fn store(&self) -> &FakeCluster {
-        &self.store
+        Self::on_node(Arc::clone(&self.node), fleet)
     }
 
     /// Returns the path of the pod's log file.
@@ -191,7 +180,7 @@ fn ensure_grace_period(manifest: String) -> String {
 #[async_trait]
 impl Cluster for ProcessCluster {
     fn fleet(&self) -> &str {
-        self.store.fleet()
+        self.client.fleet()
     }
 
     fn runs_processes(&self) -> bool {
@@ -205,11 +194,11 @@ impl Cluster for ProcessCluster {
 
     async fn list(&self, options: ListWish) -> Result<Listing, Failure> {
         let _ = self.node.ensure_locked();
-        self.store.list(options).await
+        self.api().list(options).await
     }
 
     async fn watch(&self, from: Revision) -> Result<BoxStream<'static, WatchEvent>, WatchEnd> {
-        self.store.watch(from).await
+        self.api().watch(from).await
     }
 
     async fn execute(&self, mut request: Request) -> Outcome {
@@ -229,7 +218,7 @@ impl Cluster for ProcessCluster {
         if let Request::Create { manifest, .. } = &mut request {
             *manifest = ensure_grace_period(std::mem::take(manifest));
         }
-        let outcome = self.store.execute(request.clone()).await;
+        let outcome = self.api().execute(request.clone()).await;
         if let Outcome::Done { .. } = outcome {
             match (request, program) {
                 (Request::Create { name, manifest }, Some(program)) => {
@@ -256,7 +245,7 @@ impl Cluster for ProcessCluster {
                 return Err(LeaseError::Failed(Failure::Unreachable));
             }
         }
-        let lease = self.store.lease(request).await?;
+        let lease = self.api().lease(request).await?;
         let spec = lease.as_ref().map(|lease| &lease.spec);
         let write = || self.node.state_dir.save_lease(self.fleet(), spec);
         // The directory may have just been deleted, so repair it and retry once.
@@ -280,7 +269,7 @@ impl Cluster for ProcessCluster {
     }
 
     fn waits_for(&self, pod: &str) -> Option<Waits> {
-        self.store.waits_for(pod)
+        self.api().waits_for(pod)
     }
 
     async fn log_tail(&self, pod: &str) -> Option<String> {
@@ -292,6 +281,6 @@ impl Cluster for ProcessCluster {
     }
 
     fn calls(&self) -> BTreeMap<&'static str, u64> {
-        self.store.calls()
+        self.api().calls()
     }
 }

@@ -4,27 +4,28 @@ use super::{
     memory::MemoryLimits,
     pods, procfs,
     program::{Container, Program},
+    proxy::Proxy,
     state_dir::{Process, StateDir, StoredPod},
     supervisor::Supervisor,
     termination::{is_still_running, remaining_signaled, terminated_with},
 };
 use crate::{
     api::pod::Terminated,
-    fake::{FakeCluster, World},
     lock::lock,
+    store::{NAMESPACE, SharedStore, leases},
 };
 use evenkeel_core::Name;
 use rustix::process::{Pid, Signal, WaitOptions, waitpid};
 use std::{
     collections::{BTreeMap, BTreeSet},
     io,
-    sync::{Arc, Mutex, Weak},
+    sync::{Arc, Mutex, OnceLock, Weak},
     time::Duration,
 };
 use tokio::{task::spawn_blocking, time::sleep};
 
 /// The name of the node.
-pub(super) const NODE: &str = "this-machine";
+pub(crate) const NODE: &str = "this-machine";
 /// The exit code that container runtimes report when a container cannot be started.
 const START_ERROR_EXIT_CODE: i32 = 128;
 /// Interval between memory checks of processes that have a limit.
@@ -42,7 +43,8 @@ const START_BACKOFF: (Duration, Duration) = (Duration::from_millis(500), Duratio
 
 #[derive(Debug)]
 pub(super) struct Node {
-    pub(super) store: FakeCluster,
+    pub(super) store: Arc<SharedStore>,
+    pub(super) proxy: OnceLock<Arc<dyn Proxy>>,
     pub state_dir: StateDir,
     cordoned: bool,
     /// Whether this driver holds the directory lock and has loaded the directory's contents into
@@ -67,9 +69,10 @@ pub(super) struct RunningProcess {
 }
 
 impl Node {
-    pub fn new(store: FakeCluster, state_dir: StateDir, cordoned: bool) -> Self {
+    pub fn new(state_dir: StateDir, cordoned: bool) -> Self {
         Self {
-            store,
+            store: Arc::new(SharedStore::new()),
+            proxy: OnceLock::new(),
             state_dir,
             cordoned,
             holds_lock: Mutex::new(false),
@@ -132,21 +135,25 @@ impl Node {
     fn load_state(self: &Arc<Self>) -> io::Result<()> {
         let pods = self.state_dir.load_pods()?;
         for (fleet, spec) in self.state_dir.load_leases(&pods)? {
-            self.store.world(|world| {
-                let name = World::lease_name(&fleet);
-                let mut api = world.api(NODE);
+            self.store.transact(|server| {
+                let name = leases::name_of(&fleet);
                 // The store may have a stale lease if this driver held the directory before another
                 // driver did.
-                let _ = match api.get_lease(&name) {
-                    Ok(known) => api.replace_lease(&name, &known.uid, known.revision, &spec),
-                    Err(_) => api.create_lease(&name, &spec),
+                let _ = match server.store.get_lease(&name) {
+                    Ok(known) => server.store.replace_lease(
+                        NAMESPACE,
+                        &name,
+                        &known.uid,
+                        known.revision,
+                        &spec,
+                    ),
+                    Err(_) => leases::create(server, &name, &spec),
                 };
             });
         }
         for stored in pods {
             // The pod may already be in the store if this driver held the directory before.
-            let known = self.store.world(|world| world.api(NODE).get(&stored.name));
-            if known.is_err() {
+            if pods::get(&self.store, &stored.name).is_none() {
                 self.adopt(stored);
             }
         }
@@ -270,7 +277,7 @@ impl Node {
                 node.remove_pod_dir(&name);
                 let why = error.to_string();
                 if is_program_error(&error) {
-                    let _ = node.store.world(|world| world.api(NODE).bind(&name, NODE));
+                    let _ = node.store.transact(|server| server.bind_pod(&name, NODE));
                     let terminated = Terminated {
                         reason: "StartError".to_owned(),
                         ..terminated_with(
@@ -322,7 +329,7 @@ impl Node {
         let process = Process::from_pid(supervisor.pid());
         state_dir.save_process(name, manifest, &process)?;
         self.track_process(name, &process, &program.container, None);
-        let bound = self.store.world(|world| world.api(NODE).bind(name, NODE));
+        let bound = self.store.transact(|server| server.bind_pod(name, NODE));
         if bound.is_err() {
             // The pod was deleted in the meantime, so don't run its program.
             self.signal(name, Signal::KILL);

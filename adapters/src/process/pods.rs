@@ -1,22 +1,31 @@
-//! Writes the status of pods to the in-memory API server, as a kubelet would.
+//! Writes the status of pods to the store, as a kubelet would.
 
 use super::{node::NODE, program::Container, state_dir::StoredPod};
 use crate::{
-    api::pod::{Condition, ContainerState, ContainerStatus, PodStatus, Running, Terminated},
-    fake::{DeleteOptions, FakeCluster},
+    api::pod::{Condition, ContainerState, ContainerStatus, Pod, PodStatus, Running, Terminated},
+    store::{DeleteOptions, SharedStore, clock, pods},
 };
 use jiff::Timestamp;
+use std::sync::Arc;
 
-/// Recreates a stored pod in the API server as running on this node, and as terminating if it had
+/// Returns the pod with this name.
+pub(super) fn get(store: &SharedStore, name: &str) -> Option<Arc<Pod>> {
+    store.transact(|server| server.store.pods.get(name).cloned())
+}
+
+/// Recreates a stored pod in the store as running on this node, and as terminating if it had
 /// been deleted. Returns `None` if the stored pod is invalid.
-pub(super) fn restore(store: &FakeCluster, stored: &StoredPod) -> Option<Container> {
-    let created = store.world(|world| {
-        world.api(NODE).create(&stored.manifest)?;
+pub(super) fn restore(store: &SharedStore, stored: &StoredPod) -> Option<Container> {
+    let created = store.transact(|server| {
+        server.create_pod(&stored.manifest)?;
         if let Some(created_at) = stored.created_at {
             let age = Timestamp::now().duration_since(created_at).as_secs();
-            world.backdate_pod(&stored.name, age);
+            let created = Some(clock::timestamp(server.now, -age));
+            server.update_pod(&stored.name, |pod| {
+                pod.metadata.creation_timestamp = created
+            })?;
         }
-        world.api(NODE).bind(&stored.name, NODE)
+        server.bind_pod(&stored.name, NODE)
     });
     created.ok()?;
     let container = Container::from_manifest(&stored.manifest);
@@ -31,7 +40,7 @@ pub(super) fn restore(store: &FakeCluster, stored: &StoredPod) -> Option<Contain
                 grace,
                 ..DeleteOptions::default()
             };
-            let deleted = store.world(|world| world.api(NODE).delete(&stored.name, &options));
+            let deleted = store.transact(|server| pods::delete(server, &stored.name, &options));
             deleted.ok()?;
         }
     }
@@ -40,7 +49,7 @@ pub(super) fn restore(store: &FakeCluster, stored: &StoredPod) -> Option<Contain
 
 /// Marks the pod as unschedulable because its process cannot be started now. Returns `false` if the
 /// pod has been deleted.
-pub(super) fn set_unschedulable(store: &FakeCluster, name: &str, reason: &str) -> bool {
+pub(super) fn set_unschedulable(store: &SharedStore, name: &str, reason: &str) -> bool {
     let unschedulable = Condition {
         kind: "PodScheduled".to_owned(),
         status: "False".to_owned(),
@@ -49,20 +58,22 @@ pub(super) fn set_unschedulable(store: &FakeCluster, name: &str, reason: &str) -
             "cannot start the process on this machine yet: {reason}"
         )),
     };
-    store.world(|world| {
-        let mut api = world.api(NODE);
-        let Ok(pod) = api.get(name) else { return false };
-        let mut status = pod.status.clone();
-        status
-            .conditions
-            .retain(|condition| condition.kind != unschedulable.kind);
-        status.conditions.push(unschedulable);
-        pod.metadata.deletion_timestamp.is_none() && api.set_status(name, status).is_ok()
+    store.transact(|server| {
+        let pod = server.store.pods.get(name);
+        if pod.is_none_or(|pod| pod.metadata.deletion_timestamp.is_some()) {
+            return false;
+        }
+        let updated = server.update_pod(name, |pod| {
+            let conditions = &mut pod.status.conditions;
+            conditions.retain(|condition| condition.kind != unschedulable.kind);
+            conditions.push(unschedulable);
+        });
+        updated.is_ok()
     })
 }
 
 /// Marks the pod as running.
-pub(super) fn set_running(store: &FakeCluster, name: &str, container: &str) {
+pub(super) fn set_running(store: &SharedStore, name: &str, container: &str) {
     let running = Some(Running {
         started_at: Some(Timestamp::now()),
     });
@@ -73,10 +84,10 @@ pub(super) fn set_running(store: &FakeCluster, name: &str, container: &str) {
     set_status(store, name, container, "Running", state);
 }
 
-/// Marks the pod as terminated. If it had been deleted, also removes it from the API server and
+/// Marks the pod as terminated. If it had been deleted, also removes it from the store and
 /// returns `true`.
 pub(super) fn set_terminated(
-    store: &FakeCluster,
+    store: &SharedStore,
     name: &str,
     container: &str,
     terminated: Terminated,
@@ -90,20 +101,16 @@ pub(super) fn set_terminated(
         ..ContainerState::default()
     };
     set_status(store, name, container, phase, state);
-    store.world(|world| {
-        let mut api = world.api(NODE);
-        let deleted = api.get(name).map(|pod| pod.metadata.deletion_timestamp);
-        let immediately = DeleteOptions {
-            grace: Some(0),
-            ..DeleteOptions::default()
-        };
-        matches!(deleted, Ok(Some(_))) && api.delete(name, &immediately).is_ok()
+    store.transact(|server| {
+        let pod = server.store.pods.get(name);
+        pod.is_some_and(|pod| pod.metadata.deletion_timestamp.is_some())
+            && pods::delete(server, name, &DeleteOptions::immediate()).is_ok()
     })
 }
 
 /// Writes the pod's status.
 fn set_status(
-    store: &FakeCluster,
+    store: &SharedStore,
     name: &str,
     container: &str,
     phase: &str,
@@ -128,5 +135,5 @@ fn set_status(
         ..PodStatus::default()
     };
     // This fails if the pod is already gone, which is harmless.
-    let _ = store.world(|world| world.api(NODE).set_status(name, status));
+    let _ = store.transact(|server| server.update_pod(name, |pod| pod.status = status));
 }

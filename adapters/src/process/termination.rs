@@ -22,10 +22,7 @@ impl Node {
     /// Terminates a deleted pod. Sends SIGTERM to its program, and kills its whole process group
     /// after the grace period.
     pub fn stop(self: &Arc<Self>, name: &Name) {
-        let Ok(pod) = self
-            .store
-            .world(|world| world.api(super::node::NODE).get(name))
-        else {
+        let Some(pod) = pods::get(&self.store, name) else {
             // The pod is already gone from the store, because it had exited, had never started, or
             // had no grace period.
             self.signal(name, Signal::KILL);
@@ -105,11 +102,10 @@ impl Node {
 
     /// Returns whether the pod has been deleted and its grace period has not expired.
     fn is_in_grace_period(&self, name: &Name) -> bool {
-        self.store.world(|world| {
-            let now = world.wall_second();
-            let pod = world.api(super::node::NODE).get(name);
-            let deadline = pod.ok().and_then(|pod| pod.metadata.deletion_timestamp);
-            deadline.is_some_and(|deadline| now <= deadline)
+        self.store.transact(|server| {
+            let pod = server.store.pods.get(name);
+            let deadline = pod.and_then(|pod| pod.metadata.deletion_timestamp);
+            deadline.is_some_and(|deadline| server.timestamp() <= deadline)
         })
     }
 

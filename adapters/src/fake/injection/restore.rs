@@ -30,13 +30,14 @@ impl World {
     /// Returns `false` and does nothing if the revision is in the future or older than the history
     /// ([`WorldConfig::history`](super::super::WorldConfig::history)).
     pub fn restore(&mut self, revision: u64) -> bool {
-        let known = self.claims.at(revision).is_some() && self.leases.at(revision).is_some();
+        let known =
+            self.store.claims.at(revision).is_some() && self.store.leases.at(revision).is_some();
         let Some(before_restore) = known.then(|| self.store.roll_back(revision)).flatten() else {
             return false;
         };
-        self.claims.roll_back(revision);
-        self.leases.roll_back(revision);
-        self.signals += 1;
+        self.store.claims.roll_back(revision);
+        self.store.leases.roll_back(revision);
+        self.store.signals += 1;
         self.restart_api_server();
         self.rebuild_derived_state(&before_restore);
         for pod in self.pods().cloned().collect::<Vec<_>>() {

@@ -31,9 +31,23 @@ impl FakeStage {
     /// Panics if the directory is unusable.
     #[must_use]
     pub fn of_processes(state: &Path) -> Self {
+        Self::over_processes(state, |machine| machine.store().clone())
+    }
+
+    /// Like [`of_processes`](Self::of_processes), but the adapter uses its store directly, as in
+    /// production. Outages and the capacity of nodes have no effect on it.
+    ///
+    /// # Panics
+    /// Panics if the directory is unusable.
+    #[must_use]
+    pub fn of_processes_without_simulation(state: &Path) -> Self {
+        Self::over_processes(state, ProcessCluster::store_view)
+    }
+
+    fn over_processes(state: &Path, fake: fn(&ProcessCluster) -> FakeCluster) -> Self {
         let machine = ProcessCluster::cordoned(state, FLEET).expect("a usable state directory");
         Self {
-            cluster: machine.store().clone(),
+            cluster: fake(&machine),
             cluster_for: Box::new(move |fleet| Arc::new(machine.for_fleet(fleet))),
         }
     }

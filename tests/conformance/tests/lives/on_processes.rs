@@ -147,7 +147,7 @@ impl Driver {
     }
 
     fn is_in_state(&self, pod: &str, state: &str) -> bool {
-        self.cluster.store().world(|world| {
+        self.cluster.store_view().world(|world| {
             let pod = world.pod(pod);
             match (state, pod.map(|pod| &pod.status)) {
                 ("gone", status) => status.is_none(),
@@ -160,7 +160,7 @@ impl Driver {
 
     /// Stops the driver, leaving its processes running, and returns the steps that it observed.
     fn stop(self) -> Vec<Step> {
-        let steps = self.cluster.store().world(|world| {
+        let steps = self.cluster.store_view().world(|world| {
             let all: Vec<_> = world.changes_after(0).collect();
             let old = all
                 .iter()

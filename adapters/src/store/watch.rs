@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 /// Identifies an open watch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct WatchId(pub(super) u64);
+pub struct WatchId(pub(crate) u64);
 
 /// One event of a watch, as the API server sends it.
 #[derive(Clone, Debug, PartialEq)]
@@ -28,10 +28,11 @@ pub enum Event {
 }
 
 #[derive(Clone, Debug)]
-pub(super) struct Watch {
+pub(crate) struct Watch {
     pub selector: Selector,
     pub from: u64,
     pub cursor: u64,
+    /// When the server closes the watch, or `Time::NEVER`.
     pub deadline: Time,
     /// The revision of a bookmark that the client has not read yet.
     pub bookmark: Option<u64>,

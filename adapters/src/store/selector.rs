@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 /// The label selector of a list or watch. An empty selector matches everything.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Selector(Vec<Requirement>);
+pub(crate) struct Selector(Vec<Requirement>);
 
 /// Requires that a label exists, with `value` if one is given. If `positive` is false, the
 /// requirement is negated.

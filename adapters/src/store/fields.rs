@@ -5,7 +5,7 @@ use crate::template::known::{field, fields_of};
 use serde_json::Value;
 
 /// Returns the path of the first unknown field of `object`, whose spec has the type named `spec`.
-pub(super) fn unknown(object: &Value, spec: &str) -> Option<String> {
+pub(crate) fn unknown(object: &Value, spec: &str) -> Option<String> {
     let top = "apiVersion kind metadata spec status";
     let meta = fields_of("ObjectMeta")?;
     first_unknown_key(object, top, "")

@@ -1,15 +1,32 @@
-//! The pods in etcd and in the watch cache, and the revision counter that all kinds share.
+//! [`Store`]: all objects, their history, the open watches, and the revision counter that all kinds
+//! share.
 
-use super::versioned_store::VersionedStore;
-use crate::api::pod::Pod;
+use super::{
+    Verb,
+    versioned_store::VersionedStore,
+    watch::{Watch, WatchId},
+};
+use crate::{
+    api::{claim::Claim, pod::Pod},
+    port::Lease,
+};
 use evenkeel_core::Name;
 use im::{OrdMap, OrdSet};
-use std::sync::Arc;
+use std::{collections::BTreeMap, sync::Arc};
 
 #[derive(Clone, Debug)]
-pub(super) struct Store {
+pub(crate) struct Store {
     revision: u64,
     pub pods: VersionedStore<Arc<Pod>>,
+    pub claims: VersionedStore<Arc<Claim>>,
+    pub leases: VersionedStore<Arc<Lease>>,
+    pub watches: OrdMap<WatchId, Watch>,
+    pub(super) last_watch: u64,
+    /// Incremented whenever a watch may have a new event. Waiting readers poll again when it
+    /// changes.
+    pub signals: u64,
+    /// The number of requests by client and verb.
+    calls: OrdMap<(Name, Verb), u64>,
     /// The API server has discarded its history up to this revision.
     discarded: u64,
     /// The oldest revision from which the watch cache can resume a watch.
@@ -25,6 +42,12 @@ impl Store {
         Self {
             revision: 1,
             pods: VersionedStore::new(max_history),
+            claims: VersionedStore::new(max_history),
+            leases: VersionedStore::new(max_history),
+            watches: OrdMap::new(),
+            last_watch: 0,
+            signals: 0,
+            calls: OrdMap::new(),
             discarded: 1,
             cached: 1,
             compacted: 0,
@@ -54,6 +77,7 @@ impl Store {
         let lost = self.to_lose.remove(&name).is_some();
         let stored = Arc::new(pod);
         self.pods.write(revision, name, Arc::clone(&stored), lost);
+        self.signals += 1;
         stored
     }
 
@@ -65,7 +89,22 @@ impl Store {
         let lost = self.to_lose.remove(name).is_some();
         let last = Arc::new(last);
         self.pods.remove(revision, name, Arc::clone(&last), lost);
+        self.signals += 1;
         Some(last)
+    }
+
+    /// Counts one request of `client`.
+    pub fn count_call(&mut self, client: &Name, verb: Verb) {
+        *self.calls.entry((client.clone(), verb)).or_insert(0) += 1;
+    }
+
+    /// Returns how many requests `client` has sent, by verb.
+    pub fn calls(&self, client: &str) -> BTreeMap<&'static str, u64> {
+        self.calls
+            .iter()
+            .filter(|((name, _), _)| &**name == client)
+            .map(|((_, verb), count)| (verb.name(), *count))
+            .collect()
     }
 
     /// Advances the revision for a change to an object of any kind, and returns it.

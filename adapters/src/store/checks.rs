@@ -17,8 +17,8 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 use std::{collections::BTreeSet, sync::Arc};
 
-pub(super) const POD: &str = "Pod";
-pub(super) const CLAIM: &str = "PersistentVolumeClaim";
+pub(crate) const POD: &str = "Pod";
+pub(crate) const CLAIM: &str = "PersistentVolumeClaim";
 
 const SUBDOMAIN: &str = "a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '-' or '.', \
     and must start and end with an alphanumeric character (e.g. 'example.com', regex used for validation is \
@@ -37,7 +37,7 @@ const QUANTITY: &str = "quantities must match the regular expression \
     '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'";
 
 /// Decodes a manifest with strict field validation. Returns the typed object and the complete JSON.
-pub(super) fn decode<T: DeserializeOwned>(kind: &str, manifest: &str) -> Answer<(T, Value)> {
+pub(crate) fn decode<T: DeserializeOwned>(kind: &str, manifest: &str) -> Answer<(T, Value)> {
     let to_refused = |error: serde_json::Error| decode_error(kind, &error.to_string());
     let json = serde_json::from_str(manifest).map_err(to_refused)?;
     if let Some(field) = fields::unknown(&json, &format!("{kind}Spec")) {
@@ -55,7 +55,7 @@ fn decode_error(kind: &str, message: &str) -> Refused {
 }
 
 /// Validates a new pod and fills in the server's defaults.
-pub(super) fn validate_pod(pod: &mut Pod, namespace: &str) -> Answer<()> {
+pub(crate) fn validate_pod(pod: &mut Pod, namespace: &str) -> Answer<()> {
     for container in &mut Arc::make_mut(&mut pod.spec).containers {
         canonicalize_quantities(POD, &mut container.resources)?;
     }
@@ -81,7 +81,7 @@ pub(super) fn validate_pod(pod: &mut Pod, namespace: &str) -> Answer<()> {
 }
 
 /// Validates a new claim.
-pub(super) fn validate_claim(claim: &mut Claim, namespace: &str) -> Answer<()> {
+pub(crate) fn validate_claim(claim: &mut Claim, namespace: &str) -> Answer<()> {
     canonicalize_quantities(CLAIM, &mut claim.spec.resources)?;
     assign_namespace(&mut claim.metadata, namespace)?;
     let mut errors: Vec<FieldError> = name_error(&claim.metadata.name).into_iter().collect();
@@ -214,7 +214,7 @@ fn container_errors(path: &str, container: &Container) -> Vec<FieldError> {
 }
 
 /// Validates an object's labels.
-pub(super) fn label_errors(meta: &Metadata) -> Vec<FieldError> {
+pub(crate) fn label_errors(meta: &Metadata) -> Vec<FieldError> {
     let mut errors = Vec::new();
     let field = "metadata.labels";
     for (key, value) in &*meta.labels {

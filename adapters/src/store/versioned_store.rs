@@ -5,7 +5,7 @@ use im::{OrdMap, Vector};
 
 /// The objects of one kind by name, with a bounded history of changes.
 #[derive(Clone, Debug)]
-pub(super) struct VersionedStore<T> {
+pub(crate) struct VersionedStore<T> {
     current: OrdMap<Name, T>,
     history: Vector<Change<T>>,
     /// Maximum number of changes in `history`.
@@ -16,7 +16,7 @@ pub(super) struct VersionedStore<T> {
 
 /// One change of one object.
 #[derive(Clone, Debug)]
-pub(super) struct Change<T> {
+pub(crate) struct Change<T> {
     pub revision: u64,
     pub name: Name,
     /// The object before the change, or `None` if the change created it.
