@@ -138,22 +138,24 @@ fn refusal(refusal: &Refusal) -> String {
         | Refusal::Invalid(text) => truncate_end(text),
         Refusal::QuotaRace => "conflict with a concurrent quota update".to_owned(),
         Refusal::NamespaceGone => "the namespace is terminating or missing".to_owned(),
-        Refusal::Unauthorized => "the credentials are invalid or expired".to_owned(),
+        Refusal::Unauthorized => failure(&Failure::Unauthorized),
     }
 }
 
 /// Describes why a request failed.
 pub fn failure(failure: &Failure) -> String {
     match failure {
-        Failure::Unreachable => "the server can't be reached".to_owned(),
+        Failure::Unreachable => "the cluster is unreachable".to_owned(),
         Failure::TimedOut => "the request timed out".to_owned(),
-        Failure::Server(code) => format!("the server returned {code}"),
-        Failure::Forbidden => "forbidden".to_owned(),
-        Failure::Unauthorized => "the credentials are invalid or expired".to_owned(),
-        Failure::Throttled => "throttled".to_owned(),
-        Failure::Undecodable => "the response was invalid or too long".to_owned(),
-        Failure::RevisionTooNew => "the server is behind".to_owned(),
-        Failure::Expired => "the revision is too old to resume from".to_owned(),
+        Failure::Server(code) => format!("the server returned status {code}"),
+        Failure::Forbidden => "access is forbidden (RBAC)".to_owned(),
+        Failure::Unauthorized => "the credentials were not accepted".to_owned(),
+        Failure::Throttled => "the server is throttling requests".to_owned(),
+        Failure::Undecodable => "the response was invalid or too large".to_owned(),
+        Failure::RevisionTooNew => {
+            "the server has not reached the requested resource version".to_owned()
+        }
+        Failure::Expired => "the requested resource version has expired".to_owned(),
     }
 }
 

@@ -13,6 +13,7 @@ use evenkeel::{
         plan::Unmet,
     },
     fake::{Exit, FakeCluster},
+    shell::Diagnostic,
 };
 use serde_json::json;
 use std::{sync::Arc, time::Duration};
@@ -64,7 +65,8 @@ async fn oom_replacement_gets_more_memory_across_controller_restarts() {
     assert_eq!(memory(&cluster, "demo-exec-1-3"), ["6Gi", "6Gi"]);
     assert_eq!(memory(&cluster, "demo-exec-1-2"), ["4Gi", "4Gi"]);
     let warned = std::iter::from_fn(|| running.events.try_recv()).any(|event| {
-        matches!(event, Event::Trouble(warning) if warning.to_string().contains("get 6Gi of memory"))
+        matches!(event.diagnostic(), Some(Diagnostic::ResourcesChanged { grant, .. }) if grant.memory == Some(6 << 30))
+            && matches!(event, Event::Trouble(warning) if warning.to_string().contains("get 6Gi of memory"))
     });
     assert!(warned, "the engine is notified");
     let snapshot = running

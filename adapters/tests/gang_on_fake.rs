@@ -9,6 +9,7 @@ use evenkeel::{
         input::Shutdown,
     },
     fake::{FakeCluster, Weather, World, WorldConfig},
+    shell::Diagnostic,
 };
 use std::{sync::Arc, time::Duration};
 use tokio::time::{Instant, sleep, timeout};
@@ -54,8 +55,8 @@ async fn work(cluster: &FakeCluster, name: &str, driver_lifetime: Duration) -> (
     loop {
         let reached = timeout(driver_lifetime, fleet.handle.wait_until_at_target()).await;
         while let Some(event) = fleet.events.try_recv() {
-            started_over |=
-                matches!(event, Event::Trouble(warning) if warning.to_string().contains("minimum"));
+            started_over |= matches!(event.diagnostic(), Some(Diagnostic::GangReleased { .. }))
+                && matches!(event, Event::Trouble(warning) if warning.to_string().contains("minimum"));
         }
         if reached.is_ok() {
             break;

@@ -7,6 +7,7 @@ use evenkeel::{
     core::{input::Outcome, plan::Unmet},
     fake::FakeCluster,
     port::Request,
+    shell::Diagnostic,
 };
 use std::{
     sync::{Arc, Mutex},
@@ -92,11 +93,16 @@ async fn no_executors_are_created_without_owner() {
     assert_eq!(status.groups["a"].short_for(Unmet::NotPermitted), 3);
     let mut warnings = 0;
     while let Some(event) = fleet.events.try_recv() {
-        let is_missing_owner =
-            |message: &str| message.starts_with("there is no Deployment \"app\"");
-        warnings += usize::from(
-            matches!(&event, Event::Trouble(message) if is_missing_owner(&message.to_string())),
-        );
+        if let Event::Trouble(warning) = &event
+            && let Some(Diagnostic::OwnerMissing { owner, .. }) = warning.diagnostic()
+        {
+            assert_eq!(&*owner.name, "app");
+            assert!(
+                warning.to_string().contains("Deployment \"app\""),
+                "{warning}"
+            );
+            warnings += 1;
+        }
     }
     assert_eq!(warnings, 1);
 

@@ -2,12 +2,13 @@
 //! events, and a future for completion.
 
 use super::{
+    diagnostic::{Diagnostic, Trouble},
     groups::{
         desired::{DesiredState, GroupError},
         rolls::Rolls,
     },
     lease::numbers::Numbers,
-    reporting::{diagnostics::Trouble, pending_reasons::PendingReasons},
+    reporting::pending_reasons::PendingReasons,
     task::{clock::Clock, message::Message},
 };
 use crate::{
@@ -121,8 +122,19 @@ pub enum Event {
         outcome: Outcome,
     },
     /// A diagnostic for the operator, for example that the connection to the cluster failed or
-    /// recovered.
+    /// recovered. To match on it, use [`Event::diagnostic`].
     Trouble(Trouble),
+}
+
+impl Event {
+    /// Returns the diagnostic of an [`Event::Trouble`], or `None` for any other event.
+    #[must_use]
+    pub fn diagnostic(&self) -> Option<&Diagnostic> {
+        match self {
+            Self::Trouble(trouble) => trouble.diagnostic(),
+            _ => None,
+        }
+    }
 }
 
 /// The fleet's events, in order: a `Stream` that ends when the fleet has ended.

@@ -19,7 +19,7 @@
 //!             Event::Notice(Notice::Lost { executor, cause, .. }) => println!("{executor}: {}", cause.name()),
 //!             // Too many failures: no new executors are created. Continue as is, `resume`, or shut down.
 //!             Event::Notice(Notice::Halted) => {}
-//!             // Other events are informational.
+//!             // Other events are informational. `event.diagnostic()` identifies a warning.
 //!             _ => {}
 //!         }
 //!     }
@@ -40,6 +40,7 @@
 //! - A panic in the controller or an adapter makes [`Running::finished`] return an error.
 
 mod builder;
+mod diagnostic;
 mod groups;
 mod handle;
 mod lease;
@@ -49,6 +50,7 @@ mod reporting;
 mod task;
 
 pub use builder::{Fleet, FleetBuilder, StartError};
+pub use diagnostic::{Budget, Diagnostic, Operation, Trouble};
 pub use groups::{GroupSpec, desired::GroupError};
 #[cfg(feature = "http")]
 pub(crate) use handle::kill_requests;
@@ -60,10 +62,7 @@ pub use record::{
     buffer::Flight,
     flight::{ReplayError, Replayed, Sink, is_record, replay},
 };
-pub use reporting::{
-    diagnostics::Trouble,
-    pending_reasons::{Reasons, Said},
-};
+pub use reporting::pending_reasons::{Reasons, Said};
 
 // Used by the simulator and the CLI. Engines do not need these.
 #[doc(hidden)]

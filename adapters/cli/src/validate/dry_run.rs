@@ -364,7 +364,7 @@ mod tests {
             (Ok(None), "no controller is managing it"),
             (
                 Err(Failure::Forbidden),
-                "cannot read the lease holder: forbidden",
+                "cannot read the lease holder: access is forbidden (RBAC)",
             ),
         ] {
             assert_eq!(

@@ -1,7 +1,8 @@
-//! Messages about cost limits (COST): that the fleet is suspended for being idle, and when its
+//! Diagnostics about cost limits (COST): that the fleet is suspended for being idle, and when its
 //! budget will run out.
 
 use super::pending_reasons::{Reasons, Said};
+use crate::shell::diagnostic::{Budget, Diagnostic, idle_reason};
 use evenkeel_core::{
     Config, Snapshot, Span, Status,
     config::{AtRest, Costs},
@@ -22,7 +23,7 @@ enum BudgetState {
 
 /// Tracks the last reported cost state, so that each message is emitted once.
 #[derive(Debug, Default)]
-pub(in crate::shell) struct CostReporter {
+pub(super) struct CostReporter {
     asleep: bool,
     budget: BudgetState,
     /// The `max_time` and `max_cost` limits that `budget` refers to.
@@ -30,22 +31,20 @@ pub(in crate::shell) struct CostReporter {
 }
 
 impl CostReporter {
-    /// Returns messages for the changes since the last call.
-    pub fn new_messages(&mut self, snapshot: &Snapshot, config: &Config) -> Vec<String> {
-        let mut messages = Vec::new();
+    /// Returns diagnostics for the changes since the last call.
+    pub fn changes(&mut self, snapshot: &Snapshot, config: &Config) -> Vec<Diagnostic> {
+        let mut diagnostics = Vec::new();
         let bounds = (config.costs.max_time, config.costs.max_cost);
         if bounds != self.limits {
             (self.limits, self.budget) = (bounds, BudgetState::Available);
         }
         if config.costs == Costs::default() {
-            return messages;
+            return diagnostics;
         }
         let asleep = snapshot.is_asleep();
         if asleep && !self.asleep {
-            messages.push(format!(
-                "the fleet is suspended: {}",
-                idle_message(&config.costs)
-            ));
+            let max_idle = config.costs.max_idle.unwrap_or_default();
+            diagnostics.push(Diagnostic::IdleSuspended { max_idle });
         }
         self.asleep = asleep;
         let end = snapshot.spent_out_at(config);
@@ -55,19 +54,16 @@ impl CostReporter {
             Some(remaining) if remaining <= WARNING_LEAD_TIME => BudgetState::Low,
             _ => BudgetState::Available,
         };
-        let keys = limit_keys(&config.costs);
+        let limits = budget_of(&config.costs);
         match (budget, remaining) {
             (BudgetState::Exhausted, _) if self.budget < budget => {
-                messages.push(format!(
-                    "no more executors will be created: {keys} has been reached"
-                ));
+                diagnostics.push(Diagnostic::BudgetExhausted { budget: limits });
             }
             (BudgetState::Low, Some(remaining)) if self.budget < budget => {
-                let minutes = remaining.0.div_ceil(60_000);
-                messages.push(format!(
-                    "at the current rate, {keys} will be reached in {minutes} min; no more \
-                     executors will be created after that"
-                ));
+                diagnostics.push(Diagnostic::BudgetLow {
+                    budget: limits,
+                    remaining,
+                });
             }
             _ => {}
         }
@@ -77,33 +73,24 @@ impl CostReporter {
         {
             self.budget = budget;
         }
-        messages
+        diagnostics
     }
 }
 
-/// Returns the fleet-file keys of the configured limits.
-fn limit_keys(costs: &Costs) -> &'static str {
+/// Returns which of the budget's limits are set.
+fn budget_of(costs: &Costs) -> Budget {
     match (costs.max_time, costs.max_cost) {
-        (Some(_), Some(_)) => "max_executor_hours or max_cost",
-        (Some(_), None) => "max_executor_hours",
-        (None, _) => "max_cost",
+        (Some(_), Some(_)) => Budget::ExecutorHoursOrCost,
+        (Some(_), None) => Budget::ExecutorHours,
+        (None, _) => Budget::Cost,
     }
 }
 
-fn idle_message(costs: &Costs) -> String {
-    let seconds = costs.max_idle.unwrap_or_default().0 / 1000;
-    format!(
-        "no executor had work for {seconds}s (max_idle); the fleet resumes when a target changes"
-    )
-}
-
-/// Returns the message for a shutdown caused by `max_idle`, or `None` if the fleet is not
+/// Returns the diagnostic for a shutdown caused by `max_idle`, or `None` if the fleet is not
 /// configured to shut down when idle.
-pub(in crate::shell) fn idle_shutdown_message(costs: &Costs) -> Option<String> {
-    let seconds = costs.max_idle?.0 / 1000;
-    matches!(costs.on_max_idle, AtRest::End(_)).then(|| {
-        format!("the fleet is shutting down: no executor had work for {seconds}s (max_idle)")
-    })
+pub(in crate::shell) fn idle_shutdown(costs: &Costs) -> Option<Diagnostic> {
+    let max_idle = costs.max_idle?;
+    matches!(costs.on_max_idle, AtRest::End(_)).then_some(Diagnostic::IdleShutdown { max_idle })
 }
 
 /// Adds an explanation to `Suspended` and `MaxExecutors` when a cost limit is the cause. Both can
@@ -116,8 +103,10 @@ pub(in crate::shell) fn explain(
 ) {
     let now = snapshot.now();
     let exhausted = snapshot.spent_out_at(config).is_some_and(|at| at <= now);
-    let exhausted = exhausted.then(|| format!("{} has been reached", limit_keys(&config.costs)));
-    let asleep = snapshot.is_asleep().then(|| idle_message(&config.costs));
+    let exhausted = exhausted.then(|| format!("{} has been reached", budget_of(&config.costs)));
+    let asleep = snapshot
+        .is_asleep()
+        .then(|| idle_reason(config.costs.max_idle.unwrap_or_default()));
     for (unmet, message) in [(Unmet::Suspended, asleep), (Unmet::MaxExecutors, exhausted)] {
         let Some(message) = message else { continue };
         let groups = status.groups.iter();
@@ -145,7 +134,7 @@ mod tests {
         let mut reporter = CostReporter::default();
         let mut message_count = |max_cost| {
             config.costs.max_cost = max_cost;
-            reporter.new_messages(&snapshot, &config).len()
+            reporter.changes(&snapshot, &config).len()
         };
         let limits = [Some(0), Some(0), None, Some(0), Some(1), Some(0)];
         assert_eq!(limits.map(&mut message_count), [1, 0, 0, 1, 0, 1]);

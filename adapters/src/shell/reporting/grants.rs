@@ -1,54 +1,38 @@
 //! Reports changes in the extra memory and disk that a group's new executors get beyond their
 //! template (MORE).
 
-use crate::api::quantity::binary;
+use crate::shell::diagnostic::Diagnostic;
 use evenkeel_core::{ExecutorId, Group, input::Grant};
 use std::collections::BTreeMap;
 
 /// The newest executor created in each group, with its resource grant.
 #[derive(Debug, Default)]
-pub(in crate::shell) struct GrantReporter(BTreeMap<Group, (ExecutorId, Grant)>);
+pub(super) struct GrantReporter(BTreeMap<Group, (ExecutorId, Grant)>);
 
 impl GrantReporter {
-    /// Returns a message if this executor's grant differs from the previous one in its group. Older
+    /// Returns a diagnostic if this executor's grant differs from the previous one in its group. Older
     /// executors are ignored, because a delayed or retried create still carries the grant from when
     /// it was planned.
-    pub fn message_if_changed(
+    pub fn on_create(
         &mut self,
         group: &Group,
         executor: ExecutorId,
         grant: Grant,
-    ) -> Option<String> {
+    ) -> Option<Diagnostic> {
         let last = self.0.get(group).copied();
         if last.is_some_and(|(newest, _)| executor <= newest) {
             return None;
         }
         self.0.insert(group.clone(), (executor, grant));
         let before = last.map_or(Grant::default(), |(_, grant)| grant);
-        (grant != before).then(|| format!("group {group}: new executors get {}", describe(grant)))
+        (grant != before).then(|| Diagnostic::ResourcesChanged {
+            group: group.clone(),
+            grant,
+        })
     }
 
     pub fn retain_groups(&mut self, is_kept: impl Fn(&Group) -> bool) {
         self.0.retain(|group, _| is_kept(group));
-    }
-}
-
-fn describe(grant: Grant) -> String {
-    let memory = grant.memory.map(|bytes| {
-        let size = binary(bytes);
-        format!("{size} of memory, because earlier executors ran out of memory (more_memory)")
-    });
-    let disk = grant.disk.map(|percent| {
-        let times = f64::from(percent) / 100.0;
-        format!(
-            "{times} times the template's disk space, because earlier executors ran out of disk \
-             (more_disk)"
-        )
-    });
-    let increases: Vec<String> = memory.into_iter().chain(disk).collect();
-    match increases.is_empty() {
-        true => "the template's resources again".to_owned(),
-        false => increases.join(", and "),
     }
 }
 
@@ -65,8 +49,8 @@ mod tests {
         let mut grants = GrantReporter::default();
         let mut report = |sequence, grant| {
             let executor = ExecutorId::new(1, sequence);
-            let message = grants.message_if_changed(&"a".into(), executor, grant);
-            message.map(|message| message.contains("3Gi"))
+            let message = grants.on_create(&"a".into(), executor, grant);
+            message.map(|message| message.to_string().contains("3Gi"))
         };
         let none = Grant::default();
         let all = [

@@ -5,9 +5,9 @@
 //! messages of rejected creates, the reasons of executors that failed before starting, and reasons
 //! from the Events of stuck pods whose status explains nothing.
 
-use super::fallbacks::GANG_RELEASED;
 use crate::shell::{
     Event,
+    diagnostic::{Diagnostic, GANG_RELEASED},
     task::message::{Message, query},
 };
 use crate::{
@@ -372,22 +372,19 @@ pub(in crate::shell) async fn monitor_pending(
         };
         let started = std::time::Instant::now();
         let status = status.borrow().clone();
-        let messages = monitor.new_messages(pending_reasons.reasons(&status, &snapshot));
+        let diagnostics = monitor.new_diagnostics(pending_reasons.reasons(&status, &snapshot));
         elapsed = started.elapsed();
-        let emit = |message: String| {
-            tracing::warn!("{message}");
-            let _ = events.send(Event::Trouble(message.into()));
+        let emit = |diagnostic: Diagnostic| {
+            tracing::warn!("{diagnostic}");
+            let _ = events.send(Event::Trouble(diagnostic.into()));
         };
-        messages.into_iter().for_each(emit);
+        diagnostics.into_iter().for_each(emit);
         let warning = monitor
             .read_events(&pending_reasons, &snapshot, &inputs)
             .await;
-        warning.map(str::to_owned).into_iter().for_each(emit);
+        warning.into_iter().for_each(emit);
     }
 }
-
-const EVENTS_FORBIDDEN_MESSAGE: &str = "cannot read Events to explain why executors are stuck: this requires permission to list \
-     events in events.k8s.io";
 
 #[derive(Default)]
 struct Monitor {
@@ -401,11 +398,11 @@ struct Monitor {
 }
 
 impl Monitor {
-    /// Returns messages for reasons that have persisted long enough and have not been reported
+    /// Returns diagnostics for reasons that have persisted long enough and have not been reported
     /// since the fleet last converged.
-    fn new_messages(&mut self, reasons: Reasons) -> Vec<String> {
+    fn new_diagnostics(&mut self, reasons: Reasons) -> Vec<Diagnostic> {
         let now = Instant::now();
-        let (mut messages, mut present) = (Vec::new(), BTreeSet::new());
+        let (mut diagnostics, mut present) = (Vec::new(), BTreeSet::new());
         for (group, group_reasons) in reasons {
             for (unmet, entries) in group_reasons {
                 for reason in entries {
@@ -423,7 +420,11 @@ impl Monitor {
                     };
                     if since.is_some_and(|since| now - since >= delay) {
                         *since = None;
-                        messages.push(format!("group {group}: {reason}"));
+                        diagnostics.push(Diagnostic::ExecutorsPending {
+                            group: group.clone(),
+                            unmet,
+                            reason,
+                        });
                     }
                     present.insert(key);
                 }
@@ -432,7 +433,7 @@ impl Monitor {
         let is_full = self.known.len() > MAX_REPORTED_REASONS;
         self.known
             .retain(|key, since| present.contains(key) || (since.is_none() && !is_full));
-        messages
+        diagnostics
     }
 
     /// Reads the Events of one executor: an unexplained failure if there is one, otherwise the most
@@ -442,7 +443,7 @@ impl Monitor {
         pending_reasons: &PendingReasons,
         snapshot: &Snapshot,
         inputs: &mpsc::UnboundedSender<Message>,
-    ) -> Option<&'static str> {
+    ) -> Option<Diagnostic> {
         let now = Instant::now();
         let pod = |executor: &ExecutorId| executor.pod_name(&pending_reasons.fleet);
         let has_no_status_reason =
@@ -524,8 +525,8 @@ impl Monitor {
     }
 
     /// Records that reading Events is forbidden. Returns a warning the first time.
-    fn on_forbidden(&mut self, now: Instant) -> Option<&'static str> {
+    fn on_forbidden(&mut self, now: Instant) -> Option<Diagnostic> {
         let is_first = self.forbidden_at.replace(now).is_none();
-        is_first.then_some(EVENTS_FORBIDDEN_MESSAGE)
+        is_first.then_some(Diagnostic::ListEventsForbidden)
     }
 }

@@ -2,9 +2,7 @@
 //! reports exactly one result.
 
 use super::{Task, TaskResult, clock::Clock, message::Message};
-use crate::shell::{
-    groups::request::extras_for, handle::Event, reporting::diagnostics::RESTRICTED_PODS_MESSAGE,
-};
+use crate::shell::{diagnostic::Diagnostic, groups::request::extras_for, handle::Event};
 #[cfg(any(feature = "http", feature = "kube"))]
 use crate::token::TOKEN_ENV_VAR;
 use crate::{
@@ -14,7 +12,7 @@ use crate::{
     template::Extras,
 };
 use evenkeel_core::{
-    ActionId, Input, Name, Time,
+    ActionId, Input, Time,
     input::{Failure, Outcome, Refusal},
     output::Action,
 };
@@ -65,11 +63,8 @@ impl Task {
             },
         ) = (&extras, &action)
         {
-            let message = self
-                .grants
-                .message_if_changed(group, *executor, extras.grant);
-            self.emit_diagnostics(message);
-            self.report_excluded_nodes(&extras.avoid);
+            let diagnostics = self.diagnostics.on_create(group, *executor, extras);
+            self.emit_diagnostics(diagnostics);
             if !self.requests().templates.are_restricted() {
                 attempt = Attempt::First(action.clone());
             }
@@ -178,19 +173,8 @@ impl Task {
                 .requests_mut()
                 .templates
                 .set_restricted(true);
-            self.emit_diagnostics([RESTRICTED_PODS_MESSAGE.to_owned()]);
+            self.emit_diagnostics([Diagnostic::PodsRestricted]);
         }
-    }
-
-    /// Records the nodes that new executors avoid (GROW-7), and emits a diagnostic for each newly
-    /// excluded one.
-    fn report_excluded_nodes(&mut self, nodes: &[Name]) {
-        let before = std::mem::replace(&mut self.excluded_nodes, nodes.to_vec());
-        let new = nodes.iter().filter(|node| !before.contains(node));
-        self.emit_diagnostics(new.map(|node| format!(
-            "node {node} is temporarily excluded for new executors: executors keep failing there \
-             but succeed on other nodes (avoid_nodes)"
-        )));
     }
 }
 

@@ -17,14 +17,12 @@ use self::{
     owner::OwnerState,
 };
 use super::{
+    diagnostic::Diagnostic,
     groups::{desired::DesiredState, request::RequestMaker},
     handle::{Event, Handle, RunError},
     lease::{self, LeaseKeeper, LeaseStep, numbers::Numbers},
     record::{buffer::RecordBuffer, flight::Recorder, truncate::truncate_refusal},
-    reporting::{
-        costs, diagnostics::Diagnostics, fallbacks::FallbackReporter, grants::GrantReporter,
-        meter::Meter, pending_reasons::PendingReasons,
-    },
+    reporting::{costs, meter::Meter, pending_reasons::PendingReasons, tracker::DiagnosticTracker},
 };
 use crate::{
     api::pod::OwnerReference,
@@ -70,16 +68,8 @@ pub(super) struct Task {
     pub tokens: Option<crate::token::ExecutorTokens>,
     pub numbers: Numbers,
     pub owner_state: OwnerState,
-    /// The nodes that the most recently created executor had to avoid (GROW-7).
-    pub excluded_nodes: Vec<Name>,
-    /// Tracks which fallback switches and gang releases have been reported.
-    pub fallbacks: FallbackReporter,
-    /// Tracks which memory and disk increases have been reported (MORE).
-    pub grants: GrantReporter,
     /// Set when a group may have been removed and its state should be dropped.
     pub needs_group_cleanup: bool,
-    /// Tracks which cost warnings have been reported (COST).
-    pub costs: costs::CostReporter,
     /// The zone last reported to the core for each node.
     pub zones: BTreeMap<Name, String>,
     /// `None` while a lease operation is in flight, because its task owns the value.
@@ -96,7 +86,7 @@ pub(super) struct Task {
     pub lost: LostExecutors,
     /// The lists and watches in flight, which [`Output::Close`] can abort.
     pub streams: BTreeMap<RequestId, AbortHandle>,
-    pub diagnostics: Diagnostics,
+    pub diagnostics: DiagnosticTracker,
     pub meter: Meter,
     pub pending_reasons: PendingReasons,
 }
@@ -188,7 +178,7 @@ impl Task {
             is_desired || status.groups.contains_key(group)
         };
         Arc::make_mut(requests).retain_groups(is_kept);
-        self.grants.retain_groups(is_kept);
+        self.diagnostics.retain_groups(is_kept);
     }
 
     /// Handles a finished background task and returns the resulting controller input, if any.
@@ -198,9 +188,9 @@ impl Task {
             TaskResult::Lease(lease, lease_result) => {
                 if let (Lease::On(keeper), LeaseNews::HeldByOther) = (&lease, &lease_result)
                     && let Some(holder) = keeper.waits_for().or_else(|| self.cluster.kept_by())
-                    && let Some(event) = self.diagnostics.on_lease_held_by(holder)
                 {
-                    self.emit(event);
+                    let diagnostic = self.diagnostics.on_lease_held_by(holder);
+                    self.emit_diagnostics(diagnostic);
                 }
                 if let (Lease::On(keeper), LeaseNews::Held { .. }) = (&lease, &lease_result) {
                     // Resume rollouts before the pods are relisted, so that the controller never
@@ -261,9 +251,8 @@ impl Task {
             }
             Message::Config(config) => self.reconfigure(*config),
             Message::WatchOpened => {
-                if let Some(event) = self.diagnostics.on_watch_opened() {
-                    self.emit(event);
-                }
+                let diagnostic = self.diagnostics.on_watch_opened();
+                self.emit_diagnostics(diagnostic);
             }
             Message::Snapshot(reply_tx) => drop(reply_tx.send(self.controller.snapshot().clone())),
             Message::SnapshotAndStatus(reply_tx) => {
@@ -295,9 +284,8 @@ impl Task {
                 return true;
             }
         }
-        if let Some(event) = self.diagnostics.on_input(&input) {
-            self.emit(event);
-        }
+        let diagnostic = self.diagnostics.on_input(&input);
+        self.emit_diagnostics(diagnostic);
         if let Input::Answered { action, outcome } = &input {
             tracing::debug!(id = action.0, ?outcome, "action completed");
             self.pending_reasons.on_action_completed(*action, outcome);
@@ -315,9 +303,7 @@ impl Task {
         if may_idle_out && !is_running(&self.controller) {
             self.handle
                 .record_idle_shutdown(self.controller.desired().shutdown);
-            self.emit_diagnostics(costs::idle_shutdown_message(
-                &self.controller.config().costs,
-            ));
+            self.emit_diagnostics(costs::idle_shutdown(&self.controller.config().costs));
         }
         let outputs: Vec<Output> = std::iter::from_fn(|| self.controller.poll()).collect();
         if let Some(input) = recorded_input {
@@ -327,14 +313,11 @@ impl Task {
         for output in outputs {
             finished |= self.interpret(output);
         }
-        let (snapshot, config) = (self.controller.snapshot(), self.controller.config());
-        let messages = self.costs.new_messages(snapshot, config);
-        self.emit_diagnostics(messages);
         if listed_pods && self.controller.snapshot().is_acting() {
             self.set_owner_references();
         }
-        let messages = self.fallbacks.new_messages(&self.controller);
-        self.emit_diagnostics(messages);
+        let diagnostics = self.diagnostics.after_step(&self.controller);
+        self.emit_diagnostics(diagnostics);
         finished
     }
 
@@ -351,15 +334,15 @@ impl Task {
     }
 
     fn report_record_error(&self, written: io::Result<()>) {
-        let describe =
-            |error| format!("cannot write the flight record, so recording has stopped: {error}");
-        self.emit_diagnostics(written.err().map(describe));
+        self.emit_diagnostics(written.err().map(|error| Diagnostic::RecordingStopped {
+            kind: error.kind(),
+            error: error.to_string(),
+        }));
     }
 
-    /// Emits each message as a diagnostic event.
-    pub(super) fn emit_diagnostics(&self, messages: impl IntoIterator<Item = String>) {
-        for message in messages {
-            self.emit(Event::Trouble(message.into()));
+    pub(super) fn emit_diagnostics(&self, diagnostics: impl IntoIterator<Item = Diagnostic>) {
+        for diagnostic in diagnostics {
+            self.emit(Event::Trouble(diagnostic.into()));
         }
     }
 

@@ -4,7 +4,10 @@
 
 use crate::api::pod::OwnerReference;
 use crate::lock::lock;
-use crate::shell::task::{Task, TaskResult};
+use crate::shell::{
+    diagnostic::Diagnostic,
+    task::{Task, TaskResult},
+};
 use evenkeel_core::{
     Name,
     input::{Failure, Refusal},
@@ -88,10 +91,9 @@ impl Task {
         match found {
             Ok(Some(owner)) => {
                 if owner != known {
-                    self.emit_diagnostics([format!(
-                        "{description} was recreated; new executors reference the new object as \
-                         their owner"
-                    )]);
+                    self.emit_diagnostics([Diagnostic::OwnerRecreated {
+                        owner: owner.clone(),
+                    }]);
                     lock(&self.handle.desired).requests_mut().owner = Some(owner);
                     self.owner_state.all_owned = false;
                 }
@@ -99,9 +101,7 @@ impl Task {
             }
             Ok(None) if self.owner_state.missing_reason.is_none() => {
                 let reason = format!("there is no {description} {}", Refusal::NO_OWNER);
-                self.emit_diagnostics([format!(
-                    "{reason}: no executors are created until it exists"
-                )]);
+                self.emit_diagnostics([Diagnostic::OwnerMissing { owner: known }]);
                 self.owner_state.missing_reason = Some(reason.into());
             }
             Ok(None) => {}

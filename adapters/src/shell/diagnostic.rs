@@ -1,0 +1,436 @@
+//! The diagnostics that a fleet emits for its operator, and their wording.
+
+use super::reporting::pending_reasons::Said;
+use crate::{
+    api::{pod::OwnerReference, quantity::binary},
+    meaning, messages,
+};
+use evenkeel_core::{
+    Group, Name, Span,
+    input::{Failure, Grant, Refusal},
+    plan::{InUse, Unmet},
+};
+use std::{fmt, io};
+
+/// A condition that an operator should know about. Diagnostics are informational: the controller
+/// handles retries itself. `Display` gives the message, whose wording may change.
+///
+/// ```
+/// use evenkeel::{Event, shell::Diagnostic};
+///
+/// fn is_out_of_budget(event: &Event) -> bool {
+///     matches!(event.diagnostic(), Some(Diagnostic::BudgetExhausted { .. }))
+/// }
+/// ```
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Diagnostic {
+    /// A cluster operation has started to fail, or now fails differently. It is retried.
+    #[non_exhaustive]
+    OperationFailed {
+        /// The operation that fails.
+        operation: Operation,
+        /// The latest error.
+        failure: Failure,
+    },
+    /// A cluster operation that was failing has succeeded.
+    #[non_exhaustive]
+    OperationRecovered {
+        /// The operation that has recovered.
+        operation: Operation,
+    },
+    /// Another driver holds the fleet's Lease. This controller takes over when that driver stops.
+    #[non_exhaustive]
+    StandingBy {
+        /// A human-readable description of the other driver.
+        holder: String,
+    },
+    /// The namespace accepts only restricted pods, so new pods are restricted from now on (FAIL-3).
+    PodsRestricted,
+    /// New executors avoid a node for a while, because executors keep failing on it (GROW-7).
+    #[non_exhaustive]
+    NodeExcluded {
+        /// The node's name.
+        node: Name,
+    },
+    /// The memory or disk space of a group's new executors has changed (MORE).
+    #[non_exhaustive]
+    ResourcesChanged {
+        /// The affected group.
+        group: Group,
+        /// The limits that differ from the template's. The default value means that none differs.
+        grant: Grant,
+    },
+    /// A group has switched to a fallback template (NEXT).
+    #[non_exhaustive]
+    FallbackInUse {
+        /// The affected group.
+        group: Group,
+        /// Which fallback is used, and why.
+        fallback: InUse,
+    },
+    /// A group has switched back from a fallback to its primary template (NEXT).
+    #[non_exhaustive]
+    PrimaryTemplateInUse {
+        /// The affected group.
+        group: Group,
+    },
+    /// A group has released all its executors, because too few became ready in time (GANG).
+    #[non_exhaustive]
+    GangReleased {
+        /// The affected group.
+        group: Group,
+        /// The time until the next attempt.
+        retry_in: Span,
+    },
+    /// A group has been below its target for a while, for a reason that the cluster gave.
+    #[non_exhaustive]
+    ExecutorsPending {
+        /// The affected group.
+        group: Group,
+        /// The category under which the status lists the missing executors.
+        unmet: Unmet,
+        /// The cluster's message, and the number of executors that it affects.
+        reason: Said,
+    },
+    /// The driver may not list Events, so it cannot explain why some executors are stuck.
+    ListEventsForbidden,
+    /// The fleet was suspended, because no executor had work for `max_idle` (COST).
+    #[non_exhaustive]
+    IdleSuspended {
+        /// The value of `max_idle`.
+        max_idle: Span,
+    },
+    /// The fleet is shutting down, because no executor had work for `max_idle` (COST).
+    #[non_exhaustive]
+    IdleShutdown {
+        /// The value of `max_idle`.
+        max_idle: Span,
+    },
+    /// At the current rate, the fleet's budget runs out within an hour (COST).
+    #[non_exhaustive]
+    BudgetLow {
+        /// The limits that make up the budget.
+        budget: Budget,
+        /// The time until the budget runs out.
+        remaining: Span,
+    },
+    /// The fleet's budget has run out, so no more executors are created (COST).
+    #[non_exhaustive]
+    BudgetExhausted {
+        /// The limits that make up the budget.
+        budget: Budget,
+    },
+    /// The executors' owner does not exist. No executors are created until it does (LIVE-3).
+    #[non_exhaustive]
+    OwnerMissing {
+        /// The last known reference to the owner.
+        owner: OwnerReference,
+    },
+    /// The executors' owner was deleted and created again under the same name (LIVE-3).
+    #[non_exhaustive]
+    OwnerRecreated {
+        /// The reference to the new object.
+        owner: OwnerReference,
+    },
+    /// The flight record cannot be written, so recording has stopped.
+    #[non_exhaustive]
+    RecordingStopped {
+        /// The kind of the I/O error.
+        kind: io::ErrorKind,
+        /// The error's message.
+        error: String,
+    },
+}
+
+/// A cluster operation that the controller retries until it succeeds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[non_exhaustive]
+pub enum Operation {
+    /// Listing the fleet's pods.
+    List,
+    /// Watching the fleet's pods.
+    Watch,
+    /// Acquiring, renewing or releasing the fleet's Lease.
+    Lease,
+    /// Reading the existing object after a create hit a name conflict (GROW-3).
+    ReadConflict,
+}
+
+impl Operation {
+    /// Returns the description that messages and [`Trouble::of`] use.
+    const fn description(self) -> &'static str {
+        match self {
+            Self::List => "listing the pods",
+            Self::Watch => "watching the pods",
+            Self::Lease => "keeping the lease",
+            Self::ReadConflict => "reading the conflicting object",
+        }
+    }
+}
+
+/// The limits that make up a fleet's budget (COST). `Display` gives their fleet-file keys.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Budget {
+    /// Only `max_executor_hours` is set.
+    ExecutorHours,
+    /// Only `max_cost` is set.
+    Cost,
+    /// Both limits are set, and whichever is reached first applies.
+    ExecutorHoursOrCost,
+}
+
+impl fmt::Display for Budget {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::ExecutorHours => "max_executor_hours",
+            Self::Cost => "max_cost",
+            Self::ExecutorHoursOrCost => "max_executor_hours or max_cost",
+        })
+    }
+}
+
+/// Why a gang was released. The status also shows this reason until the next attempt.
+pub(super) const GANG_RELEASED: &str =
+    "too few executors became ready within minimum_timeout, so all were released (minimum)";
+
+/// Returns why an idle fleet is suspended. The status also shows this reason.
+pub(super) fn idle_reason(max_idle: Span) -> String {
+    let seconds = max_idle.0 / 1000;
+    format!(
+        "no executor had work for {seconds}s (max_idle); the fleet resumes when a target changes"
+    )
+}
+
+impl fmt::Display for Diagnostic {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::OperationFailed { operation, failure } => {
+                let reason = match (operation, failure) {
+                    (Operation::Lease, Failure::Server(404)) => "the namespace does not exist".to_owned(),
+                    _ => messages::failure(failure),
+                };
+                write!(f, "{} failed: {reason}; retrying", operation.description())
+            }
+            Self::OperationRecovered { operation } => {
+                write!(f, "{} works again", operation.description())
+            }
+            Self::StandingBy { holder } => write!(
+                f,
+                "{holder} holds this fleet's lease; this controller will take over when it stops"
+            ),
+            Self::PodsRestricted => f.write_str(
+                "this namespace accepts only restricted pods: from now on, groups without a \
+                 security key get restricted pods; set restricted: true to apply this from the start",
+            ),
+            Self::NodeExcluded { node } => write!(
+                f,
+                "node {node} is temporarily excluded for new executors: executors keep failing \
+                 there but succeed on other nodes (avoid_nodes)"
+            ),
+            Self::ResourcesChanged { group, grant } => {
+                write!(f, "group {group}: new executors get {}", describe_grant(*grant))
+            }
+            Self::FallbackInUse { group, fallback } => {
+                write!(f, "group {group}: {}", meaning::fallback(fallback))
+            }
+            Self::PrimaryTemplateInUse { group } => write!(
+                f,
+                "group {group}: new executors use the primary template again (fallbacks)"
+            ),
+            Self::GangReleased { group, retry_in } => {
+                let seconds = retry_in.0.div_ceil(1000);
+                write!(f, "group {group}: {GANG_RELEASED}; retrying in {seconds}s")
+            }
+            Self::ExecutorsPending { group, reason, .. } => write!(f, "group {group}: {reason}"),
+            Self::ListEventsForbidden => f.write_str(
+                "cannot read Events to explain why executors are stuck: this requires permission \
+                 to list events in events.k8s.io",
+            ),
+            Self::IdleSuspended { max_idle } => {
+                write!(f, "the fleet is suspended: {}", idle_reason(*max_idle))
+            }
+            Self::IdleShutdown { max_idle } => write!(
+                f,
+                "the fleet is shutting down: no executor had work for {}s (max_idle)",
+                max_idle.0 / 1000
+            ),
+            Self::BudgetLow { budget, remaining } => write!(
+                f,
+                "at the current rate, {budget} will be reached in {} min; no more executors will \
+                 be created after that",
+                remaining.0.div_ceil(60_000)
+            ),
+            Self::BudgetExhausted { budget } => {
+                write!(f, "no more executors will be created: {budget} has been reached")
+            }
+            Self::OwnerMissing { owner } => write!(
+                f,
+                "there is no {} {:?} {}: no executors are created until it exists",
+                owner.kind, owner.name, Refusal::NO_OWNER
+            ),
+            Self::OwnerRecreated { owner } => write!(
+                f,
+                "{} {:?} was recreated; new executors reference the new object as their owner",
+                owner.kind, owner.name
+            ),
+            Self::RecordingStopped { error, .. } => write!(
+                f,
+                "cannot write the flight record, so recording has stopped: {error}"
+            ),
+        }
+    }
+}
+
+fn describe_grant(grant: Grant) -> String {
+    let memory = grant.memory.map(|bytes| {
+        let size = binary(bytes);
+        format!("{size} of memory, because earlier executors ran out of memory (more_memory)")
+    });
+    let disk = grant.disk.map(|percent| {
+        let times = f64::from(percent) / 100.0;
+        format!(
+            "{times} times the template's disk space, because earlier executors ran out of disk \
+             (more_disk)"
+        )
+    });
+    let increases: Vec<String> = memory.into_iter().chain(disk).collect();
+    match increases.is_empty() {
+        true => "the template's resources again".to_owned(),
+        false => increases.join(", and "),
+    }
+}
+
+/// A warning for the operator. [`diagnostic`](Self::diagnostic) returns what happened, and
+/// `Display` gives the message. Two warnings are equal if their fields and messages are.
+#[derive(Clone, Debug, Eq)]
+pub struct Trouble {
+    /// The operation that is being retried, such as `listing the pods`, or `None` for a one-time
+    /// message.
+    pub of: Option<&'static str>,
+    /// Whether the operation has recovered.
+    pub over: bool,
+    message: String,
+    diagnostic: Option<Box<Diagnostic>>,
+}
+
+impl Trouble {
+    /// Returns what happened. Every warning that a fleet emits has a diagnostic; one that was
+    /// created from a `String` has none.
+    #[must_use]
+    pub fn diagnostic(&self) -> Option<&Diagnostic> {
+        self.diagnostic.as_deref()
+    }
+}
+
+impl PartialEq for Trouble {
+    fn eq(&self, other: &Self) -> bool {
+        (self.of, self.over, &self.message) == (other.of, other.over, &other.message)
+    }
+}
+
+impl fmt::Display for Trouble {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.message)
+    }
+}
+
+impl From<String> for Trouble {
+    /// Creates a one-time warning that is not tied to an operation.
+    fn from(message: String) -> Self {
+        Self {
+            of: None,
+            over: false,
+            message,
+            diagnostic: None,
+        }
+    }
+}
+
+impl From<Diagnostic> for Trouble {
+    fn from(diagnostic: Diagnostic) -> Self {
+        let (operation, over) = match diagnostic {
+            Diagnostic::OperationFailed { operation, .. } => (Some(operation), false),
+            Diagnostic::OperationRecovered { operation } => (Some(operation), true),
+            _ => (None, false),
+        };
+        Self {
+            of: operation.map(Operation::description),
+            over,
+            message: diagnostic.to_string(),
+            diagnostic: Some(Box::new(diagnostic)),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn runbook_lists_every_failure_message() {
+        let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/operating.md");
+        let page = std::fs::read_to_string(page).expect("docs page is readable");
+        let message = Diagnostic::PodsRestricted.to_string();
+        let (message, _) = message.split_once(": ").expect("message has a colon");
+        assert!(page.contains(&format!("`{message}`")), "{message}");
+        let operations = [
+            Operation::List,
+            Operation::Watch,
+            Operation::Lease,
+            Operation::ReadConflict,
+        ];
+        let failures = [
+            Failure::Unreachable,
+            Failure::TimedOut,
+            Failure::Server(500),
+            Failure::Forbidden,
+            Failure::Unauthorized,
+            Failure::Throttled,
+            Failure::Undecodable,
+            Failure::RevisionTooNew,
+            Failure::Expired,
+        ];
+        let cases = operations.into_iter().cycle().zip(failures);
+        for (operation, failure) in cases.chain([(Operation::Lease, Failure::Server(404))]) {
+            let message = Diagnostic::OperationFailed { operation, failure }.to_string();
+            let message = message
+                .strip_suffix("; retrying")
+                .expect("message has the retry suffix");
+            for part in message.split(": ") {
+                assert!(page.contains(&format!("`{part}`")), "{part}");
+            }
+        }
+    }
+
+    #[test]
+    fn trouble_fields_follow_the_diagnostic() {
+        let fields = |diagnostic: Diagnostic| {
+            let trouble = Trouble::from(diagnostic.clone());
+            assert_eq!(trouble.diagnostic(), Some(&diagnostic));
+            assert_eq!(trouble.to_string(), diagnostic.to_string());
+            (trouble.of, trouble.over)
+        };
+        let (operation, failure) = (Operation::Lease, Failure::Forbidden);
+        let lease = Some("keeping the lease");
+        assert_eq!(
+            fields(Diagnostic::OperationFailed { operation, failure }),
+            (lease, false)
+        );
+        assert_eq!(
+            fields(Diagnostic::OperationRecovered { operation }),
+            (lease, true)
+        );
+        assert_eq!(fields(Diagnostic::PodsRestricted), (None, false));
+    }
+
+    #[test]
+    fn trouble_equals_one_created_from_its_message() {
+        let trouble = Trouble::from(Diagnostic::PodsRestricted);
+        let from_message = Trouble::from(trouble.to_string());
+        assert_eq!(from_message.diagnostic(), None);
+        assert_eq!(from_message, trouble);
+        assert_ne!(Trouble::from("other".to_owned()), trouble);
+    }
+}

@@ -1,0 +1,177 @@
+//! Tracks which diagnostics have been emitted, so that a condition is reported when it starts,
+//! changes or ends, and not on every retry.
+
+use super::{costs::CostReporter, fallbacks::FallbackReporter, grants::GrantReporter};
+use crate::{
+    shell::diagnostic::{Diagnostic, Operation},
+    template::Extras,
+};
+use evenkeel_core::{
+    Controller, ExecutorId, Group, Name,
+    input::{Failure, Input, LeaseNews, Outcome, WatchEnd, WatchEvent},
+};
+use std::collections::BTreeMap;
+
+/// The conditions that a fleet's task has already reported. Each method returns only what is new.
+#[derive(Debug, Default)]
+pub(in crate::shell) struct DiagnosticTracker {
+    /// The operations that are currently failing, with their last error.
+    failing: BTreeMap<Operation, Failure>,
+    /// Description of the lease holder that this controller is waiting for.
+    lease_holder: Option<String>,
+    /// The nodes that the most recently created executor had to avoid (GROW-7).
+    excluded_nodes: Vec<Name>,
+    grants: GrantReporter,
+    costs: CostReporter,
+    fallbacks: FallbackReporter,
+}
+
+impl DiagnosticTracker {
+    /// Returns diagnostics for the changes in budget, idleness, fallbacks and gangs since the
+    /// controller's previous step.
+    pub fn after_step(&mut self, controller: &Controller) -> Vec<Diagnostic> {
+        let mut diagnostics = self
+            .costs
+            .changes(controller.snapshot(), controller.config());
+        diagnostics.extend(self.fallbacks.changes(controller));
+        diagnostics
+    }
+
+    /// Returns diagnostics if a new executor gets other resources than the previous one in its
+    /// group, or avoids a node that the previous executor did not.
+    pub fn on_create(
+        &mut self,
+        group: &Group,
+        executor: ExecutorId,
+        extras: &Extras,
+    ) -> Vec<Diagnostic> {
+        let resources = self.grants.on_create(group, executor, extras.grant);
+        let before = std::mem::replace(&mut self.excluded_nodes, extras.avoid.to_vec());
+        let nodes = extras.avoid.iter().filter(|node| !before.contains(node));
+        let nodes = nodes.map(|node| Diagnostic::NodeExcluded { node: node.clone() });
+        resources.into_iter().chain(nodes).collect()
+    }
+
+    /// Drops the state of groups for which `is_kept` returns false.
+    pub fn retain_groups(&mut self, is_kept: impl Fn(&Group) -> bool) {
+        self.grants.retain_groups(is_kept);
+    }
+
+    /// Returns a diagnostic if `input` shows that an operation has started failing, fails
+    /// differently, or has recovered.
+    pub fn on_input(&mut self, input: &Input) -> Option<Diagnostic> {
+        match input {
+            Input::Listed { outcome, .. } => self.update(Operation::List, outcome.as_ref().err()),
+            Input::Watched { event, .. } => match event {
+                WatchEvent::Ended(WatchEnd::Failed(failure)) => {
+                    self.update(Operation::Watch, Some(failure))
+                }
+                WatchEvent::Ended(WatchEnd::Closed | WatchEnd::Expired) => None,
+                _ => self.update(Operation::Watch, None),
+            },
+            Input::Lease(LeaseNews::Failed(failure)) => {
+                self.update(Operation::Lease, Some(failure))
+            }
+            Input::Lease(result) => {
+                if *result != LeaseNews::HeldByOther {
+                    self.lease_holder = None;
+                }
+                self.update(Operation::Lease, None)
+            }
+            // Of the permissions that an action needs, only this read is not already reported as a
+            // finding for the action's verb.
+            Input::Answered { outcome, .. } => match outcome {
+                Outcome::Unclear(Failure::Forbidden) => {
+                    self.update(Operation::ReadConflict, Some(&Failure::Forbidden))
+                }
+                Outcome::Exists(_) => self.update(Operation::ReadConflict, None),
+                _ => None,
+            },
+            _ => None,
+        }
+    }
+
+    /// Returns a recovery diagnostic if the watch was failing.
+    pub fn on_watch_opened(&mut self) -> Option<Diagnostic> {
+        self.update(Operation::Watch, None)
+    }
+
+    /// Returns a diagnostic naming the lease holder, unless that holder has already been reported.
+    pub fn on_lease_held_by(&mut self, holder: String) -> Option<Diagnostic> {
+        if self.lease_holder.as_ref() == Some(&holder) {
+            return None;
+        }
+        self.lease_holder = Some(holder.clone());
+        Some(Diagnostic::StandingBy { holder })
+    }
+
+    fn update(&mut self, operation: Operation, failure: Option<&Failure>) -> Option<Diagnostic> {
+        if self.failing.get(&operation) == failure {
+            return None;
+        }
+        Some(match failure.cloned() {
+            Some(failure) => {
+                self.failing.insert(operation, failure.clone());
+                Diagnostic::OperationFailed { operation, failure }
+            }
+            None => {
+                self.failing.remove(&operation);
+                Diagnostic::OperationRecovered { operation }
+            }
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use evenkeel_core::RequestId;
+
+    #[test]
+    fn only_changes_are_reported() {
+        let mut tracker = DiagnosticTracker::default();
+        let operation = Operation::Lease;
+        for failure in [Failure::Forbidden, Failure::TimedOut] {
+            let input = Input::Lease(LeaseNews::Failed(failure.clone()));
+            let failed = Diagnostic::OperationFailed { operation, failure };
+            assert_eq!(tracker.on_input(&input), Some(failed));
+            assert_eq!(tracker.on_input(&input), None);
+        }
+        let recovered = tracker.on_input(&Input::Lease(LeaseNews::HeldByOther));
+        assert_eq!(
+            recovered,
+            Some(Diagnostic::OperationRecovered { operation })
+        );
+    }
+
+    #[test]
+    fn reopened_watch_is_reported_as_recovered() {
+        let mut tracker = DiagnosticTracker::default();
+        let ended = |end| Input::Watched {
+            request: RequestId(1),
+            event: WatchEvent::Ended(end),
+        };
+        assert_eq!(tracker.on_input(&ended(WatchEnd::Closed)), None);
+        let failed = ended(WatchEnd::Failed(Failure::Unreachable));
+        assert!(tracker.on_input(&failed).is_some());
+        assert!(
+            tracker.on_watch_opened().is_some(),
+            "opening the watch is reported even before its first event"
+        );
+        assert!(tracker.on_watch_opened().is_none());
+    }
+
+    #[test]
+    fn lease_holder_is_reported_once() {
+        let mut tracker = DiagnosticTracker::default();
+        assert!(tracker.on_lease_held_by("process 7".to_owned()).is_some());
+        assert_eq!(
+            tracker.on_input(&Input::Lease(LeaseNews::HeldByOther)),
+            None
+        );
+        assert_eq!(tracker.on_lease_held_by("process 7".to_owned()), None);
+        assert!(tracker.on_lease_held_by("process 8".to_owned()).is_some());
+        assert_eq!(tracker.on_input(&Input::Lease(LeaseNews::Lost)), None);
+        assert!(tracker.on_lease_held_by("process 8".to_owned()).is_some());
+    }
+}
