@@ -15,9 +15,8 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 #[derive(Parser)]
 #[command(
     version,
-    after_help = "EXIT CODES\n  0  run: the fleet reached its target or shut down; check: all scenarios \
-         passed\n  1  run: the fleet is not at its target; check: a scenario failed\n  2  usage \
-         error or unreadable file"
+    max_term_width = 80,
+    after_help = "Run `evenkeel-sim COMMAND --help` for a command's examples and exit status."
 )]
 struct Args {
     #[command(subcommand)]

@@ -1,6 +1,7 @@
 //! The crate's integration tests, combined into one binary to avoid linking each separately.
 
 mod canon;
+mod command;
 mod config_coverage;
 mod corpus;
 mod explore;

@@ -9,15 +9,21 @@ use std::{
     process::ExitCode,
 };
 
+const HELP: &str = "\
+Examples:
+  evenkeel-sim check tests/scenarios
+  evenkeel-sim check --explain tests/scenarios/failing/halts-once.yaml
+
+Exit status:
+  0    all scenarios passed
+  1    a scenario failed
+  2    invalid usage, or a file is missing or invalid";
+
 /// Arguments of `check`.
 #[derive(clap::Args)]
-#[command(
-    after_help = "EXAMPLES\n  evenkeel-sim check tests/scenarios\n  evenkeel-sim check --explain \
-         tests/scenarios/failing/halts-once.yaml\n\nEXIT CODES\n  0  all scenarios passed\n  1  a \
-         scenario failed\n  2  usage error or unreadable file"
-)]
+#[command(after_help = HELP)]
 pub struct Args {
-    /// Scenario files, or directories that contain them.
+    /// Scenario files, directories that contain them, or - for standard input.
     #[arg(required = true)]
     paths: Vec<PathBuf>,
     /// Print a trace of each scenario: time, step, inputs, outputs, and the rule that caused each
@@ -46,8 +52,12 @@ impl Args {
 
 /// Runs all scenario files and prints their results.
 fn run(paths: &[PathBuf], explain: bool, format: Format) -> io::Result<ExitCode> {
-    let files = match check::find_files(paths) {
-        Ok(files) => files,
+    let expand = |path: &PathBuf| match super::is_dash(path) {
+        true => Ok(vec![super::input(path).to_owned()]),
+        false => check::find_files(std::slice::from_ref(path)),
+    };
+    let files = match paths.iter().map(expand).collect::<Result<Vec<_>, _>>() {
+        Ok(files) => files.concat(),
         Err(error) => {
             eprintln!("{error}");
             return Ok(ExitCode::from(2));

@@ -18,14 +18,21 @@ use std::{
     time::{Duration, Instant},
 };
 
+const HELP: &str = "\
+Examples:
+  evenkeel-sim explore
+  evenkeel-sim explore --targets 3 --faults 1 --crashes 1
+  evenkeel-sim explore --replay path.yaml
+
+Exit status:
+  0    no reachable state violates an invariant
+  1    an invariant was violated; the failing path is written to a file
+  2    invalid usage, or the path file is invalid or cannot be written
+  130  interrupted by Ctrl-C";
+
 /// Arguments of `explore`.
 #[derive(clap::Args)]
-#[command(
-    after_help = "EXAMPLES\n  evenkeel-sim explore\n  evenkeel-sim explore --targets 3 --faults 1 \
-         --crashes 1\n  evenkeel-sim explore --replay path.yaml\n\nEXIT CODES\n  0  no reachable \
-         state violates an invariant\n  1  an invariant was violated; the failing path is written \
-         to a file\n  2  usage error or invalid path file"
-)]
+#[command(after_help = HELP)]
 pub struct Args {
     /// Sequence of targets. The fleet starts with the first, and may switch to the next at any
     /// time.
@@ -47,9 +54,9 @@ pub struct Args {
     #[arg(long)]
     jobs: Option<usize>,
     /// File to write the failing path to if an invariant is violated.
-    #[arg(long, value_name = "FILE", default_value = "path.yaml")]
+    #[arg(long, value_name = "FILE", default_value = "path.yaml", value_parser = super::parse_output_path)]
     path: PathBuf,
-    /// Replay the path in this file instead of exploring.
+    /// Replay the path in this file (- for standard input) instead of exploring.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["targets", "order", "faults", "crashes", "engine"])]
     replay: Option<PathBuf>,
     /// Output format. `json` prints one object at the end.
@@ -77,7 +84,7 @@ impl Args {
     /// Explores the state space or replays a path, and returns the exit code.
     pub fn run(self) -> ExitCode {
         let result = match &self.replay {
-            Some(file) => replay_path_file(file),
+            Some(file) => replay_path_file(super::input(file)),
             None => self.explore(),
         };
         match result {

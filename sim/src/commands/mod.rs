@@ -10,7 +10,11 @@ mod search;
 
 use evenkeel::{core::Span, file};
 use signal_hook::{consts::SIGINT, iterator::Signals};
-use std::{io, path::Path, process::ExitCode};
+use std::{
+    io,
+    path::{Path, PathBuf},
+    process::ExitCode,
+};
 
 /// The subcommands of `evenkeel-sim`.
 #[derive(clap::Subcommand)]
@@ -73,6 +77,27 @@ fn on_ctrl_c(stop: impl Fn() -> bool + Send + 'static) {
             }
         }
     });
+}
+
+/// Returns whether the path stands for standard input or output.
+fn is_dash(path: &Path) -> bool {
+    path.as_os_str() == "-"
+}
+
+/// Returns the path from which an input is read, which is standard input for `-`.
+fn input(path: &Path) -> &Path {
+    match is_dash(path) {
+        true => Path::new("/dev/stdin"),
+        false => path,
+    }
+}
+
+/// Parses the path of a file that is written in addition to the results on standard output.
+fn parse_output_path(text: &str) -> Result<PathBuf, &'static str> {
+    match text {
+        "-" => Err("standard output already carries the results; specify a file"),
+        path => Ok(path.into()),
+    }
 }
 
 /// Writes `text` to `path`. `description` names the content in the error message.

@@ -8,15 +8,23 @@ use std::{
     process::ExitCode,
 };
 
+const HELP: &str = "\
+Examples:
+  evenkeel-sim replay story.yaml
+
+Use `evenkeel-sim report` to view the run as an HTML report.
+
+Exit status:
+  0    no invariant was violated
+  1    an invariant was violated
+  2    invalid usage, the file is missing or invalid, or the result differs
+       from the one recorded in the file";
+
 /// Arguments of `replay`.
 #[derive(clap::Args)]
-#[command(
-    after_help = "Use `evenkeel-sim report` to view the run as an HTML report.\n\nEXIT CODES\n  0  no \
-         invariant was violated\n  1  an invariant was violated\n  2  usage error, invalid test \
-         case file, or a result that differs from the one recorded in the file"
-)]
+#[command(after_help = HELP)]
 pub struct Args {
-    /// The test case file.
+    /// The test case file, or - for standard input.
     file: PathBuf,
     /// Print the full timeline instead of only its last lines.
     #[arg(long)]
@@ -26,7 +34,7 @@ pub struct Args {
 impl Args {
     /// Replays the test case and returns the exit code.
     pub fn run(self) -> ExitCode {
-        let (case, expected) = match TestCase::read(&self.file) {
+        let (case, expected) = match TestCase::read(super::input(&self.file)) {
             Ok(read) => read,
             Err(error) => {
                 eprintln!("evenkeel-sim: {error}");

@@ -16,11 +16,20 @@ use std::{
     process::ExitCode,
 };
 
+const HELP: &str = "\
+Examples:
+  evenkeel-sim run examples/demo.yaml --seed 7 --for 1h
+
+Exit status:
+  0    the fleet is at its target at the end, or has shut down
+  1    the fleet is not at its target at the end
+  2    invalid usage, or the file is missing or invalid";
+
 /// Arguments of `run`.
 #[derive(clap::Args)]
-#[command(after_help = "EXAMPLE\n  evenkeel-sim run examples/demo.yaml --seed 7 --for 1h")]
+#[command(after_help = HELP)]
 pub struct Args {
-    /// The fleet file.
+    /// The fleet file, or - for standard input.
     file: PathBuf,
     /// Random seed. Defaults to the seed in the fleet file.
     #[arg(long)]
@@ -36,7 +45,12 @@ pub struct Args {
 impl Args {
     /// Runs the simulation and returns the exit code.
     pub fn run(self) -> ExitCode {
-        run(&self.file, self.seed, self.live_for, self.shutdown)
+        run(
+            super::input(&self.file),
+            self.seed,
+            self.live_for,
+            self.shutdown,
+        )
     }
 }
 

@@ -18,14 +18,21 @@ use std::{
     time::{Duration, Instant},
 };
 
+const HELP: &str = "\
+Examples:
+  evenkeel-sim search --seeds 0..10000
+  evenkeel-sim search --seeds 0..1000 --size middle --faults crash,reply-lost
+  evenkeel-sim search --faults list
+
+Exit status:
+  0    no invariant was violated
+  1    an invariant was violated; the failing test case is written to a file
+  2    invalid usage, or the test case cannot be written
+  130  interrupted by Ctrl-C";
+
 /// Arguments of `search`.
 #[derive(clap::Args)]
-#[command(
-    after_help = "EXAMPLES\n  evenkeel-sim search --seeds 0..10000\n  evenkeel-sim search --seeds 0..1000 \
-         --size middle --faults crash,reply-lost\n  evenkeel-sim search --faults list\n\nEXIT \
-         CODES\n  0  no invariant was violated\n  1  an invariant was violated; the failing test \
-         case is written to a file\n  2  usage error"
-)]
+#[command(after_help = HELP)]
 pub struct Args {
     /// Range of seeds, excluding the end: `A..B`, or `N` for `0..N`.
     #[arg(long, default_value = "0..1000", value_parser = parse_seeds)]
@@ -43,7 +50,7 @@ pub struct Args {
     #[arg(long)]
     size: Option<Size>,
     /// File to write the failing test case to if an invariant is violated.
-    #[arg(long, value_name = "FILE", default_value = "story.yaml")]
+    #[arg(long, value_name = "FILE", default_value = "story.yaml", value_parser = super::parse_output_path)]
     story: PathBuf,
     /// Maximum number of runs to spend on shrinking the failing test case; 0 disables shrinking.
     #[arg(long, default_value = "2000")]
