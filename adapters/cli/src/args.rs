@@ -1,6 +1,6 @@
 //! Command-line arguments and help text.
 
-use crate::{complete, hire, log, manage::args as manage};
+use crate::{complete, hire, log, manage::args as manage, stdio};
 use clap::{
     Args, Parser, Subcommand, ValueEnum,
     builder::{PathBufValueParser, TypedValueParser},
@@ -14,14 +14,11 @@ use evenkeel::{
 use std::{net::SocketAddr, path::PathBuf};
 use tracing_subscriber::filter::Targets;
 
-const EXIT_HELP: &str = "\
-Exit status:
-  0    success
-  1    the fleet halted, failed, or did not reach its target within --for;
-       or a replay diverged
-  2    invalid usage, or a missing or invalid file, group or executor
-  3    the cluster or the running fleet is unreachable
-  130  aborted by a second Ctrl-C";
+/// The width at which help is wrapped, even on a wider terminal.
+const HELP_WIDTH: usize = 80;
+
+const MAIN_HELP: &str = "\
+Run `evenkeel COMMAND --help` for a command's options, examples and exit status.";
 
 const RUN_HELP: &str = "\
 Examples:
@@ -64,6 +61,7 @@ Reloading:
   Edits to the groups and settings in the fleet file take effect within
   seconds, or immediately on `kill -HUP`. A target set at run time is kept
   unless you change that target in the file. An invalid file is not applied.
+  A fleet file from standard input is not reloaded.
 
 Engine:
   With `engine: registering`, this command acts as the engine: it registers
@@ -83,7 +81,13 @@ Output:
   --format json are never filtered. To get the log during the live view,
   redirect it with `2> FILE`.
 
-";
+Exit status:
+  0    the run ended normally
+  1    the fleet halted or failed, its shutdown did not finish, or it never
+       reached its target despite --for or --until-converged
+  2    invalid usage, or a missing or invalid file
+  3    the cluster is unreachable at startup
+  130  aborted by a second Ctrl-C, or by Ctrl-C before the cluster responded";
 
 const VALIDATE_HELP: &str = "\
 Examples:
@@ -100,7 +104,9 @@ With `cluster: kube`, one pod of each group is also submitted as a server-side
 dry run. No pod is created. Rejections are printed as warnings and do not
 affect the exit status.
 
-";
+Exit status:
+  0    the file is valid, possibly with warnings
+  2    invalid usage, or the file is missing or invalid";
 
 const CONFIG_HELP: &str = "\
 Examples:
@@ -117,7 +123,9 @@ Examples:
   # List the names of all keys
   evenkeel config --format json | jq -r '.[].name'
 
-";
+Exit status:
+  0    the description was printed
+  2    invalid usage, or an unknown key";
 
 const IMPORT_HELP: &str = "\
 Examples:
@@ -186,7 +194,10 @@ Examples:
 Every recorded input is fed to the controller again, and its outputs are
 compared with the recorded outputs.
 
-";
+Exit status:
+  0    the replay matches the record
+  1    the replay differs from the record
+  2    invalid usage, or the record is unreadable or invalid";
 
 const REPORT_HELP: &str = "\
 Examples:
@@ -197,7 +208,11 @@ Examples:
 The report is a single HTML file that works offline. It shows a timeline for
 each executor, the rule behind each decision, and the state at any moment.
 
-";
+Exit status:
+  0    the report was written
+  1    the report was written, but the replay differs from the record
+  2    invalid usage, the record is unreadable or invalid, or the report cannot
+       be written";
 
 const EXPLAIN_HELP: &str = "\
 Examples:
@@ -210,17 +225,25 @@ Examples:
   # Explain a fleet that was started with --listen
   evenkeel explain http://127.0.0.1:7370
 
-";
+Exit status:
+  0    the explanation was printed, even if the fleet is not at its target
+  2    invalid usage, an ambiguous fleet name, an unknown group, or a
+       rejected token
+  3    the fleet is not running, or its control API is unreachable";
 
 const COMPLETIONS_HELP: &str = "\
 Examples:
+  # Enable completion in the current bash or fish session
   source <(evenkeel completions bash)
   evenkeel completions fish | source
-";
+
+Exit status:
+  0    the script was printed
+  2    invalid usage";
 
 /// Keep a fleet of executor pods at the state that its engine requests
 #[derive(Debug, Parser)]
-#[command(name = "evenkeel", version, after_help = EXIT_HELP)]
+#[command(name = "evenkeel", version, after_help = MAIN_HELP, max_term_width = HELP_WIDTH)]
 pub struct Cli {
     /// The subcommand to run.
     #[command(subcommand)]
@@ -256,13 +279,13 @@ pub enum LogFormat {
 #[derive(Debug, Subcommand)]
 pub enum Command {
     /// Run a fleet from a fleet file
-    #[command(after_help = format!("{RUN_HELP}{EXIT_HELP}"))]
+    #[command(after_help = RUN_HELP)]
     Run(RunArgs),
     /// Check a fleet file without running it
-    #[command(after_help = format!("{VALIDATE_HELP}{EXIT_HELP}"))]
+    #[command(after_help = VALIDATE_HELP)]
     Validate(ValidateArgs),
     /// Describe the keys of a fleet file: rule, default and meaning
-    #[command(after_help = format!("{CONFIG_HELP}{EXIT_HELP}"))]
+    #[command(after_help = CONFIG_HELP)]
     Config(ConfigArgs),
     /// Generate a fleet file from Spark settings or a Kubernetes manifest
     #[command(after_help = IMPORT_HELP)]
@@ -271,37 +294,37 @@ pub enum Command {
     #[command(after_help = SPARK_HELP)]
     ImportSpark(SparkArgs),
     /// Replay a flight record and compare the results
-    #[command(after_help = format!("{REPLAY_HELP}{EXIT_HELP}"))]
+    #[command(after_help = REPLAY_HELP)]
     Replay(ReplayArgs),
     /// Generate an HTML report from a flight record
-    #[command(after_help = format!("{REPORT_HELP}{EXIT_HELP}"))]
+    #[command(after_help = REPORT_HELP)]
     Report(ReportArgs),
     /// Show the status of a running fleet
-    #[command(after_help = format!("{}{EXIT_HELP}", manage::STATUS_HELP))]
+    #[command(after_help = manage::STATUS_HELP)]
     Status(manage::StatusArgs),
     /// Explain why a running fleet is not at its target
-    #[command(after_help = format!("{EXPLAIN_HELP}{EXIT_HELP}"))]
+    #[command(after_help = EXPLAIN_HELP)]
     Explain(ExplainArgs),
     /// Set the number of executors in one or more groups
-    #[command(after_help = format!("{}{EXIT_HELP}", manage::SCALE_HELP), override_usage = manage::SCALE_USAGE)]
+    #[command(after_help = manage::SCALE_HELP, override_usage = manage::SCALE_USAGE)]
     Scale(manage::ScaleArgs),
     /// Replace the executors of a group, one at a time
-    #[command(after_help = format!("{}{EXIT_HELP}", manage::ROLL_HELP), override_usage = manage::ROLL_USAGE)]
+    #[command(after_help = manage::ROLL_HELP, override_usage = manage::ROLL_USAGE)]
     Roll(manage::RollArgs),
     /// Terminate executors; the fleet replaces them
-    #[command(after_help = format!("{}{EXIT_HELP}", manage::KILL_HELP), override_usage = manage::KILL_USAGE)]
+    #[command(after_help = manage::KILL_HELP, override_usage = manage::KILL_USAGE)]
     Kill(manage::KillArgs),
     /// Print the logs of an executor
-    #[command(after_help = format!("{}{EXIT_HELP}", manage::LOGS_HELP), override_usage = manage::LOGS_USAGE)]
+    #[command(after_help = manage::LOGS_HELP, override_usage = manage::LOGS_USAGE)]
     Logs(manage::LogsArgs),
     /// Suspend a fleet and release all of its executors
-    #[command(after_help = format!("{}{EXIT_HELP}", manage::SUSPEND_HELP))]
+    #[command(after_help = manage::SUSPEND_HELP)]
     Suspend(manage::FleetSelector),
     /// Resume a suspended or halted fleet
-    #[command(after_help = format!("{}{EXIT_HELP}", manage::RESUME_HELP))]
+    #[command(after_help = manage::RESUME_HELP)]
     Resume(manage::FleetSelector),
     /// Shut down a running fleet
-    #[command(after_help = format!("{}{EXIT_HELP}", manage::STOP_HELP))]
+    #[command(after_help = manage::STOP_HELP)]
     Stop(manage::StopArgs),
     /// Run a job on an idle executor from a pool
     #[command(after_help = hire::HELP)]
@@ -314,7 +337,7 @@ pub enum Command {
 /// Arguments of `evenkeel run`.
 #[derive(Debug, Args)]
 pub struct RunArgs {
-    /// Path to the fleet file
+    /// Path to the fleet file, or - for standard input
     #[arg(value_parser = path_parser())]
     pub file: PathBuf,
     /// Cluster to run on (overrides the fleet file)
@@ -331,7 +354,7 @@ pub struct RunArgs {
     pub seed: Option<u64>,
     /// Write a flight record for `evenkeel replay`; an existing record is renamed, e.g.
     /// flight.jsonl to flight.before.jsonl
-    #[arg(long, value_name = "FILE", value_parser = path_parser())]
+    #[arg(long, value_name = "FILE", value_parser = regular_path_parser("standard output already carries the events; specify a file"))]
     pub record: Option<PathBuf>,
     /// Print which executors would be created, kept, replaced or released, and why, without
     /// changing anything
@@ -348,7 +371,8 @@ pub struct RunArgs {
     /// address]
     #[arg(long, value_name = "URL", requires = "listen")]
     pub advertise: Option<String>,
-    /// File containing the bearer token that control API clients must send
+    /// File containing the bearer token that control API clients must send, or - for standard
+    /// input
     #[arg(long, value_name = "FILE", requires = "listen", value_parser = path_parser())]
     pub token_file: Option<PathBuf>,
     /// File listing the users allowed to hire pool executors, one `NAME TOKEN LIMIT` per line;
@@ -360,7 +384,7 @@ pub struct RunArgs {
     pub kube: KubeArgs,
     /// Directory for process state and output, with `cluster: process` [default:
     /// ~/.local/state/evenkeel/FLEET]
-    #[arg(long, value_name = "DIR", value_parser = path_parser())]
+    #[arg(long, value_name = "DIR", value_parser = regular_path_parser("the state needs a directory"))]
     pub state: Option<PathBuf>,
     /// Shut down, following the file's `shutdown` policy, when standard input closes because the
     /// parent process has exited
@@ -375,7 +399,7 @@ pub struct RunArgs {
 #[derive(Debug, Args)]
 pub struct KubeArgs {
     /// Path to the kubeconfig file [default: same as kubectl]
-    #[arg(long, value_name = "FILE", value_parser = path_parser())]
+    #[arg(long, value_name = "FILE", value_parser = regular_path_parser("the kubeconfig is read again when credentials expire; specify a file"))]
     pub kubeconfig: Option<PathBuf>,
     /// Kubeconfig context to use [default: the current context]
     #[arg(long)]
@@ -400,7 +424,7 @@ impl KubeArgs {
 /// Arguments of `evenkeel validate`.
 #[derive(Debug, Args)]
 pub struct ValidateArgs {
-    /// Path to the fleet file
+    /// Path to the fleet file, or - for standard input
     #[arg(value_parser = path_parser())]
     pub file: PathBuf,
     /// Cluster to validate for (overrides the fleet file)
@@ -485,7 +509,7 @@ pub struct SparkArgs {
 /// Arguments of `evenkeel replay`.
 #[derive(Debug, Args)]
 pub struct ReplayArgs {
-    /// Path to the flight record
+    /// Path to the flight record, or - for standard input
     #[arg(value_parser = path_parser())]
     pub flight: PathBuf,
 }
@@ -493,10 +517,11 @@ pub struct ReplayArgs {
 /// Arguments of `evenkeel report`.
 #[derive(Debug, Args)]
 pub struct ReportArgs {
-    /// Path to the flight record
+    /// Path to the flight record, or - for standard input
     #[arg(value_parser = path_parser())]
     pub flight: PathBuf,
-    /// Write the report to FILE [default: the record's path with the extension .html]
+    /// Write the report to FILE, or - for standard output [default: the record's path with the
+    /// extension .html]
     #[arg(short, long, value_name = "FILE", value_parser = path_parser())]
     pub output: Option<PathBuf>,
 }
@@ -556,6 +581,15 @@ pub fn path_parser() -> impl TypedValueParser<Value = PathBuf> {
     PathBufValueParser::new().try_map(file::found)
 }
 
+/// Returns a parser like [`path_parser`] for a path that cannot be a standard stream. It rejects
+/// `-` and explains the `reason`.
+fn regular_path_parser(reason: &'static str) -> impl TypedValueParser<Value = PathBuf> {
+    path_parser().try_map(move |path| match stdio::is_dash(&path) {
+        true => Err(format!("{reason} (use ./- for the name \"-\")")),
+        false => Ok(path),
+    })
+}
+
 fn parse_address(text: &str) -> Result<SocketAddr, String> {
     let invalid = |_| "expected an IP address and a port, e.g. 127.0.0.1:7370".to_owned();
     text.parse().map_err(invalid)
@@ -580,5 +614,23 @@ mod tests {
     #[test]
     fn cli_definition_is_valid() {
         Cli::command().debug_assert();
+    }
+
+    #[test]
+    fn help_fits_in_80_columns_without_rewrapping_examples() {
+        let mut cli = Cli::command();
+        cli.build();
+        for mut command in cli.get_subcommands().chain([&cli]).cloned() {
+            let name = command.get_name().to_owned();
+            let after_help = command.get_after_help().map(ToString::to_string);
+            let after_help = after_help.unwrap_or_default();
+            for help in [command.render_help(), command.render_long_help()] {
+                let help = help.to_string();
+                for line in help.lines() {
+                    assert!(line.chars().count() <= 80, "{name}: {line}");
+                }
+                assert!(help.contains(after_help.trim_end()), "{name}: {help}");
+            }
+        }
     }
 }

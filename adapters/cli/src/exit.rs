@@ -12,7 +12,7 @@ pub enum Exit {
     Failed,
     /// Invalid usage, or a missing or invalid file.
     Usage,
-    /// The cluster is unreachable.
+    /// The cluster or the control API is unreachable.
     Unreachable,
     /// The run was aborted by a second Ctrl-C.
     Interrupted,

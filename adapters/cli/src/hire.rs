@@ -37,7 +37,9 @@ Exit status:
   The executor's exit code or, if there is none:
   1    the cluster removed the executor
   2    invalid usage, or the pool rejected the request
-  3    the pool is unreachable";
+  3    the pool is unreachable
+  130  interrupted by Ctrl-C
+  143  interrupted by SIGTERM";
 
 /// Maximum time without data before the connection counts as lost. A pool sends a heartbeat every
 /// 15 s.
@@ -57,7 +59,7 @@ pub struct Args {
     /// Group to hire from [default: the only pool group]
     #[arg(long)]
     group: Option<String>,
-    /// File containing your bearer token for the pool
+    /// File containing your bearer token for the pool, or - for standard input
     #[arg(long, value_name = "FILE", value_parser = path_parser())]
     token_file: Option<PathBuf>,
     /// Set an environment variable for the executor; without VALUE, use its current value

@@ -19,6 +19,7 @@ mod run;
 mod runtime;
 mod show;
 mod spark;
+mod stdio;
 mod validate;
 
 use args::{Cli, Command};

@@ -3,7 +3,7 @@
 use crate::{
     args::ReplayArgs,
     exit::{CliError, Exit},
-    print,
+    print, stdio,
 };
 use evenkeel::{
     core::{Output, flight::Difference},
@@ -11,13 +11,13 @@ use evenkeel::{
 };
 use std::{
     fs::File,
-    io::{self, BufReader},
+    io::{self, BufRead, BufReader},
     path::Path,
 };
 
 /// Replays the record and prints the result.
 pub fn replay(args: &ReplayArgs) -> Result<Exit, CliError> {
-    let name = args.flight.display();
+    let name = stdio::input_name(&args.flight);
     let replayed = play(open(&args.flight)?).map_err(|error| match &error {
         ReplayError::Differs { difference, .. } => {
             let details = format_difference(difference);
@@ -34,21 +34,25 @@ pub fn replay(args: &ReplayArgs) -> Result<Exit, CliError> {
     )))
 }
 
-/// Opens a flight record.
-pub fn open(flight: &Path) -> Result<BufReader<File>, CliError> {
+/// Opens a flight record, or standard input for `-`.
+pub fn open(flight: &Path) -> Result<Box<dyn BufRead>, CliError> {
+    if stdio::is_dash(flight) {
+        return Ok(Box::new(io::stdin().lock()));
+    }
     let name = flight.display();
     let open_error = |error: io::Error| match error.kind() {
         io::ErrorKind::NotFound => format!("{name}: no such file; check the path"),
         _ => format!("{name}: cannot read the file: {error}"),
     };
-    Ok(BufReader::new(File::open(flight).map_err(open_error)?))
+    let file = File::open(flight).map_err(open_error)?;
+    Ok(Box::new(BufReader::new(file)))
 }
 
 /// Warns that a record is truncated, for example because the run was killed with SIGKILL.
 pub fn warn_truncated(flight: &Path) {
     print::warning(&format!(
         "{}: the record is truncated; ignoring its incomplete last line",
-        flight.display()
+        stdio::input_name(flight)
     ));
 }
 

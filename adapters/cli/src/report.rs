@@ -3,27 +3,45 @@
 use crate::{
     args::ReportArgs,
     exit::{CliError, Exit},
-    print, replay,
+    print, replay, stdio,
 };
-use evenkeel::page::{self, Standing};
+use evenkeel::page::{self, Page, Standing};
+use std::path::Path;
 
-/// Writes the report and prints its path and a one-line summary.
+/// Writes the report and prints a one-line summary.
 pub fn report(args: &ReportArgs) -> Result<Exit, CliError> {
     let record = replay::open(&args.flight)?;
-    let name = args.flight.file_name().unwrap_or(args.flight.as_os_str());
-    let (page, truncated) = page::of_flight(&name.to_string_lossy(), record)
-        .map_err(|error| format!("{}: {error}", args.flight.display()))?;
+    let title = args.flight.file_name().map(Path::new);
+    let title = stdio::input_name(title.unwrap_or(&args.flight));
+    let (page, truncated) = page::of_flight(&title, record)
+        .map_err(|error| format!("{}: {error}", stdio::input_name(&args.flight)))?;
     if truncated {
         replay::warn_truncated(&args.flight);
     }
-    let default_output = args.flight.with_extension("html");
-    let output = args.output.as_ref().unwrap_or(&default_output);
-    let file = output.display();
-    let written = page.write(output);
-    written.map_err(|error| format!("{file}: {error}; use -o to choose another output path"))?;
-    let exit = print::line(&format!("{file}: {}", page.verdict.says));
+    let exit = match &args.output {
+        Some(output) if stdio::is_dash(output) => print_page(&page)?,
+        Some(output) => write_page(&page, output)?,
+        None if stdio::is_dash(&args.flight) => print_page(&page)?,
+        None => write_page(&page, &args.flight.with_extension("html"))?,
+    };
     Ok(match page.verdict.standing {
         Standing::Well => exit,
         Standing::Broken | Standing::Differs => Exit::Failed,
     })
+}
+
+/// Prints the report to standard output, and the summary to standard error.
+fn print_page(page: &Page) -> Result<Exit, CliError> {
+    let html = page.html();
+    let exit = print::text(&html.map_err(|error| format!("cannot render the report: {error}"))?);
+    print::info(&page.verdict.says);
+    Ok(exit)
+}
+
+/// Writes the report to a file, and prints its path and the summary.
+fn write_page(page: &Page, output: &Path) -> Result<Exit, CliError> {
+    let file = output.display();
+    let written = page.write(output);
+    written.map_err(|error| format!("{file}: {error}; use -o to choose another output path"))?;
+    Ok(print::line(&format!("{file}: {}", page.verdict.says)))
 }

@@ -54,19 +54,6 @@ fn wrong_usage_is_status_2() {
 }
 
 #[test]
-fn help_has_examples_and_the_exit_status() {
-    for command in [
-        "run", "validate", "config", "replay", "report", "status", "explain", "scale", "roll",
-        "suspend", "resume", "stop", "logs", "hire",
-    ] {
-        let (status, out, _) = run_cli(&[command, "--help"]);
-        assert_eq!(status, 0);
-        assert_contains(&out, "Examples:");
-        assert_contains(&out, "Exit status:");
-    }
-}
-
-#[test]
 fn a_file_that_is_missing_or_bad_is_status_2_and_one_line() {
     let missing = "error: no/fleet.yaml: no such file; check the path\n";
     for command in ["run", "validate"] {

@@ -53,7 +53,7 @@ impl Machine {
     }
 
     /// Runs the CLI, and returns its exit status, standard output and standard error.
-    fn run(&self, args: &[&str]) -> (i32, String, String) {
+    pub fn run(&self, args: &[&str]) -> (i32, String, String) {
         let output = self.command(args).output().expect("the process starts");
         let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
         let status = output
@@ -261,6 +261,76 @@ fn fake_fleet_is_managed_by_name() {
     );
     let leftover = fs::read_dir(machine.path().join("evenkeel")).expect("a directory");
     assert_eq!(leftover.count(), 0);
+}
+
+#[test]
+fn scale_accepts_relative_targets_and_rejects_ambiguous_ones() {
+    let machine = Machine::new();
+    let run = machine.start_until_ready(FAKE, "demo");
+    for (target, expected) in [
+        ("small=+2", "small scaled to 4 executors (was 2)\n"),
+        ("small=+1", "small scaled to 5 executors (was 4)\n"),
+        ("small=-4", "small scaled to 1 executor (was 5)\n"),
+        ("small=1", "small already has a target of 1 executor\n"),
+    ] {
+        let result = machine.run(&["scale", target]);
+        assert_eq!(result, (0, expected.to_owned(), String::new()));
+    }
+    for (targets, expected) in [
+        (["large=8", "large=0"], "large is given more than once"),
+        (["large=8", "small=-2"], "from small: its target is 1"),
+    ] {
+        let (code, out, err) = machine.run(&[&["scale"][..], &targets].concat());
+        assert!(
+            code == 2 && out.is_empty() && err.contains(expected),
+            "{err}"
+        );
+    }
+    let unchanged = machine.run_ok(&["scale", "large=+0"]);
+    assert_eq!(unchanged, "large already has a target of 1 executor\n");
+    kill_and_wait(run);
+}
+
+#[test]
+fn commands_without_effect_say_so() {
+    let machine = Machine::new();
+    let file = "fleet: laptop
+cluster: process
+config: {engine: none, healthy_after: 100ms, max_failures: 1}
+groups:
+  good: {target: 2, command: [sleep, '600']}
+  bad: {target: 0, command: ['false']}
+";
+    let run = machine.start_until_ready(file, "laptop");
+    let check = |args: &[&str], expected: &str, warning: Option<&str>| {
+        let (code, out, err) = machine.run(args);
+        assert!(code == 0 && out.contains(expected), "{args:?}: {out}{err}");
+        let is_expected = warning.map_or(err.is_empty(), |warning| err.contains(warning));
+        assert!(is_expected, "{args:?}: {err}");
+    };
+    check(&["roll", "bad"], "bad has no executors to replace", None);
+    machine.run_ok(&["suspend"]);
+    machine.until(&["status"], |out| out.contains("suspended"));
+    check(&["suspend"], "laptop is already suspended", None);
+    let suspended = Some("laptop is suspended and creates no executors");
+    check(&["scale", "good=3"], "good scaled to 3", suspended);
+    machine.run_ok(&["resume"]);
+    machine.until(&["status"], |out| out.contains(": at target"));
+
+    machine.run_ok(&["scale", "bad=3"]);
+    let status = machine.until(&["status", "-e"], |out| out.contains("halted"));
+    let halted = Some("laptop is halted and creates no executors");
+    check(&["roll", "good"], "once the fleet can create", halted);
+    check(&["scale", "good=+1"], "good scaled to 4", halted);
+    let is_running =
+        |row: &&str| row.starts_with("1-") && row.contains("good") && row.contains("running");
+    let row = status.lines().rfind(is_running).expect("an executor");
+    let id = row.split(' ').next().expect("an ID");
+    check(&["kill", id], "1 executor will be terminated: ", halted);
+    // A halt does not prevent scaling down.
+    check(&["scale", "good=0"], "good scaled to 0", None);
+    machine.run_ok(&["stop"]);
+    wait_for_exit(run);
 }
 
 #[test]

@@ -7,7 +7,8 @@ use crate::{
 use rustix::process::{Pid, Signal, kill_process};
 use std::{
     fs,
-    io::{BufRead, BufReader},
+    io::{BufRead, BufReader, Write},
+    net::TcpListener,
     process::{Child, Stdio},
 };
 
@@ -71,6 +72,35 @@ impl Drop for PoolMachine {
 
 fn wait_for_exit(child: Child) -> (i32, String, String) {
     decode_output(&child.wait_with_output().expect("the process exits"))
+}
+
+/// Returns the exit statuses of `hire` if it is interrupted, or if its executor is lost without an
+/// exit code.
+pub fn statuses_of_unfinished_hires() -> [i32; 3] {
+    let machine = PoolMachine::new();
+    let pool = machine.0.start_until_ready(POOL, "warm");
+    let interrupt = |signal| {
+        let hire = machine.hire("echo begun; exec sleep 1000");
+        kill_process(Pid::from_child(&hire), signal).expect("the test owns the process");
+        wait_for_exit(hire).0
+    };
+    let (interrupted, terminated) = (interrupt(Signal::INT), interrupt(Signal::TERM));
+    drop(machine);
+    wait_for_exit(pool);
+
+    // A pool that reports the loss of the executor, as it would for a pod that was force-deleted.
+    let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
+    let url = listener.local_addr().expect("an address").to_string();
+    let mut hire = Machine::new().command(&["hire", &url, "--", "job"]);
+    let hire = hire.current_dir("/").stderr(Stdio::piped()).spawn();
+    let (mut stream, _) = listener.accept().expect("a connection");
+    let request = BufReader::new(&stream).lines().map_while(Result::ok);
+    assert!(request.take_while(|line| !line.is_empty()).count() > 0);
+    let notice = r#"{"notice":"lost","executor":"1-1","cause":"vanished"}"#;
+    write!(stream, "HTTP/1.1 200 OK\r\n\r\n{notice}\n\n").expect("written");
+    let (removed, _, err) = wait_for_exit(hire.expect("the process starts"));
+    assert_contains(&err, "pool executor 1-1 terminated: vanished");
+    [interrupted, terminated, removed]
 }
 
 #[test]

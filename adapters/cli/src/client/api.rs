@@ -94,7 +94,7 @@ impl Api {
 
     fn new(endpoint: Endpoint, token: Option<String>) -> Result<Self, CliError> {
         let runtime = runtime::Builder::new_current_thread().enable_all().build();
-        let runtime = runtime.map_err(|error| CliError(Exit::Failed, error.to_string()))?;
+        let runtime = runtime.map_err(|error| CliError(Exit::Unreachable, error.to_string()))?;
         Ok(Self {
             endpoint,
             token,

@@ -1,6 +1,6 @@
 //! Reads the control API's bearer token from a file.
 
-use crate::{exit::CliError, print};
+use crate::{exit::CliError, print, stdio};
 use std::{os::unix::fs::PermissionsExt, path::Path};
 
 /// Returns whether other users on this machine can read the file. Always false in a pod, which has
@@ -17,8 +17,8 @@ fn is_world_readable(file: &Path) -> bool {
 
 /// Reads a file that contains tokens, and warns if other users can read it.
 pub fn read_secret(file: &Path) -> Result<String, CliError> {
-    let text = evenkeel::file::text(file)?;
-    if is_world_readable(file) {
+    let text = stdio::read_text(file)?;
+    if !stdio::is_dash(file) && is_world_readable(file) {
         let name = file.display();
         print::warning(&format!(
             "{name}: other users can read this token; run `chmod 600 {name}` and generate a new \
@@ -33,7 +33,7 @@ pub fn read_token(file: &Path) -> Result<String, CliError> {
     match read_secret(file)?.lines().next().unwrap_or_default().trim() {
         "" => Err(format!(
             "{}: the first line does not contain a token",
-            file.display()
+            stdio::input_name(file)
         )
         .into()),
         token => Ok(token.to_owned()),

@@ -21,7 +21,10 @@ Examples:
   # Check in a script whether the fleet is at its target
   evenkeel status demo --format json | jq .at_target
 
-";
+Exit status:
+  0    the status was printed, even if the fleet is halted or not at its target
+  2    invalid usage, an ambiguous fleet name, or a rejected token
+  3    the fleet is not running, or its control API is unreachable";
 
 pub const SCALE_USAGE: &str = "evenkeel scale [OPTIONS] [FLEET] GROUP=N...";
 pub const SCALE_HELP: &str = "\
@@ -32,13 +35,20 @@ Examples:
   # Scale two groups of the fleet demo
   evenkeel scale demo small=5 large=0
 
+  # Add two executors to one group and remove one from another
+  evenkeel scale small=+2 large=-1
+
   # Scale a fleet that was started with --listen
   evenkeel scale http://127.0.0.1:7370 small=5
 
 The new targets last until the run ends. The next run starts with the targets
 in the fleet file.
 
-";
+Exit status:
+  0    the targets were set; the command does not wait for the executors
+  2    invalid usage, an ambiguous fleet name, an unknown group, or a
+       rejected token
+  3    the fleet is not running, or its control API is unreachable";
 
 pub const ROLL_USAGE: &str = "evenkeel roll [OPTIONS] [FLEET] GROUP";
 pub const ROLL_HELP: &str = "\
@@ -49,7 +59,11 @@ Examples:
   # Replace the group small in the fleet demo
   evenkeel roll demo small
 
-";
+Exit status:
+  0    the rollout was requested; the command does not wait for it
+  2    invalid usage, an ambiguous fleet name, an unknown group, or a
+       rejected token
+  3    the fleet is not running, or its control API is unreachable";
 
 pub const KILL_USAGE: &str = "evenkeel kill [OPTIONS] [FLEET] EXECUTOR...";
 pub const KILL_HELP: &str = "\
@@ -66,7 +80,11 @@ Examples:
 Executors get their pod's termination grace period to exit. The group's target
 does not change; use `evenkeel scale` to lower it.
 
-";
+Exit status:
+  0    the termination was requested; the command does not wait for it
+  2    invalid usage, an ambiguous fleet name, an unknown executor,
+       or a rejected token
+  3    the fleet is not running, or its control API is unreachable";
 
 pub const LOGS_USAGE: &str = "evenkeel logs [OPTIONS] [FLEET] EXECUTOR";
 pub const LOGS_HELP: &str = "\
@@ -83,7 +101,11 @@ Examples:
 Use `evenkeel status --executors` to list executor IDs. The last lines of an
 executor may still be available after its pod is deleted.
 
-";
+Exit status:
+  0    the logs were printed, or there are none
+  2    invalid usage, an ambiguous fleet name, an unknown executor,
+       or a rejected token
+  3    the fleet is not running, or its control API is unreachable";
 
 pub const SUSPEND_HELP: &str = "\
 Examples:
@@ -94,7 +116,10 @@ Examples:
   evenkeel suspend demo
   evenkeel resume demo
 
-";
+Exit status:
+  0    the fleet is suspended; the command does not wait for the executors
+  2    invalid usage, an ambiguous fleet name, or a rejected token
+  3    the fleet is not running, or its control API is unreachable";
 
 pub const RESUME_HELP: &str = "\
 Examples:
@@ -107,7 +132,10 @@ Examples:
 After too many failures, a fleet is halted and stops creating executors. Fix
 the cause of the failures, then resume the fleet.
 
-";
+Exit status:
+  0    the fleet was resumed, or was neither suspended nor halted
+  2    invalid usage, an ambiguous fleet name, or a rejected token
+  3    the fleet is not running, or its control API is unreachable";
 
 pub const STOP_HELP: &str = "\
 Examples:
@@ -120,7 +148,11 @@ Examples:
   # Start the shutdown and return immediately
   evenkeel stop demo --no-wait
 
-";
+Exit status:
+  0    the fleet has stopped or, with --no-wait, is shutting down
+  1    the run has ended, but some executors are not confirmed terminated
+  2    invalid usage, an ambiguous fleet name, or a rejected token
+  3    the fleet is not running, or its control API is unreachable";
 
 /// Selects the running fleet that a subcommand talks to.
 #[derive(Clone, Debug, Args)]
@@ -128,7 +160,7 @@ pub struct FleetSelector {
     /// Name of a local fleet, or the URL of a control API [default: the only local fleet]
     #[arg(add = ArgValueCandidates::new(complete::fleets))]
     pub fleet: Option<String>,
-    /// File containing the bearer token for the control API
+    /// File containing the bearer token for the control API, or - for standard input
     #[arg(long, value_name = "FILE", value_parser = path_parser())]
     pub token_file: Option<PathBuf>,
 }
@@ -162,7 +194,7 @@ pub struct ScaleArgs {
     /// The fleet to scale.
     #[command(flatten)]
     pub whom: FleetSelector,
-    /// Group name and desired number of executors
+    /// Group name and desired number of executors; +N and -N change the current target
     #[arg(value_name = "GROUP=N", add = ArgValueCandidates::new(complete::groups_or_executors))]
     pub groups: Vec<String>,
 }

@@ -1,6 +1,6 @@
 //! `evenkeel kill`: terminates executors, which the fleet then replaces.
 
-use super::{args::KillArgs, parse_executor};
+use super::{args::KillArgs, parse_executor, warn_if_inactive};
 use crate::{
     client::responses::{Executor, Executors},
     exit::{CliError, Exit},
@@ -58,8 +58,10 @@ pub fn kill(args: &KillArgs) -> Result<Exit, CliError> {
         api.send_json(Method::POST, &format!("executors/{id}/kill"), &Value::Null)?;
     }
     let count = executors(ids.len() as u64);
-    Ok(print::line(&format!(
-        "{count} will be terminated and replaced: {}",
-        messages::ids(ids)
-    )))
+    let outcome = match warn_if_inactive(&fleet) {
+        true => "terminated",
+        false => "terminated and replaced",
+    };
+    let ids = messages::ids(ids);
+    Ok(print::line(&format!("{count} will be {outcome}: {ids}")))
 }

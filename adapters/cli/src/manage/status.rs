@@ -26,7 +26,7 @@ pub fn status(args: &StatusArgs) -> Result<Exit, CliError> {
     }
     let invalid_response = |error| {
         CliError(
-            Exit::Failed,
+            Exit::Unreachable,
             format!("invalid response from the control API: {error}"),
         )
     };

@@ -1,6 +1,6 @@
 //! One version of a fleet file, and the differences between two versions.
 
-use crate::reload::work_dirs;
+use crate::{reload::work_dirs, stdio};
 use evenkeel::{
     core::Group,
     file::{self, ClusterKind, FileError, FleetFile, FleetKeys},
@@ -20,6 +20,9 @@ pub struct Source {
     name: String,
     /// The absolute path. Symlinks are left unresolved, because they may point elsewhere later.
     pub path: PathBuf,
+    /// Whether the text comes from standard input. `path` is then only used to resolve relative
+    /// paths, against the working directory.
+    is_stdin: bool,
     /// The cluster kind that overrides the one in the file, if any.
     cluster: Option<ClusterKind>,
 }
@@ -28,7 +31,8 @@ impl Source {
     /// Creates a source for a path, with an optional cluster override.
     pub fn new(file: &Path, cluster: Option<ClusterKind>) -> Self {
         Self {
-            name: file.display().to_string(),
+            name: stdio::input_name(file),
+            is_stdin: stdio::is_dash(file),
             path: work_dirs::logical_cwd().join(file),
             cluster,
         }
@@ -47,6 +51,9 @@ impl Source {
     /// # Errors
     /// Fails if the file is unreadable or invalid.
     pub fn read(&self) -> Result<Version, String> {
+        if self.is_stdin {
+            return self.parse(stdio::read_text(Path::new("-"))?);
+        }
         let text = file::text(&self.path).map_err(|error| self.with_name(error).to_string())?;
         self.parse(text)
     }
@@ -57,7 +64,7 @@ impl Source {
     /// Fails if the file is unreadable or can only be read once, like a pipe.
     pub fn reread(&self) -> Result<String, String> {
         let file = fs::metadata(&self.path);
-        if file.is_ok_and(|file| !file.is_file() && !file.is_dir()) {
+        if self.is_stdin || file.is_ok_and(|file| !file.is_file() && !file.is_dir()) {
             return Err(format!(
                 "{}: not a regular file, so it cannot be reloaded",
                 self.name

@@ -25,6 +25,7 @@ use crate::{
     },
     runtime::runtime,
     show::{RunInfo, RunView, json::Json, lines::Lines, live::Live, printer::Printer},
+    stdio,
     validate::{
         self,
         dry_run::{self, CurrentState},
@@ -94,6 +95,7 @@ impl Backend {
 
 /// Runs the fleet described by the fleet file. `level` filters the plain-text output.
 pub fn run(args: &RunArgs, level: LevelFilter) -> Result<Exit, CliError> {
+    check_stdin_is_used_once(args)?;
     let source = Source::new(&args.file, args.cluster.map(Into::into));
     let version = source.read()?;
     validate::print_warnings(&version.file);
@@ -108,6 +110,24 @@ pub fn run(args: &RunArgs, level: LevelFilter) -> Result<Exit, CliError> {
     // Do not wait long for a credential plugin that is still running.
     runtime.shutdown_timeout(Duration::from_secs(1));
     result
+}
+
+/// Fails if more than one argument needs standard input.
+fn check_stdin_is_used_once(args: &RunArgs) -> Result<(), String> {
+    let is_stdin = |path: &Option<PathBuf>| path.as_deref().is_some_and(stdio::is_dash);
+    let uses = [
+        ("the fleet file", stdio::is_dash(&args.file)),
+        ("--token-file", is_stdin(&args.token_file)),
+        ("--users-file", is_stdin(&args.users_file)),
+        ("--with-parent", args.with_parent),
+    ];
+    let mut uses = uses.into_iter().filter(|(_, is_used)| *is_used);
+    match (uses.next(), uses.next()) {
+        (Some((first, _)), Some((second, _))) => Err(format!(
+            "{first} and {second} cannot both use standard input; specify a file for {first}"
+        )),
+        _ => Ok(()),
+    }
 }
 
 async fn start(
@@ -396,7 +416,7 @@ fn process_backend(args: &RunArgs, file: &FleetFile) -> Result<Backend, CliError
 
 /// Returns the owner with which the executors are garbage-collected. An error names the fleet file.
 fn executor_owner(args: &RunArgs, file: &FleetFile) -> Result<Owner, String> {
-    owner(file).map_err(|reason| format!("{}: {reason}", args.file.display()))
+    owner(file).map_err(|reason| format!("{}: {reason}", stdio::input_name(&args.file)))
 }
 
 /// Connects to Kubernetes and returns the cluster and its version. Keeps `waiting_for` set to the

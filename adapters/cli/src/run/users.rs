@@ -1,7 +1,7 @@
 //! `--users-file`: the users that may hire executors from a pool.
 
-use crate::{client::token::read_secret, exit::CliError};
-use evenkeel::{file, http::PoolUser};
+use crate::{client::token::read_secret, exit::CliError, stdio};
+use evenkeel::http::PoolUser;
 use std::{
     path::{Path, PathBuf},
     time::Duration,
@@ -43,7 +43,7 @@ impl UsersFile {
     pub async fn changed(&mut self) -> Result<Vec<PoolUser>, String> {
         loop {
             self.polls.tick().await;
-            let Ok(text) = file::text(&self.path) else {
+            let Ok(text) = stdio::read_text(&self.path) else {
                 continue;
             };
             if std::mem::replace(&mut self.last_polled, text.clone()) == text && text != self.text {
@@ -59,7 +59,7 @@ impl UsersFile {
 fn parse(path: &Path, text: &str) -> Result<Vec<PoolUser>, String> {
     let mut users: Vec<PoolUser> = Vec::new();
     for (line, number) in text.lines().zip(1..) {
-        let line_error = |reason: &str| format!("{}:{number}: {reason}", path.display());
+        let line_error = |reason: &str| format!("{}:{number}: {reason}", stdio::input_name(path));
         let fields = line.split_whitespace();
         let fields: Vec<&str> = fields.take_while(|field| !field.starts_with('#')).collect();
         let (name, token, limit) = match fields[..] {

@@ -7,7 +7,7 @@ use crate::{
     args::{KubeArgs, ValidateArgs},
     exit::{CliError, Exit},
     messages::{executors, pluralize},
-    print,
+    print, stdio,
 };
 use evenkeel::{
     file::{self, ClusterKind, FleetFile},
@@ -16,10 +16,11 @@ use evenkeel::{
 
 /// Validates the file and prints a one-line summary.
 pub fn validate(args: &ValidateArgs) -> Result<Exit, CliError> {
-    let file = file::read_for(&args.file, args.cluster.map(Into::into))?;
+    let (name, text) = (stdio::input_name(&args.file), stdio::read_text(&args.file)?);
+    let file = file::parse_for(&text, &name, args.cluster.map(Into::into))?;
     print_warnings(&file);
     warn_unused_flags(&args.kube, false, file.cluster);
-    let summary = format!("{}: {}", args.file.display(), summarize(&file));
+    let summary = format!("{name}: {}", summarize(&file));
     if file.cluster == ClusterKind::Kube && !args.offline {
         cluster_check::check_pods(args, file);
     }

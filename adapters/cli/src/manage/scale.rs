@@ -1,0 +1,215 @@
+//! `evenkeel scale`: sets the targets of a running fleet's groups.
+
+use super::{args::ScaleArgs, warn_if_inactive};
+use crate::{
+    client::{api::Api, responses},
+    exit::{CliError, Exit},
+    messages::executors,
+    print,
+};
+use evenkeel::{core::types::ID_PART_MAX, shell::ScaleError, status::FleetStatus};
+use http::Method;
+use serde_json::json;
+use std::{
+    collections::BTreeMap,
+    fmt::Write,
+    thread::sleep,
+    time::{Duration, Instant},
+};
+
+/// How long to wait for new targets to appear in the fleet's status.
+const STATUS_WAIT: Duration = Duration::from_secs(2);
+
+/// The number in a `GROUP=N` argument.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Amount {
+    /// `N`
+    Exactly(u64),
+    /// `+N`
+    More(u64),
+    /// `-N`
+    Fewer(u64),
+}
+
+/// Returns whether the argument is a target such as `small=5`. If the fleet is omitted, clap parses
+/// the first target as the fleet.
+pub fn is_target(text: &str) -> bool {
+    text.contains('=') && !text.contains("://")
+}
+
+/// Sets the targets of one or more groups.
+pub fn scale(args: &ScaleArgs) -> Result<Exit, CliError> {
+    let mut selector = args.whom.clone();
+    let first = selector.fleet.take_if(|fleet| is_target(fleet));
+    let amounts = parse_targets(first.iter().chain(&args.groups))?;
+    let (api, fleet) = selector.leader()?;
+    // Check all arguments before changing anything.
+    let mut targets = BTreeMap::new();
+    for (group, amount) in amounts {
+        // A fleet lists no groups until its first status.
+        if !fleet.groups.is_empty() && !fleet.groups.contains_key(group) {
+            return Err(responses::unknown_group(&fleet, group));
+        }
+        let target = new_target(group, amount, target_of(&fleet, group))?;
+        targets.insert(group, target);
+    }
+    let mut text = String::new();
+    for (group, target) in &targets {
+        let (path, body) = (format!("groups/{group}"), json!({"target": target}));
+        if let Err(error) = api.send_json(Method::PUT, &path, &body) {
+            // Earlier changes are not rolled back, so report them.
+            let _ = print::text(&text);
+            return Err(error.into());
+        }
+        let count = executors(*target);
+        let _ = match target_of(&fleet, group) {
+            Some(before) if before == *target => {
+                writeln!(text, "{group} already has a target of {count}")
+            }
+            Some(before) => writeln!(text, "{group} scaled to {count} (was {before})"),
+            None => writeln!(text, "{group} scaled to {count}"),
+        };
+    }
+    let exit = print::text(&text);
+    let needs_executors = |fleet: &FleetStatus| {
+        let current = |group: &str| fleet.groups.get(group).map_or(0, |status| status.counting);
+        let mut targets = targets.iter();
+        targets.any(|(group, target)| *target > current(group))
+    };
+    // Use the new status, because a new target wakes a fleet that was suspended by `max_idle`.
+    if let Some(fleet) = wait_for_targets(&api, &targets).filter(needs_executors) {
+        warn_if_inactive(&fleet);
+    }
+    Ok(exit)
+}
+
+fn target_of(fleet: &FleetStatus, group: &str) -> Option<u64> {
+    fleet.groups.get(group).map(|status| status.target)
+}
+
+/// Waits until the status shows the new targets, so that a relative change right after this command
+/// builds on them. Returns the last status, or `None` if the request fails.
+fn wait_for_targets(api: &Api, targets: &BTreeMap<&str, u64>) -> Option<FleetStatus> {
+    let deadline = Instant::now() + STATUS_WAIT;
+    loop {
+        let fleet: FleetStatus = api.get("fleet").ok()?;
+        let mut all = targets.iter();
+        let is_applied = all.all(|(group, target)| target_of(&fleet, group) == Some(*target));
+        if is_applied || Instant::now() > deadline {
+            return Some(fleet);
+        }
+        sleep(Duration::from_millis(20));
+    }
+}
+
+/// Applies an amount to a group's current target, which is `None` if it is not known yet.
+fn new_target(group: &str, amount: Amount, current: Option<u64>) -> Result<u64, String> {
+    let target = match (amount, current) {
+        (Amount::Exactly(target), _) => target,
+        (Amount::More(count), Some(current)) => current.saturating_add(count),
+        (Amount::Fewer(count), Some(current)) => current.checked_sub(count).ok_or_else(|| {
+            let count = executors(count);
+            format!("cannot remove {count} from {group}: its target is {current}")
+        })?,
+        (_, None) => {
+            return Err(format!(
+                "the target of {group} is not known yet; retry, or use a number without a sign"
+            ));
+        }
+    };
+    match target > u64::from(ID_PART_MAX) {
+        true => Err(ScaleError::TooLarge(target).to_string()),
+        false => Ok(target),
+    }
+}
+
+/// Parses the `GROUP=N` arguments. There must be at least one, and at most one for each group.
+fn parse_targets<'a>(
+    arguments: impl Iterator<Item = &'a String>,
+) -> Result<BTreeMap<&'a str, Amount>, String> {
+    let mut amounts = BTreeMap::new();
+    for text in arguments {
+        let (group, amount) = parse_target(text).ok_or_else(|| {
+            format!(
+                "{text:?} is not a valid target; expected GROUP=N with a whole number, e.g. \
+                 small=5, small=+2 or small=-2"
+            )
+        })?;
+        // An absolute target can be checked without contacting the fleet.
+        if let Amount::Exactly(_) = amount {
+            new_target(group, amount, None)?;
+        }
+        if amounts.insert(group, amount).is_some() {
+            return Err(format!(
+                "group {group} is given more than once; specify one target for each group"
+            ));
+        }
+    }
+    match amounts.is_empty() {
+        true => {
+            Err("no target given; specify a group and a number of executors, e.g. small=5".into())
+        }
+        false => Ok(amounts),
+    }
+}
+
+/// Parses an argument such as `small=5`, `small=+2` or `small=-2`.
+fn parse_target(text: &str) -> Option<(&str, Amount)> {
+    let (group, number) = text.split_once('=')?;
+    let is_name_char = |c: char| c.is_ascii_alphanumeric() || "-_.".contains(c);
+    if group.is_empty() || !group.chars().all(is_name_char) {
+        return None;
+    }
+    // `str::parse` accepts a sign of its own.
+    let parse = |digits: &str| digits.parse().ok().filter(|_| !digits.starts_with('+'));
+    let amount = match number.trim().split_at_checked(1)? {
+        ("+", digits) => Amount::More(parse(digits)?),
+        ("-", digits) => Amount::Fewer(parse(digits)?),
+        _ => Amount::Exactly(parse(number.trim())?),
+    };
+    Some((group, amount))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn target_needs_group_and_number() {
+        for (text, expected) in [
+            ("a.b_c-1=5", ("a.b_c-1", Amount::Exactly(5))),
+            ("a=+2", ("a", Amount::More(2))),
+            ("a= +2", ("a", Amount::More(2))),
+            ("a=-2", ("a", Amount::Fewer(2))),
+        ] {
+            assert_eq!(parse_target(text), Some(expected));
+        }
+        for invalid in [
+            "small",
+            "=5",
+            "small=",
+            "small=+",
+            "small=++1",
+            "small=-+1",
+            "small=+-1",
+            "small+=1",
+            "small=5x",
+            "small=é",
+            "a/b=1",
+            "small=9999999999",
+        ] {
+            let arguments = [invalid.to_owned()];
+            assert!(parse_targets(arguments.iter()).is_err(), "{invalid}");
+        }
+    }
+
+    #[test]
+    fn relative_target_needs_a_known_target_and_stays_in_range() {
+        let target = |amount, current| new_target("a", amount, current).ok();
+        assert_eq!(target(Amount::More(2), Some(5)), Some(7));
+        assert_eq!(target(Amount::Fewer(5), Some(5)), Some(0));
+        assert_eq!(target(Amount::Fewer(6), Some(5)), None);
+        assert_eq!(target(Amount::More(u64::MAX), Some(5)), None);
+        assert_eq!(target(Amount::More(2), None), None);
+    }
+}
