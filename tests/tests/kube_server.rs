@@ -44,6 +44,7 @@ const CHECKS: &[(&str, Check)] = &[
     ("proxies", |_| Box::pin(proxies())),
     ("owners", |plane| Box::pin(owners(plane))),
     ("counts", |plane| Box::pin(counts(plane))),
+    ("headers", |plane| Box::pin(headers(plane))),
 ];
 
 fn main() {
@@ -546,10 +547,10 @@ async fn kubeconfigs(plane: &ControlPlane) {
     let home = tempfile::tempdir().expect("a temporary directory");
     let authority = std::fs::read_to_string(plane.kubeconfig().with_file_name("ca.crt"));
     let server = format!("https://127.0.0.1:{}", plane.port());
-    let substitutions = cases::Words {
+    let substitutions = cases::Placeholders {
         server: &server,
         token: "admin",
-        other: "secret-of-nobody-much",
+        other_token: "secret-of-nobody-much",
         authority: &authority.expect("the authority"),
     };
     let table = cases::table().cases;
@@ -706,6 +707,61 @@ async fn owners(plane: &ControlPlane) {
     );
     let outside = resolve(Owner::Driver).await;
     assert_eq!(outside, Err(OwnerError::NotInPod));
+}
+
+/// Requests name the program, and large lists arrive compressed and complete.
+async fn headers(plane: &ControlPlane) {
+    const PODS: usize = 20;
+    const PADDING: usize = 20_000;
+    let admin = plane.admin();
+    admin.create_namespace("headers").await;
+    let options = KubeOptions {
+        kubeconfig: Some(plane.kubeconfig()),
+        namespace: Some("headers".into()),
+        ..KubeOptions::default()
+    };
+    let cluster = KubeCluster::connect(&options, "demo").await;
+    let cluster = cluster.expect("a client");
+    for number in 1..=PODS {
+        let mut pod = pod(&format!("demo-exec-1-{number}"));
+        pod["metadata"]["labels"] = json!({"evenkeel.dev/fleet": "demo"});
+        pod["metadata"]["annotations"] = json!({"padding": "x".repeat(PADDING)});
+        let outcome = create(&cluster, &pod).await;
+        let has_identity = matches!(
+            outcome,
+            Outcome::Done {
+                uid: Some(_),
+                revision: Some(_)
+            }
+        );
+        assert!(has_identity, "{outcome:?}");
+    }
+    let listed_bytes = async || -> f64 {
+        let metrics = admin.text("/metrics").await.expect("the server's metrics");
+        let sizes = metrics.lines().filter(|line| {
+            line.starts_with("apiserver_response_sizes_sum")
+                && line.contains(r#"resource="pods",scope="namespace""#)
+                && line.contains(r#"verb="LIST""#)
+        });
+        sizes
+            .filter_map(|line| line.rsplit(' ').next()?.parse::<f64>().ok())
+            .sum()
+    };
+    let before = listed_bytes().await;
+    let list = cluster.list(ListWish::default()).await.expect("a list");
+    assert_eq!(list.pods.len(), PODS);
+    // The server records the size after it has sent the response.
+    wait_until("the list is counted", Duration::from_secs(30), async || {
+        listed_bytes().await > before
+    })
+    .await;
+    let sent = listed_bytes().await - before;
+    assert!(sent < (PODS * PADDING / 10) as f64, "{sent} bytes");
+
+    let agent = concat!("evenkeel/", env!("CARGO_PKG_VERSION"));
+    let audit = plane.audit();
+    let requests = audit.iter().filter(|event| event.namespace() == "headers");
+    assert!(requests.filter(|event| event.user_agent == agent).count() >= PODS);
 }
 
 async fn counts(plane: &ControlPlane) {

@@ -74,6 +74,13 @@ impl ClientState {
         }
     }
 
+    /// Returns whether responses may be compressed. A client that the caller supplied decides that
+    /// by itself.
+    pub(super) fn allows_compression(&self) -> bool {
+        let loaded = self.config.as_ref();
+        loaded.is_some_and(|loaded| !loaded.config.disable_compression)
+    }
+
     fn needed_refresh(&self) -> Refresh {
         // The caller supplied this client and is responsible for refreshing it.
         let Some(config) = &self.config else {

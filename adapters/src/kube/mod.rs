@@ -23,6 +23,7 @@ mod client_manager;
 mod config;
 mod dry_run;
 pub(crate) mod events;
+mod gzip;
 mod lease;
 mod log;
 mod owner;
@@ -277,7 +278,7 @@ impl KubeCluster {
             Write::Resize => ("patch", Method::PATCH, STRATEGIC_MERGE_PATCH),
         };
         let content = Some((content_type, body.into_bytes()));
-        match self.transport.request(verb, method, path, content).await {
+        match self.transport.write(verb, method, path, content).await {
             Ok(body) => decode::done(&body),
             Err(error) => failed_write_outcome(write, error),
         }
@@ -341,7 +342,7 @@ impl KubeCluster {
         path: &str,
         on_item: &mut impl FnMut(&[u8], Timestamp),
     ) -> Result<Items, RequestError> {
-        let mut response = self.transport.open("list", path).await?;
+        let mut response = self.transport.open_list(path).await?;
         let mut items = Items::default();
         while let Some(chunk) = response.chunk().await.map_err(RequestError::Transport)? {
             let pushed = items.push(&chunk, &mut |item| on_item(item, response.clock.now()));

@@ -3,7 +3,7 @@
 //! Nothing is retried here. When a request gets no response, the important distinction is whether
 //! it may have reached the server.
 
-use super::{client_manager::ClientManager, dry_run::warnings};
+use super::{client_manager::ClientManager, dry_run::warnings, gzip::Inflater};
 use crate::{
     api::{
         answer::{self, Refused},
@@ -14,8 +14,8 @@ use crate::{
 use bytes::{Bytes, BytesMut};
 use evenkeel_core::input::Failure;
 use http::{
-    HeaderMap, Method, Request,
-    header::{CONTENT_TYPE, DATE, RETRY_AFTER},
+    HeaderMap, HeaderValue, Method, Request,
+    header::{ACCEPT, ACCEPT_ENCODING, CONTENT_ENCODING, CONTENT_TYPE, DATE, RETRY_AFTER},
 };
 use http_body_util::BodyExt;
 use hyper_util::client::legacy;
@@ -33,6 +33,23 @@ use std::{
 const MAX_BODY_BYTES: usize = 16 << 20;
 /// Upper limit on the `Retry-After` delay for reads. A maintenance page may ask for hours.
 const MAX_RETRY_AFTER: Duration = Duration::from_secs(60);
+
+/// Asks for an object's metadata without its spec and status, or else for the whole object.
+const METADATA_ONLY: &str =
+    "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json";
+
+/// The kind of response that a request expects.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Expect {
+    /// A whole object or a stream, starting promptly.
+    Object,
+    /// Only the object's metadata, which is less for the server to encode.
+    Metadata,
+    /// A page of a list, which the server may compress.
+    List,
+    /// A response whose headers may take arbitrarily long.
+    LongPoll,
+}
 
 /// Why a request produced no usable response.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -69,6 +86,8 @@ pub(super) struct Response {
     pub(super) warnings: Vec<String>,
     retry_after_ms: Option<u64>,
     body: Body,
+    /// Set if the body is compressed.
+    inflater: Option<Inflater>,
 }
 
 impl Response {
@@ -78,6 +97,22 @@ impl Response {
 
     /// Returns the next chunk of the body, or `None` at its end.
     pub(super) async fn chunk(&mut self) -> Result<Option<Bytes>, TransportError> {
+        loop {
+            if let Some(inflater) = &mut self.inflater
+                && let Some(chunk) = inflater.next_chunk().map_err(on_gzip_error)?
+            {
+                return Ok(Some(chunk));
+            }
+            match (self.raw_chunk().await?, &mut self.inflater) {
+                (chunk, None) => return Ok(chunk),
+                (Some(chunk), Some(inflater)) => inflater.push(chunk),
+                (None, Some(inflater)) => return inflater.finish().map_err(on_gzip_error),
+            }
+        }
+    }
+
+    /// Returns the next chunk of the body as it was sent.
+    async fn raw_chunk(&mut self) -> Result<Option<Bytes>, TransportError> {
         while let Some(frame) = self.body.frame().await {
             let frame = frame.map_err(|error| on_body_error(&error))?;
             if let Ok(chunk) = frame.into_data() {
@@ -109,6 +144,11 @@ impl Response {
 
 fn on_body_error(error: &kube::Error) -> TransportError {
     tracing::debug!(why = %root_cause(error), "connection broke while reading the response");
+    TransportError::Lost
+}
+
+fn on_gzip_error(error: std::io::Error) -> TransportError {
+    tracing::debug!(why = %error, "the compressed response is incomplete or corrupt");
     TransportError::Lost
 }
 
@@ -208,18 +248,19 @@ impl Transport {
         path: &str,
         content: Option<(&'static str, Vec<u8>)>,
     ) -> Result<Response, TransportError> {
-        self.exchange(verb, method, path, content, true).await
+        self.exchange(verb, method, path, content, Expect::Object)
+            .await
     }
 
-    /// Sends one request. If `expect_prompt_response` is set, canceling the request before its
-    /// response arrives marks the client's connections as possibly dead.
+    /// Sends one request. Unless it is a long poll, canceling the request before its response
+    /// arrives marks the client's connections as possibly dead.
     async fn exchange(
         &self,
         verb: &'static str,
         method: Method,
         path: &str,
         content: Option<(&'static str, Vec<u8>)>,
-        expect_prompt_response: bool,
+        expect: Expect,
     ) -> Result<Response, TransportError> {
         let mut request = Request::builder().method(method).uri(path);
         let mut body = Body::empty();
@@ -227,13 +268,23 @@ impl Transport {
             request = request.header(CONTENT_TYPE, content_type);
             body = Body::from(bytes);
         }
-        let Ok(request) = request.body(body) else {
+        let Ok(mut request) = request.body(body) else {
             tracing::debug!(path, "invalid request path");
             return Err(TransportError::NotSent(Failure::Undecodable));
         };
         let state = self.clients.current_client().await?;
+        let header = match expect {
+            Expect::Metadata => Some((ACCEPT, METADATA_ONLY)),
+            Expect::List if state.allows_compression() => Some((ACCEPT_ENCODING, "gzip")),
+            _ => None,
+        };
+        if let Some((name, value)) = header {
+            let value = HeaderValue::from_static(value);
+            request.headers_mut().insert(name, value);
+        }
         self.count(verb, 1);
-        let guard = expect_prompt_response.then(|| self.clients.track_request(state.generation));
+        let guard =
+            (expect != Expect::LongPoll).then(|| self.clients.track_request(state.generation));
         let result = state.client.send(request).await;
         if let Some(guard) = guard {
             guard.complete();
@@ -246,7 +297,10 @@ impl Transport {
                     self.clients.mark_credentials_rejected(state.generation);
                 }
                 let clock = ServerClock::from_headers(&head.headers);
+                let encoding = head.headers.get(CONTENT_ENCODING);
+                let is_gzip = encoding.is_some_and(|encoding| encoding == "gzip");
                 Ok(Response {
+                    inflater: is_gzip.then(Inflater::new),
                     code,
                     warnings: warnings(&head.headers),
                     retry_after_ms: retry_after(&head.headers, clock.date),
@@ -287,6 +341,25 @@ impl Transport {
         response.bytes().await.map_err(RequestError::Transport)
     }
 
+    /// Like [`request`](Self::request), for writes of which only the resulting metadata is needed.
+    pub(super) async fn write(
+        &self,
+        verb: &'static str,
+        method: Method,
+        path: &str,
+        content: Option<(&'static str, Vec<u8>)>,
+    ) -> Result<Bytes, RequestError> {
+        let result = self.exchange(verb, method, path, content, Expect::Metadata);
+        let response = require_success(result.await).await?;
+        response.bytes().await.map_err(RequestError::Transport)
+    }
+
+    /// Requests one page of a list, and returns a successful response with its body unread.
+    pub(super) async fn open_list(&self, path: &str) -> Result<Response, RequestError> {
+        let result = self.exchange("list", Method::GET, path, None, Expect::List);
+        require_success(result.await).await
+    }
+
     /// Sends a GET request and returns a successful response with its body unread.
     pub(super) async fn open(
         &self,
@@ -302,7 +375,7 @@ impl Transport {
         verb: &'static str,
         path: &str,
     ) -> Result<Response, RequestError> {
-        let result = self.exchange(verb, Method::GET, path, None, false);
+        let result = self.exchange(verb, Method::GET, path, None, Expect::LongPoll);
         require_success(result.await).await
     }
 

@@ -2,19 +2,29 @@
 
 use super::error::ConnectError;
 use crate::kube::transport;
-use http::HeaderValue;
+use http::{HeaderValue, header::USER_AGENT};
 use hyper_timeout::TimeoutConnector;
-use hyper_util::rt::{TokioExecutor, TokioTimer};
+use hyper_util::{
+    client::legacy::connect::HttpConnector,
+    rt::{TokioExecutor, TokioTimer},
+};
 use kube::{
     Client, Config,
     client::{AuthError, Body, ConfigExt},
 };
+use std::time::Duration;
 use tower::{BoxError, ServiceBuilder};
 
-/// Maximum number of idle connections kept in the pool.
-const MAX_IDLE_CONNECTIONS: usize = 16;
+/// How long an unused connection stays open. This is long enough for a scale-up to reuse all of its
+/// connections, and for lease renewals to keep using one.
+const IDLE_TIMEOUT: Duration = Duration::from_secs(15);
+/// Idle time after which TCP keep-alive probes are sent, and their interval. Matches client-go.
+/// Without probes, load balancers drop quiet streams such as a followed log.
+const TCP_KEEPALIVE: Duration = Duration::from_secs(30);
+/// Identifies the program in audit logs.
+const AGENT: &str = concat!("evenkeel/", env!("CARGO_PKG_VERSION"));
 
-pub fn build_client(config: Config) -> Result<Client, ConnectError> {
+pub fn build_client(mut config: Config) -> Result<Client, ConnectError> {
     // rustls needs an explicit default if a program links several crypto providers. This does
     // nothing if one is already installed.
     #[allow(
@@ -29,6 +39,9 @@ pub fn build_client(config: Config) -> Result<Client, ConnectError> {
         let what = "the user's token contains a line break or another invalid character";
         return Err(ConnectError::Unusable { what: what.into() });
     }
+    config
+        .headers
+        .push((USER_AGENT, HeaderValue::from_static(AGENT)));
     pooled_client(config).map_err(|error| {
         let what = match error {
             kube::Error::Auth(AuthError::ReadTokenFile(source, path)) => {
@@ -48,20 +61,27 @@ pub fn build_client(config: Config) -> Result<Client, ConnectError> {
     })
 }
 
-/// Builds a client like kube's default one, but with a limit on idle connections. The default keeps
-/// every connection opened during a scale-up, and each uses about 40 kB of buffers on both the
-/// client and the server.
+/// Builds a client like kube's default one, but with TCP keep-alive and a short idle timeout.
+///
+/// Each idle connection uses about 40 kB of buffers on both the client and the server, so they are
+/// closed soon. Their number is not limited: responses arrive in bursts, and closing connections
+/// between bursts would cost the server a TLS handshake for each of the next requests.
 fn pooled_client(config: Config) -> kube::Result<Client> {
     if config.proxy_url.is_some() {
         // Leave proxy connections to kube's default client.
         return Client::try_from(config);
     }
-    let mut connector = TimeoutConnector::new(config.rustls_https_connector()?);
+    let mut tcp = HttpConnector::new();
+    tcp.enforce_http(false);
+    tcp.set_nodelay(true);
+    tcp.set_keepalive(Some(TCP_KEEPALIVE));
+    tcp.set_keepalive_interval(Some(TCP_KEEPALIVE));
+    let mut connector = TimeoutConnector::new(config.rustls_https_connector_with_connector(tcp)?);
     connector.set_connect_timeout(config.connect_timeout);
     let pool: hyper_util::client::legacy::Client<_, Body> =
         hyper_util::client::legacy::Client::builder(TokioExecutor::new())
             .pool_timer(TokioTimer::new())
-            .pool_max_idle_per_host(MAX_IDLE_CONNECTIONS)
+            .pool_idle_timeout(IDLE_TIMEOUT)
             .build(connector);
     let service = ServiceBuilder::new()
         .layer(config.base_uri_layer())
