@@ -252,10 +252,13 @@ impl ControlPlane {
         audit::read(self.dir.path())
     }
 
-    /// Returns the resource usage so far of kube-scheduler, kube-controller-manager or KWOK, or
-    /// `None` if it is not running.
+    /// Returns the resource usage so far of kube-apiserver, kube-scheduler, kube-controller-manager
+    /// or KWOK, or `None` if it is not running.
     #[must_use]
     pub fn usage(&self, program: &str) -> Option<Usage> {
+        if program == "kube-apiserver" {
+            return Usage::of(self.api_server.as_ref()?.pid()?);
+        }
         let client = self
             .clients
             .iter()

@@ -26,23 +26,9 @@ pub async fn run(kubeconfig: &Path, namespace: &str, pods: u32) -> Result<(), Bo
     config.read_timeout = None;
     let api: Api<Pod> = Api::namespaced(Client::try_from(config)?, namespace);
 
-    // Use the same pods as `evenkeel run`, so that both put the same load on the server.
-    let template = PodTemplate::try_from(&ShortTemplate {
-        image: "registry.example/worker:1".to_owned(),
-        ..ShortTemplate::default()
-    })?;
-    let context = Place {
-        fleet: "bare".into(),
-        group: "workers".into(),
-        owner: None,
-        url: None,
-        claim: None,
-    };
-
-    let creates = stream::iter(0..pods)
-        .map(|number| {
-            let (api, executor) = (api.clone(), ExecutorId::new(1, number + 1));
-            let pod = template.manifest(&context, executor);
+    let creates = stream::iter(manifests(namespace, pods))
+        .map(|pod| {
+            let api = api.clone();
             async move {
                 let pod = serde_json::from_str(&pod)?;
                 api.create(&PostParams::default(), &pod).await?;
@@ -53,6 +39,24 @@ pub async fn run(kubeconfig: &Path, namespace: &str, pods: u32) -> Result<(), Bo
         .try_for_each(async |()| Ok(()));
     futures::try_join!(watch(&api), creates)?;
     Ok(())
+}
+
+/// Returns the manifests that `evenkeel run` would send for a fleet of this name, so that all
+/// clients put the same load on the server.
+pub fn manifests(fleet: &str, pods: u32) -> impl Iterator<Item = String> {
+    let short = ShortTemplate {
+        image: "registry.example/worker:1".to_owned(),
+        ..ShortTemplate::default()
+    };
+    let template = PodTemplate::try_from(&short).expect("a valid template");
+    let context = Place {
+        fleet: fleet.into(),
+        group: "workers".into(),
+        owner: None,
+        url: None,
+        claim: None,
+    };
+    (1..=pods).map(move |number| template.manifest(&context, ExecutorId::new(1, number)))
 }
 
 /// Watches the pods, resuming from the last revision whenever the server closes a slow watch.

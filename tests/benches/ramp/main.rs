@@ -1,22 +1,25 @@
-//! Measures the speed and cost of scaling up. Evenkeel, a bare kube-rs loop and a ReplicaSet take
-//! turns on one real control plane. Run with `cargo bench -p evenkeel-tests --bench ramp`, or add
-//! `-- --help`.
+//! Measures the speed and cost of scaling up, and the time to replace a failed pod. Evenkeel,
+//! client-go, a bare kube-rs loop and a ReplicaSet take turns on one real control plane. Run with
+//! `cargo bench -p evenkeel-tests --bench ramp`, or add `-- --help`. `EVENKEEL_BIN` selects a
+//! command that is already built.
 
 mod bare_loop;
+mod client_go;
 mod ramps;
+mod replacement;
 mod table;
 
 use clap::Parser;
 use evenkeel_tests::{
     control_plane::{ControlPlane, assets, missing_message},
-    end_to_end::TestEnv,
+    end_to_end::{TestEnv, binary},
 };
 use ramps::{Contender, Ramp, clear, ramp};
 use std::{path::PathBuf, process::ExitCode};
 
-/// Measures the speed and cost of scaling up on a real control plane. Compares Evenkeel, a bare
-/// kube-rs loop (32 creates in flight, with the same watch decoded and discarded), and a
-/// ReplicaSet.
+/// Measures the speed and cost of scaling up on a real control plane. Compares Evenkeel, client-go
+/// (protobuf, 128 creates in flight), a bare kube-rs loop (32 in flight) and a ReplicaSet. Each
+/// watches the pods that it creates.
 #[derive(Parser)]
 #[command(name = "cargo bench -p evenkeel-tests --bench ramp --")]
 struct Arguments {
@@ -32,6 +35,9 @@ struct Arguments {
     /// Do not schedule or run the pods, so that there are creates but no status changes
     #[arg(long)]
     no_nodes: bool,
+    /// Number of pod failures whose replacement is timed, for Evenkeel and a ReplicaSet
+    #[arg(long, default_value_t = 41, value_name = "N")]
+    failures: usize,
     /// Passed by cargo bench
     #[arg(long, hide = true)]
     bench: bool,
@@ -60,8 +66,13 @@ async fn main() -> ExitCode {
         eprintln!("{}", missing_message());
         return ExitCode::FAILURE;
     }
+    // Build the contenders first, so that no build runs beside a control plane.
+    let _ = (binary(), client_go::binary());
     for executors in &arguments.executors {
         measure(&arguments, *executors).await;
+    }
+    if arguments.failures > 0 {
+        println!("{}", replacement::measure(arguments.failures).await);
     }
     ExitCode::SUCCESS
 }

@@ -1,23 +1,18 @@
 //! Runs one scale-up by one contender, and measures it from the audit log and the process's
 //! resource usage.
 
+use crate::client_go;
 use clap::ValueEnum;
 use evenkeel_tests::{
     control_plane::AuditEvent,
-    end_to_end::{TestEnv, USER, cargo_build, created, per_second, wait_until},
+    end_to_end::{TestEnv, USER, binary, created, per_second, wait_until},
     usage::Usage,
 };
 use serde_json::json;
-use std::{
-    collections::BTreeMap,
-    path::{Path, PathBuf},
-    process::Stdio,
-    sync::OnceLock,
-    time::Duration,
-};
-use tokio::process::Command;
+use std::{collections::BTreeMap, process::Stdio, time::Duration};
+use tokio::process::{Child, Command};
 
-const TIMEOUT: Duration = Duration::from_secs(1200);
+pub const TIMEOUT: Duration = Duration::from_secs(1200);
 /// The name of kube-controller-manager, both as a binary and as a user agent.
 const MANAGER: &str = "kube-controller-manager";
 
@@ -25,16 +20,23 @@ const MANAGER: &str = "kube-controller-manager";
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Contender {
     Evenkeel,
+    ClientGo,
     BareLoop,
     ReplicaSet,
 }
 
 impl Contender {
-    pub const ALL: [Self; 3] = [Self::Evenkeel, Self::BareLoop, Self::ReplicaSet];
+    pub const ALL: [Self; 4] = [
+        Self::Evenkeel,
+        Self::ClientGo,
+        Self::BareLoop,
+        Self::ReplicaSet,
+    ];
 
     pub fn name(self) -> &'static str {
         match self {
             Self::Evenkeel => "evenkeel",
+            Self::ClientGo => "client-go",
             Self::BareLoop => "bare-loop",
             Self::ReplicaSet => "replica-set",
         }
@@ -52,6 +54,8 @@ pub struct Ramp {
     /// The process's resource usage until all pods were running. For the controller manager, the
     /// CPU time covers only this scale-up.
     pub usage: Usage,
+    /// The CPU seconds that the API server used during this scale-up.
+    pub server_cpu: f64,
 }
 
 impl Ramp {
@@ -86,19 +90,17 @@ pub async fn ramp(
         // Let the last events reach the contender.
         tokio::time::sleep(Duration::from_secs(1)).await;
     };
+    let pods = u32::try_from(executors).expect("the number of pods fits in u32");
     let program = match contender {
-        Contender::Evenkeel => evenkeel(env, namespace, executors),
-        Contender::BareLoop => bare_loop(env, namespace, executors),
+        Contender::Evenkeel => Some(evenkeel(env, namespace, executors)),
+        Contender::ClientGo => Some(client_go::command(env, namespace, pods)),
+        Contender::BareLoop => Some(bare_loop(env, namespace, executors)),
         Contender::ReplicaSet => None,
     };
-    let usage = if let Some(mut program) = program {
-        let started = program
-            .env("NO_PROXY", "127.0.0.1")
-            .stdin(Stdio::null())
-            .stdout(Stdio::null())
-            .kill_on_drop(true)
-            .spawn();
-        let mut child = started.expect("the contender starts");
+    let server_cpu = || env.plane.usage("kube-apiserver").unwrap_or_default().cpu;
+    let server_cpu_before = server_cpu();
+    let usage = if let Some(program) = program {
+        let mut child = spawn(program);
         wait_for_pods().await;
         let usage = child.id().and_then(Usage::of);
         child.kill().await.expect("the contender is killed");
@@ -117,46 +119,47 @@ pub async fn ramp(
     Ramp {
         contender,
         executors,
+        server_cpu: server_cpu() - server_cpu_before,
         rate: per_second(&created(&audit, namespace)),
         calls: calls(&audit, contender, namespace),
         usage: usage.unwrap_or_default(),
     }
 }
 
-/// Returns the path of `evenkeel`, built with the same profile as this benchmark.
-fn command() -> &'static Path {
-    static COMMAND: OnceLock<PathBuf> = OnceLock::new();
-    COMMAND.get_or_init(|| {
-        let build = cargo_build().package("evenkeel-cli").bin("evenkeel");
-        let built = build.args(["--profile", "bench"]).run();
-        let built = built.unwrap_or_else(|error| panic!("failed to build evenkeel: {error}"));
-        built.path().to_owned()
-    })
+/// Starts a contender, which is killed when the returned handle is dropped.
+pub fn spawn(mut program: Command) -> Child {
+    program
+        .env("NO_PROXY", "127.0.0.1")
+        .stdin(Stdio::null())
+        .stdout(Stdio::null())
+        .kill_on_drop(true)
+        .spawn()
+        .expect("the contender starts")
 }
 
-fn evenkeel(env: &TestEnv, fleet: &str, executors: usize) -> Option<Command> {
+pub fn evenkeel(env: &TestEnv, fleet: &str, executors: usize) -> Command {
     let file = json!({"fleet": fleet, "cluster": "kube", "shutdown": "leave",
         "config": {"engine": "none", "owner": "none"},
         "groups": {"workers": {"target": executors, "image": "registry.example/worker:1"}}});
     let path = env.dir().join(fleet);
     std::fs::write(&path, file.to_string()).expect("a file");
-    let mut program = Command::new(command());
+    let mut program = Command::new(binary());
     program.arg("run").arg(path).args(["--namespace", fleet]);
     program.arg("--kubeconfig").arg(env.kubeconfig());
-    Some(program)
+    program
 }
 
 /// Runs the bare loop as a separate process, so that its resource usage can be measured on its own.
-fn bare_loop(env: &TestEnv, namespace: &str, pods: usize) -> Option<Command> {
+fn bare_loop(env: &TestEnv, namespace: &str, pods: usize) -> Command {
     let mut program = Command::new(std::env::current_exe().expect("the path of this executable"));
     program.args(["--bench", "--bare-loop", namespace, "--kubeconfig"]);
     program.arg(env.kubeconfig()).arg(pods.to_string());
-    Some(program)
+    program
 }
 
 /// Returns whether all pods exist and are running. Lists at most one pod, which costs the server
 /// almost nothing.
-async fn all_pods_ready(env: &TestEnv, namespace: &str, executors: usize, run: bool) -> bool {
+pub async fn all_pods_ready(env: &TestEnv, namespace: &str, executors: usize, run: bool) -> bool {
     let pods = format!("/api/v1/namespaces/{namespace}/pods?limit=1");
     let first = env.admin.get(&pods).await.expect("a list");
     let one = first["items"].as_array().map_or(0, Vec::len);
@@ -171,10 +174,10 @@ async fn all_pods_ready(env: &TestEnv, namespace: &str, executors: usize, run: b
     !run || waiting["items"].as_array().is_some_and(Vec::is_empty)
 }
 
-async fn create_replica_set(env: &TestEnv, namespace: &str, create_replica_set: usize) {
+pub async fn create_replica_set(env: &TestEnv, namespace: &str, replicas: usize) {
     let labels = json!({"app": "workers"});
     let set = json!({"apiVersion": "apps/v1", "kind": "ReplicaSet", "metadata": {"name": "workers"},
-        "spec": {"replicas": create_replica_set, "selector": {"matchLabels": labels}, "template": {
+        "spec": {"replicas": replicas, "selector": {"matchLabels": labels}, "template": {
             "metadata": {"labels": labels},
             "spec": {"containers": [{"name": "main", "image": "registry.example/worker:1"}]}}}});
     let path = format!("/apis/apps/v1/namespaces/{namespace}/replicasets");

@@ -23,34 +23,39 @@ pub fn line(ramp: &Ramp) -> String {
     )
 }
 
-/// Formats the medians of all scale-ups to `executors`, and compares them with the bare loop.
+/// Formats the medians of all scale-ups to `executors`, and compares Evenkeel with the others.
 pub fn medians(executors: usize, ramps: &[Ramp]) -> String {
     let median_of = |contender: Contender, number: fn(&Ramp) -> f64| {
         let ramps = ramps.iter();
-        let mut numbers: Vec<f64> = ramps
+        let numbers = ramps
             .filter(|ramp| ramp.contender == contender && ramp.executors == executors)
-            .map(number)
-            .collect();
-        numbers.sort_by(f64::total_cmp);
-        numbers.get(numbers.len() / 2).copied()
+            .map(number);
+        median(numbers.collect())
     };
     let rate = |ramp: &Ramp| ramp.rate;
     let cpu = |ramp: &Ramp| ramp.usage.cpu;
+    let server_cpu = |ramp: &Ramp| ramp.server_cpu;
     let peak = |ramp: &Ramp| mib(ramp.usage.peak);
-    let mut text = format!("{executors} executors, medians   creates/s     CPU s  peak MiB\n");
+    let mut text =
+        format!("{executors} executors, medians   creates/s     CPU s  peak MiB  server CPU s\n");
     for contender in Contender::ALL {
-        if let (Some(rate), Some(cpu), Some(peak)) = (
+        if let (Some(rate), Some(cpu), Some(peak), Some(server)) = (
             median_of(contender, rate),
             median_of(contender, cpu),
             median_of(contender, peak),
+            median_of(contender, server_cpu),
         ) {
             let name = contender.name();
-            let _ = writeln!(text, "{name:28} {rate:9.0} {cpu:9.2} {peak:9.1}");
+            let _ = writeln!(
+                text,
+                "{name:28} {rate:9.0} {cpu:9.2} {peak:9.1} {server:13.2}"
+            );
         }
     }
     let evenkeel = |number| median_of(Contender::Evenkeel, number);
     for (other, number, what) in [
-        (Contender::BareLoop, rate as fn(&Ramp) -> f64, "creates/s"),
+        (Contender::ClientGo, rate as fn(&Ramp) -> f64, "creates/s"),
+        (Contender::BareLoop, rate, "creates/s"),
         (Contender::BareLoop, cpu, "CPU"),
         (Contender::ReplicaSet, rate, "creates/s"),
     ] {
@@ -68,6 +73,11 @@ pub fn medians(executors: usize, ramps: &[Ramp]) -> String {
         );
     }
     text
+}
+
+pub fn median(mut numbers: Vec<f64>) -> Option<f64> {
+    numbers.sort_by(f64::total_cmp);
+    numbers.get(numbers.len() / 2).copied()
 }
 
 fn mib(bytes: u64) -> f64 {
