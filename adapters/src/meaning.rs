@@ -9,6 +9,7 @@
 //! ```
 
 use evenkeel_core::{
+    details::{Problem, Reason},
     output::Why,
     plan::{Finding, InUse, Lack, Unmet},
 };
@@ -16,125 +17,228 @@ use evenkeel_core::{
 /// Returns the explanation and the suggested remedy for a reason why a group has not converged.
 #[must_use]
 pub const fn unmet(unmet: Unmet) -> (&'static str, &'static str) {
-    let [_, explanation, remedy] = describe_reason(unmet);
+    let [_, explanation, remedy] = describe_reason(unmet.reason());
     (explanation, remedy)
 }
 
 /// Returns a short label for a reason why a group has not converged.
 #[must_use]
 pub const fn brief(unmet: Unmet) -> &'static str {
-    let [brief, _, _] = describe_reason(unmet);
+    let [brief, _, _] = describe_reason(unmet.reason());
     brief
 }
 
+/// Returns the explanation and the suggested remedy for a precise reason.
+#[must_use]
+pub const fn reason(reason: Reason) -> (&'static str, &'static str) {
+    let [_, explanation, remedy] = describe_reason(reason);
+    (explanation, remedy)
+}
+
+/// Returns a short label for a precise reason.
+#[must_use]
+pub const fn label(reason: Reason) -> &'static str {
+    let [label, _, _] = describe_reason(reason);
+    label
+}
+
+/// Returns a description of a problem that names its subject, and the suggested remedy.
+#[must_use]
+pub fn problem(problem: &Problem) -> (String, &'static str) {
+    match problem {
+        Problem::OwnerMissing { kind, name } => (
+            format!("the executors' owner, {kind} {name:?}, does not exist"),
+            reason(Reason::OwnerMissing).1,
+        ),
+        other => (format!("{other:?}"), UNKNOWN_REMEDY),
+    }
+}
+
+const UNKNOWN_REMEDY: &str = "see docs/operating.md";
+
 /// Returns the short label, the explanation and the remedy.
-const fn describe_reason(unmet: Unmet) -> [&'static str; 3] {
-    match unmet {
-        Unmet::NoDesired => [
+const fn describe_reason(reason: Reason) -> [&'static str; 3] {
+    match reason {
+        Reason::NoDesired => [
             "no desired state yet",
             "the engine has not sent its desired state",
             "have the engine send its complete desired state",
         ],
-        Unmet::NoLease => [
+        Reason::NoLease => [
             "waiting for the lease, which another controller may hold",
             "another controller holds the fleet's Lease, or the Lease can't be reached",
             "check whether another driver runs this fleet; wait for lease_duration",
         ],
-        Unmet::NotSynced => [
+        Reason::NotSynced => [
             "waiting for the initial pod list",
             "the pods have not been listed yet",
             "check the log for why the list request fails",
         ],
-        Unmet::Suspended => ["suspended", "the fleet was suspended", "set suspend: false"],
-        Unmet::Halted => [
+        Reason::Suspended => ["suspended", "the fleet was suspended", "set suspend: false"],
+        Reason::Halted => [
             "halted",
             "the failure budget is exhausted (FAIL-1)",
             "fix the cause, then resume",
         ],
-        Unmet::NamespaceGone => [
+        Reason::NamespaceGone => [
             "no namespace",
             "the namespace is missing or terminating, or its service account does not exist yet",
             "create the namespace, or wait",
         ],
-        Unmet::BackingOff => [
+        Reason::BackingOff => [
             "backing off",
             "executors fail at startup or exit too soon (FAIL-2)",
             "check the causes of the latest failures; a probe is running or scheduled",
         ],
-        Unmet::Quota => [
+        Reason::Quota => [
             "quota full",
             "a resource quota is full",
             "raise it, or lower the target",
         ],
-        Unmet::NotPermitted => [
+        Reason::NotPermitted => [
             "not permitted to create",
             "RBAC forbids creating pods, the server isn't ready, a webhook fails, or the pods' \
              owner is gone",
             "grant create on pods, fix the webhook, or recreate the owner",
         ],
-        Unmet::Throttled => [
+        Reason::Throttled => [
             "throttled",
             "the server is throttling requests or returning errors",
             "wait; lower max_concurrent_creates if it persists",
         ],
-        Unmet::Unreachable => [
+        Reason::Unreachable => [
             "server unreachable",
             "the server can't be reached",
             "check the network and the credentials",
         ],
-        Unmet::Ramp => [
+        Reason::Ramp => [
             "ramping up",
             "the limit on concurrent creates is reached",
             "wait",
         ],
-        Unmet::PendingCap => [
+        Reason::PendingCap => [
             "group's max_pending",
             "the group's max_pending is reached",
             "wait for pending executors to start, or raise the limit",
         ],
-        Unmet::FleetPendingCap => [
+        Reason::FleetPendingCap => [
             "fleet's max_pending",
             "the fleet's max_pending is reached",
             "wait for pending executors to start, or raise the limit",
         ],
-        Unmet::MaxExecutors => [
+        Reason::MaxExecutors => [
             "max_executors",
             "the fleet's max_executors is reached",
             "raise the limit, or lower a target",
         ],
-        Unmet::WaitingForTermination => [
+        Reason::WaitingForTermination => [
             "waiting for terminations",
             "the replacement waits until the old executor has terminated (replace: \
              after_termination)",
             "wait",
         ],
-        Unmet::WaitingForClaim => [
+        Reason::WaitingForClaim => [
             "waiting for claims",
             "all claims are in use or still being created",
             "wait, or set claims.wait: false to create more claims",
         ],
-        Unmet::WaitingForAnswer => ["being created", "a create request is in flight", "wait"],
-        Unmet::WaitingForSchedule => [
+        Reason::WaitingForAnswer => ["being created", "a create request is in flight", "wait"],
+        Reason::WaitingForSchedule => [
             "waiting for a node",
             "the pod was created, but is not scheduled yet",
             "check the scheduler's message: the pod may be queued, match no node, or exceed the \
              free capacity",
         ],
-        Unmet::Starting => [
+        Reason::Starting => [
             "starting",
             "the pod is scheduled, but not running yet",
             "wait for images to be pulled and volumes to be mounted",
         ],
-        Unmet::WaitingForRegistration => [
+        Reason::WaitingForRegistration => [
             "not yet healthy",
             "the executor is running, but has not registered (with engine: none, has not run for \
              healthy_after yet)",
             "check that executors can reach the engine; with engine: none, wait",
         ],
-        Unmet::Excess => [
+        Reason::Excess => [
             "too many",
             "there are more executors than desired, and none can be removed",
             "have the engine release some, or set scale_down: idle",
+        ],
+        Reason::Idle => [
+            "suspended while idle",
+            "the fleet is suspended because no executor had work for max_idle",
+            "change a target, or resume the fleet",
+        ],
+        Reason::BelowMinimum => [
+            "below minimum",
+            "the group stayed below its minimum, so it released its executors and will retry",
+            "add capacity, or lower minimum",
+        ],
+        Reason::PermissionDenied => [
+            "permission denied",
+            "RBAC does not allow the driver to create pods or claims",
+            "grant create on the resource that the server names",
+        ],
+        Reason::ServerNotReady => [
+            "server not ready",
+            "the API server has just started, or can't evaluate its admission rules",
+            "wait; check the control plane if it persists",
+        ],
+        Reason::WebhookFailing => [
+            "webhook failing",
+            "an admission webhook is unreachable or returns a temporary error",
+            "fix the webhook that the server names",
+        ],
+        Reason::OwnerMissing => [
+            "owner missing",
+            "the executors' owner does not exist",
+            "recreate the owner under the same name, or stop the fleet",
+        ],
+        Reason::ClaimRejected => [
+            "claim rejected",
+            "the server rejects the group's claims",
+            "change the group's claims, or the policy that the server names",
+        ],
+        Reason::ServerErrors => [
+            "server errors",
+            "the group's creates fail with server errors or time out",
+            "wait; check the API server and its webhooks if it persists",
+        ],
+        Reason::MaxExecutorHours => [
+            "max_executor_hours",
+            "the fleet's max_executor_hours is reached",
+            "raise max_executor_hours",
+        ],
+        Reason::MaxCost => [
+            "max_cost",
+            "the fleet's max_cost is reached",
+            "raise max_cost",
+        ],
+        Reason::IdsExhausted => [
+            "no executor ids left",
+            "the driver has used all its executor ids",
+            "restart the driver",
+        ],
+        Reason::WarmingUp => [
+            "just started",
+            "the executor is running, but has not run for healthy_after yet",
+            "wait",
+        ],
+        Reason::Terminating => [
+            "terminating",
+            "the executor no longer counts, but is still draining, or its pod is not gone yet",
+            "wait",
+        ],
+        Reason::Updating => [
+            "being updated",
+            "a write to the executor's pod has not been confirmed yet",
+            "wait",
+        ],
+        _ => [
+            "unknown reason",
+            "a newer version reports a reason that this version does not know",
+            UNKNOWN_REMEDY,
         ],
     }
 }
@@ -316,6 +420,13 @@ fn findings() -> [Finding; 15] {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn every_reason_has_its_own_explanation() {
+        let all = Reason::ALL.iter().chain([&Reason::Unknown]);
+        let explanations: std::collections::BTreeSet<_> = all.map(|each| reason(*each).0).collect();
+        assert_eq!(explanations.len(), Reason::ALL.len() + 1);
+    }
 
     #[test]
     fn runbook_documents_every_reason_and_finding() {

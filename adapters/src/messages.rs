@@ -4,13 +4,15 @@
 use crate::{
     api::waits::one_line,
     meaning,
-    status::{GroupView, UnmetView},
+    status::{GroupView, ReasonView},
 };
 use evenkeel_core::{
-    Group, Span, Status, ends,
+    Details, Group, Span, Status,
+    details::Reason,
+    ends,
     input::{Failure, Outcome, Refusal},
     output::{Action, Cause, Notice},
-    plan::{Class, Finding, GroupStatus, Unmet},
+    plan::{Class, Finding},
 };
 use std::collections::BTreeMap;
 
@@ -132,11 +134,11 @@ fn refusal(refusal: &Refusal) -> String {
             retry_after_ms: Some(millis),
         } => format!("throttled for {}", span(Span(*millis))),
         Refusal::Throttled { .. } => "throttled".to_owned(),
-        Refusal::Quota(text)
-        | Refusal::NotPermitted(text)
-        | Refusal::Forbidden(text)
-        | Refusal::Invalid(text) => truncate_end(text),
-        Refusal::QuotaRace => "conflict with a concurrent quota update".to_owned(),
+        Refusal::Quota(_)
+        | Refusal::NotPermitted(_)
+        | Refusal::Forbidden(_)
+        | Refusal::Invalid(_) => truncate_end(refusal.message().unwrap_or_default()),
+        Refusal::QuotaRace => "conflict with a concurrent write".to_owned(),
         Refusal::NamespaceGone => "the namespace is terminating or missing".to_owned(),
         Refusal::Unauthorized => failure(&Failure::Unauthorized),
     }
@@ -192,11 +194,17 @@ pub fn finding(finding: &Finding) -> String {
 /// empty string for a converged group. If `now` is given, includes the remaining wait times.
 pub fn why(group: &GroupView, now: Option<Span>) -> String {
     let queued = group.queued.unwrap_or(0);
-    let format_reason = |(reason, unfilled): (&Unmet, &UnmetView)| {
-        let executors = match reason {
-            Unmet::WaitingForSchedule if unfilled.executors <= queued => return None,
-            Unmet::WaitingForSchedule => unfilled.executors - queued,
+    let format_reason = |unfilled: &ReasonView| {
+        let executors = match unfilled.reason {
+            // Terminating executors are listed below, if nothing else is.
+            Reason::Terminating => return None,
+            Reason::WaitingForSchedule if unfilled.executors <= queued => return None,
+            Reason::WaitingForSchedule => unfilled.executors - queued,
             _ => unfilled.executors,
+        };
+        let label = match unfilled.reason {
+            Reason::Unknown => &unfilled.message,
+            known => meaning::label(known),
         };
         let until = unfilled.until.zip(now);
         let until = until.map(|(until, now)| until.0.saturating_sub(now.0));
@@ -205,11 +213,12 @@ pub fn why(group: &GroupView, now: Option<Span>) -> String {
             format!(" ({})", span(Span(remaining / 1000 * 1000)))
         });
         Some(match executors {
-            0 => format!("{}{remaining}", meaning::brief(*reason)),
-            n => format!("{n} {}{remaining}", meaning::brief(*reason)),
+            0 => format!("{label}{remaining}"),
+            n => format!("{n} {label}{remaining}"),
         })
     };
-    let mut parts: Vec<_> = group.unmet.iter().filter_map(format_reason).collect();
+    let reasons = group.all_reasons();
+    let mut parts: Vec<_> = reasons.iter().filter_map(format_reason).collect();
     if queued > 0 {
         parts.push(format!("{queued} queued"));
     }
@@ -219,8 +228,15 @@ pub fn why(group: &GroupView, now: Option<Span>) -> String {
     if group.outdated > 0 {
         parts.push(format!("{} outdated", group.outdated));
     }
-    let terminating = group.by_class.get(&Class::Terminating).copied();
-    if let (true, Some(count @ 1..)) = (parts.is_empty() && group.target == 0, terminating) {
+    let terminating = reasons
+        .iter()
+        .find(|view| view.reason == Reason::Terminating);
+    let terminating = terminating.map(|view| view.executors).or_else(|| {
+        // Without details, only the pods' class is known.
+        let count = group.by_class.get(&Class::Terminating);
+        count.copied().filter(|_| group.target == 0)
+    });
+    if let (true, Some(count @ 1..)) = (parts.is_empty(), terminating) {
         parts.push(format!("{count} terminating"));
     }
     parts.join(", ")
@@ -228,9 +244,19 @@ pub fn why(group: &GroupView, now: Option<Span>) -> String {
 
 /// Formats the whole status on one line. If `now` is given, includes the remaining wait times.
 pub fn status(status: &Status, queued: &BTreeMap<Group, u64>, now: Option<Span>) -> String {
-    let group = |(name, group): (&std::sync::Arc<str>, &GroupStatus)| {
+    let groups = crate::status::group_views(status, &Details::default(), queued);
+    status_line(status.at_target, &groups, now)
+}
+
+/// Like [`status`], for groups that include their precise reasons.
+pub fn status_line(
+    at_target: bool,
+    groups: &BTreeMap<Group, GroupView>,
+    now: Option<Span>,
+) -> String {
+    let group = |(name, group): (&Group, &GroupView)| {
         let running = group.by_class.get(&Class::Running).copied().unwrap_or(0);
-        let reasons = why(&GroupView::new(group, queued.get(name).copied()), now);
+        let reasons = why(group, now);
         let reasons = if reasons.is_empty() {
             reasons
         } else {
@@ -238,8 +264,8 @@ pub fn status(status: &Status, queued: &BTreeMap<Group, u64>, now: Option<Span>)
         };
         format!("{name} {running}/{}{reasons}", group.target)
     };
-    let groups: Vec<_> = status.groups.iter().map(group).collect();
-    let prefix = if status.at_target { "at target: " } else { "" };
+    let groups: Vec<_> = groups.iter().map(group).collect();
+    let prefix = if at_target { "at target: " } else { "" };
     format!("{prefix}{}", groups.join(", "))
 }
 
@@ -286,7 +312,11 @@ pub fn end(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use evenkeel_core::{ExecutorId, Time, output::Evidence, plan::Unfilled};
+    use evenkeel_core::{
+        ExecutorId, Time,
+        output::Evidence,
+        plan::{GroupStatus, Unfilled, Unmet},
+    };
     use std::{collections::BTreeMap, sync::Arc};
 
     #[test]

@@ -12,9 +12,10 @@
 //! # }
 //! ```
 
-use crate::shell::Said;
+use crate::{json::variant_name, meaning, shell::Said};
 use evenkeel_core::{
-    Group, Name, Spent, Time,
+    Details, Group, Name, Spent, Status, Time,
+    details::{Problem, Reason},
     input::Shutdown,
     plan::{Class, Finding, GroupStatus, InUse, Unfilled, Unmet},
 };
@@ -50,6 +51,10 @@ pub struct FleetStatus {
     /// The currently detected problems.
     #[cfg_attr(feature = "openapi", schema(value_type = Vec<Object>))]
     pub findings: Vec<Finding>,
+    /// The currently detected problems that are not among `findings`.
+    #[serde(default)]
+    #[cfg_attr(feature = "openapi", schema(required))]
+    pub problems: Vec<ProblemView>,
     /// The nodes that are excluded for new executors after repeated failures, each with the time
     /// when the exclusion ends.
     #[serde(default)]
@@ -109,6 +114,11 @@ pub struct GroupView {
     /// The reasons why the group has not converged: quota, backing_off, starting, …
     #[cfg_attr(feature = "openapi", schema(value_type = BTreeMap<String, UnmetView>))]
     pub unmet: BTreeMap<Unmet, UnmetView>,
+    /// The same reasons in more detail, such as max_cost for max_executors, and those that `unmet`
+    /// has no key for.
+    #[serde(default)]
+    #[cfg_attr(feature = "openapi", schema(required))]
+    pub reasons: Vec<ReasonView>,
     /// The usage of the group's executors so far, if usage is tracked.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub spent: Option<SpentView>,
@@ -129,6 +139,41 @@ pub struct UnmetView {
     #[serde(default)]
     #[cfg_attr(feature = "openapi", schema(required))]
     pub says: Vec<Said>,
+}
+
+/// One precise reason why a group has not converged.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct ReasonView {
+    /// The reason's name. New versions may add names.
+    #[cfg_attr(feature = "openapi", schema(value_type = String))]
+    pub reason: Reason,
+    /// The key of `unmet` that includes this reason, if any.
+    #[cfg_attr(feature = "openapi", schema(value_type = Option<String>))]
+    pub unmet: Option<Unmet>,
+    /// The number of executors affected. 0 means that the reason applies to the group as a whole.
+    pub executors: u64,
+    /// When the reason may clear without further input.
+    #[cfg_attr(feature = "openapi", schema(value_type = Option<u64>))]
+    pub until: Option<Time>,
+    /// A human-readable explanation.
+    pub message: String,
+    /// What the operator can do.
+    pub remedy: String,
+}
+
+/// A detected problem that is not a finding.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct ProblemView {
+    /// The problem's name, such as owner_missing. New versions may add names.
+    pub problem: String,
+    /// A human-readable description.
+    pub message: String,
+    /// What the operator can do.
+    pub remedy: String,
 }
 
 /// The fallback that a group's new executors are created from.
@@ -186,7 +231,89 @@ impl GroupView {
             rolling: group.rolling,
             queued,
             unmet: group.unmet.iter().map(unmet).collect(),
+            reasons: group
+                .unmet
+                .iter()
+                .map(|(unmet, unfilled)| ReasonView::new(unmet.reason(), *unfilled))
+                .collect(),
             spent: None,
+        }
+    }
+
+    /// Returns the group's reasons. They are derived from `unmet` if the controller is too old to
+    /// send them.
+    #[must_use]
+    pub fn all_reasons(&self) -> Vec<ReasonView> {
+        if !self.reasons.is_empty() {
+            return self.reasons.clone();
+        }
+        let derive = |(unmet, view): (&Unmet, &UnmetView)| {
+            let (executors, until) = (view.executors, view.until);
+            ReasonView::new(unmet.reason(), Unfilled { executors, until })
+        };
+        self.unmet.iter().map(derive).collect()
+    }
+}
+
+/// Returns the view of each group in `status`. The caller may have read `details` slightly later,
+/// so a group's precise reasons are used only if they agree with its status.
+pub(crate) fn group_views(
+    status: &Status,
+    details: &Details,
+    queued: &BTreeMap<Group, u64>,
+) -> BTreeMap<Group, GroupView> {
+    let view = |(name, group): (&Group, &GroupStatus)| {
+        let mut view = GroupView::new(group, queued.get(name).copied());
+        let reasons = details.reasons.get(name);
+        if let Some(reasons) = reasons.filter(|reasons| !status.at_target && agree(reasons, group))
+        {
+            let reasons = reasons.iter();
+            view.reasons = reasons
+                .map(|(reason, unfilled)| ReasonView::new(*reason, *unfilled))
+                .collect();
+            view.reasons
+                .sort_by_key(|view| (view.unmet.is_none(), view.unmet));
+        }
+        (name.clone(), view)
+    };
+    status.groups.iter().map(view).collect()
+}
+
+/// Returns whether `reasons` add up to the group's `unmet`.
+fn agree(reasons: &BTreeMap<Reason, Unfilled>, group: &GroupStatus) -> bool {
+    let mut totals = BTreeMap::<Unmet, u64>::new();
+    for (reason, unfilled) in reasons {
+        if let Some(unmet) = reason.unmet() {
+            *totals.entry(unmet).or_default() += unfilled.executors;
+        }
+    }
+    let expected = group.unmet.iter();
+    totals
+        .into_iter()
+        .eq(expected.map(|(unmet, unfilled)| (*unmet, unfilled.executors)))
+}
+
+impl ReasonView {
+    fn new(reason: Reason, unfilled: Unfilled) -> Self {
+        let (message, remedy) = meaning::reason(reason);
+        Self {
+            reason,
+            unmet: reason.unmet(),
+            executors: unfilled.executors,
+            until: unfilled.until,
+            message: message.to_owned(),
+            remedy: remedy.to_owned(),
+        }
+    }
+}
+
+impl From<&Problem> for ProblemView {
+    fn from(problem: &Problem) -> Self {
+        let (message, remedy) = meaning::problem(problem);
+        Self {
+            problem: variant_name(problem),
+            message,
+            remedy: remedy.to_owned(),
         }
     }
 }
@@ -196,7 +323,7 @@ impl From<InUse> for FallbackView {
         Self {
             fallback: in_use.fallback,
             since: in_use.since,
-            says: crate::meaning::fallback(&in_use),
+            says: meaning::fallback(&in_use),
         }
     }
 }

@@ -91,6 +91,18 @@ async fn no_executors_are_created_without_owner() {
     assert_eq!((cluster.owners().len(), creates()), (0, before));
     let status = fleet.handle.status().borrow().clone();
     assert_eq!(status.groups["a"].short_for(Unmet::NotPermitted), 3);
+    let view = fleet.handle.look().await;
+    let reasons = &view.groups["a"].reasons;
+    assert_eq!(
+        (reasons[0].reason, reasons[0].executors),
+        (evenkeel::core::details::Reason::OwnerMissing, 3)
+    );
+    let message = "the executors' owner, Deployment \"app\", does not exist";
+    assert_eq!(view.problems[0].message, message);
+    assert_eq!(
+        view.groups["a"].unmet[&Unmet::NotPermitted].says[0].says,
+        message
+    );
     let mut warnings = 0;
     while let Some(event) = fleet.events.try_recv() {
         if let Event::Trouble(warning) = &event

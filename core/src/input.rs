@@ -2,6 +2,7 @@
 //! and responses from the cluster.
 
 use crate::{
+    encoded::Denial,
     output::Cause,
     types::{ActionId, ExecutorId, Group, Name, RequestId, Revision, Time, Uid},
 };
@@ -140,7 +141,7 @@ pub enum EngineReport {
     },
     /// A metric of the executor: `memory` in bytes (SIZE), `tasks` completed so far, or any metric
     /// that a rollout policy uses (ROLL). Names that start with [`CLUSTER`](Self::CLUSTER) are
-    /// reserved for values observed in the cluster; an engine's own metrics never use that prefix.
+    /// reserved for [values observed in the cluster](crate::encoded::ClusterMetric).
     Metric {
         /// The executor's id.
         executor: ExecutorId,
@@ -458,8 +459,7 @@ pub struct PodView {
     /// Whether another container exited with a non-zero code.
     pub sidecar_failed: bool,
     /// The distinct waiting reasons of containers and init containers, the main container's first
-    /// (GROW-6). May also contain [`Self::PULLING`], [`Self::VOLUME_ELSEWHERE`],
-    /// [`Self::NODES_LEFT_OUT`] and [`Self::QUEUED`].
+    /// (GROW-6). Also carries the pod's [flags](crate::encoded::PodFlag).
     #[serde(default)]
     pub waiting: Vec<Name>,
     /// The main container's memory limits, or `None` unless it has both a request and a limit
@@ -612,15 +612,11 @@ pub enum Refusal {
     },
     /// A resource quota is exceeded. Holds the server's message.
     Quota(Name),
-    /// A quota update or a PATCH conflicted with a concurrent write. The request can be retried.
+    /// The request conflicted with a concurrent write, to a quota or to the object itself. It can be
+    /// retried.
     QuotaRace,
-    /// Creating is not permitted at the moment. Holds the server's message. The possible causes
-    /// are:
-    ///
-    /// - RBAC (403). A server that has just started denies everyone but administrators until it has
-    ///   loaded its roles.
-    /// - A problem in the server itself ([`Self::IN_TROUBLE`]).
-    /// - An admission webhook that is unreachable or returns a temporary error.
+    /// The request is not permitted at the moment. Construct this with [`Denial::refusal`], and get
+    /// the cause and the message with [`Self::denial`].
     NotPermitted(Name),
     /// Any other 403. Holds the server's message.
     Forbidden(Name),
@@ -633,7 +629,8 @@ pub enum Refusal {
 }
 
 impl Refusal {
-    /// Suffix of the message that the shell reports when the executors' owner no longer exists.
+    /// Suffix of a refusal because the executors' owner no longer exists. Prefer
+    /// [`denial`](Self::denial), which returns [`Denial::OwnerMissing`] for it.
     pub const NO_OWNER: &str = "any more to own new executors";
 
     /// Message fragments that show a problem in the server itself: it has just started, or cannot
@@ -644,27 +641,37 @@ impl Refusal {
         "error enforcing limit ranges",
     ];
 
-    /// Returns `true` if the refusal is due to missing permissions, which an administrator can
-    /// grant.
-    pub(crate) fn is_permission_error(&self) -> bool {
+    /// Returns the cause and the message of a [`NotPermitted`](Self::NotPermitted) refusal.
+    #[must_use]
+    pub fn denial(&self) -> Option<(Denial, &str)> {
         match self {
-            Self::NotPermitted(message) => {
-                let is_server_error = Self::IN_TROUBLE
-                    .iter()
-                    .any(|fragment| message.contains(fragment));
-                !message.ends_with(Self::NO_OWNER)
-                    && !is_server_error
-                    && !self.is_by_failing_webhook()
-            }
-            Self::Forbidden(_) => true,
-            _ => false,
+            Self::NotPermitted(encoded) => Some(Denial::decode(encoded)),
+            _ => None,
         }
+    }
+
+    /// Returns the refusal's message for people, if it has one.
+    #[must_use]
+    pub fn message(&self) -> Option<&str> {
+        match self {
+            Self::Quota(message) | Self::Forbidden(message) | Self::Invalid(message) => {
+                Some(message)
+            }
+            _ => self.denial().map(|(_, message)| message),
+        }
+    }
+
+    /// Returns `true` if the refusal is due to missing permissions or a policy, which an
+    /// administrator can change.
+    #[must_use]
+    pub fn is_permission_error(&self) -> bool {
+        matches!(self, Self::Forbidden(_)) || matches!(self.denial(), Some((Denial::Permission, _)))
     }
 
     /// Returns `true` if a failing webhook, rather than missing permissions, caused the refusal.
     #[must_use]
     pub fn is_by_failing_webhook(&self) -> bool {
-        matches!(self, Self::NotPermitted(message) if message.contains("webhook \""))
+        matches!(self.denial(), Some((Denial::WebhookFailing, _)))
     }
 }
 

@@ -13,6 +13,8 @@
 
 pub mod config;
 pub mod controller;
+pub mod details;
+pub mod encoded;
 pub mod ends;
 pub mod flight;
 pub mod input;
@@ -28,6 +30,7 @@ pub use types as words;
 
 pub use config::Config;
 pub use controller::Controller;
+pub use details::Details;
 pub use input::Input;
 pub use output::Output;
 pub use plan::{Plan, Status};

@@ -119,7 +119,8 @@ pub struct Unfilled {
     pub until: Option<Time>,
 }
 
-/// A reason why a group has not converged. The list is exhaustive.
+/// A category of reasons why a group has not converged. The list is exhaustive;
+/// [`Reason`](crate::details::Reason) is more precise.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Unmet {
@@ -139,7 +140,7 @@ pub enum Unmet {
     BackingOff,
     /// A resource quota is exceeded (FAIL-3).
     Quota,
-    /// RBAC forbids creating pods, or an admission webhook is unreachable (FAIL-3).
+    /// Creating is not permitted at the moment, for example by RBAC or a failing webhook (FAIL-3).
     NotPermitted,
     /// The server is throttling requests or returning errors (GROW-4).
     Throttled,
@@ -151,7 +152,7 @@ pub enum Unmet {
     PendingCap,
     /// The fleet's `max_pending` is reached (GROW-2).
     FleetPendingCap,
-    /// The fleet's `max_executors` is reached (GROW-2).
+    /// The fleet's `max_executors` (GROW-2), `max_executor_hours` or `max_cost` (COST) is reached.
     MaxExecutors,
     /// The replacement waits until the old executor has terminated (GROW-1,
     /// `replace: after_termination`).
@@ -172,7 +173,7 @@ pub enum Unmet {
 }
 
 /// A detected problem, reported once when it is raised and once when it clears. The list is
-/// exhaustive.
+/// exhaustive; other problems are reported as a [`Problem`](crate::details::Problem).
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Finding {

@@ -2,6 +2,7 @@
 //! its own link step.
 
 mod costs;
+mod details;
 mod ends;
 mod harness;
 mod large;

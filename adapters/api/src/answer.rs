@@ -1,7 +1,10 @@
 //! Classifies the API server's error responses into action outcomes (FAIL-3, SEE-5). This is the
 //! only place that does so.
 
-use evenkeel_core::input::{Failure, Outcome, Refusal};
+use evenkeel_core::{
+    encoded::Denial,
+    input::{Failure, Outcome, Refusal},
+};
 
 /// An error response, built from the Kubernetes `Status` body and the HTTP headers.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -123,13 +126,13 @@ fn admission_refusal(write: Write, response: &Refused) -> Option<Refusal> {
     let quota_timed_out = response.code == 500 && contains("resource quota evaluation timed out");
     let webhook_denied =
         response.message.starts_with("admission webhook \"") && contains("denied the request");
-    let retryable = webhook_failed
-        || quota_timed_out
-        || (webhook_denied && matches!(response.code, 429 | 500..));
+    let webhook_busy = webhook_denied && matches!(response.code, 429 | 500..);
     match write {
         Write::Create if quota_timed_out => Some(Refusal::Quota(message())),
-        Write::Create if retryable => Some(Refusal::NotPermitted(message())),
-        _ if retryable => Some(Refusal::QuotaRace),
+        _ if quota_timed_out => Some(Denial::ServerNotReady.refusal(&response.message)),
+        _ if webhook_failed || webhook_busy => {
+            Some(Denial::WebhookFailing.refusal(&response.message))
+        }
         _ if webhook_denied && !matches!(response.code, 400 | 403 | 422) => {
             Some(Refusal::Forbidden(message()))
         }
@@ -159,15 +162,12 @@ fn classify_forbidden(write: Write, response: &Refused) -> Refusal {
         return Refusal::NamespaceGone;
     }
     if Refusal::IN_TROUBLE.iter().any(|text| contains(text)) {
-        return match write {
-            Write::Create => Refusal::NotPermitted(response.message.as_str().into()),
-            _ => Refusal::QuotaRace,
-        };
+        return Denial::ServerNotReady.refusal(&response.message);
     }
     // A server that has just started denies everyone but administrators until it has loaded its
     // roles.
     if write == Write::Create && contains("cannot create resource") {
-        return Refusal::NotPermitted(response.message.as_str().into());
+        return Denial::Permission.refusal(&response.message);
     }
     // The node is gone, and its pods will follow, or the node is too small for the new size.
     // Neither is a permission problem.
@@ -285,10 +285,8 @@ mod tests {
             r#"pods "a" is forbidden: unable to CREATE /v1, Resource=pods at this time because there was an error enforcing limit ranges"#,
         ] {
             for write in [Write::Create, Write::Delete, Write::Patch, Write::Resize] {
-                let retryable = match write {
-                    Write::Create => Refusal::NotPermitted(message.into()),
-                    _ => Refusal::QuotaRace,
-                };
+                let retryable = Refusal::NotPermitted(message.into());
+                assert_eq!(retryable.denial(), Some((Denial::ServerNotReady, message)));
                 let response = refused(403, "Forbidden", message);
                 assert_eq!(outcome(write, &response), Outcome::Refused(retryable));
             }
@@ -309,10 +307,8 @@ mod tests {
                 (500, webhook_denied),
                 (503, webhook_denied),
             ] {
-                let retryable = match write {
-                    Write::Create => Refusal::NotPermitted(message.into()),
-                    _ => Refusal::QuotaRace,
-                };
+                let retryable = Refusal::NotPermitted(message.into());
+                assert_eq!(retryable.denial(), Some((Denial::WebhookFailing, message)));
                 assert_eq!(
                     outcome(write, &refused(code, "Unknown", message)),
                     Outcome::Refused(retryable),

@@ -6,7 +6,9 @@ use super::{
     quantity::Quantity,
 };
 use evenkeel_core::{
-    Name, Revision, Uid, ends,
+    Name, Revision, Uid,
+    encoded::PodFlag,
+    ends,
     input::{ContainerView, Labels, MemoryView, Phase, PodView},
 };
 use jiff::Timestamp;
@@ -275,27 +277,27 @@ fn waiting_reasons(pod: &Pod, containers: &[(&ContainerStatus, bool)]) -> Vec<Na
         }
     }
     if pulling_container(pod).is_some() {
-        reasons.push(PodView::PULLING.into());
+        reasons.push(PodFlag::Pulling.entry());
     }
     let Some(condition) = unscheduled_condition(pod) else {
         return reasons;
     };
     if is_gated(condition) {
-        reasons.push(PodView::QUEUED.into());
+        reasons.push(PodFlag::Queued.entry());
     }
     let unscheduled = condition.message.as_deref().unwrap_or_default();
     if VOLUME_CONFLICT_MESSAGES
         .iter()
         .any(|fragment| unscheduled.contains(fragment))
     {
-        reasons.push(PodView::VOLUME_ELSEWHERE.into());
+        reasons.push(PodFlag::VolumeNodeConflict.entry());
     }
     let has_excluded_nodes = pod.metadata.annotations.contains_key(labels::LEFT_OUT);
     if has_excluded_nodes
         && pod.spec.node_name.is_none()
         && unscheduled.contains(NODE_AFFINITY_MESSAGE)
     {
-        reasons.push(PodView::NODES_LEFT_OUT.into());
+        reasons.push(PodFlag::NodesExcluded.entry());
     }
     reasons
 }

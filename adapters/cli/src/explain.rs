@@ -7,8 +7,11 @@ use crate::{
     messages, print,
 };
 use evenkeel::{
-    core::{Span, plan::Unmet},
-    meaning,
+    core::{
+        Span,
+        details::Reason,
+        plan::{Class, Unmet},
+    },
     status::{FleetStatus, GroupView},
 };
 use serde::Deserialize;
@@ -88,6 +91,12 @@ pub fn explain(args: &ExplainArgs) -> Result<Exit, CliError> {
         (_, false) => {
             let findings = fleet.findings.iter().map(messages::finding);
             text.extend(findings.map(|finding| format!("Finding: {finding}.\n")));
+            text.extend(fleet.problems.iter().map(|problem| {
+                format!(
+                    "Problem: {}. What to do: {}.\n",
+                    problem.message, problem.remedy
+                )
+            }));
             text.extend(fleet.nodes_left_out.iter().map(|(node, until)| {
                 let remaining = messages::span(until.since(fleet.now));
                 format!(
@@ -123,23 +132,51 @@ fn fetch_status(args: &ExplainArgs) -> Result<(FleetStatus, Api, Option<String>)
     host.and_then(fetch).map_err(|_| not_found)
 }
 
+/// Formats how many executors a group has. Executors whose create has not succeeded yet have no
+/// pod, so they are counted separately.
+fn format_counts(name: &str, group: &GroupView) -> String {
+    let (target, ready) = (group.target, group.serving);
+    let requested = group.by_class.get(&Class::Requested).copied().unwrap_or(0);
+    let existing = group.counting.saturating_sub(requested).max(ready);
+    let size = match existing > target {
+        true => format!("{} for a target of {target}", messages::executors(existing)),
+        false => format!("{existing} of {target} executors"),
+    };
+    let requested = match group.counting.saturating_sub(existing) {
+        0 => String::new(),
+        count => format!("; {count} more requested"),
+    };
+    format!("{name} has {size}, {ready} ready{requested}.\n")
+}
+
 /// Formats the state of a group, with one line for each reason that it is not at its target.
 fn explain_group(name: &str, group: &GroupView, now: Span, history: &History) -> String {
-    let (target, current) = (group.target, group.counting);
-    if group.unmet.is_empty() && current == target {
+    let (target, reasons) = (group.target, group.all_reasons());
+    if reasons.is_empty() && group.counting == target && group.rolling == 0 {
         return format!("{name} is at its target of {target}.\n");
     }
-    let ready = group.serving;
-    let mut text = format!("{name} has {current} of {target} executors, {ready} ready.\n");
+    let mut text = format_counts(name, group);
+    if let count @ 1.. = group.rolling {
+        let _ = writeln!(text, "  {count}: a rollout is replacing the executor.");
+    }
     let mut failures_reported = false;
-    for (unmet, unfilled) in &group.unmet {
-        let messages = unfilled.says.iter();
+    // Reasons can share a key of `unmet`. The cluster's messages go with the first of them.
+    let mut unreported = group.unmet.clone();
+    for unfilled in &reasons {
+        let messages = unfilled.unmet.and_then(|unmet| unreported.remove(&unmet));
+        // For a cost limit, the message would only repeat the reason.
+        let is_cost_limit = matches!(unfilled.reason, Reason::MaxCost | Reason::MaxExecutorHours);
+        let messages = messages.into_iter().flat_map(|unmet| unmet.says);
+        let messages = messages.filter(|detail| detail.failed || !is_cost_limit);
         let (failed, waiting): (Vec<_>, Vec<_>) = messages.partition(|detail| detail.failed);
         failures_reported |= !failed.is_empty();
         // The cluster's specific reason for the wait replaces the generic line.
         let mut unexplained = unfilled.executors;
         let mut details = failed;
-        if matches!(unmet, Unmet::Starting | Unmet::WaitingForSchedule) {
+        if matches!(
+            unfilled.reason,
+            Reason::Starting | Reason::WaitingForSchedule
+        ) {
             for detail in waiting {
                 let _ = writeln!(text, "  {detail}.");
                 unexplained = unexplained.saturating_sub(detail.executors);
@@ -148,7 +185,7 @@ fn explain_group(name: &str, group: &GroupView, now: Span, history: &History) ->
             details.extend(waiting);
         }
         if unexplained > 0 || unfilled.executors == 0 || !details.is_empty() {
-            let (description, advice) = meaning::unmet(*unmet);
+            let (description, advice) = (&unfilled.message, &unfilled.remedy);
             let count_prefix = match unexplained {
                 0 => String::new(),
                 count => format!("{count}: "),
@@ -248,6 +285,35 @@ mod tests {
         assert_eq!(
             explain_at(&group, Span(0)),
             "small is at its target of 3.\n"
+        );
+    }
+
+    #[test]
+    fn rollout_surge_is_not_reported_as_more_than_all() {
+        let first_lines = |by_class| {
+            let group = GroupStatus {
+                target: 3,
+                counting: 4,
+                serving: 3,
+                rolling: 1,
+                by_class,
+                ..GroupStatus::default()
+            };
+            explain_group(
+                "a",
+                &GroupView::new(&group, None),
+                Span(0),
+                &History::default(),
+            )
+        };
+        assert_eq!(
+            first_lines([(Class::Requested, 1), (Class::Running, 3)].into()),
+            "a has 3 of 3 executors, 3 ready; 1 more requested.\n  1: a rollout is replacing the executor.\n"
+        );
+        let text = first_lines([(Class::Pending, 1), (Class::Running, 3)].into());
+        assert!(
+            text.starts_with("a has 4 executors for a target of 3, 3 ready.\n"),
+            "{text}"
         );
     }
 

@@ -2,7 +2,7 @@
 
 use super::{KubeCluster, driver_pod, transport::encode};
 use crate::{api::pod::OwnerReference, host::host_and_boot};
-use evenkeel_core::input::{Failure, Outcome, Refusal};
+use evenkeel_core::input::{Failure, Outcome};
 use jiff::Timestamp;
 use serde_json::{Value, json};
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
@@ -76,7 +76,8 @@ impl EventWriter {
                     .insert(reason, LastEvent { name, note, count });
             }
         }
-        if let Outcome::Refused(Refusal::NotPermitted(_) | Refusal::Forbidden(_)) = outcome
+        if let Outcome::Refused(refusal) = &outcome
+            && refusal.is_permission_error()
             && let Some(warning_tx) = self.warning_tx.take()
         {
             let message = "cannot write Events about the fleet's problems: this requires permission to \

@@ -36,7 +36,7 @@ mod version;
 mod watch;
 
 pub use crate::reporter::{Pace, Reporter};
-pub use config::{ConnectError, KubeOptions};
+pub use config::{ConnectError, KubeOptions, Unreachable};
 pub use dry_run::Verdict;
 pub use owner::{OwnerError, driver_pod};
 pub use version::lacks;

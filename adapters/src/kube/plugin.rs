@@ -61,12 +61,10 @@ pub(super) async fn resolve_credentials(
     let plugin_key = json!([exec, exec.cluster]);
     let credentials = match cached.filter(|cached| cached.plugin_key == plugin_key) {
         Some(cached) => cached,
-        None => run(&exec, plugin_key)
-            .await
-            .map_err(|why| ConnectError::Unreachable {
-                server: exec.command.unwrap_or_default(),
-                why,
-            })?,
+        None => run(&exec, plugin_key).await.map_err(|why| {
+            let command = exec.command.as_deref().unwrap_or_default();
+            super::Unreachable::CredentialPlugin { command, why: &why }.into_error()
+        })?,
     };
     user.token = credentials.token.clone().map(Into::into);
     if let Some((certificate, key)) = &credentials.certificate {

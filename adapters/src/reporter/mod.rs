@@ -22,7 +22,7 @@ use crate::{
     api::pod::OwnerReference,
     kube::{KubeCluster, events::EventWriter},
 };
-use evenkeel_core::{Status, output::Notice};
+use evenkeel_core::{Details, Status, output::Notice};
 use std::{sync::Arc, time::Duration};
 use tokio::{
     sync::{mpsc, watch},
@@ -61,6 +61,7 @@ impl Reporter {
         let task = tokio::spawn(run(
             writer,
             handle.status(),
+            handle.details(),
             observations_rx,
             Throttle::new(pace),
         ));
@@ -113,12 +114,14 @@ impl Drop for Reporter {
 async fn run(
     mut writer: EventWriter,
     mut status: watch::Receiver<Arc<Status>>,
+    mut details: watch::Receiver<Arc<Details>>,
     mut observations: watch::Receiver<Observations>,
     mut throttle: Throttle,
 ) {
     loop {
         let problems = collect_problems(
             &status.borrow_and_update(),
+            &details.borrow_and_update(),
             &observations.borrow_and_update(),
         );
         throttle.observe(Instant::now(), problems);
@@ -133,6 +136,7 @@ async fn run(
         let wake = throttle.next_wake();
         tokio::select! {
             changed = status.changed() => if changed.is_err() { return },
+            changed = details.changed() => if changed.is_err() { return },
             changed = observations.changed() => if changed.is_err() { return },
             () = sleep_until(wake.unwrap_or_else(Instant::now)), if wake.is_some() => {}
         }

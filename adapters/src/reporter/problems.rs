@@ -6,7 +6,8 @@
 
 use crate::{json::variant_name, meaning, messages};
 use evenkeel_core::{
-    Status,
+    Details, Status,
+    details::Reason,
     output::Cause,
     plan::{Finding, Unmet},
 };
@@ -29,6 +30,7 @@ pub(super) struct Observations {
 /// Returns a note for each current problem, keyed by Event `reason`.
 pub(super) fn collect_problems(
     status: &Status,
+    details: &Details,
     observations: &Observations,
 ) -> BTreeMap<String, String> {
     let mut all: BTreeMap<String, (&str, &str, Vec<String>)> = BTreeMap::new();
@@ -38,10 +40,15 @@ pub(super) fn collect_problems(
             .or_insert((description, advice, vec![]));
         entry.2.extend(subject);
     };
-    for (group, state) in &status.groups {
-        for unmet in state.unmet.keys().filter(|unmet| needs_attention(**unmet)) {
-            let subject = Some(format!("group {group}"));
-            add(variant_name(unmet), meaning::unmet(*unmet), subject);
+    for (group, reasons) in &details.reasons {
+        for reason in reasons.keys() {
+            if let Some(name) = event_name(*reason) {
+                add(
+                    name,
+                    meaning::reason(*reason),
+                    Some(format!("group {group}")),
+                );
+            }
         }
     }
     for finding in &status.findings {
@@ -72,6 +79,11 @@ pub(super) fn collect_problems(
         (reason, truncate_note(note))
     };
     let mut all: BTreeMap<_, _> = all.into_iter().map(build_note).collect();
+    for problem in &details.problems {
+        let (description, advice) = meaning::problem(problem);
+        let note = truncate_note(format!("{description}. What to do: {advice}."));
+        all.insert(event_reason(&variant_name(problem)), note);
+    }
     if !observations.failing_operations.is_empty() {
         let messages: Vec<_> = observations
             .failing_operations
@@ -86,13 +98,24 @@ pub(super) fn collect_problems(
     all
 }
 
-/// Returns whether a shortfall for this reason needs an operator's attention. Creates denied by
-/// RBAC are omitted because they are already reported as a finding.
-const fn needs_attention(unmet: Unmet) -> bool {
-    matches!(
-        unmet,
-        Unmet::Halted | Unmet::BackingOff | Unmet::Quota | Unmet::NamespaceGone
-    )
+/// Returns the name of the Event for a reason, or `None` if the reason needs no operator's
+/// attention. Creates denied by RBAC and a missing owner are omitted because they are already
+/// reported as a finding or a problem.
+fn event_name(reason: Reason) -> Option<String> {
+    match reason {
+        // Alerts may select this case by its released Event reason.
+        Reason::BelowMinimum => Some(variant_name(&Unmet::BackingOff)),
+        Reason::Halted
+        | Reason::BackingOff
+        | Reason::Quota
+        | Reason::NamespaceGone
+        | Reason::WebhookFailing
+        | Reason::ClaimRejected
+        | Reason::MaxExecutorHours
+        | Reason::MaxCost
+        | Reason::IdsExhausted => Some(variant_name(&reason)),
+        _ => None,
+    }
 }
 
 /// Converts `name_taken` to `NameTaken`, the Kubernetes convention for reasons.
@@ -143,32 +166,40 @@ fn truncate_note(mut note: String) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use evenkeel_core::plan::{GroupStatus, Unfilled};
+    use evenkeel_core::{details::Problem, plan::Unfilled};
 
-    fn short_for(unmet: &[Unmet]) -> GroupStatus {
-        GroupStatus {
-            unmet: unmet
-                .iter()
-                .map(|unmet| (*unmet, Unfilled::default()))
-                .collect(),
-            ..GroupStatus::default()
+    fn details(groups: &[&str], reasons: &[Reason]) -> Details {
+        let mut details = Details::default();
+        for group in groups {
+            let reasons = reasons.iter().map(|reason| (*reason, Unfilled::default()));
+            details.reasons.insert((*group).into(), reasons.collect());
         }
+        details
+    }
+
+    #[test]
+    fn precise_reasons_and_problems_become_events() {
+        let mut details = details(&["a"], &[Reason::MaxCost, Reason::OwnerMissing]);
+        let (kind, name) = ("Job".into(), "nightly".into());
+        details
+            .problems
+            .insert(Problem::OwnerMissing { kind, name });
+        let notes = collect_problems(&Status::default(), &details, &Observations::default());
+        assert_eq!(Vec::from_iter(notes.keys()), ["MaxCost", "OwnerMissing"]);
+        assert!(notes["MaxCost"].starts_with("group a: the fleet's max_cost is reached"));
+        assert!(notes["OwnerMissing"].contains(r#"Job "nightly", does not exist"#));
     }
 
     #[test]
     fn groups_with_the_same_problem_share_one_note() {
-        let backing_off = || short_for(&[Unmet::BackingOff, Unmet::Starting]);
-        let status = Status {
-            groups: [("a".into(), backing_off()), ("b".into(), backing_off())].into(),
-            ..Status::default()
-        };
+        let details = details(&["a", "b"], &[Reason::BackingOff, Reason::Starting]);
         let observations = Observations {
             last_failure: Some(Cause::StartFailed {
                 reason: "ErrImagePull".into(),
             }),
             ..Observations::default()
         };
-        let notes = collect_problems(&status, &observations);
+        let notes = collect_problems(&Status::default(), &details, &observations);
         let note = "group a, group b: executors fail at startup or exit too soon (FAIL-2). What to do: \
             check the causes of the latest failures; a probe is running or scheduled. \
             The last failure: start_failed, ErrImagePull.";
@@ -185,21 +216,24 @@ mod tests {
             findings: findings.collect(),
             ..Status::default()
         };
-        let notes = collect_problems(&status, &Observations::default());
+        let notes = collect_problems(&status, &Details::default(), &Observations::default());
         let note = &notes["NameTaken"];
         assert_eq!((notes.len(), note.len()), (1, MAX_NOTE_BYTES));
     }
 
     #[test]
     fn transient_states_are_not_reported() {
-        let transient = [Unmet::Ramp, Unmet::WaitingForSchedule, Unmet::Throttled];
+        let transient = [Reason::Ramp, Reason::WaitingForSchedule, Reason::Throttled];
         let status = Status {
-            groups: [("a".into(), short_for(&transient))].into(),
             findings: [Finding::GhostPod("p".into())].into_iter().collect(),
             ..Status::default()
         };
         assert_eq!(
-            collect_problems(&status, &Observations::default()),
+            collect_problems(
+                &status,
+                &details(&["a"], &transient),
+                &Observations::default()
+            ),
             BTreeMap::new()
         );
     }

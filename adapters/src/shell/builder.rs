@@ -282,6 +282,7 @@ impl FleetBuilder {
         let controller = Controller::new(config.clone(), fleet.clone());
         let (inputs, inbox) = mpsc::unbounded_channel();
         let (status_tx, status) = watch::channel(controller.status().clone());
+        let (details_tx, details) = watch::channel(controller.details().clone());
         let (event_tx, events) = mpsc::unbounded_channel();
         let (alive_tx, handles_dropped) = oneshot::channel();
         let (lease, numbers) = if self.lease {
@@ -329,6 +330,7 @@ impl FleetBuilder {
             fleet: fleet.clone(),
             inputs: inputs.clone(),
             status,
+            details,
             cluster: cluster.clone(),
             clock: clock.clone(),
             pending_reasons: pending_reasons.clone(),
@@ -356,6 +358,7 @@ impl FleetBuilder {
             inputs,
             inbox,
             status: status_tx,
+            details: details_tx,
             events: event_tx,
             handles_dropped,
             tasks,

@@ -7,7 +7,7 @@ use crate::{
 };
 use evenkeel_core::{
     Group, Name, Span,
-    input::{Failure, Grant, Refusal},
+    input::{Failure, Grant},
     plan::{InUse, Unmet},
 };
 use std::{fmt, io};
@@ -267,8 +267,9 @@ impl fmt::Display for Diagnostic {
             }
             Self::OwnerMissing { owner } => write!(
                 f,
-                "there is no {} {:?} {}: no executors are created until it exists",
-                owner.kind, owner.name, Refusal::NO_OWNER
+                "the executors' owner, {} {:?}, does not exist; no executors are created until it \
+                 is recreated",
+                owner.kind, owner.name
             ),
             Self::OwnerRecreated { owner } => write!(
                 f,

@@ -17,7 +17,7 @@ use crate::{
     template::Template,
 };
 use evenkeel_core::{
-    ActionId, ExecutorId, Group, Input, Name, Span, Status, Time,
+    ActionId, Details, ExecutorId, Group, Input, Name, Span, Status, Time,
     input::{DesiredChange, EngineReport, GroupWish, KillReason, Outcome, Shutdown},
     output::{Action, Cause, Notice},
     types::ID_PART_MAX,
@@ -241,6 +241,7 @@ pub struct Handle {
     pub(super) fleet: Name,
     pub(super) inputs: mpsc::UnboundedSender<Message>,
     pub(super) status: watch::Receiver<Arc<Status>>,
+    pub(super) details: watch::Receiver<Arc<Details>>,
     pub(super) cluster: Arc<dyn Cluster>,
     pub(super) clock: Clock,
     pub(super) pending_reasons: PendingReasons,

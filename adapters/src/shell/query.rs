@@ -8,9 +8,9 @@ use super::{
 };
 use crate::{
     lock::lock,
-    status::{FleetStatus, GroupView, SpentView},
+    status::{FleetStatus, GroupView, SpentView, group_views},
 };
-use evenkeel_core::{ExecutorId, Group, Name, Snapshot, Spent, Status, Time, plan::InUse};
+use evenkeel_core::{Details, ExecutorId, Group, Name, Snapshot, Spent, Status, Time, plan::InUse};
 use std::{collections::BTreeMap, sync::Arc};
 use tokio::sync::watch;
 
@@ -20,6 +20,21 @@ impl Handle {
     #[must_use]
     pub fn status(&self) -> watch::Receiver<Arc<Status>> {
         self.status.clone()
+    }
+
+    /// Returns a receiver for the details of the latest status: the precise reasons why groups have
+    /// not converged, and problems that are not findings.
+    #[must_use]
+    pub fn details(&self) -> watch::Receiver<Arc<Details>> {
+        self.details.clone()
+    }
+
+    /// Returns the groups of a recent `status` with their precise reasons and queued executors.
+    /// Unlike [`look`](Self::look), this does not wait, and omits the cluster's messages and costs.
+    #[must_use]
+    pub fn group_views(&self, status: &Status) -> BTreeMap<Group, GroupView> {
+        let details = self.details.borrow().clone();
+        group_views(status, &details, &self.queued())
     }
 
     /// Waits until `reached` returns true for the status. Cancellation-safe.
@@ -79,27 +94,22 @@ impl Handle {
     /// API. After the fleet has ended, returns the last status without those details.
     pub async fn look(&self) -> FleetStatus {
         let response = query(&self.inputs, Message::SnapshotAndStatus).await.ok();
-        let status = match &response {
-            Some((_, status)) => status.clone(),
-            None => self.status.borrow().clone(),
+        let (status, details) = match &response {
+            Some((_, status, details)) => (status.clone(), details.clone()),
+            None => (self.status.borrow().clone(), self.details.borrow().clone()),
         };
-        let queued = self.pending_reasons.queued();
-        let groups = status.groups.iter();
-        let groups = groups.map(|(name, group)| {
-            let view = GroupView::new(group, queued.get(name).copied());
-            (name.clone(), view)
-        });
         let mut fleet_status = FleetStatus {
             fleet: self.fleet.clone(),
             place: self.place(),
             now: self.now(),
             at_target: status.at_target,
             shutdown: self.usual_shutdown(),
-            groups: groups.collect(),
+            groups: group_views(&status, &details, &self.queued()),
+            problems: details.problems.iter().map(Into::into).collect(),
             findings: status.findings.iter().cloned().collect(),
             ..FleetStatus::default()
         };
-        if let Some((snapshot, _)) = response {
+        if let Some((snapshot, ..)) = response {
             self.add_snapshot_details(&mut fleet_status, &status, &snapshot);
         }
         fleet_status
@@ -173,7 +183,7 @@ impl Handle {
     /// # Errors
     /// The fleet has ended.
     pub async fn reasons(&self) -> Result<Reasons, Closed> {
-        let (snapshot, status) = query(&self.inputs, Message::SnapshotAndStatus).await?;
+        let (snapshot, status, _) = query(&self.inputs, Message::SnapshotAndStatus).await?;
         Ok(self.compute_reasons(&status, &snapshot))
     }
 

@@ -17,6 +17,7 @@ mod shutdown;
 
 use crate::{
     config::Config,
+    details::Details,
     input::{Input, LeaseNews, Memory},
     output::Output,
     plan::{Plan, Status, WakeReason},
@@ -47,6 +48,8 @@ pub struct Controller {
     #[serde(rename = "ending")]
     shutdown: ShutdownState,
     status: Arc<Status>,
+    #[serde(default)]
+    details: Arc<Details>,
     /// Number of queued executors per group when the status was last emitted.
     #[serde(default)]
     queued: BTreeMap<Group, u64>,
@@ -74,6 +77,7 @@ impl Controller {
             lease: LeaseScheduler::default(),
             shutdown: ShutdownState::default(),
             status: Arc::default(),
+            details: Arc::default(),
             queued: BTreeMap::new(),
             wake: None,
             outputs: VecDeque::new(),
@@ -95,12 +99,12 @@ impl Controller {
         self.update_schedulers(at, &input);
         self.run_idle_check(at);
         let mut passes = 0;
-        let plan = loop {
+        let (plan, details) = loop {
             passes += 1;
             let last = passes > MAX_PASSES;
-            let plan = plan(&self.snapshot, &self.desired, &self.config, last);
+            let (plan, details) = plan(&self.snapshot, &self.desired, &self.config, last);
             if last || plan.is_settled() {
-                break plan;
+                break (plan, details);
             }
             self.issue(at, plan);
         };
@@ -108,6 +112,9 @@ impl Controller {
         self.run_shutdown(at);
         self.run_list_watch(at);
         self.wake = plan.wake;
+        if *self.details != details {
+            self.details = Arc::new(details);
+        }
         self.emit_status(plan);
     }
 
@@ -173,6 +180,13 @@ impl Controller {
     #[must_use]
     pub fn status(&self) -> &Arc<Status> {
         &self.status
+    }
+
+    /// Returns the details of the latest status. They can change with any input, even if no
+    /// [`Output::Status`] is emitted.
+    #[must_use]
+    pub fn details(&self) -> &Arc<Details> {
+        &self.details
     }
 
     /// Updates the list, watch and lease scheduling from an input.

@@ -4,8 +4,9 @@
 use super::{GroupSummary, Planner, claim::ClaimSupply};
 use crate::{
     config::{Failing, Ramp},
+    details::Reason,
     output::{Action, Why},
-    plan::{Decision, Unmet, WakeReason},
+    plan::{Decision, WakeReason},
     snapshot::{
         groups::{HoldReason, Tally},
         record::{Executor, Write},
@@ -36,7 +37,7 @@ struct Demand<'a> {
     batch_next: Option<Time>,
     /// FAIL-3: set if the group is limited to one create at a time after a hold, with the hold's
     /// reason.
-    single_create_reason: Option<Unmet>,
+    single_create_reason: Option<Reason>,
     /// Number of new executors that are rollout replacements, and so exceed the target temporarily
     /// (ROLL).
     surge: u64,
@@ -121,11 +122,11 @@ impl<'a> Planner<'a> {
             }
             self.create_claims(demand.summary, short_of_claims, &mut created_claims);
             demand.missing -= short_of_claims;
-            self.record_shortfall(index, Unmet::WaitingForClaim, short_of_claims, None);
+            self.record_shortfall(index, Reason::WaitingForClaim, short_of_claims, None);
             // Create retries that nothing blocks are just waiting for their retry time.
             let retrying = u64::from(demand.summary.state.tally.create_retrying);
             let waiting = retrying.saturating_sub(demand.blocked_retries.len() as u64);
-            self.record_shortfall(index, Unmet::WaitingForAnswer, waiting, None);
+            self.record_shortfall(index, Reason::WaitingForAnswer, waiting, None);
             let (effective, capacity) = simulated.map_or((&demand, &capacity), |effective| {
                 (effective, &unlimited_capacity)
             });
@@ -141,9 +142,9 @@ impl<'a> Planner<'a> {
                 self.wake_at(probe, WakeReason::Probe);
                 self.record_shortfall(index, reason, demand.missing, until);
                 let (reason, until) = match &effective.probing {
-                    Some(probing) => (Unmet::BackingOff, probing.next),
+                    Some(probing) => (Reason::BackingOff, probing.next),
                     None => (
-                        effective.single_create_reason.unwrap_or(Unmet::Ramp),
+                        effective.single_create_reason.unwrap_or(Reason::Ramp),
                         effective.batch_next,
                     ),
                 };
@@ -171,7 +172,7 @@ impl<'a> Planner<'a> {
         let max_pending = group_config.max_pending.unwrap_or(u64::MAX);
         let surge = summary.rolls.iter().filter(|(_, new)| new.is_none());
         let (batch_capacity, batch_next) = state.batch_capacity(config, now);
-        let single_create_reason = state.single_create_reason().map(HoldReason::unmet);
+        let single_create_reason = state.single_create_reason().map(HoldReason::reason);
         let single_create_limit = match single_create_reason {
             Some(_) => 1_u32.saturating_sub(tally.create_in_flight),
             None => u32::MAX,
@@ -208,17 +209,22 @@ impl<'a> Planner<'a> {
     /// shortfall, which waits for leaving pods (GROW-1) or for a delay (FAIL-2).
     fn missing_without_delay(&mut self, index: usize, summary: &GroupSummary<'_>) -> u64 {
         let (state, now) = (summary.state, self.gate.now);
-        self.record_shortfall(index, Unmet::WaitingForTermination, summary.waiting(), None);
+        self.record_shortfall(
+            index,
+            Reason::WaitingForTermination,
+            summary.waiting(),
+            None,
+        );
         let mut missing = summary.missing();
         let (failing, startup) = (&self.config.failing, &state.startup);
         let (delayed, until) = startup.delayed(failing, now, summary.target, missing);
-        self.record_shortfall(index, Unmet::BackingOff, delayed, until);
+        self.record_shortfall(index, Reason::BackingOff, delayed, until);
         self.wake_at(until, WakeReason::Probe);
         missing -= delayed;
         // A successful exit needs no probe. Only the replacement in that executor's slot is
         // delayed.
         let (delayed, until) = state.restart_backoff.delayed(now, missing);
-        self.record_shortfall(index, Unmet::BackingOff, delayed, until);
+        self.record_shortfall(index, Reason::BackingOff, delayed, until);
         self.wake_at(until, WakeReason::Probe);
         missing - delayed
     }
@@ -227,9 +233,13 @@ impl<'a> Planner<'a> {
     /// group is in a gang cooldown (GANG).
     fn record_pause(&mut self, index: usize, summary: &GroupSummary<'_>) {
         if self.desired.suspended && self.desired.shutdown.is_none() {
-            self.record_shortfall(index, Unmet::Suspended, summary.requested, None);
+            let reason = match self.snapshot.is_asleep() {
+                true => Reason::Idle,
+                false => Reason::Suspended,
+            };
+            self.record_shortfall(index, reason, summary.requested, None);
         } else if let Some(until) = summary.state.gang.cooldown_until(self.gate.now) {
-            self.record_shortfall(index, Unmet::BackingOff, summary.requested, Some(until));
+            self.record_shortfall(index, Reason::BelowMinimum, summary.requested, Some(until));
             self.wake_at(until, WakeReason::Probe);
         }
     }
@@ -245,7 +255,7 @@ impl<'a> Planner<'a> {
         let hold = summary.state.active_hold(self.gate.now);
         let by_gate = self.gate.blocking_reason();
         let stopped = by_gate.or(self.stopped.map(|reason| (reason, None)));
-        let stopped = stopped.or(hold.map(|hold| (hold.reason.unmet(), Some(hold.until))));
+        let stopped = stopped.or(hold.map(|hold| (hold.reason.reason(), Some(hold.until))));
         if let Some((unmet, until)) = stopped {
             self.record_shortfall(index, unmet, needed, until);
             let reason = match hold {
@@ -277,14 +287,12 @@ impl<'a> Planner<'a> {
     pub(super) fn record_shortfall(
         &mut self,
         index: usize,
-        reason: Unmet,
+        reason: Reason,
         executors: u64,
         until: Option<Time>,
     ) {
         if executors > 0 {
-            let unfilled = self.shortfalls[index].entry(reason).or_default();
-            unfilled.executors += executors;
-            unfilled.until = unfilled.until.or(until);
+            self.shortfalls[index].add(reason, executors, until);
         }
     }
 
@@ -432,25 +440,27 @@ impl Capacity {
 
     /// Returns the limit that keeps the group from creating another executor, and when it expires,
     /// if known.
-    fn blocking_reason(&self, demand: &Demand<'_>) -> Option<(Unmet, Option<Time>)> {
+    fn blocking_reason(&self, demand: &Demand<'_>) -> Option<(Reason, Option<Time>)> {
         if demand.missing == 0 && demand.blocked_retries.is_empty() {
             return None;
         }
         if let Some(probing) = demand.probing.as_ref().filter(|probing| !probing.due) {
-            Some((Unmet::BackingOff, probing.next))
+            Some((Reason::BackingOff, probing.next))
         } else if demand.pending_capacity == 0 {
-            Some((Unmet::PendingCap, None))
+            Some((Reason::PendingCap, None))
         } else if self.pending == 0 && !(self.over_pending_cap && demand.probes_template) {
-            Some((Unmet::FleetPendingCap, None))
-        } else if self.executors == 0 || self.ids == 0 {
-            Some((Unmet::MaxExecutors, None))
+            Some((Reason::FleetPendingCap, None))
+        } else if self.executors == 0 {
+            Some((Reason::MaxExecutors, None))
+        } else if self.ids == 0 {
+            Some((Reason::IdsExhausted, None))
         } else if demand.batch_capacity == 0 {
             Some((
-                demand.single_create_reason.unwrap_or(Unmet::Ramp),
+                demand.single_create_reason.unwrap_or(Reason::Ramp),
                 demand.batch_next,
             ))
         } else if self.window == 0 {
-            Some((Unmet::Ramp, None))
+            Some((Reason::Ramp, None))
         } else {
             None
         }

@@ -18,9 +18,10 @@ mod zones;
 
 use crate::{
     config::Config,
+    details::{Details, Reason},
     input::{DesiredChange, GroupWish, Shutdown},
     output::{Action, Why},
-    plan::{Decision, Plan, Unfilled, Unmet, WakeReason},
+    plan::{Decision, Plan, WakeReason},
     snapshot::{
         Snapshot, first_after,
         groups::{GroupState, Tally},
@@ -31,7 +32,7 @@ use crate::{
 };
 use im::OrdMap;
 use serde::{Deserialize, Serialize};
-use std::{collections::BTreeMap, sync::LazyLock};
+use std::sync::LazyLock;
 
 /// The engine's desired state. Requests for individual executors (release, kill) are stored in the
 /// snapshot instead.
@@ -71,17 +72,17 @@ impl Desired {
 /// `Plan::wake` does not include the lease's expiry, which the controller tracks separately.
 #[must_use]
 pub fn reconcile(snapshot: &Snapshot, desired: &Desired, config: &Config) -> Plan {
-    plan(snapshot, desired, config, true)
+    plan(snapshot, desired, config, true).0
 }
 
-/// Like [`reconcile`], but computes the group status only if the plan is settled or `force_status`
-/// is set.
+/// Like [`reconcile`], but also returns the details of the status. Computes the status and its
+/// details only if the plan is settled or `force_status` is set.
 pub(crate) fn plan(
     snapshot: &Snapshot,
     desired: &Desired,
     config: &Config,
     force_status: bool,
-) -> Plan {
+) -> (Plan, Details) {
     let groups = summarize_groups(snapshot, desired);
     let mut planner = Planner::new(snapshot, desired, config, &groups);
     planner.emit_notices();
@@ -112,7 +113,7 @@ pub(crate) fn plan(
     let mut plan = planner.plan;
     let order = |decision: &Decision| action_order(snapshot, decision);
     plan.decisions.sort_by_cached_key(order);
-    plan
+    (plan, planner.details)
 }
 
 /// The inputs and intermediate results of one reconcile pass. The submodules implement its steps.
@@ -125,11 +126,12 @@ struct Planner<'a> {
     /// GROW-4: number of writes other than pod creates that may still be started.
     slots: u32,
     /// Each group's shortfall by reason, indexed like `groups`.
-    shortfalls: Vec<BTreeMap<Unmet, Unfilled>>,
+    shortfalls: Vec<status::Shortfalls>,
     delete_budget: shrink::DeleteBudget,
     /// FAIL-1, COST: the reason why the fleet creates no more executors, if any.
-    stopped: Option<Unmet>,
+    stopped: Option<Reason>,
     plan: Plan,
+    details: Details,
 }
 
 impl<'a> Planner<'a> {
@@ -147,14 +149,18 @@ impl<'a> Planner<'a> {
             groups,
             gate: Gate::new(snapshot),
             slots: config.growing.max_in_flight.saturating_sub(in_flight),
-            shortfalls: groups.iter().map(|_| BTreeMap::new()).collect(),
+            shortfalls: groups
+                .iter()
+                .map(|_| status::Shortfalls::default())
+                .collect(),
             delete_budget: shrink::DeleteBudget::default(),
-            stopped: snapshot.budget.halted.then_some(Unmet::Halted),
+            stopped: snapshot.budget.halted.then_some(Reason::Halted),
             plan: Plan::default(),
+            details: Details::default(),
         };
-        if let Some(at) = snapshot.spent_out_at(config) {
+        if let Some((at, limit)) = snapshot.next_cost_limit(config) {
             if at <= snapshot.now {
-                planner.stopped.get_or_insert(Unmet::MaxExecutors);
+                planner.stopped.get_or_insert(limit);
             } else {
                 planner.wake_at(at, WakeReason::Quota);
             }
@@ -357,7 +363,7 @@ fn active_rolls(snapshot: &Snapshot, state: &GroupState) -> Vec<(ExecutorId, Opt
 struct Gate {
     now: Time,
     /// The missing prerequisite for making decisions, if any (LIVE-1).
-    closed: Option<Unmet>,
+    closed: Option<Reason>,
     /// GROW-4: the active pause of all writes, if any.
     hold: Option<limiter::Hold>,
 }
@@ -367,11 +373,11 @@ impl Gate {
         let now = snapshot.now;
         let leadership = &snapshot.leadership;
         let closed = match leadership.held_until {
-            _ if !snapshot.desired_known => Some(Unmet::NoDesired),
-            None if leadership.namespace_missing => Some(Unmet::NamespaceGone),
-            None => Some(Unmet::NoLease),
-            Some(_) if !leadership.synced => Some(Unmet::NotSynced),
-            Some(_) if !leadership.may_act(now) => Some(Unmet::NoLease),
+            _ if !snapshot.desired_known => Some(Reason::NoDesired),
+            None if leadership.namespace_missing => Some(Reason::NamespaceGone),
+            None => Some(Reason::NoLease),
+            Some(_) if !leadership.synced => Some(Reason::NotSynced),
+            Some(_) if !leadership.may_act(now) => Some(Reason::NoLease),
             Some(_) => None,
         };
         Self {
@@ -386,12 +392,12 @@ impl Gate {
     }
 
     /// Returns why no action may be issued and until when, or `None` if actions are allowed.
-    fn blocking_reason(&self) -> Option<(Unmet, Option<Time>)> {
+    fn blocking_reason(&self) -> Option<(Reason, Option<Time>)> {
         if let Some(reason) = self.closed {
             return Some((reason, None));
         }
         let hold = self.hold?;
-        Some((hold.reason.unmet(), Some(hold.until)))
+        Some((hold.reason.reason(), Some(hold.until)))
     }
 }
 

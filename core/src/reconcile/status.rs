@@ -2,8 +2,11 @@
 
 use super::{GroupSummary, Planner};
 use crate::{
+    config::EngineMode,
+    details::Reason,
     input::Shutdown,
-    plan::{Class, GroupStatus, Unmet},
+    plan::{Class, GroupStatus, Unfilled, Unmet},
+    types::Time,
 };
 use std::collections::BTreeMap;
 
@@ -18,6 +21,27 @@ const CLASSES: [Class; 8] = [
     Class::Succeeded,
 ];
 
+/// A group's shortfall, by precise reason and by the [`Unmet`] that each reason is reported as.
+#[derive(Default)]
+pub(super) struct Shortfalls {
+    reasons: BTreeMap<Reason, Unfilled>,
+    unmet: BTreeMap<Unmet, Unfilled>,
+}
+
+impl Shortfalls {
+    /// Adds `executors` to a reason. The first `until` that is given for it is kept.
+    pub(super) fn add(&mut self, reason: Reason, executors: u64, until: Option<Time>) {
+        let add = |unfilled: &mut Unfilled| {
+            unfilled.executors += executors;
+            unfilled.until = unfilled.until.or(until);
+        };
+        add(self.reasons.entry(reason).or_default());
+        if let Some(unmet) = reason.unmet() {
+            add(self.unmet.entry(unmet).or_default());
+        }
+    }
+}
+
 impl Planner<'_> {
     pub(super) fn compute_status(&mut self) {
         for (index, summary) in self.groups.iter().enumerate() {
@@ -29,19 +53,31 @@ impl Planner<'_> {
 
     fn group_status(&mut self, index: usize, summary: &GroupSummary<'_>) -> GroupStatus {
         let tally = &summary.state.tally;
+        let unready = match self.config.engine {
+            EngineMode::None => Reason::WarmingUp,
+            _ => Reason::WaitingForRegistration,
+        };
         for (reason, executors) in [
-            (Unmet::WaitingForAnswer, tally.create_in_flight),
-            (Unmet::WaitingForSchedule, tally.unscheduled),
-            (Unmet::Starting, tally.starting),
-            (Unmet::WaitingForRegistration, tally.unready),
+            (Reason::WaitingForAnswer, tally.create_in_flight),
+            (Reason::WaitingForSchedule, tally.unscheduled),
+            (Reason::Starting, tally.starting),
+            (unready, tally.unready),
+            (Reason::Terminating, tally.leaving),
         ] {
             self.record_shortfall(index, reason, u64::from(executors), None);
         }
         let blocked_until = self.delete_budget.blocked_until();
-        self.record_shortfall(index, Unmet::Excess, summary.excess(), blocked_until);
-        let mut unmet = std::mem::take(&mut self.shortfalls[index]);
+        self.record_shortfall(index, Reason::Excess, summary.excess(), blocked_until);
         if let Some(reason) = self.stop_reason(summary) {
-            unmet.entry(reason).or_default();
+            self.shortfalls[index].add(reason, 0, None);
+        }
+        // Most open writes are creates and deletes, which the other reasons already cover.
+        if self.shortfalls[index].reasons.is_empty() {
+            self.record_shortfall(index, Reason::Updating, tally.open_writes.into(), None);
+        }
+        let Shortfalls { reasons, unmet } = std::mem::take(&mut self.shortfalls[index]);
+        if !reasons.is_empty() {
+            self.details.reasons.insert(summary.group.clone(), reasons);
         }
         let mut by_class = BTreeMap::new();
         for class in CLASSES
@@ -65,7 +101,7 @@ impl Planner<'_> {
     /// LIVE-1, FAIL-1, COST: returns the reason why the group cannot be changed, even if no change
     /// is needed. During a shutdown, a reason is returned only while the group still has executors
     /// to remove.
-    fn stop_reason(&self, summary: &GroupSummary<'_>) -> Option<Unmet> {
+    fn stop_reason(&self, summary: &GroupSummary<'_>) -> Option<Reason> {
         let closed = self.gate.closed;
         match self.desired.shutdown {
             None => closed.or(self.stopped),

@@ -116,7 +116,7 @@ impl Reducer<'_> {
                     outcome,
                     Outcome::Refused(Refusal::Forbidden(_) | Refusal::NotPermitted(_))
                 );
-                if denied {
+                if matches!(outcome, Outcome::Refused(refusal) if refusal.is_permission_error()) {
                     self.set_refused_finding("delete claim", true);
                 }
                 // A fleet that no longer uses claims may have lost the permission to delete them.
@@ -146,7 +146,10 @@ impl Reducer<'_> {
                 if refusal.is_permission_error() || matches!(refusal, Refusal::Invalid(_)) {
                     self.set_refused_finding("create claim", true);
                 }
-                HoldReason::NotPermitted
+                let denial = refusal.denial();
+                denial.map_or(HoldReason::ClaimRejected, |(denial, _)| {
+                    HoldReason::Denied(denial)
+                })
             }
             // The concurrency limiter or the lease already pauses all writes in these cases.
             Refusal::TooLate

@@ -7,6 +7,7 @@ use super::{
 };
 use crate::{
     config::{AtRest, Config, EngineMode},
+    details::Reason,
     input::{DesiredChange, Memory, Usage},
     types::{ExecutorId, Group, Moment, Span, Time},
 };
@@ -339,6 +340,11 @@ impl Snapshot {
     /// no more executors are created.
     #[must_use]
     pub fn spent_out_at(&self, config: &Config) -> Option<Time> {
+        self.next_cost_limit(config).map(|(at, _)| at)
+    }
+
+    /// Like [`Self::spent_out_at`], and also returns which limit is reached first.
+    pub(crate) fn next_cost_limit(&self, config: &Config) -> Option<(Time, Reason)> {
         let costs = &config.costs;
         if costs.max_time.is_none() && costs.max_cost.is_none() {
             return None;
@@ -366,8 +372,14 @@ impl Snapshot {
         let until_cost_limit = costs.max_cost;
         let until_cost_limit = until_cost_limit
             .and_then(|limit| millis_until(u128::from(limit) * HOUR, cost, cost_rate));
-        let first = until_time_limit.into_iter().chain(until_cost_limit).min()?;
-        Some(self.now.after(Span(saturate_u64(first))))
+        let (millis, limit) = [
+            until_time_limit.zip(Some(Reason::MaxExecutorHours)),
+            until_cost_limit.zip(Some(Reason::MaxCost)),
+        ]
+        .into_iter()
+        .flatten()
+        .min()?;
+        Some((self.now.after(Span(saturate_u64(millis))), limit))
     }
 }
 

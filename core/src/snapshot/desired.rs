@@ -11,6 +11,7 @@ use super::{
 };
 use crate::{
     config::{EngineMode, RollPolicy},
+    encoded::ClusterMetric,
     input::{DesiredChange, EngineReport, GroupWish, KillReason, Shutdown},
     output::{Cause, Why},
     plan::{Class, Finding},
@@ -269,18 +270,19 @@ impl Reducer<'_> {
     /// Applies a metric that the engine reported. The value is stored only if ROLL, SIZE or MORE
     /// uses it.
     pub(super) fn apply_metric(&mut self, id: ExecutorId, name: &Name, value: i64) {
-        if **name == *EngineReport::ZONE
+        let observed = ClusterMetric::decode(name, value);
+        if let Some(ClusterMetric::Zone(zone)) = observed
             && let Some(node) = self
                 .executors
                 .get(&id)
                 .and_then(|executor| executor.node.clone())
         {
             let now = self.now;
-            self.nodes.set_zone(now, &node, value);
+            self.nodes.set_zone(now, &node, zone.0);
         }
-        if **name == *EngineReport::PULLING {
+        if let Some(ClusterMetric::Pulling(pulling)) = observed {
             self.change(id, |reducer, executor| {
-                executor.set_pulling(reducer.now, value != 0);
+                executor.set_pulling(reducer.now, pulling);
             });
         }
         let Some(executor) = self.executors.get(&id) else {
@@ -299,7 +301,8 @@ impl Reducer<'_> {
         };
         let tasks = &**name == Extra::TASKS && group.roll.min_tasks > 0;
         let memory = &**name == Extra::MEMORY && group.resize.is_some();
-        let disk = &**name == EngineReport::DISK_LIMIT && group.more_disk.is_some();
+        let disk =
+            matches!(observed, Some(ClusterMetric::DiskLimit(_))) && group.more_disk.is_some();
         if policy == Some(name) || tasks || memory || disk {
             self.change(id, |reducer, executor| {
                 executor.with_extra(|extra| {

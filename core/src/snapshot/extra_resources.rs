@@ -3,8 +3,9 @@
 use super::{Reducer, Scope, Snapshot, gang::Gang, groups::GroupState, record::Executor};
 use crate::{
     config::{Config, GroupConfig, More},
+    encoded::ClusterMetric,
     ends,
-    input::{EngineReport, Grant, GroupMemory, GroupWish, Memory},
+    input::{Grant, GroupMemory, GroupWish, Memory},
     output::Cause,
     types::Time,
 };
@@ -97,8 +98,7 @@ impl<S: Scope> Reducer<'_, S> {
             let end = evidence.and_then(|evidence| ends::of(cause, evidence));
             end.is_some_and(|end| end.name == OWN_DISK_LIMIT)
         };
-        let limit = executor.metric(EngineReport::DISK_LIMIT);
-        let limit = limit.and_then(|limit| u64::try_from(limit).ok());
+        let limit = ClusterMetric::disk_limit(|name| executor.metric(name));
         // A disk limit that is already at the maximum cannot be raised.
         let disk = (group_config.more_disk.filter(|_| disk_exceeded()))
             .filter(|more| limit.is_none_or(|limit| limit < more.max));

@@ -6,8 +6,10 @@ use super::{
 };
 use crate::{
     config::{Config, Ramp},
+    details::Reason,
+    encoded::Denial,
     input::GroupWish,
-    plan::{Class, Unmet},
+    plan::Class,
     types::{ActionId, ExecutorId, Span, Time},
 };
 use im::OrdMap;
@@ -262,6 +264,9 @@ pub(crate) struct Hold {
 pub(crate) enum HoldReason {
     Quota,
     NamespaceGone,
+    Denied(Denial),
+    ClaimRejected,
+    /// Either of the previous two. Occurs only in the flight records of earlier versions.
     NotPermitted,
     /// The server fails the group's creates or does not respond to them (GROW-4).
     Failing,
@@ -271,13 +276,16 @@ pub(crate) enum HoldReason {
 }
 
 impl HoldReason {
-    pub fn unmet(self) -> Unmet {
+    pub fn reason(self) -> Reason {
         match self {
-            Self::Quota => Unmet::Quota,
-            Self::NamespaceGone => Unmet::NamespaceGone,
-            Self::NotPermitted => Unmet::NotPermitted,
-            Self::Failing | Self::Throttled => Unmet::Throttled,
-            Self::Unreachable => Unmet::Unreachable,
+            Self::Quota => Reason::Quota,
+            Self::NamespaceGone => Reason::NamespaceGone,
+            Self::Denied(denial) => denial.reason(),
+            Self::ClaimRejected => Reason::ClaimRejected,
+            Self::NotPermitted => Reason::NotPermitted,
+            Self::Failing => Reason::ServerErrors,
+            Self::Throttled => Reason::Throttled,
+            Self::Unreachable => Reason::Unreachable,
         }
     }
 }
@@ -308,7 +316,13 @@ impl GroupState {
     /// that hanging or failing creates do not take capacity from other groups.
     pub fn single_create_reason(&self) -> Option<HoldReason> {
         let hold = self.hold.as_ref().filter(|hold| !hold.succeeded_since)?;
-        let may_hang = matches!(hold.reason, HoldReason::Failing | HoldReason::NotPermitted);
+        let may_hang = matches!(
+            hold.reason,
+            HoldReason::Failing
+                | HoldReason::Denied(_)
+                | HoldReason::ClaimRejected
+                | HoldReason::NotPermitted
+        );
         may_hang.then_some(hold.reason)
     }
 

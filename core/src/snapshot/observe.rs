@@ -13,6 +13,7 @@ use super::{
 };
 use crate::{
     config::{Config, EngineMode},
+    encoded::PodFlag,
     input::{Phase, PodView},
     output::{Cause, Evidence, Why},
     plan::{Class, Finding},
@@ -532,16 +533,15 @@ impl<S: Scope> Reducer<'_, S> {
 /// GROW-6: returns a pending pod's startup phase and when it entered that phase. A phase is timed
 /// from its first observation, because any earlier wait is unknown and does not matter.
 fn startup_phase(now: Time, before: Option<&Seen>, view: &PodView) -> Option<(StartupPhase, Time)> {
-    let has_reason = |reason: &str| view.waiting.iter().any(|waiting| **waiting == *reason);
     let startup_phase = match view.node {
         _ if view.phase != Phase::Pending => return None,
-        Some(_) if has_reason(PodView::PULLING) => StartupPhase::PullingImage,
+        Some(_) if view.has(PodFlag::Pulling) => StartupPhase::PullingImage,
         Some(_) => StartupPhase::Starting,
-        None if has_reason(PodView::VOLUME_ELSEWHERE) && !view.claims.is_empty() => {
+        None if view.has(PodFlag::VolumeNodeConflict) && !view.claims.is_empty() => {
             StartupPhase::VolumeNodeConflict
         }
-        None if has_reason(PodView::NODES_LEFT_OUT) => StartupPhase::NodesExcluded,
-        None if has_reason(PodView::QUEUED) => StartupPhase::Queued,
+        None if view.has(PodFlag::NodesExcluded) => StartupPhase::NodesExcluded,
+        None if view.has(PodFlag::Queued) => StartupPhase::Queued,
         None => return None,
     };
     let known = before.filter(|seen| seen.startup_phase == Some(startup_phase));

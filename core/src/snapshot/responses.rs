@@ -10,6 +10,7 @@ use super::{
     record::{CreateResponse, Executor, Lifecycle, Pod, Sent, TerminationReason, Write, WriteKind},
 };
 use crate::{
+    encoded::Denial,
     input::{Failure, Outcome, PodView, Refusal},
     output::{Cause, Evidence},
     plan::{Class, Finding},
@@ -228,7 +229,7 @@ impl Reducer<'_> {
                 return self.schedule_create_retry(id, held_until, sent);
             }
             Refusal::Quota(_) => HoldReason::Quota,
-            Refusal::NotPermitted(_) => HoldReason::NotPermitted,
+            Refusal::NotPermitted(encoded) => HoldReason::Denied(Denial::decode(encoded).0),
             Refusal::NamespaceGone => HoldReason::NamespaceGone,
         };
         let at = self.hold_group(id, now, |state| {
@@ -332,13 +333,8 @@ impl Reducer<'_> {
                 return self.on_precondition_failed(id, sent);
             }
             Outcome::Absent | Outcome::Changed => return self.on_write_target_gone(id),
-            // SIZE: after a refusal, the executor is never resized again.
-            Outcome::Refused(
-                Refusal::Forbidden(_)
-                | Refusal::NotPermitted(_)
-                | Refusal::Invalid(_)
-                | Refusal::Quota(_),
-            ) if kind == WriteKind::Resize => {
+            // SIZE: after a lasting refusal, the executor is never resized again.
+            Outcome::Refused(refusal) if kind == WriteKind::Resize && is_lasting(refusal) => {
                 self.change(id, |_, executor| {
                     executor.write = Write::None;
                     executor.with_extra(|extra| extra.no_resize = true);
@@ -407,6 +403,11 @@ impl Reducer<'_> {
         });
         self.sync_lifecycle(id);
     }
+}
+
+/// Returns whether a retry of the same request would most likely be refused too.
+fn is_lasting(refusal: &Refusal) -> bool {
+    refusal.is_permission_error() || matches!(refusal, Refusal::Invalid(_) | Refusal::Quota(_))
 }
 
 fn rejected(reason: &str) -> Cause {

@@ -29,6 +29,7 @@ pub fn check_all(controller: &Controller, last_input: &Input) -> Result {
     }
     check_settled(controller, snapshot)?;
     snapshot.check_indices(controller.config())?;
+    check_status_is_explained(controller)?;
     check_stable_until_wake(controller)?;
     check_idempotent(controller, last_input)
 }
@@ -43,6 +44,20 @@ fn check_settled(controller: &Controller, snapshot: &Snapshot) -> Result {
         "the plan is not settled at {:?}: {plan:?}",
         snapshot.now()
     ))
+}
+
+/// Checks that a running fleet that is not at its target shows a reason or a rollout.
+fn check_status_is_explained(controller: &Controller) -> Result {
+    let status = controller.status();
+    let is_running = controller.desired().shutdown.is_none() && !status.groups.is_empty();
+    let is_explained = !controller.details().reasons.is_empty()
+        || status.groups.values().any(|group| group.rolling > 0);
+    if is_running && !status.at_target && !is_explained {
+        return violated(format!(
+            "the fleet is not at its target, and gives no reason: {status:?}"
+        ));
+    }
+    Ok(())
 }
 
 fn snapshot_after(controller: &Controller, at: Time, input: &Input) -> Snapshot {

@@ -40,8 +40,14 @@ pub fn status(args: &StatusArgs) -> Result<Exit, CliError> {
 }
 
 fn format_fleet(fleet: &FleetStatus) -> String {
+    let mut groups = fleet.groups.values();
+    let has_target_size = groups.all(|group| [group.counting, group.serving] == [group.target; 2]);
     let state = match fleet.at_target {
         true => "at target",
+        // The numbers in the table look final, and the WHY column shows what is still in progress.
+        false if has_target_size && !fleet.groups.is_empty() => {
+            "all executors are ready, but it has not settled yet"
+        }
         false => "not at target",
     };
     let mut text = format!("fleet {}: {state}\n", fleet.fleet);
@@ -57,6 +63,9 @@ fn format_fleet(fleet: &FleetStatus) -> String {
     text += &table(&rows);
     for finding in &fleet.findings {
         let _ = writeln!(text, "Finding: {}.", messages::finding(finding));
+    }
+    for problem in &fleet.problems {
+        let _ = writeln!(text, "Problem: {}.", problem.message);
     }
     if !fleet.at_target {
         text += "Run `evenkeel explain` for details.\n";
@@ -95,4 +104,37 @@ fn table<const N: usize>(rows: &[[String; N]]) -> String {
         text += "\n";
     }
     text
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    fn format_with(ready: u64, reason: &str) -> String {
+        let reason =
+            json!({"reason": reason, "executors": 2, "message": "it is new", "remedy": ""});
+        let group = json!({"target": 30, "counting": 30, "serving": ready, "by_class": {},
+            "failures": 0, "unmet": {}, "reasons": [reason]});
+        let fleet = json!({"fleet": "shop", "now": 0, "groups": {"a": group}, "findings": []});
+        format_fleet(&serde_json::from_value(fleet).expect("valid status"))
+    }
+
+    #[test]
+    fn headline_does_not_contradict_the_table() {
+        for (reason, why) in [
+            ("warming_up", "2 just started"),
+            ("terminating", "2 terminating"),
+            ("updating", "2 being updated"),
+            ("added_by_a_newer_version", "2 it is new"),
+        ] {
+            let text = format_with(30, reason);
+            assert!(
+                text.starts_with("fleet shop: all executors are ready"),
+                "{text}"
+            );
+            assert!(text.contains(why), "{text}");
+        }
+        assert!(format_with(28, "starting").starts_with("fleet shop: not at target\n"));
+    }
 }

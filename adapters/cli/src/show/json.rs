@@ -13,6 +13,7 @@ use evenkeel::{
     Handle,
     core::{Span, Status, input::Shutdown},
     json as to_json,
+    status::ProblemView,
 };
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -102,11 +103,11 @@ impl<W: Write + Send> RunView for Json<W> {
 
     fn status(&mut self, now: Span, status: &Arc<Status>) -> io::Result<()> {
         let mut fields = to_json::status(status);
-        let queued = self.fleet.as_ref().map(Handle::queued);
-        for (group, count) in queued.unwrap_or_default() {
-            if let Some(group) = fields["groups"].get_mut(&*group) {
-                group["queued"] = count.into();
-            }
+        if let Some(fleet) = &self.fleet {
+            let details = fleet.details().borrow().clone();
+            let problems: Vec<ProblemView> = details.problems.iter().map(Into::into).collect();
+            fields["groups"] = json!(fleet.group_views(status));
+            fields["problems"] = json!(problems);
         }
         self.write_event("status", now, fields)
     }

@@ -75,12 +75,12 @@ impl<W: Write> Lines<W> {
             return Ok(());
         };
         // Compare without countdowns, so that the passing of time alone does not print a new line.
-        let queued = self.fleet.as_ref().map(Handle::queued).unwrap_or_default();
-        let state = messages::status(&status, &queued, None);
+        let groups = super::group_views(self.fleet.as_ref(), &status);
+        let state = messages::status_line(status.at_target, &groups, None);
         if state == self.last_status.0 {
             return Ok(());
         }
-        let text = messages::status(&status, &queued, Some(now));
+        let text = messages::status_line(status.at_target, &groups, Some(now));
         self.write_line(Level::INFO, now, &text)?;
         self.last_status = (state, Some(now));
         Ok(())

@@ -12,7 +12,6 @@ use crate::{
 use evenkeel::{
     Handle,
     core::{ActionId, Span, Status, input::Shutdown, output::Notice},
-    status::GroupView,
 };
 use std::{
     collections::{BTreeMap, VecDeque},
@@ -156,7 +155,7 @@ impl Live {
             "group", "", "desired", "current", "ready", "pending", "why"
         );
         let mut rows = vec![vec![(TextStyle::Bold, header)]];
-        let queued = self.fleet.as_ref().map(Handle::queued).unwrap_or_default();
+        let views = super::group_views(self.fleet.as_ref(), &self.status);
         rows.extend(self.status.groups.iter().map(|(name, group)| {
             let pending = messages::pending(group);
             let (desired, current, ready) = (group.target, group.counting, group.serving);
@@ -164,8 +163,7 @@ impl Live {
                 true => GOOD,
                 false => TextStyle::Plain,
             };
-            let view = GroupView::new(group, queued.get(name).copied());
-            let reason = messages::why(&view, Some(self.now));
+            let reason = messages::why(&views[name], Some(self.now));
             let numbers = format!(" {desired:>7} {current:>7} {ready:>7} {pending:>7} {reason}");
             vec![
                 (

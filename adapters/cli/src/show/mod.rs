@@ -10,7 +10,11 @@ mod terminal;
 pub use terminal::is_log_suppressed;
 
 use crate::run::{running_fleet::Event, tally::Summary};
-use evenkeel::core::{Span, Status, input::Shutdown};
+use evenkeel::{
+    Handle,
+    core::{Group, Span, Status, input::Shutdown},
+    status::GroupView,
+};
 use std::{collections::BTreeMap, io, sync::Arc};
 
 /// A description of the run, shown when it starts.
@@ -59,6 +63,19 @@ pub trait RunView: Send {
 
     /// Called when the run has ended.
     fn end(&mut self, now: Span, summary: &Summary) -> io::Result<()>;
+}
+
+/// Returns the groups of `status`, with the precise reasons that `fleet` has for them.
+fn group_views(fleet: Option<&Handle>, status: &Status) -> BTreeMap<Group, GroupView> {
+    match fleet {
+        Some(fleet) => fleet.group_views(status),
+        None => {
+            let groups = status.groups.iter();
+            groups
+                .map(|(name, group)| (name.clone(), GroupView::new(group, None)))
+                .collect()
+        }
+    }
 }
 
 /// Describes what a shutdown with the given policy does.

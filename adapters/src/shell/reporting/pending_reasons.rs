@@ -17,7 +17,8 @@ use crate::{
 };
 use evenkeel_core::{
     ActionId, ExecutorId, Group, Name, Snapshot, Span, Status, Time,
-    input::{EngineReport, Failure, Input, Outcome, Refusal},
+    encoded::ClusterMetric,
+    input::{Failure, Input, Outcome, Refusal},
     output::{Action, Cause, Notice},
     plan::{Class, GroupStatus, Unmet},
 };
@@ -84,8 +85,8 @@ pub type Reasons = BTreeMap<Group, BTreeMap<Unmet, Vec<Said>>>;
 struct State {
     /// An executor that exits successfully within this time counts as short-lived (FAIL-2).
     short_life: Option<Span>,
-    /// The group of each create in flight.
-    creates: BTreeMap<ActionId, Group>,
+    /// The group of each create in flight, and whether it creates a claim.
+    creates: BTreeMap<ActionId, (Group, bool)>,
     /// The cluster's latest message for creates rejected by quota or permissions.
     refused: BTreeMap<(Group, Unmet), String>,
     /// Number of executors that failed to start, by group and reason.
@@ -140,26 +141,34 @@ impl PendingReasons {
 
     /// Records the group of a create, so that a rejection can be attributed to it.
     pub fn on_action_started(&self, id: ActionId, action: &Action) {
-        if let Action::Create { group, .. } = action {
-            lock(&self.state).creates.insert(id, group.clone());
+        if let Action::Create { group, .. } | Action::CreateClaim { group, .. } = action {
+            lock(&self.state)
+                .creates
+                .insert(id, (group.clone(), action.executor().is_none()));
         }
     }
 
     /// Records the server's message if a create was rejected.
     pub fn on_action_completed(&self, id: ActionId, outcome: &Outcome) {
         let mut state = lock(&self.state);
-        let Some(group) = state.creates.remove(&id) else {
+        let Some((group, is_claim)) = state.creates.remove(&id) else {
             return;
         };
-        let (unmet, message) = match outcome {
-            Outcome::Refused(Refusal::Quota(message)) => (Unmet::Quota, message),
-            Outcome::Refused(Refusal::NotPermitted(message)) => (Unmet::NotPermitted, message),
-            Outcome::Refused(Refusal::Forbidden(message) | Refusal::Invalid(message)) => {
-                return state.record_failure(group, of_refusal(message));
-            }
-            _ => return,
+        let Outcome::Refused(refusal) = outcome else {
+            return;
         };
-        state.refused.insert((group, unmet), of_refusal(message));
+        let Some(message) = refusal.message().map(of_refusal) else {
+            return;
+        };
+        let unmet = match refusal {
+            Refusal::Quota(_) => Unmet::Quota,
+            // A rejected pod is a failure, whereas a rejected claim holds its group.
+            Refusal::Forbidden(_) | Refusal::Invalid(_) if !is_claim => {
+                return state.record_failure(group, message);
+            }
+            _ => Unmet::NotPermitted,
+        };
+        state.refused.insert((group, unmet), message);
     }
 
     /// Records executor starts, short-lived exits and failures to start.
@@ -509,11 +518,7 @@ impl Monitor {
         // Resend the flag on every read, because a pod update may have cleared it in the core. The
         // core ignores duplicates.
         if is_pulling || was_pulling {
-            let report = EngineReport::Metric {
-                executor,
-                name: EngineReport::PULLING.into(),
-                value: is_pulling.into(),
-            };
+            let report = ClusterMetric::Pulling(is_pulling).report(executor);
             let _ = inputs.send(Input::Engine(report).into());
         }
         match reason {

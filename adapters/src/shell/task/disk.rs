@@ -4,6 +4,7 @@
 use crate::api::quantity::Quantity;
 use evenkeel_core::{
     Input,
+    encoded::ClusterMetric,
     input::{EngineReport, PodView, WatchEvent},
 };
 
@@ -29,9 +30,7 @@ fn exceeded_limit(pod: &PodView) -> Option<EngineReport> {
     let evicted = pod.reason.as_deref() == Some("Evicted");
     let (_, rest) = pod.message.as_deref()?.split_once("limit \"")?;
     let (amount, _) = rest.split_once('"').filter(|_| evicted)?;
-    Some(EngineReport::Metric {
-        executor: pod.labels.executor.as_deref()?.parse().ok()?,
-        name: EngineReport::DISK_LIMIT.into(),
-        value: amount.parse::<Quantity>().ok()?.bytes()?.try_into().ok()?,
-    })
+    let executor = pod.labels.executor.as_deref()?.parse().ok()?;
+    let bytes = amount.parse::<Quantity>().ok()?.bytes()?;
+    Some(ClusterMetric::DiskLimit(bytes).report(executor))
 }

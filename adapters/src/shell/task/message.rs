@@ -2,7 +2,7 @@
 
 use crate::shell::{Closed, Flight};
 use evenkeel_core::{
-    Config, ExecutorId, Group, Input, Name, Snapshot, Status, config::GroupConfig,
+    Config, Details, ExecutorId, Group, Input, Name, Snapshot, Status, config::GroupConfig,
 };
 use std::{sync::Arc, time::Duration};
 use tokio::sync::{mpsc, oneshot};
@@ -28,8 +28,8 @@ pub(in crate::shell) enum Message {
     WatchOpened,
     /// Requests the controller's snapshot.
     Snapshot(oneshot::Sender<Snapshot>),
-    /// Requests the controller's snapshot together with the matching status.
-    SnapshotAndStatus(oneshot::Sender<(Snapshot, Arc<Status>)>),
+    /// Requests the controller's snapshot together with the matching status and its details.
+    SnapshotAndStatus(oneshot::Sender<(Snapshot, Arc<Status>, Arc<Details>)>),
     /// Requests the in-memory flight record.
     Flight(oneshot::Sender<Option<Flight>>),
 }

@@ -31,8 +31,9 @@ use crate::{
     template::{Template, spreads_over_zones},
 };
 use evenkeel_core::{
-    Config, Controller, ExecutorId, Group, Input, Name, Output, RequestId, Revision, Span, Status,
-    Time,
+    Config, Controller, Details, ExecutorId, Group, Input, Name, Output, RequestId, Revision, Span,
+    Status, Time,
+    encoded::{ClusterMetric, ZoneId},
     input::{
         DesiredChange, EngineReport, Failure, LeaseNews, Outcome, Shutdown, WatchEnd, WatchEvent,
     },
@@ -79,6 +80,7 @@ pub(super) struct Task {
     pub inputs: mpsc::UnboundedSender<Message>,
     pub inbox: mpsc::UnboundedReceiver<Message>,
     pub status: watch::Sender<Arc<Status>>,
+    pub details: watch::Sender<Arc<Details>>,
     pub events: mpsc::UnboundedSender<Event>,
     /// Resolves when the last handle is dropped.
     pub handles_dropped: oneshot::Receiver<()>,
@@ -257,7 +259,8 @@ impl Task {
             Message::Snapshot(reply_tx) => drop(reply_tx.send(self.controller.snapshot().clone())),
             Message::SnapshotAndStatus(reply_tx) => {
                 let status = self.controller.status().clone();
-                drop(reply_tx.send((self.controller.snapshot().clone(), status)));
+                let details = self.details.borrow().clone();
+                drop(reply_tx.send((self.controller.snapshot().clone(), status, details)));
             }
             Message::Flight(reply_tx) => {
                 let flight = self.recorder.buffer.as_ref().map(RecordBuffer::flight);
@@ -300,6 +303,7 @@ impl Task {
         let is_running = |controller: &Controller| controller.desired().shutdown.is_none();
         let may_idle_out = !matches!(input, Input::Desired(_)) && is_running(&self.controller);
         self.controller.handle(at, input);
+        self.publish_details();
         if may_idle_out && !is_running(&self.controller) {
             self.handle
                 .record_idle_shutdown(self.controller.desired().shutdown);
@@ -319,6 +323,19 @@ impl Task {
         let diagnostics = self.diagnostics.after_step(&self.controller);
         self.emit_diagnostics(diagnostics);
         finished
+    }
+
+    /// Publishes the controller's details, together with the problems that only the shell detects.
+    pub(super) fn publish_details(&self) {
+        let mut details = self.controller.details().clone();
+        if let Some(problem) = &self.owner_state.problem {
+            Arc::make_mut(&mut details).problems.insert(problem.clone());
+        }
+        self.details.send_if_modified(|published| {
+            let changed = !Arc::ptr_eq(published, &details) && *published != details;
+            *published = details;
+            changed
+        });
     }
 
     fn record(&mut self, at: Time, input: &Input, outputs: &[Output]) {
@@ -429,13 +446,7 @@ impl Task {
             && let Some(zone) = self.cluster.zone_of(node)
             && self.zones.insert(node.clone(), zone.clone()) != Some(zone.clone())
         {
-            let report = EngineReport::Metric {
-                executor: *executor,
-                name: EngineReport::ZONE.into(),
-                value: zone.bytes().fold(0, |sum: i64, byte| {
-                    sum.wrapping_mul(31).wrapping_add(byte.into())
-                }),
-            };
+            let report = ClusterMetric::Zone(ZoneId::of(&zone)).report(*executor);
             let _ = self.inputs.send(Input::Engine(report).into());
         }
     }

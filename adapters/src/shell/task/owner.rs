@@ -3,13 +3,14 @@
 //! collector deletes every object that references the old one.
 
 use crate::api::pod::OwnerReference;
-use crate::lock::lock;
 use crate::shell::{
     diagnostic::Diagnostic,
     task::{Task, TaskResult},
 };
+use crate::{lock::lock, meaning};
 use evenkeel_core::{
-    Name,
+    details::Problem,
+    encoded::Denial,
     input::{Failure, Refusal},
     output::Action,
 };
@@ -28,8 +29,8 @@ pub(in crate::shell) struct OwnerState {
     last_read: Option<Instant>,
     /// Whether a read is in flight or scheduled.
     is_reading: bool,
-    /// Set while the owner does not exist. Holds the reason given for refusing creates.
-    missing_reason: Option<Name>,
+    /// Set while the owner does not exist. Creates are refused in the meantime.
+    pub problem: Option<Problem>,
 }
 
 impl Task {
@@ -87,7 +88,6 @@ impl Task {
         let Some(known) = self.requests().owner.clone() else {
             return;
         };
-        let description = format!("{} {:?}", known.kind, known.name);
         match found {
             Ok(Some(owner)) => {
                 if owner != known {
@@ -97,17 +97,20 @@ impl Task {
                     lock(&self.handle.desired).requests_mut().owner = Some(owner);
                     self.owner_state.all_owned = false;
                 }
-                self.owner_state.missing_reason = None;
+                self.owner_state.problem = None;
             }
-            Ok(None) if self.owner_state.missing_reason.is_none() => {
-                let reason = format!("there is no {description} {}", Refusal::NO_OWNER);
+            Ok(None) if self.owner_state.problem.is_none() => {
+                self.owner_state.problem = Some(Problem::OwnerMissing {
+                    kind: known.kind.as_str().into(),
+                    name: known.name.as_str().into(),
+                });
                 self.emit_diagnostics([Diagnostic::OwnerMissing { owner: known }]);
-                self.owner_state.missing_reason = Some(reason.into());
             }
             Ok(None) => {}
             Err(why) => tracing::warn!(?why, "cannot re-read the executors' owner"),
         }
-        if self.owner_state.missing_reason.is_some() {
+        self.publish_details();
+        if self.owner_state.problem.is_some() {
             self.read_owner(RECHECK_INTERVAL);
         }
     }
@@ -115,9 +118,9 @@ impl Task {
     /// Refuses creates while the owner is missing, because the garbage collector would delete the
     /// new objects immediately.
     pub(in crate::shell) fn check_owner_exists(&self, action: &Action) -> Result<(), Refusal> {
-        match (&self.owner_state.missing_reason, action) {
-            (Some(reason), Action::Create { .. } | Action::CreateClaim { .. }) => {
-                Err(Refusal::NotPermitted(reason.clone()))
+        match (&self.owner_state.problem, action) {
+            (Some(problem), Action::Create { .. } | Action::CreateClaim { .. }) => {
+                Err(Denial::OwnerMissing.refusal(&meaning::problem(problem).0))
             }
             _ => Ok(()),
         }

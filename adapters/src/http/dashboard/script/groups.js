@@ -67,7 +67,7 @@ function statusNotes(group) {
     // If the cluster's messages cover all waiting executors, the generic reason adds nothing.
     const isExplained = ["starting", "waiting_for_schedule"].includes(reason) && says.reduce((sum, one) => sum + (one.failed ? 0 : one.executors), 0) >= executors;
     if (isExplained) return messages;
-    return [`${executors > 0 ? `${executors.toLocaleString("en")}: ` : ""}${UNMET[reason]?.[0] ?? reason}${remaining === "" ? "" : ` (next check in ${remaining})`}`, ...messages];
+    return [`${executors > 0 ? `${executors.toLocaleString("en")}: ` : ""}${explanationOf(group, reason)[0]}${remaining === "" ? "" : ` (next check in ${remaining})`}`, ...messages];
   });
   if (group.rolling > 0) parts.push(`${group.rolling} being replaced`);
   if (group.outdated > 0) parts.push(`${group.outdated} outdated`);

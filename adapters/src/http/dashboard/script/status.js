@@ -13,14 +13,15 @@ const MAX_MESSAGES = 5;
 // Merges the pending reasons of all groups. Those that need action come first, then those that block the most executors.
 function reasonsOf(fleet) {
   const all = new Map();
-  for (const [group, { unmet }] of Object.entries(fleet.groups)) {
-    for (const [reason, { executors, until, says }] of Object.entries(unmet)) {
-      const entry = all.get(reason) ?? { reason, executors: 0, groups: [], until: null, messages: [] };
+  for (const [group, view] of Object.entries(fleet.groups)) {
+    for (const [reason, { executors, until, says }] of Object.entries(view.unmet)) {
+      const [what, todo] = explanationOf(view, reason);
+      const entry = all.get(what) ?? { reason, what, todo, executors: 0, groups: [], until: null, messages: [] };
       entry.messages.push(...says);
       entry.executors += executors;
       entry.groups.push(group);
       if (until !== null) entry.until = Math.min(until, entry.until ?? Infinity);
-      all.set(reason, entry);
+      all.set(what, entry);
     }
   }
   const weight = ({ reason, executors }) => (NEEDS_ACTION.has(reason) ? 1e12 : 0) + executors;
@@ -69,8 +70,16 @@ function summarizeStatus(fleet, reasons) {
   return { status: "converging", sign: "…", headline: "Converging.", text: `${counting < target ? count : serving}; no action needed.` };
 }
 
-function reasonItem({ reason, executors, groups, until, messages }) {
-  const [what, todo] = UNMET[reason] ?? [reason, "see docs/operating.md"];
+// Returns the explanation and the remedy for a key of a group's `unmet`. They come from the precise reason if there is only one.
+function explanationOf(group, key) {
+  const precise = (group.reasons ?? []).filter(({ unmet }) => unmet === key);
+  return precise.length === 1 ? [precise[0].message, precise[0].remedy] : UNMET[key] ?? [key, "see docs/operating.md"];
+}
+
+const problemItem = ({ message, remedy }) =>
+  createElement("li", {}, createElement("strong", {}, message), ". ", createElement("span", { class: "todo" }, `What to do: ${remedy}.`));
+
+function reasonItem({ what, todo, executors, groups, until, messages }) {
   const remaining = formatTimeUntil(until);
   const where = Object.keys(latest.fleet.groups).length > 1 ? ` in ${groups.slice(0, 4).join(", ")}${groups.length > 4 ? ` and ${groups.length - 4} more` : ""}` : "";
   return createElement("li", {},
@@ -131,9 +140,10 @@ function showHeader() {
   update(byId("reasons"),
     ...(showReasons ? listed.map(reasonItem) : []),
     ...(showFailures ? [failuresItem()].filter((item) => item) : []),
+    ...(fleet.problems ?? []).map(problemItem),
     ...fleet.findings.slice(0, MAX_FINDINGS).map(findingItem),
     ...(more > 0 ? [createElement("li", {}, `and ${pluralize(more, "finding")} more`)] : []));
-  const why = showReasons ? reasons.slice(0, 2).map(({ reason }) => UNMET[reason]?.[0] ?? reason) : [];
+  const why = showReasons ? reasons.slice(0, 2).map(({ what }) => what) : [];
   announce(status, `${headline} ${why.join("; ")}`);
 }
 

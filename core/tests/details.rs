@@ -1,0 +1,105 @@
+//! The precise reasons that accompany a status, and the encodings of inputs.
+
+use crate::harness::{FIRST_EXECUTOR, Harness, done, enable_claims, pod};
+use evenkeel_core::{
+    Config, Span,
+    config::EngineMode,
+    details::Reason,
+    encoded::Denial,
+    input::{KillReason, Outcome, Phase, Refusal},
+    plan::Unmet,
+};
+
+/// Returns the keys of the group's `unmet`, and its precise reasons.
+fn reasons(harness: &Harness) -> (Vec<Unmet>, Vec<Reason>) {
+    let unmet = harness.controller.status().groups["a"].unmet.keys();
+    let reasons = harness.controller.details().reasons.values().flatten();
+    (
+        unmet.copied().collect(),
+        reasons.map(|(reason, _)| *reason).collect(),
+    )
+}
+
+#[test]
+fn each_limit_has_its_own_reason() {
+    let check = |change: fn(&mut Config), reason| {
+        let harness = Harness::with_config(change, 1, Vec::new());
+        assert_eq!(reasons(&harness), (vec![Unmet::MaxExecutors], vec![reason]));
+    };
+    check(
+        |config| config.growing.max_executors = Some(0),
+        Reason::MaxExecutors,
+    );
+    check(|config| config.costs.max_cost = Some(0), Reason::MaxCost);
+    check(
+        |config| config.costs.max_time = Some(Span(0)),
+        Reason::MaxExecutorHours,
+    );
+}
+
+/// The cause survives any message, even one that suggests another cause.
+#[test]
+fn each_denial_has_its_own_reason() {
+    for (denial, reason) in [
+        (Denial::Permission, Reason::PermissionDenied),
+        (Denial::ServerNotReady, Reason::ServerNotReady),
+        (Denial::WebhookFailing, Reason::WebhookFailing),
+        (Denial::OwnerMissing, Reason::OwnerMissing),
+    ] {
+        for message in [
+            "",
+            "no",
+            r#"webhook "w""#,
+            Refusal::NO_OWNER,
+            "[permission] x",
+        ] {
+            let refusal = denial.refusal(message);
+            assert_eq!(refusal.denial(), Some((denial, message)));
+            let mut harness = Harness::start(1, Vec::new());
+            harness.respond(Outcome::Refused(refusal));
+            assert_eq!(reasons(&harness), (vec![Unmet::NotPermitted], vec![reason]));
+            let has_finding = !harness.controller.status().findings.is_empty();
+            assert_eq!(has_finding, denial == Denial::Permission);
+        }
+    }
+}
+
+#[test]
+fn released_encoding_of_a_missing_owner_still_works() {
+    let recorded = r#"there is no Job "a" any more to own new executors"#;
+    let refusal = Refusal::NotPermitted(recorded.into());
+    assert_eq!(refusal.denial(), Some((Denial::OwnerMissing, recorded)));
+    let refusal = Denial::OwnerMissing.refusal("any wording");
+    assert!(matches!(refusal, Refusal::NotPermitted(text) if text.ends_with(Refusal::NO_OWNER)));
+}
+
+#[test]
+fn rejected_claim_has_its_own_reason() {
+    let mut harness = Harness::with_config(enable_claims, 1, Vec::new());
+    harness.respond(Outcome::Refused(Refusal::Invalid("needs a label".into())));
+    assert_eq!(
+        reasons(&harness),
+        (vec![Unmet::NotPermitted], vec![Reason::ClaimRejected])
+    );
+}
+
+/// The counts equal the target in both states, so only the reason shows what is in progress.
+#[test]
+fn fleet_with_all_executors_ready_explains_why_it_is_not_at_target() {
+    let no_engine = |config: &mut Config| config.engine = EngineMode::None;
+    let mut harness = Harness::with_config(no_engine, 1, Vec::new());
+    harness.respond(done(11, Some("u-1")));
+    harness.observe(pod(FIRST_EXECUTOR, 12, Phase::Running));
+    assert!(!harness.controller.status().at_target);
+    assert_eq!(reasons(&harness).1, [Reason::WarmingUp]);
+    harness.advance(10_000);
+    assert!(harness.controller.status().at_target);
+    assert_eq!(reasons(&harness), (vec![], vec![]));
+
+    harness.change_desired(|change| {
+        change.groups = crate::harness::desired_groups(0, 7);
+        change.kill.insert(FIRST_EXECUTOR, KillReason::Asked);
+    });
+    assert!(!harness.controller.status().at_target);
+    assert_eq!(reasons(&harness), (vec![], vec![Reason::Terminating]));
+}
