@@ -144,7 +144,7 @@ Examples:
 The format is detected from the content of the file. Supported formats:
   Spark       spark-defaults.conf or a ConfigMap that contains it, a script
               that calls spark-submit, EMR or Livy JSON, SparkApplication,
-              ScheduledSparkApplication, SparkConnect
+              ScheduledSparkApplication, SparkConnect, SparkCluster
   Dask        DaskCluster, DaskWorkerGroup, DaskJob
   Ray         RayCluster, RayJob, RayService
   Kubernetes  Deployment, StatefulSet, ReplicaSet, Job, JobSet, CronJob,
@@ -478,7 +478,7 @@ pub struct ImportArgs {
 /// Options that select where a generated fleet file is written.
 #[derive(Debug, Args)]
 pub struct OutputArgs {
-    /// Write the fleet file to FILE [default: standard output]
+    /// Write the fleet file to FILE, or - for standard output [default: -]
     #[arg(short, long, value_name = "FILE", value_parser = path_parser())]
     pub output: Option<PathBuf>,
     /// Overwrite the output file if it exists

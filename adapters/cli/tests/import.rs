@@ -1,10 +1,10 @@
 //! `evenkeel import` converts other tools' manifests into equivalent fleet files.
 
-use crate::kit::run_with_input;
+use crate::kit::{assert_contains, run_in, run_with_input};
 use serde_json::{Value, json};
 
 /// Imports `text`, and returns the exit status, the validated fleet file, and standard error.
-fn import(text: &str) -> (i32, Value, String) {
+pub fn import(text: &str) -> (i32, Value, String) {
     let (status, out, err) = run_with_input(&["import", "-"], text);
     if status == 2 {
         return (status, Value::Null, err);
@@ -19,7 +19,16 @@ fn import(text: &str) -> (i32, Value, String) {
     (status, fleet, err)
 }
 
-fn variable(container: &Value, name: &str) -> Value {
+/// Imports `text`, which must end with status 1, and returns the items that are reported.
+pub fn reported(text: &str) -> Vec<String> {
+    let (status, _, err) = run_with_input(&["import", "-"], text);
+    assert_eq!(status, 1, "{text}\n{err}");
+    let lines = err.lines();
+    let lines = lines.filter_map(|line| line.strip_prefix("not carried over: ")?.split_once(": "));
+    lines.map(|(item, _)| item.to_owned()).collect()
+}
+
+pub fn variable(container: &Value, name: &str) -> Value {
     let mut variables = container["env"].as_array().into_iter().flatten();
     let found = variables.rfind(|entry| entry["name"] == name);
     found.map_or(Value::Null, |entry| entry["value"].clone())
@@ -183,14 +192,16 @@ spec:
         (&small["target"], &small["maximum"]),
         (&json!(2), &json!(9))
     );
-    let start = "ulimit -n 65536; ray start --address=rays-head-svc:6379 --block --num-cpus=3 --memory=2147483648";
+    let start = "ulimit -n ${RAY_START_ULIMIT_OPEN_FILES:-65536}; ray start --address=rays-head-svc:6379 --block \
+        --dashboard-agent-listen-port=52365 --memory=2147483648 --metrics-export-port=8080 --num-cpus=3";
     assert_eq!(
         small["template"]["spec"]["containers"][0]["args"],
         json!([start])
     );
     let large = &fleet["groups"]["large"];
     assert_eq!(large["target"], 1);
-    let start = "pip install x && ulimit -n 65536; ray start --address=rays-head-svc:6379 --block";
+    let start = "pip install x && ulimit -n ${RAY_START_ULIMIT_OPEN_FILES:-65536}; ray start \
+        --address=rays-head-svc:6379 --block --dashboard-agent-listen-port=52365 --metrics-export-port=8080";
     assert_eq!(
         large["template"]["spec"]["containers"][0]["args"],
         json!([start])
@@ -282,7 +293,8 @@ fn ray_worker_count_matches_the_operator() {
     assert_eq!(ray["command"][0], "sh");
     assert_eq!(
         variable(ray, "KUBERAY_GEN_RAY_START_CMD"),
-        "ray start --address=rays-x7k2p-head-svc:6379 --block --memory=2147483648"
+        "ray start --address=rays-x7k2p-head-svc:6379 --block --dashboard-agent-listen-port=52365 \
+         --memory=2147483648 --metrics-export-port=8080"
     );
     assert_eq!(ray["volumeMounts"][0]["mountPath"], "/dev/shm");
     assert_eq!(
@@ -422,4 +434,80 @@ fn input_without_executors_is_rejected_with_its_kind() {
             && err.contains("this is a Deployment, not a Spark application; use `evenkeel import`"),
         "{err}"
     );
+}
+
+/// Returns a Deployment with additional fields in its spec and in its container.
+fn deployment(spec: &str, container: &str) -> String {
+    format!(
+        "kind: Deployment\nspec:\n  {spec}\n  template:\n    spec:\n      containers:\n      \
+         - name: a\n        image: a:1\n        {container}\n"
+    )
+}
+
+#[test]
+fn a_deployments_rollout_is_carried_over_or_reported() {
+    let (_, fleet, _) = import(&deployment("minReadySeconds: 120", ""));
+    assert_eq!(fleet["config"]["healthy_after"], "120s");
+    let recreate = deployment("strategy: {type: Recreate}", "");
+    assert_eq!(reported(&recreate), ["spec.strategy"]);
+}
+
+#[test]
+fn misspelled_mistyped_and_unread_input_is_reported() {
+    let (_, _, err) = import(&deployment("replcas: 3", ""));
+    assert_contains(&err, "spec.replcas: unknown field; did you mean replicas?");
+    assert_eq!(
+        reported(&deployment("replicas: many", "")),
+        ["spec.replicas"]
+    );
+    let other = "---\nkind: TrainingJob\nspec: {containers: []}\n---\nkind: Service\n";
+    assert_eq!(reported(&(deployment("", "") + other)), ["TrainingJob"]);
+    let script = "spark-submit --conf spark.kubernetes.container.image=i --executor-memry 8g a.py";
+    assert_eq!(reported(script), ["--executor-memry"]);
+}
+
+#[test]
+fn unfilled_placeholders_are_reported() {
+    for (container, field) in [
+        ("workingDir: '/{{ dir }}'", "workingDir"),
+        ("workingDir: /home/$USER", "workingDir"),
+        ("args: ['s3://<BUCKET>/in']", "args[0]"),
+        ("env: [{name: A, value: '${REGION}'}]", "env[0].value"),
+        ("env: [{name: A, value: <your-key>}]", "env[0].value"),
+    ] {
+        let field = format!("groups.workers.template.spec.containers[0].{field}");
+        assert_eq!(reported(&deployment("", container)), [field]);
+    }
+    for container in [
+        "command: [sh, -c, 'sort <in >out; echo ${HOME} $PWD', '{{.Name}}']",
+        "env: [{name: A, value: $(B)}, {name: C, value: 'echo ${HOME}'}, {name: D, value: a$BC}]",
+    ] {
+        let (status, _, err) = import(&deployment("", container));
+        assert_eq!((status, err.as_str()), (0, ""), "{container}");
+    }
+}
+
+#[test]
+fn manifests_are_read_as_kubectl_reads_them() {
+    let container = "stdin: yes\n        tty: off\n        args: ['yes', 'no']";
+    let (status, fleet, err) = import(&deployment("", container));
+    assert_eq!((status, err.as_str()), (0, ""));
+    let expected =
+        json!({"name": "a", "image": "a:1", "stdin": true, "tty": false, "args": ["yes", "no"]});
+    let main =
+        |fleet: &Value| fleet["groups"]["workers"]["template"]["spec"]["containers"][0].clone();
+    assert_eq!(main(&fleet), expected);
+
+    let (status, fleet, err) = import(&deployment("replicas: 2\n  replicas: 010", container));
+    assert_eq!((status, main(&fleet)), (0, expected));
+    assert_eq!(fleet["groups"]["workers"]["target"], 8);
+    assert_contains(&err, "standard input:4: duplicate key replicas");
+}
+
+#[test]
+fn a_dash_as_output_is_standard_output() {
+    let dir = tempfile::tempdir().expect("a directory");
+    let (status, out, _) = run_in(dir.path(), &["import", "-", "-o", "-"], &deployment("", ""));
+    assert!(status == 0 && out.contains("\ngroups:\n"), "{out}");
+    assert!(!dir.path().join("-").exists());
 }

@@ -9,6 +9,8 @@ mod config;
 mod docs;
 mod exit_status;
 mod import;
+mod import_fields;
+mod import_operators;
 mod import_spark;
 mod kit;
 mod logging;

@@ -1,16 +1,24 @@
 //! Detects the format of an input file from its content, regardless of its name.
 
-use super::{Application, emr, pods::Object, spark_application, submit};
+use super::{
+    Application, emr,
+    input::{self, Omissions},
+    items,
+    kinds::{self, Imported},
+    manifest,
+    pods::Object,
+    submit,
+};
 use crate::spark::{ImportError, Setting, properties};
-use evenkeel::{file, template::object};
+use evenkeel::template::object;
 use serde_json::Value;
 
 /// The detected content of an input file.
 pub enum Content {
     /// A Spark application.
     Spark(Application),
-    /// Kubernetes objects that have pod templates.
-    Pods(Vec<Object>),
+    /// Kubernetes objects that have pod templates, and the rest of the input.
+    Pods(Vec<Object>, Omissions),
     /// Properties without any Spark setting, and the error to report if they cannot be used.
     Unrecognized(Vec<Setting>, ImportError),
 }
@@ -19,7 +27,7 @@ pub enum Content {
 const FORMATS_HINT: &str = "see `evenkeel import --help` for the supported formats";
 
 /// Detects the format of `text` and parses it. `name` is used in messages.
-pub fn detect(text: &str, name: &str) -> Result<Content, ImportError> {
+pub fn detect(text: &str, name: &str, warnings: &mut Vec<String>) -> Result<Content, ImportError> {
     let invalid = |message: &str| ImportError(format!("{name}: {message}"));
     let lines = || text.lines().map(str::trim_start);
     let has_line_starting = |word: &str| text.lines().any(|line| line.starts_with(word));
@@ -31,7 +39,8 @@ pub fn detect(text: &str, name: &str) -> Result<Content, ImportError> {
     };
     let is_object = has_line_starting("apiVersion:") || has_line_starting("kind:");
     if first.starts_with(['{', '[']) || is_object && !has_line_starting("spark.") {
-        let documents = file::documents(text, name).map_err(|error| match text.contains("{{") {
+        let documents = manifest::parse(text, name, warnings);
+        let documents = documents.map_err(|error| match text.contains("{{") {
             true => invalid(
                 "this is a template with unrendered {{…}} expressions; import its output \
                  instead, e.g. helm template CHART | evenkeel import -",
@@ -72,56 +81,54 @@ pub fn detect(text: &str, name: &str) -> Result<Content, ImportError> {
 /// Parses Kubernetes objects, or the JSON of other tools.
 fn from_documents(documents: Vec<Value>, name: &str) -> Result<Content, ImportError> {
     let invalid = |message: String| ImportError(format!("{name}: {message}"));
-    // `kubectl get` wraps multiple objects in a `List`.
-    let documents = documents.into_iter().flat_map(|mut document| {
-        if !object::kind_of(&document).is_some_and(|kind| kind.ends_with("List")) {
-            return vec![document];
-        }
-        match document["items"].take() {
-            Value::Array(items) => items,
-            _ => Vec::new(),
-        }
-    });
-    let (mut applications, mut objects, mut others) = (Vec::new(), Vec::new(), Vec::new());
-    let (mut config_maps, mut unsupported) = (Vec::new(), Vec::new());
-    for document in documents {
-        let kind = object::kind_of(&document).unwrap_or_default().to_owned();
-        if let Some(application) = spark_application::parse(&document, name) {
-            applications.push(application);
-        } else if let Some(found) = Object::parse(&document).map_err(&invalid)? {
-            objects.push(found);
-        } else if let Some(settings) = settings_in(&document, name) {
-            config_maps.push(settings);
-        } else if kind.is_empty()
-            && let Some(application) = emr::parse(&document, name)
-        {
-            applications.push(application);
-        } else {
-            if kind.ends_with("Autoscaler") || kind.starts_with("Scaled") {
-                let reason = "it only scales its own target object; set the group's target and maximum in \
-                     the file or from your engine";
-                unsupported.push((kind.clone(), reason.to_owned()));
+    let (mut applications, mut objects, mut config_maps) = (Vec::new(), Vec::new(), Vec::new());
+    let (mut others, mut rest) = (Vec::new(), Omissions::default());
+    for document in unwrap_lists(documents, &mut rest) {
+        let (imported, omissions) =
+            input::read(&document, |root| match object::kind_of(&document) {
+                Some(_) => kinds::import(root, name),
+                None => Ok(emr::import(root, name).map(Imported::Application)),
+            });
+        match imported.map_err(&invalid)? {
+            Some(Imported::Application(mut application)) => {
+                application.omissions.extend(&omissions, "");
+                applications.push(application);
             }
-            others.push(kind);
+            Some(Imported::Settings(mut application)) => {
+                application.omissions.extend(&omissions, "");
+                config_maps.push((application, document));
+            }
+            Some(Imported::Pods(mut object)) => {
+                object.omissions = omissions;
+                objects.push(object);
+            }
+            None => others.push(document),
         }
     }
     // A ConfigMap with Spark settings is only imported on its own. Next to an application, it is
     // just a mounted file.
-    if applications.is_empty() {
-        applications = config_maps;
+    let has_application = !applications.is_empty();
+    for (settings, document) in config_maps {
+        match has_application {
+            true => others.push(document),
+            false => applications.push(settings),
+        }
+    }
+    for document in &others {
+        record_other(document, &mut rest);
     }
     match (applications.len(), objects.is_empty()) {
         (1, true) => {
             let mut application = applications.remove(0);
-            application.unsupported.extend(unsupported);
+            application.omissions.extend(&rest, "");
             Ok(Content::Spark(application))
         }
-        (0, false) => {
-            objects[0].unsupported.extend(unsupported);
-            Ok(Content::Pods(objects))
-        }
+        (0, false) => Ok(Content::Pods(objects, rest)),
         (0, true) => {
-            let kind = others.iter().find(|kind| !kind.is_empty());
+            let kind = others
+                .iter()
+                .map(kinds::describe)
+                .find(|kind| !kind.is_empty());
             let subject = kind.map(|kind| format!("an object of kind {kind}"));
             let subject = subject.unwrap_or_else(|| "the input".to_owned());
             Err(invalid(format!(
@@ -140,18 +147,42 @@ fn from_documents(documents: Vec<Value>, name: &str) -> Result<Content, ImportEr
     }
 }
 
-/// Returns the Spark settings in a ConfigMap, if it has any.
-fn settings_in(document: &Value, name: &str) -> Option<Application> {
-    if object::kind_of(document) != Some("ConfigMap") {
-        return None;
+/// Replaces each `List`, which `kubectl get` prints for multiple objects, with its items.
+fn unwrap_lists(documents: Vec<Value>, rest: &mut Omissions) -> Vec<Value> {
+    let mut objects = Vec::new();
+    for document in documents {
+        if !object::kind_of(&document).is_some_and(|kind| kind.ends_with("List")) {
+            objects.push(document);
+            continue;
+        }
+        let ((), omissions) = input::read(&document, |list| {
+            list.get("kind").skip();
+            list.get("apiVersion").skip();
+            list.unneeded_keys("metadata", "written by the cluster");
+            objects.extend_from_slice(items(list.get("items").copy()));
+        });
+        rest.extend(&omissions, "List: ");
     }
-    let data = document["data"].as_object()?;
-    let texts = data.values().filter_map(Value::as_str);
-    let mut settings: Vec<_> = texts
-        .flat_map(|text| properties::read(text, name))
-        .collect();
-    settings.retain(|setting| setting.key.starts_with("spark."));
-    (!settings.is_empty()).then(|| settings.into())
+    objects
+}
+
+/// Records a document that no importer reads.
+fn record_other(document: &Value, rest: &mut Omissions) {
+    let kind = kinds::describe(document);
+    let item = match (kind.as_str(), document["metadata"]["name"].as_str()) {
+        ("", _) => return rest.add_unsupported("a document without a kind", "unknown format"),
+        (kind, Some(name)) => format!("{kind} {name}"),
+        (kind, None) => kind.to_owned(),
+    };
+    if kind.ends_with("Autoscaler") || kind.starts_with("Scaled") {
+        let reason = "it only scales its own target object; set the group's target and maximum \
+            in the file or from your engine";
+        rest.add_unsupported(&item, reason);
+    } else if document.to_string().contains("\"containers\":[") {
+        rest.add_unsupported(&item, "it has pods, but its kind is not supported");
+    } else {
+        rest.add_unneeded(&item, "not a workload; keep it in the cluster");
+    }
 }
 
 #[cfg(test)]
@@ -159,7 +190,7 @@ mod tests {
     use super::*;
 
     fn error_for(text: &str) -> String {
-        match detect(text, "f") {
+        match detect(text, "f", &mut Vec::new()) {
             Err(ImportError(message)) | Ok(Content::Unrecognized(_, ImportError(message))) => {
                 message
             }
@@ -169,8 +200,9 @@ mod tests {
 
     #[test]
     fn format_is_detected_from_content() {
-        let spark = |text: &str| matches!(detect(text, "f"), Ok(Content::Spark(_)));
-        let pods = |text: &str| matches!(detect(text, "f"), Ok(Content::Pods(_)));
+        let spark =
+            |text: &str| matches!(detect(text, "f", &mut Vec::new()), Ok(Content::Spark(_)));
+        let pods = |text: &str| matches!(detect(text, "f", &mut Vec::new()), Ok(Content::Pods(..)));
         assert!(
             spark("# a\nspark.app.name a\n")
                 && spark("spark.app.name: a\nother: b\n")

@@ -1,9 +1,8 @@
 //! Imports a Spark application from the JSON of other services: EMR configurations, EMR on EKS
 //! jobs, Livy batches, or a plain map of settings.
 
-use super::{Application, items, submit};
+use super::{Application, input::Field, submit};
 use crate::spark::{Setting, units};
-use serde_json::{Map, Value};
 
 /// The fields of a Livy batch, each with the Spark setting that it corresponds to.
 const LIVY: [(&str, &str); 5] = [
@@ -14,126 +13,134 @@ const LIVY: [(&str, &str); 5] = [
     ("pyFiles", "spark.submit.pyFiles"),
 ];
 
+/// The fields of a Livy batch that do not affect executors.
+const LIVY_DRIVER_FIELDS: &str =
+    "className args jars files archives proxyUser driverMemory driverCores queue";
+
+/// The fields of an EMR job that only identify or manage the run.
+const JOB_FIELDS: &str = "virtualClusterId applicationId clientToken releaseLabel tags mode \
+    retryPolicy retryPolicyConfiguration executionTimeoutMinutes";
+
 /// Returns the application that the document describes, or `None` if it describes none.
-pub fn parse(document: &Value, name: &str) -> Option<Application> {
+pub fn import(root: &Field<'_>, name: &str) -> Option<Application> {
     let mut application = Application::default();
-    match document {
-        Value::Array(entries) => read_classifications(entries, name, &mut application),
-        Value::Object(map) => {
-            if map.keys().any(|key| key.starts_with("spark.")) {
-                read_properties(map, name, &mut application);
-            }
-            read_livy_batch(map, name, &mut application);
-            read_job(document, name, &mut application);
+    let mut found = read_classifications(root, name, &mut application);
+    for (key, field) in root.entries() {
+        if key.starts_with("spark.")
+            && let Some(value) = field.text()
+        {
+            application.set(key, &value, name);
         }
-        _ => {}
     }
-    let found = !application.settings.is_empty() || !application.unsupported.is_empty();
-    found.then_some(application)
+    read_livy_batch(root, name, &mut application);
+    found |= read_job(root, name, &mut application);
+    let has_content =
+        !application.settings.is_empty() || !application.omissions.unsupported.is_empty();
+    (found || has_content).then_some(application)
 }
 
-/// Looks up a field case-insensitively, because some tools capitalize the first letter.
-fn field<'a>(map: &'a Value, name: &str) -> Option<&'a Value> {
-    let map = map.as_object()?;
-    let is_match = |(key, _): &(&String, &Value)| key.eq_ignore_ascii_case(name);
-    map.iter().find(is_match).map(|(_, value)| value)
-}
-
-/// Reads EMR configurations: `[{"Classification": "spark-defaults", "Properties": {…}}]`.
-fn read_classifications(entries: &[Value], name: &str, application: &mut Application) {
-    for entry in entries {
-        let Some(kind) = field(entry, "classification").and_then(Value::as_str) else {
+/// Reads EMR configurations: `[{"Classification": "spark-defaults", "Properties": {…}}]`. Returns
+/// whether any of them configures Spark. Keys may be capitalized, depending on the tool.
+fn read_classifications(list: &Field<'_>, name: &str, application: &mut Application) -> bool {
+    let mut found = false;
+    for entry in list.items() {
+        let Some(kind) = entry.get_any_case("classification").str() else {
             continue;
         };
-        let properties = field(entry, "properties").and_then(Value::as_object);
-        match (kind, properties) {
-            ("spark-defaults", Some(properties)) => read_properties(properties, name, application),
-            ("spark-env", _) => application.mark_unsupported(
-                kind,
-                "this configures a script on the cluster's machines; set its variables as \
+        let properties = entry.get_any_case("properties");
+        match kind {
+            "spark-defaults" => read_properties(&properties, name, application),
+            "spark-env" => entry.unsupported(
+                "spark-env configures a script on the cluster's machines; set its variables as \
                  spark.executorEnv.NAME",
             ),
-            ("spark", Some(properties))
-                if properties.contains_key("maximizeResourceAllocation") =>
-            {
-                application.mark_unsupported(
-                    "maximizeResourceAllocation",
-                    "pods have a fixed size; set spark.executor.memory and spark.executor.cores",
-                )
+            "spark" => properties.get("maximizeResourceAllocation").unsupported(
+                "pods have a fixed size; set spark.executor.memory and spark.executor.cores",
+            ),
+            _ => {
+                entry.unneeded(&format!("{kind} applies to other parts of the cluster"));
+                continue;
             }
-            _ => application.mark_unneeded(kind, "applies to other parts of the cluster"),
         }
+        // EMR prints an empty list of nested configurations.
+        found |= read_classifications(&entry.get_any_case("configurations"), name, application);
+        found |= kind != "spark-defaults";
     }
+    found
 }
 
-fn read_properties(properties: &Map<String, Value>, name: &str, application: &mut Application) {
-    for (key, value) in properties {
-        application.set(key, &to_setting_value(value), name);
+fn read_properties(properties: &Field<'_>, name: &str, application: &mut Application) {
+    for (key, value) in properties.text_entries() {
+        application.set(key, &value, name);
     }
 }
 
 /// Reads an EMR on EKS or EMR Serverless job. As in EMR, its `spark-submit` options override its
-/// configuration.
-fn read_job(document: &Value, name: &str, application: &mut Application) {
-    let overrides = field(document, "configurationOverrides");
-    let overrides = overrides.and_then(|overrides| field(overrides, "applicationConfiguration"));
-    let configurations = field(document, "configurations");
-    for entries in overrides.into_iter().chain(configurations) {
-        read_classifications(items(entries), name, application);
+/// configuration. Returns whether any of its configurations concerns Spark.
+fn read_job(root: &Field<'_>, name: &str, application: &mut Application) -> bool {
+    let overrides = root.get_any_case("configurationOverrides");
+    let mut found = false;
+    for list in [
+        overrides.get_any_case("applicationConfiguration"),
+        root.get_any_case("configurations"),
+    ] {
+        found |= read_classifications(&list, name, application);
     }
-    let driver = field(document, "jobDriver").unwrap_or(document);
-    let submitted = ["sparkSubmitJobDriver", "sparkSubmit"];
-    let Some(submitted) = submitted.iter().find_map(|key| field(driver, key)) else {
-        return;
+    let monitoring = overrides.get_any_case("monitoringConfiguration");
+    monitoring.unneeded("configures EMR's log collection");
+    let driver = Some(root.get_any_case("jobDriver")).filter(Field::is_present);
+    let driver = driver.unwrap_or_else(|| root.clone());
+    let submitted = ["sparkSubmitJobDriver", "sparkSubmit"].map(|key| driver.get_any_case(key));
+    let Some(submitted) = submitted.into_iter().find(Field::is_present) else {
+        return found;
     };
-    let text = |object, key| field(object, key).and_then(Value::as_str);
-    if let Some(options) = text(submitted, "sparkSubmitParameters") {
+    if let Some(options) = submitted.get_any_case("sparkSubmitParameters").str() {
         submit::apply_options(&units::shell_words(options), name, application);
     }
-    if let Some(file) = text(submitted, "entryPoint") {
+    if let Some(file) = submitted.get_any_case("entryPoint").str() {
         submit::apply_language(file, name, application);
     }
-    if let Some(job) = text(document, "name") {
+    if let Some(job) = root.get_any_case("name").str() {
         let job = Setting::new("spark.app.name", job, name);
         application.settings.insert(0, job);
     }
+    let arguments = submitted.get_any_case("entryPointArguments");
+    arguments.unneeded("does not affect executors");
+    for key in JOB_FIELDS.split(' ') {
+        root.get_any_case(key).unneeded("only applies to EMR");
+    }
+    root.get_any_case("executionRoleArn")
+        .unsupported("give the executors a service account that is bound to this role");
+    found
 }
 
 /// Reads a Livy batch: `{"file": "app.py", "executorMemory": "4g", "conf": {…}}`.
-fn read_livy_batch(map: &Map<String, Value>, name: &str, application: &mut Application) {
-    if !map.contains_key("file") && !map.contains_key("conf") {
+fn read_livy_batch(root: &Field<'_>, name: &str, application: &mut Application) {
+    let (file, conf) = (root.get("file"), root.get("conf"));
+    if !file.is_present() && !conf.is_present() {
         return;
     }
-    if let Some(properties) = map.get("conf").and_then(Value::as_object) {
-        read_properties(properties, name, application);
-    }
-    for (livy_field, key) in LIVY {
-        if let Some(value) = map.get(livy_field) {
-            application.set(key, &to_setting_value(value), name);
+    read_properties(&conf, name, application);
+    for (field, key) in LIVY {
+        if let Some(value) = root.get(field).text() {
+            application.set(key, &value, name);
         }
     }
-    if let Some(file) = map.get("file").and_then(Value::as_str) {
+    if let Some(file) = file.str() {
         submit::apply_language(file, name, application);
     }
-}
-
-/// Formats a JSON value as the value of a Spark setting.
-pub fn to_setting_value(value: &Value) -> String {
-    match value {
-        Value::String(text) => text.clone(),
-        Value::Array(items) => items
-            .iter()
-            .map(to_setting_value)
-            .collect::<Vec<_>>()
-            .join(","),
-        other => other.to_string(),
-    }
+    root.unneeded_keys(LIVY_DRIVER_FIELDS, "does not affect executors");
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use serde_json::json;
+    use crate::import::input;
+    use serde_json::{Value, json};
+
+    fn parse(document: &Value, name: &str) -> Option<Application> {
+        input::read(document, |root| import(root, name)).0
+    }
 
     fn settings(document: &Value) -> Vec<String> {
         let application = parse(document, "f").expect("an application");

@@ -1,11 +1,20 @@
 //! `evenkeel import`: generates a fleet file from another tool's description of executors. The
 //! format is detected from the content.
 
+mod apache;
 mod content;
+mod dask;
 mod emr;
+mod input;
+mod kinds;
+mod kubeflow;
+mod manifest;
+mod placeholders;
 mod pods;
-mod spark_application;
+mod ray;
 mod submit;
+mod template;
+mod workloads;
 
 use crate::{
     args::{ImportArgs, OutputArgs, SparkArgs},
@@ -14,7 +23,8 @@ use crate::{
     spark::{self, ImportError, Setting},
 };
 use content::Content;
-use evenkeel::{api::waits::one_line, file};
+use evenkeel::{api::waits::one_line, file, template::object};
+use input::Omissions;
 use serde_json::Value;
 use std::{
     fs::{OpenOptions, Permissions},
@@ -33,11 +43,12 @@ pub struct Generated {
 }
 
 impl Generated {
-    /// Validates the generated text, so that an invalid fleet file is never written.
+    /// Validates the generated text, so that an invalid fleet file is never written, and
+    /// reports the placeholders in it.
     pub fn new(
-        text: String,
+        mut text: String,
         name: &str,
-        unsupported: Vec<(String, String)>,
+        mut unsupported: Vec<(String, String)>,
     ) -> Result<Self, ImportError> {
         let file = file::parse(&text, name).map_err(|error| {
             // Name the input that the invalid value came from, using the comment on its line.
@@ -50,6 +61,9 @@ impl Generated {
                 "{name}: cannot generate a valid fleet file: {field}{from}: {message}"
             ))
         })?;
+        let placeholders = placeholders::find(&file::from_yaml(&text, name).unwrap_or_default());
+        append_comments(&mut text, "To fill in:", &placeholders);
+        unsupported.extend(placeholders);
         let warnings = file.warnings.iter();
         let pod_warnings =
             warnings.filter(|warning| warning.field.to_string().contains(".template"));
@@ -68,26 +82,14 @@ pub struct Application {
     pub settings: Vec<Setting>,
     /// The pod template, which the settings override.
     pub template: Option<Value>,
-    /// The items other than settings that could not be carried over, each with the reason.
-    pub unsupported: Vec<(String, String)>,
-    /// The items that need no equivalent, each with the reason.
-    pub unneeded: Vec<(String, String)>,
+    /// The items other than settings that are not carried over.
+    pub omissions: Omissions,
 }
 
 impl Application {
     /// Adds a setting. `origin` says where it was set.
     pub fn set(&mut self, key: &str, value: &str, origin: &str) {
         self.settings.push(Setting::new(key, value, origin));
-    }
-
-    /// Records an item that could not be carried over.
-    pub fn mark_unsupported(&mut self, item: &str, reason: &str) {
-        self.unsupported.push((item.to_owned(), reason.to_owned()));
-    }
-
-    /// Records an item that needs no equivalent.
-    pub fn mark_unneeded(&mut self, item: &str, reason: &str) {
-        self.unneeded.push((item.to_owned(), reason.to_owned()));
     }
 }
 
@@ -103,19 +105,20 @@ impl From<Vec<Setting>> for Application {
 /// Runs `evenkeel import`.
 pub fn import(args: &ImportArgs) -> Result<Exit, CliError> {
     let (name, text) = read(&args.file)?;
-    let generated = match content::detect(&text, &name)? {
+    let mut warnings = Vec::new();
+    let generated = match content::detect(&text, &name, &mut warnings)? {
         Content::Spark(application) => spark::generate(application, &args.set, &name, false),
-        Content::Pods(_) if !args.set.is_empty() => Err(ImportError(format!(
+        Content::Pods(..) if !args.set.is_empty() => Err(ImportError(format!(
             "{name}: --set only applies to Spark settings, and this file has none"
         ))),
-        Content::Pods(objects) => pods::generate(&objects, &name),
+        Content::Pods(objects, rest) => pods::generate(&objects, &rest, &name),
         // All settings may come from the command line.
         Content::Unrecognized(settings, _) if settings.is_empty() && !args.set.is_empty() => {
             spark::generate(Application::default(), &args.set, &name, false)
         }
         Content::Unrecognized(_, error) => Err(error),
     };
-    finish(&generated?, &args.to)
+    finish(&generated?, &warnings, &args.to)
 }
 
 /// Runs `evenkeel import-spark`.
@@ -125,25 +128,30 @@ pub fn import_spark(args: &SparkArgs) -> Result<Exit, CliError> {
         return write_output(&spark::keys_table(), &args.to);
     };
     let (name, text) = read(path)?;
-    let application = match content::detect(&text, &name)? {
+    let mut warnings = Vec::new();
+    let application = match content::detect(&text, &name, &mut warnings)? {
         Content::Spark(application) => application,
         // All Spark settings may come from the command line.
         Content::Unrecognized(settings, _) if !args.set.is_empty() => settings.into(),
         Content::Unrecognized(_, error) => return Err(error.into()),
-        Content::Pods(objects) => {
+        Content::Pods(objects, _) => {
             let kind = objects.first().map_or("", |object| object.kind.as_str());
             let message = "not a Spark application; use `evenkeel import`";
             return Err(ImportError(format!("{name}: this is a {kind}, {message}")).into());
         }
     };
     let generated = spark::generate(application, &args.set, &name, args.keep_ramp)?;
-    finish(&generated, &args.to)
+    finish(&generated, &warnings, &args.to)
 }
 
 /// Writes the fleet file, then prints the warnings and the items that were not carried over.
-fn finish(generated: &Generated, output: &OutputArgs) -> Result<Exit, CliError> {
+fn finish(
+    generated: &Generated,
+    input_warnings: &[String],
+    output: &OutputArgs,
+) -> Result<Exit, CliError> {
     let result = write_output(&generated.text, output)?;
-    for warning in &generated.warnings {
+    for warning in input_warnings.iter().chain(&generated.warnings) {
         print::warning(warning);
     }
     for (key, reason) in &generated.unsupported {
@@ -173,9 +181,13 @@ fn read(path: &Path) -> Result<(String, String), CliError> {
     Ok((path.display().to_string(), file::text(path)?))
 }
 
-/// Writes the text to the output file, or to standard output.
+/// Writes the text to the output file, or to standard output if there is none or it is `-`.
 fn write_output(text: &str, output: &OutputArgs) -> Result<Exit, CliError> {
-    let Some(path) = &output.output else {
+    let Some(path) = output
+        .output
+        .as_deref()
+        .filter(|path| *path != Path::new("-"))
+    else {
         return Ok(print::text(text));
     };
     let mut options = OpenOptions::new();
@@ -203,9 +215,25 @@ pub fn items(list: &Value) -> &[Value] {
     list.as_array().map_or(&[], Vec::as_slice)
 }
 
-/// Returns the entries of a JSON object, or nothing if the value is not an object.
-pub fn entries(map: &Value) -> impl Iterator<Item = (&String, &Value)> {
-    map.as_object().into_iter().flatten()
+/// Parses a pod template file. Returns its document, and the fields that are not part of a template.
+pub fn parse_template_file(text: &str, name: &str) -> Result<(Value, Vec<String>), String> {
+    let documents = manifest::parse(text, name, &mut Vec::new());
+    let mut documents = documents.map_err(|error| error.to_string())?;
+    if documents.len() > 1 {
+        return Err(format!(
+            "{name} contains several YAML documents; expected one Pod"
+        ));
+    }
+    let document = documents.pop().unwrap_or_default();
+    let ((), omissions) = input::read(&document, |root| match object::kind_of(&document) {
+        None | Some("Pod") => {
+            template::mark_copied(root);
+            kinds::finish_object(root);
+        }
+        Some(_) => root.skip(),
+    });
+    let unknown = omissions.unsupported.into_iter().map(|(field, _)| field);
+    Ok((document, unknown.collect()))
 }
 
 /// Appends a titled list of items and reasons to the file as YAML comments.

@@ -20,6 +20,10 @@ const OPTIONS: [(&str, &str); 13] = [
     ("--queue", "spark.yarn.queue"),
 ];
 
+/// Options that do not affect the executors' pods.
+const DRIVER_OPTIONS: &str = "--class --jars --packages --exclude-packages --repositories --files \
+    --archives --proxy-user --principal --keytab --remote";
+
 /// Options without a value.
 const SWITCHES: [&str; 8] = [
     "--verbose",
@@ -78,7 +82,7 @@ fn build_application(words: &[String], name: &str) -> Result<Application, Import
             )));
         } else {
             let reason = "the value contains a shell variable, and executors do not need it";
-            application.mark_unneeded(&setting.key, reason);
+            application.omissions.add_unneeded(&setting.key, reason);
         }
     }
     Ok(application)
@@ -144,9 +148,18 @@ pub fn apply_options(words: &[String], origin: &str, application: &mut Applicati
             (None, "--properties-file") => {
                 let file = value.replace(EXPANSION_MARK, "$");
                 let reason = "as well, and add the settings from this script with --set";
-                application.mark_unsupported(option, &format!("import {file} {reason}"));
+                application
+                    .omissions
+                    .add_unsupported(option, &format!("import {file} {reason}"));
             }
-            _ => application.mark_unneeded(option, "only applies to the driver"),
+            _ if DRIVER_OPTIONS.split(' ').any(|known| known == option) => {
+                application
+                    .omissions
+                    .add_unneeded(option, "only applies to the driver");
+            }
+            _ => application
+                .omissions
+                .add_unsupported(option, "unknown or unsupported option"),
         }
     }
     application.settings.extend(named_options);
@@ -158,7 +171,9 @@ pub fn apply_options(words: &[String], origin: &str, application: &mut Applicati
     for word in unknown {
         let reason = "cannot expand this shell variable; if it contains executor options, add them with \
              --set";
-        application.mark_unsupported(&word.replace(EXPANSION_MARK, "$"), reason);
+        application
+            .omissions
+            .add_unsupported(&word.replace(EXPANSION_MARK, "$"), reason);
     }
 }
 
@@ -198,7 +213,7 @@ mod tests {
                 ("spark.executor.memory", "4g"),
             ]
         );
-        assert_eq!(application.unneeded.len(), 1);
+        assert_eq!(application.omissions.unneeded.len(), 1);
     }
 
     fn parse(text: &str) -> Result<Application, String> {
@@ -260,6 +275,7 @@ mod tests {
                 "{line}"
             );
             let names: Vec<_> = found
+                .omissions
                 .unsupported
                 .iter()
                 .map(|(name, _)| name.as_str())

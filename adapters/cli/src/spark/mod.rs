@@ -42,7 +42,8 @@ pub fn generate(
     let mut conf = Conf::new(settings);
     conf.template = application.template;
     let mut generated = generate_from_conf(&conf, name, keep_ramp)?;
-    let (unsupported, unneeded) = (application.unsupported, application.unneeded);
+    let omissions = application.omissions;
+    let (unsupported, unneeded) = (omissions.unsupported, omissions.unneeded);
     append_comments(
         &mut generated.text,
         "Not carried over (other than settings):",

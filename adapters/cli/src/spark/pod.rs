@@ -82,8 +82,12 @@ fn load_template(conf: &Conf) -> Result<Option<Value>, ImportError> {
         }
     };
     let invalid = |message: &str| conf.invalid(FILE, message);
-    let value: Value =
-        evenkeel::file::from_yaml(&text, file).map_err(|error| invalid(&error.to_string()))?;
+    let parsed = crate::import::parse_template_file(&text, file);
+    let (value, unknown) = parsed.map_err(|message| invalid(&message))?;
+    if !unknown.is_empty() {
+        let fields = unknown.join(", ");
+        conf.mark_unsupported(FILE, &format!("{file} has unknown fields: {fields}"));
+    }
     let Some(mut template) = object::template_in(&value) else {
         let kind = object::kind_of(&value).map(|kind| format!("it is a {kind}"));
         let kind = kind.unwrap_or_else(|| "it has no kind".to_owned());
