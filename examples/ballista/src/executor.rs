@@ -11,6 +11,8 @@ use std::{
 
 /// The number of tasks that an executor runs concurrently.
 pub(crate) const TASKS: u64 = 2;
+/// The memory request and limit of an executor, in bytes.
+pub(crate) const MEMORY: u64 = 1 << 30;
 
 pub(crate) async fn run() -> Outcome {
     let required_env = |name| env::var(name).map_err(|_| format!("{name} is not set"));
@@ -27,6 +29,8 @@ pub(crate) async fn run() -> Outcome {
         scheduler_host: scheduler.ip().to_string(),
         scheduler_port: scheduler.port(),
         vcores: usize::try_from(TASKS)?,
+        // Tasks spill to disk above this. The rest is for memory that the pool does not track.
+        memory_pool_size: Some(MEMORY / 2),
         task_scheduling_policy: TaskSchedulingPolicy::PushStaged,
         work_dir: Some(env::current_dir()?.display().to_string()),
         // The executor exits after five consecutive heartbeats fail.

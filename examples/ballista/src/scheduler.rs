@@ -1,6 +1,7 @@
 //! Runs a standard Ballista scheduler and a fleet of executors that scales with its tasks.
 
-use crate::{Outcome, executor::TASKS, executors::Executors};
+use crate::executor::{MEMORY, TASKS};
+use crate::{Outcome, executors::Executors};
 use ballista_core::serde::protobuf::scheduler_grpc_server::SchedulerGrpc;
 use ballista_core::serde::protobuf::{ExecutorStoppedParams, task_status::Status};
 use ballista_core::{config::TaskSchedulingPolicy, extension::*, utils::default_session_builder};
@@ -49,7 +50,10 @@ pub(crate) async fn run(
         }
     };
     let image = image.as_deref().unwrap_or("none");
-    let container = json!({"name": "executor", "image": image, "command": [program, "executor"]});
+    let container = json!({
+        "name": "executor", "image": image, "command": [program, "executor"],
+        "resources": {"requests": {"cpu": "500m", "memory": MEMORY}, "limits": {"memory": MEMORY}},
+    });
     let template = PodTemplate::from_value(json!({
         // A process writes shuffle files to its own working directory, which is deleted with it.
         "metadata": {"annotations": {labels::OWN_FOLDER: "true"}},
@@ -75,6 +79,8 @@ pub(crate) async fn run(
         scheduling_policy: TaskSchedulingPolicy::PushStaged,
         // A stage restarts when its input files are lost, which should not fail the query.
         stage_max_failures: 100,
+        // Jobs must outlast the longest backoff (5 minutes) and start timeout (10 minutes).
+        no_executors_grace_period_seconds: 20 * 60,
         // With the adaptive planner of Ballista 55, a job with a restarted stage never finishes.
         override_session_builder: Some(Arc::new(|config| {
             default_session_builder(config.with_ballista_adaptive_query_planner(false))
