@@ -1,19 +1,24 @@
 //! Identifies this machine and its processes, for lease holders and the process cluster.
 
 use crate::stat::Stat;
-use std::fs;
+use std::{fs, sync::OnceLock};
 
 fn read_trimmed(path: &str) -> Option<String> {
     let text = fs::read_to_string(path).ok()?;
     Some(text.trim().to_owned())
 }
 
-/// Returns a unique placeholder for an id that cannot be read, so that it never matches the id of
-/// another run of this program.
+/// Returns a placeholder for an id that cannot be read, such as the boot id under systemd's
+/// `ProcSubset=pid`. It is constant within this run of the program, and differs from that of any
+/// other run.
 fn unique_fallback_id() -> String {
-    let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH);
-    let now = now.map_or(0, |since| since.as_nanos());
-    format!("{}-{now}", std::process::id())
+    static ID: OnceLock<String> = OnceLock::new();
+    let id = ID.get_or_init(|| {
+        let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH);
+        let now = now.map_or(0, |since| since.as_nanos());
+        format!("{}-{now}", std::process::id())
+    });
+    id.clone()
 }
 
 pub(crate) fn hostname() -> String {
@@ -39,7 +44,7 @@ pub(crate) fn pid_namespace() -> String {
 
 /// Returns whether `/proc` belongs to this process's PID namespace. In a new namespace, it may
 /// still be the parent's mount.
-fn is_own_procfs() -> bool {
+pub(crate) fn is_own_procfs() -> bool {
     let self_pid = fs::read_link("/proc/self").ok();
     self_pid.is_some_and(|identity| identity.as_os_str() == std::process::id().to_string().as_str())
 }

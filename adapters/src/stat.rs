@@ -4,7 +4,8 @@ use std::{fs, io};
 
 /// Selected fields of `/proc/<pid>/stat`.
 pub(crate) struct Stat {
-    /// `false` for a zombie, which has exited but has not been reaped by its parent.
+    /// `false` for a zombie, which has exited but has not been reaped by its parent. A process whose
+    /// main thread has exited is alive as long as it has other threads.
     pub is_alive: bool,
     #[cfg_attr(
         not(feature = "process"),
@@ -23,18 +24,44 @@ pub(crate) struct Stat {
 
 impl Stat {
     pub fn of(pid: u32) -> io::Result<Self> {
-        let stat = fs::read_to_string(format!("/proc/{pid}/stat"))?;
+        let stat = read_lossy(&format!("/proc/{pid}/stat"))?;
+        Self::parse(&stat).ok_or_else(|| io::ErrorKind::InvalidData.into())
+    }
+
+    fn parse(stat: &str) -> Option<Self> {
         // The command name is in parentheses and may contain any character, so split at the last
         // `)`.
-        let parsed = stat.rsplit_once(')').and_then(|(_, after_name)| {
-            let mut fields = after_name.split_whitespace();
-            Some(Self {
-                is_alive: fields.next()? != "Z",
-                parent: fields.next()?.parse().ok()?,
-                group: fields.next()?.parse().ok()?,
-                start: fields.nth(16)?.to_owned(),
-            })
-        });
-        parsed.ok_or_else(|| io::ErrorKind::InvalidData.into())
+        let (_, after_name) = stat.rsplit_once(')')?;
+        let fields: Vec<_> = after_name.split_whitespace().take(20).collect();
+        let [state, parent, group, .., threads, _, start] = <[&str; 20]>::try_from(fields).ok()?;
+        Some(Self {
+            is_alive: !matches!(state, "Z" | "X")
+                || threads.parse().is_ok_and(|count: u32| count > 1),
+            parent: parent.parse().ok()?,
+            group: group.parse().ok()?,
+            start: start.to_owned(),
+        })
+    }
+}
+
+/// Reads a text file in `/proc`. Names in these files need not be valid UTF-8: for example, the
+/// kernel truncates a command name to 15 bytes, even within a character.
+pub(crate) fn read_lossy(path: &str) -> io::Result<String> {
+    fs::read(path).map(|bytes| String::from_utf8_lossy(&bytes).into_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn process_is_alive_until_its_last_thread_exits() {
+        for (state, threads, is_alive) in [("S", 1, true), ("Z", 2, true), ("Z", 1, false)] {
+            let line =
+                format!("7 (a) b) {state} 5 6 6 0 -1 0 0 0 0 0 0 0 0 0 20 0 {threads} 0 99 0");
+            let stat = Stat::parse(&line).expect("the line is valid");
+            assert_eq!((stat.parent, stat.group, &*stat.start), (5, 6, "99"));
+            assert_eq!(stat.is_alive, is_alive, "{line}");
+        }
     }
 }

@@ -1,5 +1,8 @@
 //! Fleets of real processes on this machine.
 
+#[cfg(target_os = "linux")]
+mod descendants;
+
 use evenkeel::{
     Event, Fleet, PodTemplate, Running,
     core::{
@@ -192,6 +195,16 @@ async fn exit_code_and_last_output_are_reported() {
     let exit_code = Some(3);
     assert_eq!(cause, Cause::AppFailed { exit_code });
     assert_eq!(message.as_deref(), Some("no such table"));
+    shut_down(fleet, Shutdown::Delete).await;
+}
+
+#[tokio::test]
+async fn opening_standard_streams_by_name_keeps_the_log() {
+    let dir = temp_dir();
+    let script = "echo one; echo two >/dev/stderr; echo three >/dev/stdout; echo four; exit 3";
+    let (_, mut fleet) = start(dir.path(), 1, script);
+    let (_, _, message) = next_lost(&mut fleet).await;
+    assert_eq!(message.as_deref(), Some("one\ntwo\nthree\nfour"));
     shut_down(fleet, Shutdown::Delete).await;
 }
 

@@ -1,6 +1,7 @@
 //! Chaos test for a fleet of processes: randomly removes the files and resources that it depends
 //! on, and kills its driver. Afterwards, exactly the target number of executors must run, only
-//! killed executors may count as failures, and no process may remain after shutdown.
+//! killed executors may count as failures, and no process may remain after shutdown. The
+//! workers include ones that change their process group or session, and one that starts a daemon.
 //!
 //! `CHAOS_SECONDS=3600 CHAOS_SEED=7 cargo test -p evenkeel -p evenkeel-cli --test command --
 //! --ignored --nocapture chaos`
@@ -19,7 +20,17 @@ use std::{
 };
 use tempfile::TempDir;
 
-const TARGET: usize = 6;
+/// The commands of the groups, which have one executor each. Every executor has one worker,
+/// `sleep MARKER`, and fails when that is killed. The last one also starts a daemon.
+const COMMANDS: [&str; 6] = [
+    "sleep",
+    "timeout, 1d, sleep",
+    "setsid, sleep",
+    "sh, -c, 'timeout 1d sleep $0; exit'",
+    "sh, -c, 'setsid sleep $0 & wait $!'",
+    "sh, -c, '(setsid env -i sleep $0 0 >/dev/null 2>&1 &); exec sleep $0'",
+];
+const TARGET: usize = COMMANDS.len();
 /// Time within which the fleet must recover after the last fault.
 const RECOVERY_TIMEOUT: Duration = Duration::from_secs(120);
 
@@ -68,9 +79,15 @@ impl Machine {
         if !has_disk {
             eprintln!("SKIPPED disk-full faults: cannot mount a tmpfs here");
         }
+        let groups = COMMANDS.iter().enumerate().map(|(index, command)| {
+            format!(
+                "  g{index}: {{target: 1, grace_period: 5s, command: [{command}, '{marker}']}}\n"
+            )
+        });
+        let groups: String = groups.collect();
         let fleet = format!(
             "fleet: chaos\ncluster: process\nconfig: {{engine: none, healthy_after: 200ms, max_failures: 1000000, backoff_first: 1s, backoff_max: 2s}}\n\
-             groups: {{workers: {{target: {TARGET}, grace_period: 5s, command: [sleep, '{marker}']}}}}\n"
+             groups:\n{groups}"
         );
         fs::write(dir.path().join("fleet.yaml"), fleet).expect("written");
         Self {
@@ -146,9 +163,15 @@ impl Machine {
         Self::processes(|argv| *argv == ["sleep", &*self.marker])
     }
 
-    /// Returns all processes started for the fleet: the workers and their supervisors.
+    fn daemons(&self) -> Vec<Pid> {
+        Self::processes(|argv| *argv == ["sleep", &*self.marker, "0"])
+    }
+
+    /// Returns all processes started for the fleet, including supervisors and log writers.
     fn all_processes(&self) -> Vec<Pid> {
-        Self::processes(|argv| argv.contains(&&*self.marker))
+        let pods = self.state().join("pods");
+        let is_ours = |arg: &&str| **arg == self.marker || Path::new(arg).starts_with(&pods);
+        Self::processes(|argv| argv.iter().any(is_ours))
     }
 
     fn kill_worker(&mut self, rng: &mut Rng) {
@@ -340,8 +363,8 @@ fn chaos_on_processes() {
         let mut stable_polls = 0;
         while stable_polls < 4 {
             machine.start();
-            let workers = machine.workers().len();
-            stable_polls = if workers == TARGET {
+            let (workers, daemons) = (machine.workers().len(), machine.daemons().len());
+            stable_polls = if (workers, daemons) == (TARGET, 1) {
                 stable_polls + 1
             } else {
                 0
@@ -349,7 +372,7 @@ fn chaos_on_processes() {
             let errors = || machine.errors();
             assert!(
                 Instant::now() < deadline,
-                "{workers} workers, seed {seed}, round {round}\n{}",
+                "{workers} workers, {daemons} daemons, seed {seed}, round {round}\n{}",
                 errors()
             );
             sleep(Duration::from_millis(500));

@@ -2,7 +2,7 @@
 //! deleted while that driver runs.
 
 use super::{procfs, state_dir::private_file_options};
-use crate::lock::lock;
+use crate::{lock::lock, stat::read_lossy};
 use rustix::process::geteuid;
 use std::{
     fs::{self, File, TryLockError},
@@ -135,7 +135,8 @@ fn take_name(_: &Path) -> Option<Option<UnixListener>> {
 
 /// Returns whether a process of the current user has bound the abstract socket `name`.
 fn is_bound_by_same_user(name: &str) -> bool {
-    let sockets = fs::read_to_string("/proc/net/unix").unwrap_or_default();
+    // `/proc/net` does not exist under `ProcSubset=pid`.
+    let sockets = read_lossy("/proc/self/net/unix").unwrap_or_default();
     let mut sockets = sockets.lines().map(|line| line.split_whitespace().skip(6));
     let found = sockets.find_map(|mut socket| {
         let inode = socket.next()?;

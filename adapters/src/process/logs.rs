@@ -53,10 +53,10 @@ impl Logs {
         self.pods_dir.join(name).join("log.1")
     }
 
-    /// Creates a log and returns the file for the process to write to.
+    /// Creates a log and returns the file for its writer.
     pub fn create(&self, name: &str) -> io::Result<File> {
         let log = private_file_options().append(true).open(self.path(name))?;
-        // Open the file a second time, so that its offset is independent of the process's.
+        // Open the file a second time, so that its offset is independent of the writer's.
         self.keep_open(name, &self.path(name))?;
         Ok(log)
     }
@@ -64,7 +64,7 @@ impl Logs {
     /// Opens the log of a process started by another driver. If the supervisor is running, uses its
     /// file descriptor, which works even if the file was moved.
     pub fn adopt(&self, name: &str, supervisor_pid: Option<u32>) {
-        let path = supervisor_pid.map(supervisor::log_path);
+        let path = supervisor_pid.and_then(supervisor::log_path);
         let is_open = path.is_some_and(|path| self.keep_open(name, &path).is_ok());
         if !is_open {
             let _ = self.keep_open(name, &self.path(name));

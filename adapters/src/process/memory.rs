@@ -1,105 +1,100 @@
-//! Checks the memory use of process groups against their limits, using `/proc`.
+//! Checks the memory use of executors against their limits, using `/proc`.
 //!
 //! As with a cgroup limit, only memory that cannot be reclaimed counts: anonymous and shared pages,
-//! but not mapped files. Limits are not enforced on systems without `/proc`.
+//! but not mapped files. Where the kernel does not distinguish them, as in gVisor, all resident
+//! pages count. Limits are not enforced on systems without `/proc`.
 
-use super::procfs::{group_of, processes};
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    fs,
-};
+use super::{table::ProcessTable, tree::ProcessTree};
+use crate::stat::read_lossy;
+use evenkeel_core::Name;
+use std::{collections::BTreeMap, sync::Arc};
 
-/// The memory limits of process groups.
+/// The memory limits of executors.
 #[derive(Debug, Default)]
 pub(super) struct MemoryLimits {
-    /// The limit in bytes, by process group id.
-    limits: BTreeMap<u32, u64>,
-    /// The members of each group as of the last scan.
-    members: BTreeMap<u32, BTreeSet<u32>>,
+    /// The limits by pod name.
+    limits: BTreeMap<Name, Limit>,
     check_count: u32,
     /// Whether the monitoring task is running. It exits when no limits remain.
     pub is_monitored: bool,
 }
 
-/// Group membership is rescanned only once in this many checks, because a scan reads every process
-/// on the machine.
+#[derive(Debug)]
+struct Limit {
+    bytes: u64,
+    tree: Arc<ProcessTree>,
+    /// The executor's processes as of the last scan.
+    pids: Vec<u32>,
+}
+
+/// Processes are rescanned only once in this many checks, because a scan reads every process on the
+/// machine.
 const RESCAN_EVERY: u32 = 10;
 
 impl MemoryLimits {
-    /// Sets the limit of a process group.
-    pub fn add(&mut self, group: u32, limit: u64) {
-        self.limits.insert(group, limit);
-        self.members.insert(group, BTreeSet::from([group]));
-        if group_of(group).is_none() {
-            // The group leader has exited and the other members are unknown, so rescan on the next
-            // check.
-            self.check_count = 0;
-        }
+    /// Sets the limit of a pod, in bytes.
+    pub fn add(&mut self, name: &Name, tree: &Arc<ProcessTree>, bytes: u64) {
+        let limit = Limit {
+            bytes,
+            tree: Arc::clone(tree),
+            pids: Vec::new(),
+        };
+        self.limits.insert(name.clone(), limit);
     }
 
-    pub fn remove(&mut self, group: u32) {
-        self.limits.remove(&group);
-        self.members.remove(&group);
+    pub fn remove(&mut self, name: &Name) {
+        self.limits.remove(name);
     }
 
     pub fn is_empty(&self) -> bool {
         self.limits.is_empty()
     }
 
-    /// Returns the groups that exceed their limit, as (group id, bytes used, limit).
-    pub fn find_exceeded(&mut self) -> Vec<(u32, u64, u64)> {
-        if self.check_count.is_multiple_of(RESCAN_EVERY) {
-            self.rescan_members();
+    /// Returns the pods that exceed their limit, as (name, bytes used, limit).
+    pub fn find_exceeded(&mut self) -> Vec<(Name, u64, u64)> {
+        if self.check_count.is_multiple_of(RESCAN_EVERY)
+            && let Ok(table) = ProcessTable::read()
+        {
+            for limit in self.limits.values_mut() {
+                let members = limit.tree.members(&table);
+                limit.pids = members.iter().map(|member| member.pid).collect();
+            }
         }
         self.check_count = self.check_count.wrapping_add(1);
-        let members = &self.members;
-        let exceeded = self.limits.iter().filter_map(|(group, limit)| {
-            let members = members.get(group)?;
-            let sum: u64 = members.iter().filter_map(|pid| resident_bytes(*pid)).sum();
-            if sum <= *limit {
-                return None;
-            }
+        let exceeded = self.limits.iter().filter_map(|(name, limit)| {
+            let total = |bytes: fn(u32) -> Option<u64>| {
+                limit.pids.iter().copied().filter_map(bytes).sum::<u64>()
+            };
+            let mut used = total(resident_bytes);
             // Forked processes share pages, which the RSS sum counts several times. Recheck with
             // the proportional set size.
-            let used = match members.len() {
-                1 => sum,
-                _ => members
-                    .iter()
-                    .filter_map(|pid| proportional_bytes(*pid))
-                    .sum(),
-            };
-            (used > *limit).then_some((*group, used, *limit))
+            if used > limit.bytes && limit.pids.len() > 1 {
+                used = total(proportional_bytes);
+            }
+            (used > limit.bytes).then(|| (name.clone(), used, limit.bytes))
         });
         exceeded.collect()
-    }
-
-    fn rescan_members(&mut self) {
-        for members in self.members.values_mut() {
-            members.clear();
-        }
-        for pid in processes() {
-            if let Some(members) = group_of(pid).and_then(|group| self.members.get_mut(&group)) {
-                members.insert(pid);
-            }
-        }
     }
 }
 
 /// Returns a process's resident anonymous and shared memory, in bytes.
 fn resident_bytes(pid: u32) -> Option<u64> {
-    sum_kb_fields(&format!("/proc/{pid}/status"), ["RssAnon:", "RssShmem:"])
+    resident_bytes_in(&read_lossy(&format!("/proc/{pid}/status")).ok()?)
+}
+
+fn resident_bytes_in(status: &str) -> Option<u64> {
+    sum_kb_fields(status, &["RssAnon:", "RssShmem:"]).or_else(|| sum_kb_fields(status, &["VmRSS:"]))
 }
 
 /// Like `resident_bytes`, but divides each shared page among the processes that share it (PSS).
 fn proportional_bytes(pid: u32) -> Option<u64> {
-    let path = format!("/proc/{pid}/smaps_rollup");
-    sum_kb_fields(&path, ["Pss_Anon:", "Pss_Shmem:"]).or_else(|| resident_bytes(pid))
+    let rollup = read_lossy(&format!("/proc/{pid}/smaps_rollup")).unwrap_or_default();
+    sum_kb_fields(&rollup, &["Pss_Anon:", "Pss_Shmem:"]).or_else(|| resident_bytes(pid))
 }
 
-/// Returns the sum, in bytes, of two `kB` fields of a `/proc` file, or `None` if neither is
+/// Returns the sum, in bytes, of the named `kB` fields of a `/proc` file, or `None` if none is
 /// present.
-fn sum_kb_fields(path: &str, names: [&str; 2]) -> Option<u64> {
-    let text = fs::read_to_string(path).ok()?;
+fn sum_kb_fields(text: &str, names: &[&str]) -> Option<u64> {
     let amounts = text.lines().filter_map(|line| {
         let (name, amount) = line.split_once(char::is_whitespace)?;
         let amount = amount.trim().strip_suffix(" kB")?;
@@ -111,20 +106,28 @@ fn sum_kb_fields(path: &str, names: [&str; 2]) -> Option<u64> {
 
 #[cfg(all(test, target_os = "linux"))]
 mod tests {
-    use super::*;
-    use rustix::process::{Pid, Signal, kill_process};
+    use super::{
+        super::{procfs::group_of, state_dir::Process, tree::send},
+        *,
+    };
+    use rustix::process::Signal;
     use std::{
         os::unix::process::CommandExt,
+        path::Path,
         process::{Command, Stdio},
     };
 
     #[test]
     fn exceeded_limit_is_detected_after_the_group_leader_exits() {
         let mut leader = Command::new("sh");
-        leader.args(["-c", "sleep 60 >/dev/null & echo $!"]);
-        let leader = leader.process_group(0).stdout(Stdio::piped()).spawn();
-        let leader = leader.expect("started");
+        leader.args(["-c", "sleep 60 >/dev/null & echo $!; read -r _"]);
+        leader.process_group(0).stdin(Stdio::piped());
+        let leader = leader.stdout(Stdio::piped()).spawn().expect("started");
         let group = leader.id();
+        let tree = Arc::new(ProcessTree::new(
+            Process::from_pid(group),
+            Path::new("none"),
+        ));
         let output = leader.wait_with_output().expect("shell exits").stdout;
         let output = String::from_utf8(output).expect("a number");
         let child: u32 = output.trim().parse().expect("a number");
@@ -133,18 +136,26 @@ mod tests {
             proportional_bytes(child).expect("PSS is readable")
                 <= 2 * resident_bytes(child).expect("RSS is readable")
         );
+        let (small, large) = (Name::from("small"), Name::from("large"));
         let mut limits = MemoryLimits::default();
-        limits.add(group, 1 << 50);
-        assert!(limits.find_exceeded().is_empty());
-        limits.add(group, 4096);
+        limits.add(&large, &tree, 1 << 50);
+        limits.add(&small, &tree, 4096);
         let exceeded = limits.find_exceeded();
         assert!(
-            matches!(exceeded[..], [(found, used, 4096)] if found == group && used > 4096),
+            matches!(&exceeded[..], [(name, used, 4096)] if *name == small && *used > 4096),
             "{exceeded:?}"
         );
-        limits.remove(group);
+        limits.remove(&small);
+        limits.remove(&large);
         assert!(limits.is_empty() && limits.find_exceeded().is_empty());
-        let child = i32::try_from(child).ok().and_then(Pid::from_raw);
-        kill_process(child.expect("a process"), Signal::KILL).expect("killed");
+        assert!(send(child, Signal::KILL));
+    }
+
+    #[test]
+    fn total_resident_size_is_used_only_without_a_breakdown() {
+        let gvisor = "Name:\tworker\nVmSize:\t900 kB\nVmRSS:\t300 kB\nVmData:\t500 kB\n";
+        assert_eq!(resident_bytes_in(gvisor), Some(300 << 10));
+        let linux = format!("{gvisor}RssAnon:\t   100 kB\nRssFile:\t180 kB\nRssShmem:\t20 kB\n");
+        assert_eq!(resident_bytes_in(&linux), Some(120 << 10));
     }
 }

@@ -6,8 +6,9 @@
 //!
 //! To stop a pod, it sends `SIGTERM` to the main process. If that process neither handles nor
 //! ignores the signal, as with a plain shell script, its children receive it too. Once all signaled
-//! processes have exited or the grace period has expired, `SIGKILL` kills the rest of the process
-//! group. Processes that have left the group, for example with `setsid`, are not killed.
+//! processes have exited or the grace period has expired, `SIGKILL` kills the rest. Signals and the
+//! memory limit apply to all descendants, including those that change their process group or
+//! session, or daemonize. On systems other than Linux, signals reach only the process group.
 //!
 //! A resource shortage on the machine does not count as an executor failure. If there is no disk
 //! space, or no more files or processes are allowed, the pod stays pending like an unschedulable
@@ -33,6 +34,7 @@
 mod dir_lock;
 mod log_reader;
 mod log_stream;
+mod log_writer;
 mod logs;
 mod memory;
 mod node;
@@ -42,11 +44,13 @@ mod program;
 mod proxy;
 mod state_dir;
 mod supervisor;
+mod table;
 mod termination;
+mod tree;
 
 pub(crate) use self::{node::NODE, proxy::Proxy};
 
-use self::{node::Node, program::Program, state_dir::StateDir};
+use self::{node::Node, program::Program, state_dir::StateDir, table::ProcessTable};
 use crate::{
     api::waits::Waits,
     port::{
@@ -111,9 +115,8 @@ impl ProcessCluster {
         let store = Arc::new(SharedStore::new());
         let stored = state_dir::scan_pods(state).map_err(|_| Failure::Unreachable)?;
         let stored = stored.into_iter().flatten();
-        for pod in
-            stored.filter(|pod| pod.process.is_visible() && termination::is_still_running(pod))
-        {
+        let table = ProcessTable::read().map_err(|_| Failure::Unreachable)?;
+        for pod in stored.filter(|pod| termination::is_still_running(pod, &table)) {
             let _ = pods::restore(&store, &pod);
         }
         let listing = StoreClient::new(&store, fleet)

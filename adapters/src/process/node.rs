@@ -6,8 +6,10 @@ use super::{
     program::{Container, Program},
     proxy::Proxy,
     state_dir::{Process, StateDir, StoredPod},
-    supervisor::Supervisor,
-    termination::{is_still_running, remaining_signaled, terminated_with},
+    supervisor::{LOG_WRITER_TIMEOUT, Supervisor},
+    table::{ProcessTable, Scanner},
+    termination::{EXIT_POLL_INTERVAL, is_still_running, remaining_signaled, terminated_with},
+    tree::ProcessTree,
 };
 use crate::{
     api::pod::Terminated,
@@ -22,7 +24,10 @@ use std::{
     sync::{Arc, Mutex, OnceLock, Weak},
     time::Duration,
 };
-use tokio::{task::spawn_blocking, time::sleep};
+use tokio::{
+    task::spawn_blocking,
+    time::{Instant, sleep},
+};
 
 /// The name of the node.
 pub(crate) const NODE: &str = "this-machine";
@@ -55,16 +60,17 @@ pub(super) struct Node {
     /// The running processes, by pod name.
     pub(super) processes: Mutex<BTreeMap<Name, RunningProcess>>,
     /// The memory limits of the running processes.
-    pub(super) limits: Mutex<MemoryLimits>,
+    limits: Mutex<MemoryLimits>,
+    pub(super) scanner: Scanner,
 }
 
 /// A pod's running process.
 #[derive(Debug)]
 pub(super) struct RunningProcess {
-    pub process: Process,
+    pub tree: Arc<ProcessTree>,
     /// Set when the process is being killed for exceeding its memory limit.
     pub oom_message: Option<String>,
-    /// The members of its process group that were sent SIGTERM.
+    /// The processes that were sent SIGTERM.
     pub signaled: Option<Vec<u32>>,
 }
 
@@ -79,6 +85,7 @@ impl Node {
             leased_fleets: Mutex::default(),
             processes: Mutex::default(),
             limits: Mutex::default(),
+            scanner: Scanner::default(),
         }
     }
 
@@ -133,7 +140,8 @@ impl Node {
     }
 
     fn load_state(self: &Arc<Self>) -> io::Result<()> {
-        let pods = self.state_dir.load_pods()?;
+        let table = ProcessTable::read()?;
+        let pods = self.state_dir.load_pods(&table)?;
         for (fleet, spec) in self.state_dir.load_leases(&pods)? {
             self.store.transact(|server| {
                 let name = leases::name_of(&fleet);
@@ -154,45 +162,58 @@ impl Node {
         for stored in pods {
             // The pod may already be in the store if this driver held the directory before.
             if pods::get(&self.store, &stored.name).is_none() {
-                self.adopt(stored);
+                self.adopt(&stored, &table);
             }
         }
         Ok(())
     }
 
-    fn adopt(self: &Arc<Self>, stored: StoredPod) {
-        let Some(container) = pods::restore(&self.store, &stored) else {
+    fn adopt(self: &Arc<Self>, stored: &StoredPod, table: &ProcessTable) {
+        let Some(container) = pods::restore(&self.store, stored) else {
             tracing::warn!(
                 pod = stored.name,
                 "the pod's stored state is invalid; removing it"
             );
             return self.remove_pod_dir(&stored.name);
         };
-        let is_running = is_still_running(&stored);
+        let (node, name) = (Arc::clone(self), Name::from(stored.name.as_str()));
+        let tree = Arc::new(ProcessTree::of_stored(stored));
+        if !is_still_running(stored, table) {
+            let has_leftovers = tree.signal_members(table, Signal::KILL) > 0;
+            self.report_exit(&name, &container.name, None);
+            if has_leftovers {
+                tokio::spawn(async move { node.kill_tree(&name, &tree).await });
+            }
+            return;
+        }
         // Don't send SIGTERM again to processes that have already received it.
         let signaled = stored.signaled.is_some() || !stored.process.is_alive();
-        let signaled = signaled.then(|| remaining_signaled(&stored));
-        let (name, process, deadline) = (Name::from(stored.name), stored.process, stored.deadline);
-        if !process.is_visible() {
-            return self.report_exit(&name, &container.name, None);
+        let signaled = signaled.then(|| remaining_signaled(stored, table));
+        self.track(&name, &tree, &container, signaled);
+        if self.state_dir.oom_message(&name).is_some() {
+            // The previous driver exited while it was killing the pod.
+            self.kill(&name);
         }
-        self.track_process(&name, &process, &container, signaled);
-        if !is_running {
-            self.kill_leftovers(&name, &process);
-            return self.report_exit(&name, &container.name, None);
-        }
-        if deadline.is_some() {
+        if stored.deadline.is_some() {
             self.stop(&name);
         }
-        let node = Arc::clone(self);
         tokio::spawn(async move {
-            while process.is_alive() {
-                sleep(POLL_INTERVAL).await;
-                node.rotate_log(&name).await;
-            }
-            node.on_supervisor_exit(&name, &process, &container.name, None)
-                .await;
+            node.wait_for_adopted(&name, &tree).await;
+            node.report_exit(&name, &container.name, None);
         });
+    }
+
+    /// Waits until an adopted pod's processes have exited and its log is complete.
+    async fn wait_for_adopted(self: &Arc<Self>, name: &Name, tree: &Arc<ProcessTree>) {
+        while tree.supervisor.is_alive() && self.state_dir.exit_code(name).is_none() {
+            sleep(POLL_INTERVAL).await;
+            self.rotate_log(name).await;
+        }
+        self.kill_remaining(name, tree).await;
+        let deadline = Instant::now() + LOG_WRITER_TIMEOUT;
+        while tree.supervisor.is_log_writer_alive() && Instant::now() < deadline {
+            sleep(EXIT_POLL_INTERVAL).await;
+        }
     }
 
     pub(super) async fn rotate_log(self: &Arc<Self>, name: &Name) {
@@ -206,29 +227,34 @@ impl Node {
         }
     }
 
-    fn track_process(
+    fn track(
         self: &Arc<Self>,
         name: &Name,
-        process: &Process,
+        tree: &Arc<ProcessTree>,
         container: &Container,
         signaled: Option<Vec<u32>>,
     ) {
         let entry = RunningProcess {
-            process: process.clone(),
+            tree: Arc::clone(tree),
             oom_message: None,
             signaled,
         };
         lock(&self.processes).insert(name.clone(), entry);
         if let Some(limit) = container.memory {
             let mut limits = lock(&self.limits);
-            limits.add(process.pid, limit);
+            limits.add(name, tree, limit);
             if !std::mem::replace(&mut limits.is_monitored, true) {
                 tokio::spawn(Arc::clone(self).enforce_memory_limits());
             }
         }
     }
 
-    /// Kills process groups that exceed their memory limit. Returns once no process has a limit.
+    pub(super) fn untrack(&self, name: &Name) {
+        lock(&self.processes).remove(name);
+        lock(&self.limits).remove(name);
+    }
+
+    /// Kills the pods that exceed their memory limit. Returns once no pod has a limit.
     async fn enforce_memory_limits(self: Arc<Self>) {
         loop {
             sleep(MEMORY_CHECK_INTERVAL).await;
@@ -241,24 +267,17 @@ impl Node {
             let Ok(Some(exceeded)) = check.await else {
                 return;
             };
-            for (pid, used, limit) in exceeded {
+            for (name, used, limit) in exceeded {
                 let (used, limit) = (used >> 20, limit >> 20);
                 let message =
                     format!("killed: memory use of {used} MiB exceeded the limit of {limit} MiB");
-                let mut processes = lock(&self.processes);
-                let found = processes
-                    .iter_mut()
-                    .find(|(_, entry)| entry.process.pid == pid);
-                let name = found.map(|(name, entry)| {
-                    entry.oom_message = Some(message.clone());
-                    name.clone()
-                });
-                drop(processes);
-                if let Some(name) = name {
-                    self.state_dir.record_oom(&name, &message);
-                    self.signal(&name, Signal::KILL);
+                lock(&self.limits).remove(&name);
+                match lock(&self.processes).get_mut(&name) {
+                    Some(entry) => entry.oom_message = Some(message.clone()),
+                    None => continue,
                 }
-                lock(&self.limits).remove(pid);
+                self.state_dir.record_oom(&name, &message);
+                self.kill(&name);
             }
         }
     }
@@ -326,23 +345,24 @@ impl Node {
             work_dir.transpose()?.as_deref(),
         )?;
         supervisor.wait_until_ready().await?;
-        let process = Process::from_pid(supervisor.pid());
+        let process = Process::of(&supervisor);
         state_dir.save_process(name, manifest, &process)?;
-        self.track_process(name, &process, &program.container, None);
+        let tree = Arc::new(ProcessTree::new(process, &state_dir.logs.path(name)));
+        self.track(name, &tree, &program.container, None);
         let bound = self.store.transact(|server| server.bind_pod(name, NODE));
         if bound.is_err() {
             // The pod was deleted in the meantime, so don't run its program.
-            self.signal(name, Signal::KILL);
-            lock(&self.processes).remove(name);
-            lock(&self.limits).remove(process.pid);
+            tree.signal_group(Signal::KILL);
+            self.untrack(name);
             self.remove_pod_dir(name);
             return Ok(());
         }
         let container = &program.container.name;
         pods::set_running(&self.store, name, container);
         let code = self.run_to_exit(&mut supervisor, name).await;
-        self.on_supervisor_exit(name, &process, container, code)
-            .await;
+        self.kill_remaining(name, &tree).await;
+        supervisor.reap().await;
+        self.report_exit(name, container, code);
         Ok(())
     }
 
@@ -364,12 +384,12 @@ impl Node {
 
     /// Returns whether the pod has a tracked running process.
     pub fn is_running(&self, name: &Name) -> bool {
-        self.process(name).is_some()
+        self.tree(name).is_some()
     }
 
-    pub(super) fn process(&self, name: &Name) -> Option<Process> {
+    pub(super) fn tree(&self, name: &Name) -> Option<Arc<ProcessTree>> {
         let processes = lock(&self.processes);
-        processes.get(name).map(|entry| entry.process.clone())
+        processes.get(name).map(|entry| Arc::clone(&entry.tree))
     }
 }
 

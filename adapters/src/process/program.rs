@@ -21,6 +21,9 @@ use std::{
 /// Variables that executors always inherit from the driver's environment.
 const INHERITED: [&str; 6] = ["PATH", "HOME", "USER", "LANG", "TMPDIR", "TZ"];
 
+/// Kubernetes' default grace period, in seconds.
+const DEFAULT_GRACE_S: u32 = 30;
+
 /// The container settings needed while its process is running. Parsing them never fails, because a
 /// running process must be adopted even if its manifest is no longer considered valid.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -55,6 +58,8 @@ pub(super) struct Program {
     argv: Vec<OsString>,
     env: BTreeMap<OsString, OsString>,
     working_dir: Option<PathBuf>,
+    /// The grace period in seconds.
+    grace_s: u32,
     /// Whether the program runs in a private working directory created for it.
     pub has_private_dir: bool,
 }
@@ -140,10 +145,12 @@ impl Program {
                 return Err(format!("spec.{field}: not supported for processes"));
             }
         }
-        // The node honors these fields.
-        for field in ["restartPolicy", "terminationGracePeriodSeconds"] {
-            take_field(pod, &["spec", field]);
-        }
+        // A process is never restarted, as the template requires.
+        take_field(pod, &["spec", "restartPolicy"]);
+        let grace = take_field(pod, &["spec", "terminationGracePeriodSeconds"]).as_u64();
+        let grace_s = grace.map_or(DEFAULT_GRACE_S, |grace| {
+            u32::try_from(grace).unwrap_or(u32::MAX)
+        });
         let containers = pod.pointer_mut("/spec/containers");
         let containers = containers.and_then(|value| value.as_array_mut().map(Vec::as_mut_slice));
         let Some([container]) = containers else {
@@ -209,6 +216,7 @@ impl Program {
             argv,
             env,
             working_dir,
+            grace_s,
             has_private_dir,
         })
     }
@@ -276,7 +284,14 @@ impl Program {
         }
         let env = self.env.clone().into_iter();
         let working_dir = private_dir.or(self.working_dir.as_deref());
-        Supervisor::start(&self.argv, env, working_dir, exit_code_path, log)
+        Supervisor::start(
+            &self.argv,
+            env,
+            working_dir,
+            self.grace_s,
+            exit_code_path,
+            log,
+        )
     }
 }
 

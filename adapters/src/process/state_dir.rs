@@ -4,8 +4,10 @@
 use super::{
     dir_lock::DirLock,
     logs::Logs,
-    supervisor::{self, EXIT_CODE_PLACEHOLDER},
-    termination::to_pid,
+    procfs,
+    supervisor::{self, EXIT_CODE_PLACEHOLDER, MARKER_VARIABLE, Supervisor},
+    table::ProcessTable,
+    tree::ProcessTree,
 };
 use crate::{
     api::labels,
@@ -15,7 +17,7 @@ use crate::{
 };
 use evenkeel_core::{ExecutorId, Revision, Uid};
 use jiff::Timestamp;
-use rustix::process::{Signal, geteuid, kill_process_group};
+use rustix::process::{Signal, geteuid};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::Value;
 use std::{
@@ -61,9 +63,25 @@ pub(super) struct Process {
     #[serde(default)]
     #[serde(rename = "born")]
     created_at: Option<Timestamp>,
+    /// The value of `MARKER_VARIABLE` in the supervisor's environment. Version 0.1 set none.
+    #[serde(default)]
+    pub marker: Option<String>,
+    /// The PID and start time of the log writer, if it is known.
+    #[serde(default)]
+    log_writer: Option<(u32, String)>,
 }
 
 impl Process {
+    /// Describes a supervisor that this driver has started.
+    pub fn of(supervisor: &Supervisor) -> Self {
+        let log_writer = supervisor.log_writer_pid();
+        Self {
+            marker: Some(supervisor.marker.clone()),
+            log_writer: log_writer.and_then(|pid| Some((pid, process_start(pid)?))),
+            ..Self::from_pid(supervisor.pid())
+        }
+    }
+
     /// Describes the process that currently has this PID.
     pub fn from_pid(pid: u32) -> Self {
         Self {
@@ -72,7 +90,33 @@ impl Process {
             start: process_start(pid),
             namespace: Some(pid_namespace()),
             created_at: Some(Timestamp::now()),
+            marker: procfs::environment_variable(pid, MARKER_VARIABLE),
+            log_writer: None,
         }
+    }
+
+    /// Makes the process visible if it is the running supervisor `found_pid`. That supervisor was
+    /// found by its command line, so it belongs to this boot even if no boot id is available.
+    fn confirmed_by(self, found_pid: Option<u32>) -> Self {
+        if found_pid != Some(self.pid) || !self.is_alive() {
+            return self;
+        }
+        Self {
+            machine: host_and_boot(),
+            namespace: Some(pid_namespace()),
+            ..self
+        }
+    }
+
+    /// Returns the start time in clock ticks since boot, or `None` on systems without `/proc`.
+    pub fn start_ticks(&self) -> Option<u64> {
+        self.start.as_ref()?.parse().ok()
+    }
+
+    /// Returns whether the log writer is known to be running.
+    pub fn is_log_writer_alive(&self) -> bool {
+        let log_writer = self.log_writer.as_ref();
+        log_writer.is_some_and(|(pid, start)| !is_gone(*pid, start))
     }
 
     /// Returns whether `pid` is meaningful here: the machine has not rebooted, and this driver runs
@@ -109,6 +153,8 @@ pub(super) struct StoredPod {
     /// When the pod was created.
     pub created_at: Option<Timestamp>,
     pub process: Process,
+    /// The path of the pod's log.
+    pub log: PathBuf,
     /// The end of the grace period, if the pod was deleted.
     pub deadline: Option<Timestamp>,
     /// The processes that were sent SIGTERM. Version 0.1 did not record them and signaled the whole
@@ -306,18 +352,20 @@ impl StateDir {
     }
 
     /// Loads all pods that have a recorded process, and removes the state of any others.
-    pub fn load_pods(&self) -> io::Result<Vec<StoredPod>> {
+    pub fn load_pods(&self, table: &ProcessTable) -> io::Result<Vec<StoredPod>> {
         let pods = scan_pods(&self.path)?.into_iter();
         let stored = pods.map(|pod| {
             pod.map_err(|(name, supervisor_pid)| {
                 // A pod without state cannot be managed and will be replaced, so terminate its
                 // processes.
-                if let Some(group) = supervisor_pid.and_then(to_pid) {
+                if let Some(pid) = supervisor_pid {
                     tracing::warn!(
                         pod = name,
                         "the pod's state files are missing; terminating its processes"
                     );
-                    let _ = kill_process_group(group, Signal::TERM);
+                    let tree = ProcessTree::new(Process::from_pid(pid), &self.logs.path(&name));
+                    tree.signal_supervisor(Signal::TERM);
+                    tree.signal_members(table, Signal::TERM);
                 }
                 self.remove(&name);
             })
@@ -471,6 +519,7 @@ pub(super) fn scan_pods(state: &Path) -> io::Result<Vec<ScannedPod>> {
             manifest = supervisor_pid.and_then(|pid| supervisor::open_manifest(pid).ok());
         }
         let process = read_json::<Process>(&dir.join("process"))?;
+        let process = process.map(|process| process.confirmed_by(supervisor_pid));
         let process = process.or_else(|| supervisor_pid.map(Process::from_pid));
         let (Some(mut manifest), Some(process)) = (manifest, process) else {
             return Ok(Err((name, supervisor_pid)));
@@ -482,6 +531,7 @@ pub(super) fn scan_pods(state: &Path) -> io::Result<Vec<ScannedPod>> {
             manifest: text,
             created_at: process.created_at.or_else(|| modified?.try_into().ok()),
             process,
+            log: dir.join("log"),
             deadline: read_json(&dir.join(DEADLINE_FILE))?,
             signaled: read_json(&dir.join(SIGNALED_FILE))?,
             name,

@@ -1,11 +1,14 @@
-//! The supervisor: a shell process that wraps each program, outlives the driver, and records the
-//! program's exit code for whichever driver is running then.
+//! The supervisor: a shell process that wraps each program, outlives the driver, records the
+//! program's exit code for whichever driver is running then, and kills what the program leaves
+//! behind.
 
-use super::procfs;
+use super::{log_writer, procfs};
+use crate::host::is_own_procfs;
 use rustix::process::{Resource, Rlimit, geteuid, getrlimit, setrlimit};
 use std::{
     ffi::{OsStr, OsString},
     fs::{self, File},
+    hash::{BuildHasher, RandomState},
     io,
     os::unix::{
         ffi::{OsStrExt, OsStringExt},
@@ -14,14 +17,17 @@ use std::{
     path::{Path, PathBuf},
     process::Stdio,
     sync::OnceLock,
+    time::{Duration, SystemTime},
 };
 use tokio::{
     io::{AsyncBufReadExt, AsyncWriteExt, BufReader, Lines},
     process::{Child, ChildStdin, ChildStdout, Command},
+    time::timeout,
 };
 
 /// The supervisor's shell script. Its arguments are the exit code file (`$1`), the soft limit on
-/// open files (`$2`), arguments for `env -S` (`$3`), and then the program's command line.
+/// open files (`$2`), the grace period in seconds (`$3`), arguments for `env -S` (`$4`), and then
+/// the program's command line.
 ///
 /// The script prints two lines for the driver: an empty one once the program's process has been
 /// forked, and later the exit code. The forked process waits for a line on stdin before it runs the
@@ -33,33 +39,60 @@ use tokio::{
 /// driver and the directory is missing, the script retries for a minute in case a new driver
 /// recreates it.
 ///
-/// When the program exits, the script kills the rest of its process group. The exception is if the
-/// supervisor has received SIGTERM: other processes are then in the pod's grace period, and the
-/// node kills them later. The script keeps the pod's manifest open, so that a driver can recover it
-/// if the directory is deleted.
+/// On Linux the supervisor is a subreaper, so orphaned descendants become its children. When the
+/// program exits, it kills its children until none is left, and then its process group. If it has
+/// received SIGTERM, they first get the grace period; a running driver ends that wait as soon as the
+/// processes that it signaled have exited. Not every kernel lists children, hence the `grep`.
+///
+/// The script keeps the pod's manifest and log open, so that a driver can recover them if the
+/// directory is deleted.
 const SCRIPT: &str = r#"
-exec 3<"${1%ended}pod.json" || exit
-end_others() { kill -s KILL -- "-$$"; }
-trap 'end_others() { :; }' TERM
+exec 3<"${1%ended}pod.json" 4<"${1%ended}log" || exit
+is_stopping() { false; }
+trap 'is_stopping() { :; }' TERM
 trap : INT HUP PIPE
 program() {
   echo
-  read -r _ || { command -p rm -f "${1%ended}process"; end_others; }
+  read -r _ || { command -p rm -f "${1%ended}process"; kill -s KILL -- "-$$"; }
   ulimit -S -n "$2"
-  if [ -n "$3" ] && /usr/bin/env -S true; then
-    shift 2
+  if [ -n "$4" ] && /usr/bin/env -S true; then
+    shift 3
     set -- /usr/bin/env -S "$@"
   else
-    shift 3
+    shift 4
   fi
-  exec "$@" </dev/null >&2 3<&-
+  exec "$@" </dev/null >&2 3<&- 4<&-
+}
+save() { [ -n "$saved" ] || { echo "$code" 1<>"$ended" && saved=1; }; }
+has_children() {
+  pids=
+  read -r self _ </proc/self/stat && [ "$self" = $$ ] || return
+  if [ -r /proc/$$/task/$$/children ]; then
+    read -r pids </proc/$$/task/$$/children
+  else
+    for file in $(command -p grep -lsx "PPid:[[:space:]]*$$" /proc/[0-9]*/status); do
+      [ -e "$file" ] && file=${file%/*} && pids="$pids ${file##*/}"
+    done
+  fi
+  [ -n "$pids" ]
 }
 (program "$@")
-code=$?
-echo "$code" 2>/dev/null && tries=1 || tries=60
-until { echo "$code" 1<>"$1"; } 2>/dev/null || [ $((tries -= 1)) = 0 ]; do command -p sleep 1; done
-end_others
+code=$? ended=$1 grace=$3 saved= rounds=200
+exec 2>/dev/null
+trap 'kill -s KILL -- "-$$"' EXIT
+save
+echo "$code" && tries=1 || tries=60
+while is_stopping && [ $((grace -= 1)) -ge 0 ] && has_children; do command -p sleep 1; save; done
+while [ $((rounds -= 1)) -ge 0 ] && has_children; do kill -s KILL $pids; command -p sleep 0.05; done
+until save || [ $((tries -= 1)) = 0 ]; do command -p sleep 1; done
 "#;
+
+/// The environment variable whose value is unique to one supervisor. It identifies the program's
+/// processes if the supervisor is killed.
+pub(super) const MARKER_VARIABLE: &str = "EVENKEEL_PROCESS_MARKER";
+
+/// Maximum time to wait for the log writer after the executor's processes have exited.
+pub(super) const LOG_WRITER_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The supervisor's `$0`, by which drivers recognize it in `/proc`.
 const NAME: &str = "evenkeel";
@@ -71,33 +104,43 @@ pub(super) const EXIT_CODE_PLACEHOLDER: &str = "        \n";
 #[derive(Debug)]
 pub(super) struct Supervisor {
     child: Child,
+    log_writer: Option<Child>,
+    pub marker: String,
     stdin: Option<ChildStdin>,
     stdout: Lines<BufReader<ChildStdout>>,
 }
 
 impl Supervisor {
-    /// Spawns a supervisor in a new process group, which it shares with its program.
+    /// Spawns a log writer, and a supervisor in a new process group, in which its program starts.
     pub fn start(
         argv: &[OsString],
         env: impl Iterator<Item = (OsString, OsString)>,
         dir: Option<&Path>,
+        grace_s: u32,
         exit_code_path: &Path,
         log: File,
     ) -> io::Result<Self> {
         let (env, env_args) = escape_env(env);
+        let pod_dir = exit_code_path.parent().unwrap_or(exit_code_path);
+        let (output, log_writer) = log_writer::start(log, pod_dir)?;
+        let marker = format!("{:016x}", RandomState::new().hash_one(SystemTime::now()));
         let mut command = Command::new("/bin/sh");
         command
             .args(["-c", SCRIPT, NAME])
             .arg(exit_code_path)
             .arg(raise_nofile_limit())
+            .arg(grace_s.to_string())
             .arg(env_args)
             .args(argv)
             .env_clear()
             .envs(env)
+            .env(MARKER_VARIABLE, &marker)
             .process_group(0)
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
-            .stderr(log);
+            .stderr(output);
+        #[cfg(target_os = "linux")]
+        make_subreaper(&mut command);
         if let Some(dir) = dir {
             command.current_dir(dir);
         }
@@ -106,6 +149,8 @@ impl Supervisor {
         let (stdin, stdout) = pipes.ok_or(io::ErrorKind::BrokenPipe)?;
         Ok(Self {
             child,
+            log_writer,
+            marker,
             stdin: Some(stdin),
             stdout: BufReader::new(stdout).lines(),
         })
@@ -113,6 +158,10 @@ impl Supervisor {
 
     pub fn pid(&self) -> u32 {
         self.child.id().unwrap_or_default()
+    }
+
+    pub fn log_writer_pid(&self) -> Option<u32> {
+        self.log_writer.as_ref()?.id()
     }
 
     /// Waits until the program's process has been forked and is waiting to start.
@@ -136,9 +185,35 @@ impl Supervisor {
     /// Waits for the program's exit code. Returns `None` if the supervisor was killed before
     /// reporting one.
     pub async fn wait_for_exit(&mut self) -> Option<i32> {
-        let code = self.stdout.next_line().await.ok().flatten();
+        self.stdout.next_line().await.ok()??.parse().ok()
+    }
+
+    /// Waits until the supervisor has exited and the log is complete.
+    pub async fn reap(mut self) {
         let _ = self.child.wait().await;
-        code?.parse().ok()
+        if let Some(log_writer) = &mut self.log_writer {
+            let _ = timeout(LOG_WRITER_TIMEOUT, log_writer.wait()).await;
+        }
+    }
+}
+
+/// Makes the spawned process adopt its orphaned descendants. The setting survives `exec`, and a
+/// shell cannot make it itself.
+#[cfg(target_os = "linux")]
+#[allow(
+    unsafe_code,
+    reason = "only `pre_exec` can run code between fork and exec"
+)]
+fn make_subreaper(command: &mut Command) {
+    use rustix::process::{getpid, set_child_subreaper};
+    // SAFETY: The closure makes two system calls. It neither allocates nor takes a lock, so it is
+    // async-signal-safe.
+    unsafe {
+        command.pre_exec(|| {
+            // Some emulators reject this. The driver then finds orphans by their marker.
+            let _ = set_child_subreaper(Some(getpid()));
+            Ok(())
+        });
     }
 }
 
@@ -226,7 +301,11 @@ pub(super) fn raise_nofile_limit() -> &'static str {
 /// Fails if a process's command line cannot be read for an unexpected reason.
 pub(super) fn find_all(pods: &Path) -> io::Result<Vec<(String, u32)>> {
     let mut all = Vec::new();
-    for pid in procfs::processes() {
+    for pid in is_own_procfs()
+        .then(procfs::processes)
+        .into_iter()
+        .flatten()
+    {
         let argv = match fs::read(format!("/proc/{pid}/cmdline")) {
             Ok(argv) => argv,
             Err(error) if procfs::is_gone_or_hidden(&error) => continue,
@@ -261,9 +340,11 @@ pub(super) fn open_manifest(supervisor_pid: u32) -> io::Result<File> {
     File::open(format!("/proc/{supervisor_pid}/fd/3"))
 }
 
-/// Returns a path to the program's log that works even if the file was moved or deleted.
-pub(super) fn log_path(supervisor_pid: u32) -> PathBuf {
-    format!("/proc/{supervisor_pid}/fd/2").into()
+/// Returns a path to the program's log that works even if the file was moved or deleted. For a
+/// supervisor of version 0.1, the log is its standard error.
+pub(super) fn log_path(supervisor_pid: u32) -> Option<PathBuf> {
+    let paths = [2, 4].map(|fd| PathBuf::from(format!("/proc/{supervisor_pid}/fd/{fd}")));
+    paths.into_iter().find(|path| path.is_file())
 }
 
 #[cfg(test)]
@@ -284,6 +365,7 @@ mod tests {
             "a-b c",
             "code",
             "tries",
+            "pids",
             "BASH_FUNC_f%%",
             "1",
             "q\"$x\\",
@@ -295,7 +377,7 @@ mod tests {
         let log = File::create(path("log")).expect("log file is created");
         let argv = ["env", "-0"].map(OsString::from);
         let all = env.clone().into_iter();
-        let started = Supervisor::start(&argv, all, None, &path("ended"), log);
+        let started = Supervisor::start(&argv, all, None, 1, &path("ended"), log);
         let mut supervisor = started.expect("supervisor starts");
         supervisor
             .wait_until_ready()
@@ -303,6 +385,7 @@ mod tests {
             .expect("program is forked");
         supervisor.release_program().await;
         assert_eq!(supervisor.wait_for_exit().await, Some(0));
+        supervisor.reap().await;
         let output = fs::read(path("log")).expect("written");
         let output: Vec<_> = output.split(|byte| *byte == 0).collect();
         for (name, value) in env {

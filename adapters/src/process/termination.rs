@@ -2,49 +2,57 @@
 
 use super::{
     node::{Node, POLL_INTERVAL},
-    pods, procfs,
-    state_dir::{Process, StoredPod},
+    pods,
+    state_dir::StoredPod,
+    table::ProcessTable,
+    tree::{self, Member, ProcessTree},
 };
-use crate::{api::pod::Terminated, host::process_start, lock::lock};
+use crate::{api::pod::Terminated, lock::lock};
 use evenkeel_core::Name;
-use rustix::process::{Pid, Signal, kill_process, kill_process_group};
+use rustix::process::Signal;
 use std::{sync::Arc, time::Duration};
 use tokio::{
     runtime::{Handle, RuntimeFlavor},
-    task::{block_in_place, spawn_blocking},
-    time::sleep,
+    task::block_in_place,
+    time::{Instant, sleep},
 };
 
+/// Delay before checking whether killed processes have exited.
+pub(super) const EXIT_POLL_INTERVAL: Duration = Duration::from_millis(10);
+/// Maximum time to wait for killed processes, which can be stuck in the kernel.
+const KILL_TIMEOUT: Duration = Duration::from_secs(10);
 /// The exit code of a process killed by SIGKILL: 128 plus the signal number.
 const KILLED_EXIT_CODE: i32 = 137;
 
 impl Node {
-    /// Terminates a deleted pod. Sends SIGTERM to its program, and kills its whole process group
+    /// Terminates a deleted pod. Sends SIGTERM to its program, and kills all its processes
     /// after the grace period.
     pub fn stop(self: &Arc<Self>, name: &Name) {
         let Some(pod) = pods::get(&self.store, name) else {
             // The pod is already gone from the store, because it had exited, had never started, or
             // had no grace period.
-            self.signal(name, Signal::KILL);
+            self.kill(name);
             return self.remove_pod_dir(name);
         };
         let grace = pod.metadata.deletion_grace_period_seconds.unwrap_or(0);
         let grace = Duration::from_secs(grace.unsigned_abs());
-        let Some(process) = self.process(name) else {
+        let Some(tree) = self.tree(name) else {
             return;
         };
         self.state_dir.record_deadline(name, grace);
         let (node, name) = (Arc::clone(self), name.clone());
         tokio::spawn(async move {
             if node.signaled_pids(&name).is_none() {
-                let supervisor = process.pid;
-                let pids = spawn_blocking(move || procfs::sigterm_targets(supervisor)).await;
-                node.send_sigterm(&name, &process, pids.unwrap_or_default());
+                let scanned = Arc::clone(&tree);
+                let pids = node
+                    .scanner
+                    .inspect(move |table| scanned.sigterm_targets(table));
+                node.send_sigterm(&name, &tree, pids.await);
             }
             sleep(grace).await;
             // The name may belong to a different pod by now.
-            if node.process(&name).as_ref() == Some(&process) {
-                node.signal(&name, Signal::KILL);
+            if node.tree(&name).is_some_and(|now| Arc::ptr_eq(&now, &tree)) {
+                node.kill(&name);
             }
         });
     }
@@ -56,48 +64,79 @@ impl Node {
 
     /// Sends SIGTERM to `pids`. They are recorded in memory before they can exit, and on disk
     /// afterward.
-    fn send_sigterm(&self, name: &Name, process: &Process, pids: Vec<u32>) {
+    fn send_sigterm(&self, name: &Name, tree: &Arc<ProcessTree>, pids: Vec<u32>) {
         match lock(&self.processes).get_mut(name) {
-            Some(entry) if entry.process == *process => entry.signaled = Some(pids.clone()),
+            Some(entry) if Arc::ptr_eq(&entry.tree, tree) => entry.signaled = Some(pids.clone()),
             _ => return,
         }
-        // If there are several processes, signal the supervisor too, so that it does not kill the
-        // others when the main one exits. Parents are signaled before their children, so that a
-        // script does not go on to its next command.
-        let supervisor = (pids.len() > 1).then_some(process.pid);
-        for pid in supervisor
-            .iter()
-            .chain(&pids)
-            .filter_map(|pid| to_pid(*pid))
-        {
-            let _ = kill_process(pid, Signal::TERM);
+        match pids.len() {
+            // Without `/proc`, only the process group is known.
+            0 => tree.signal_group(Signal::TERM),
+            1 => {}
+            // Keep the supervisor from killing the other processes when the main one exits.
+            _ => tree.signal_supervisor(Signal::TERM),
         }
-        if pids.is_empty() {
-            self.signal(name, Signal::TERM);
+        // Parents are signaled before their children, so that a script does not go on to its next
+        // command.
+        for pid in &pids {
+            tree::send(*pid, Signal::TERM);
         }
         self.state_dir.record_signaled(name, &pids);
     }
 
-    /// Handles the supervisor's exit: kills the rest of its process group and reports the exit.
-    /// Processes that were sent SIGTERM first get the remainder of the pod's grace period.
-    pub(super) async fn on_supervisor_exit(
-        self: &Arc<Self>,
-        name: &Name,
-        process: &Process,
-        container: &str,
-        code: Option<i32>,
-    ) {
-        let mut signaled = self.signaled_pids(name).unwrap_or_default();
-        while self.is_in_grace_period(name) {
-            signaled.retain(|pid| procfs::is_running_in_group(*pid, process.pid));
-            if signaled.is_empty() {
-                break;
+    /// Kills the processes that remain after the main process or the supervisor has exited. Those
+    /// that were sent SIGTERM first get the remainder of the pod's grace period.
+    pub(super) async fn kill_remaining(self: &Arc<Self>, name: &Name, tree: &Arc<ProcessTree>) {
+        if let Some(signaled) = self.signaled_pids(name) {
+            let scanned = Arc::clone(tree);
+            let members = self.scanner.inspect(move |table| scanned.members(table));
+            let mut members = members.await;
+            members.retain(|member| signaled.contains(&member.pid));
+            while self.is_in_grace_period(name) && members.iter().any(Member::is_alive) {
+                sleep(POLL_INTERVAL).await;
+                self.rotate_log(name).await;
             }
-            sleep(POLL_INTERVAL).await;
-            self.rotate_log(name).await;
         }
-        self.kill_leftovers(name, process);
-        self.report_exit(name, container, code);
+        self.kill_tree(name, tree).await;
+    }
+
+    /// Kills all processes of a running pod, in the background.
+    pub(super) fn kill(self: &Arc<Self>, name: &Name) {
+        let Some(tree) = self.tree(name) else { return };
+        let (node, name) = (Arc::clone(self), name.clone());
+        tokio::spawn(async move {
+            // A stopped supervisor still adopts orphans, but reports no exit code, which would
+            // mean that the program exited by itself.
+            tree.signal_supervisor(Signal::STOP);
+            node.kill_tree(&name, &tree).await;
+        });
+    }
+
+    /// Kills the members of `tree` until none is left, because they may fork in the meantime. The
+    /// supervisor is killed last, so that it adopts their orphans.
+    pub(super) async fn kill_tree(&self, name: &str, tree: &Arc<ProcessTree>) {
+        let _kills_group = KillGroupOnDrop(tree);
+        let deadline = Instant::now() + KILL_TIMEOUT;
+        loop {
+            let scanned = Arc::clone(tree);
+            let kill = move |table: &ProcessTable| {
+                let killed = scanned.signal_members(table, Signal::KILL);
+                (killed, scanned.has_supervisor(table))
+            };
+            match self.scanner.inspect(kill).await {
+                (0, false) => return,
+                (count, _) if Instant::now() >= deadline => {
+                    return tracing::warn!(
+                        pod = name,
+                        count,
+                        "killed processes have not exited yet"
+                    );
+                }
+                (0, true) => tree.signal_group(Signal::KILL),
+                _ => {}
+            }
+            sleep(EXIT_POLL_INTERVAL).await;
+        }
     }
 
     /// Returns whether the pod has been deleted and its grace period has not expired.
@@ -107,22 +146,6 @@ impl Node {
             let deadline = pod.and_then(|pod| pod.metadata.deletion_timestamp);
             deadline.is_some_and(|deadline| server.timestamp() <= deadline)
         })
-    }
-
-    /// Kills any processes left in the group after the supervisor has exited. The kernel does not
-    /// reuse the supervisor's PID while the group has members. So if another process has that PID,
-    /// the group is empty and must not be signaled.
-    pub(super) fn kill_leftovers(&self, name: &Name, process: &Process) {
-        if !process.is_alive() && process_start(process.pid).is_none() {
-            self.signal(name, Signal::KILL);
-        }
-    }
-
-    pub(super) fn signal(&self, name: &Name, signal: Signal) {
-        if let Some(group) = self.process(name).and_then(|entry| to_pid(entry.pid)) {
-            // This fails if the group is already empty, which is harmless.
-            let _ = kill_process_group(group, signal);
-        }
     }
 
     /// Removes the pod's directory. An executor may have left many files there, so use
@@ -156,9 +179,7 @@ impl Node {
     }
 
     pub(super) fn report_terminated(&self, name: &Name, container: &str, terminated: Terminated) {
-        if let Some(entry) = lock(&self.processes).remove(name) {
-            lock(&self.limits).remove(entry.process.pid);
-        }
+        self.untrack(name);
         if pods::set_terminated(&self.store, name, container, terminated) {
             self.remove_pod_dir(name);
         }
@@ -178,27 +199,32 @@ pub(super) fn terminated_with(exit_code: i32, message: Option<String>) -> Termin
     }
 }
 
-pub(super) fn to_pid(pid: u32) -> Option<Pid> {
-    i32::try_from(pid).ok().and_then(Pid::from_raw)
+/// Kills the supervisor's process group when dropped, so that a cancelled task never leaves a
+/// supervisor stopped. Without `/proc`, this is the only kill.
+struct KillGroupOnDrop<'a>(&'a ProcessTree);
+
+impl Drop for KillGroupOnDrop<'_> {
+    fn drop(&mut self) {
+        self.0.signal_group(Signal::KILL);
+    }
 }
 
 /// Returns whether the pod's supervisor is running, or any process that was sent SIGTERM and is in
 /// its grace period.
-pub(super) fn is_still_running(pod: &StoredPod) -> bool {
-    pod.process.is_alive() || !remaining_signaled(pod).is_empty()
+pub(super) fn is_still_running(pod: &StoredPod, table: &ProcessTable) -> bool {
+    pod.process.is_visible()
+        && (pod.process.is_alive() || !remaining_signaled(pod, table).is_empty())
 }
 
 /// Returns the processes that were sent SIGTERM and are still running.
-pub(super) fn remaining_signaled(pod: &StoredPod) -> Vec<u32> {
-    let supervisor = pod.process.pid;
-    let is_pid_reused = !pod.process.is_alive() && process_start(supervisor).is_some();
-    if pod.deadline.is_none() || is_pid_reused {
+pub(super) fn remaining_signaled(pod: &StoredPod, table: &ProcessTable) -> Vec<u32> {
+    if pod.deadline.is_none() {
         return Vec::new();
     }
-    let mut signaled = pod
-        .signaled
-        .clone()
-        .unwrap_or_else(|| procfs::members(supervisor));
-    signaled.retain(|pid| procfs::is_running_in_group(*pid, supervisor));
-    signaled
+    let members = ProcessTree::of_stored(pod).members(table).into_iter();
+    let was_signaled = |pid: &u32| pod.signaled.as_ref().is_none_or(|pids| pids.contains(pid));
+    members
+        .map(|member| member.pid)
+        .filter(was_signaled)
+        .collect()
 }
