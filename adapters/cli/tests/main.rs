@@ -23,6 +23,7 @@ mod reload;
 mod run_output;
 mod secrets;
 mod server;
+mod service;
 mod serving;
 mod spark_pods;
 mod standard_streams;

@@ -46,6 +46,8 @@ pub struct RunOptions {
     pub shutdown_timeout: Span,
     /// Whether to act as the engine, which registers executors and confirms drains.
     pub act_as_engine: bool,
+    /// Whether the fleet keeps running when the reader of its output is gone.
+    pub is_service: bool,
 }
 
 /// The reasons for a shutdown, as shown to the user.
@@ -96,6 +98,8 @@ struct Run<'a> {
     shutdown_started: Option<(Instant, bool)>,
     /// Whether the shutdown was triggered by the time limit.
     out_of_time: bool,
+    /// Whether a signal, a key or the control API requested the shutdown.
+    stop_requested: bool,
     /// Whether the shutdown terminates the executors.
     terminates_executors: bool,
     /// Whether the message about a slow shutdown has been shown.
@@ -126,6 +130,7 @@ pub async fn run(
         draining: BTreeSet::new(),
         shutdown_started: None,
         out_of_time: false,
+        stop_requested: false,
         terminates_executors: false,
         wait_reported: false,
         failing_operations: BTreeSet::new(),
@@ -156,7 +161,10 @@ pub async fn run(
                     run.stops_to_ignore = u32::from(shutdown_started.is_none());
                     run.begin_shutdown(ORPHANED);
                 }
-                (Stop::Requested, None) => run.begin_shutdown(STOPPED),
+                (Stop::Requested, None) => {
+                    run.stop_requested = true;
+                    run.begin_shutdown(STOPPED);
+                }
                 (Stop::Requested, Some(_)) if run.stops_to_ignore > 0 => run.stops_to_ignore -= 1,
                 (Stop::Requested, Some(_)) => return Exit::Interrupted,
             },
@@ -209,7 +217,7 @@ impl Run<'_> {
         }
         let Err(error) = write(self.view) else { return };
         self.output_failed = true;
-        if error.kind() == io::ErrorKind::BrokenPipe {
+        if error.kind() == io::ErrorKind::BrokenPipe && !self.options.is_service {
             return self.begin_shutdown(STOPPED);
         }
         print::warning(&format!(
@@ -311,10 +319,9 @@ impl Run<'_> {
     /// timeout.
     fn detect_shutdown(&mut self) {
         if let Some(policy) = self.fleet.requested_shutdown() {
-            let reason = match self.fleet.has_idled_out() {
-                true => IDLE,
-                false => API_REQUEST,
-            };
+            let has_idled_out = self.fleet.has_idled_out();
+            self.stop_requested |= self.shutdown_started.is_none() && !has_idled_out;
+            let reason = if has_idled_out { IDLE } else { API_REQUEST };
             self.on_shutdown_started(policy, reason);
         }
     }
@@ -342,8 +349,11 @@ impl Run<'_> {
         self.display(|view| view.end(now, &summary));
         let target_required = self.options.until_converged || self.out_of_time;
         let missed = target_required && self.tally.so_far.seconds_to_target.is_none();
+        // A requested stop succeeds even if the fleet is halted, or a service manager would restart
+        // the fleet.
+        let failed_by_halt = self.tally.halted && !self.stop_requested;
         match result {
-            Ok(()) if !missed && !self.tally.halted => Exit::Success,
+            Ok(()) if !missed && !failed_by_halt => Exit::Success,
             _ => Exit::Failed,
         }
     }
@@ -532,6 +542,7 @@ mod tests {
             shutdown: Shutdown::Delete,
             shutdown_timeout: Span::seconds(600),
             act_as_engine: false,
+            is_service: false,
         }
     }
 

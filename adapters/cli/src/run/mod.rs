@@ -5,6 +5,7 @@ pub mod metrics;
 pub mod owner;
 pub mod running_fleet;
 pub mod serve;
+mod service;
 pub mod socket;
 pub mod stop;
 pub mod tally;
@@ -305,6 +306,7 @@ async fn run_file(
         shutdown: file.shutdown,
         shutdown_timeout: args.shutdown_timeout,
         act_as_engine: registers && listener.is_none(),
+        is_service: service::is_service(),
     };
     let (record_bytes, hint) = match listener {
         Some(_) => (RECORD_BYTES, ""),

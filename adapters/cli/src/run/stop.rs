@@ -131,14 +131,16 @@ impl Terminal {
     }
 }
 
-fn has_terminal() -> bool {
+/// Returns whether this process has a controlling terminal.
+pub fn has_terminal() -> bool {
     File::open("/dev/tty").is_ok()
 }
 
 /// Returns whether this process was started with SIGHUP ignored. Always false on systems without
 /// `/proc`.
 fn ignores_hangups() -> bool {
-    let status = fs::read_to_string("/proc/self/status").unwrap_or_default();
+    let status = fs::read("/proc/self/status").unwrap_or_default();
+    let status = String::from_utf8_lossy(&status);
     let mask = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));
     let mask = mask.and_then(|mask| u64::from_str_radix(mask.trim(), 16).ok());
     mask.is_some_and(|mask| mask & 1 == 1)

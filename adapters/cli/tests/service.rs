@@ -1,0 +1,189 @@
+//! `evenkeel run` under a service manager: a lost log reader, a requested stop, and a restricted
+//! `/proc`.
+
+use rustix::process::{Pid, Signal, kill_process};
+use std::{
+    fs::{self, File},
+    io,
+    os::{
+        fd::OwnedFd,
+        unix::{fs::MetadataExt, net::UnixStream, process::CommandExt},
+    },
+    process::{Child, Command, Stdio},
+    thread::sleep,
+    time::{Duration, Instant},
+};
+use tempfile::TempDir;
+
+const TIMEOUT: Duration = Duration::from_secs(60);
+/// Creates a file named after its executor, and runs until the test's directory is removed.
+const WORKER: &str =
+    "[sh, -c, 'echo > $(EVENKEEL_EXECUTOR_ID); while [ -e fleet.yaml ]; do sleep 1; done']";
+
+/// A directory with a fleet file, and with its own state and control socket.
+struct Unit(TempDir);
+
+impl Unit {
+    fn new(settings: &str, command: &str) -> Self {
+        let dir = tempfile::tempdir().expect("a directory");
+        let fleet = format!(
+            "fleet: unit\ncluster: process\n{settings}\ngroups: {{workers: {{target: 2, command: {command}}}}}\n"
+        );
+        fs::write(dir.path().join("fleet.yaml"), fleet).expect("written");
+        Self(dir)
+    }
+
+    /// Returns a command that runs `evenkeel` with `args`, through the program `wrapper`, if any.
+    fn command(&self, wrapper: &[&str], args: &[&str]) -> Command {
+        let argv = [wrapper, &[env!("CARGO_BIN_EXE_evenkeel")], args].concat();
+        let mut command = Command::new(argv[0]);
+        command
+            .args(&argv[1..])
+            .current_dir(self.0.path())
+            .env("XDG_RUNTIME_DIR", self.0.path())
+            .env("XDG_STATE_HOME", self.0.path())
+            .stdin(Stdio::null());
+        command
+    }
+
+    fn succeeds(&self, args: &[&str]) {
+        let output = self.command(&[], args).output().expect("the command runs");
+        assert!(output.status.success(), "{args:?}: {output:?}");
+    }
+
+    /// Waits until the file `name` exists and contains `text`.
+    fn wait_for(&self, name: &str, text: &str) {
+        let deadline = Instant::now() + TIMEOUT;
+        while !fs::read_to_string(self.0.path().join(name)).is_ok_and(|all| all.contains(text)) {
+            assert!(Instant::now() < deadline, "no {text:?} in {name}");
+            sleep(Duration::from_millis(20));
+        }
+    }
+}
+
+/// A driver that is killed if its test fails.
+struct Driver(Child);
+
+impl Driver {
+    fn start(mut command: Command) -> Self {
+        Self(command.spawn().expect("the driver starts"))
+    }
+
+    fn exit_code(&mut self) -> Option<i32> {
+        let deadline = Instant::now() + TIMEOUT;
+        loop {
+            if let Some(status) = self.0.try_wait().expect("the driver is a child") {
+                return status.code();
+            }
+            assert!(Instant::now() < deadline, "the driver is still running");
+            sleep(Duration::from_millis(20));
+        }
+    }
+}
+
+impl Drop for Driver {
+    fn drop(&mut self) {
+        let _ = self.0.kill();
+        let _ = self.0.wait();
+    }
+}
+
+fn closed_socket() -> File {
+    let (stream, _) = UnixStream::pair().expect("a socket pair");
+    OwnedFd::from(stream).into()
+}
+
+fn closed_pipe() -> Stdio {
+    io::pipe().expect("a pipe").1.into()
+}
+
+/// Checks that the fleet keeps running and scaling although every write of its driver fails.
+fn assert_outlives_log_reader(wrapper: &[&str], connect: impl FnOnce(&mut Command)) {
+    let unit = Unit::new("config: {engine: none, healthy_after: 100ms}", WORKER);
+    let mut run = unit.command(wrapper, &["run", "fleet.yaml"]);
+    run.env("EVENKEEL_LOG", "debug");
+    connect(&mut run);
+    let mut driver = Driver::start(run);
+    unit.wait_for("1-2", "");
+    sleep(Duration::from_secs(1));
+    unit.succeeds(&["scale", "unit", "workers=3"]);
+    unit.wait_for("1-3", "");
+    unit.succeeds(&["stop", "unit"]);
+    assert_eq!(driver.exit_code(), Some(0));
+}
+
+#[test]
+fn fleet_outlives_the_journal() {
+    assert_outlives_log_reader(&[], |run| {
+        run.stdout(closed_socket()).stderr(closed_socket());
+    });
+}
+
+#[test]
+fn fleet_outlives_a_filter_in_its_unit() {
+    assert_outlives_log_reader(&[], |run| {
+        let journal = closed_socket();
+        let id = journal.metadata().expect("a socket");
+        run.env("JOURNAL_STREAM", format!("{}:{}", id.dev(), id.ino()));
+        run.stdout(closed_pipe()).stderr(journal);
+    });
+}
+
+#[test]
+fn fleet_outlives_supervisord() {
+    // `setsid` detaches the driver from the terminal of the test, if there is one.
+    assert_outlives_log_reader(&["setsid"], |run| {
+        run.env("SUPERVISOR_ENABLED", "1");
+        run.stdout(closed_pipe()).stderr(closed_pipe());
+    });
+}
+
+#[test]
+fn closed_pipeline_stops_the_run_despite_inherited_variables() {
+    let unit = Unit::new("config: {engine: none, healthy_after: 100ms}", WORKER);
+    let mut run = unit.command(&[], &["run", "fleet.yaml"]);
+    run.env("JOURNAL_STREAM", "8:1234").stdout(closed_pipe());
+    run.env_remove("SUPERVISOR_ENABLED").process_group(0);
+    assert_eq!(Driver::start(run).exit_code(), Some(0));
+}
+
+#[test]
+fn requested_stop_of_halted_fleet_succeeds() {
+    for by_signal in [false, true] {
+        let unit = Unit::new("config: {engine: none, max_failures: 1}", "['false']");
+        let mut run = unit.command(&[], &["run", "fleet.yaml", "--format", "json"]);
+        run.stdout(File::create(unit.0.path().join("out")).expect("created"));
+        let mut driver = Driver::start(run);
+        unit.wait_for("out", r#""notice":"halted""#);
+        if by_signal {
+            let pid = Pid::from_child(&driver.0);
+            kill_process(pid, Signal::TERM).expect("the test owns the process");
+        } else {
+            unit.succeeds(&["stop", "unit"]);
+        }
+        assert_eq!(driver.exit_code(), Some(0), "by signal: {by_signal}");
+    }
+}
+
+/// systemd's `ProcSubset=pid` hides the boot id.
+#[test]
+fn executors_are_adopted_without_a_boot_id() {
+    let mount = r#"mount -t proc -o subset=pid proc /proc && exec "$0" "$@""#;
+    let wrapper = ["unshare", "--mount", "sh", "-c", mount];
+    let settings = "shutdown: leave\nconfig: {engine: none, healthy_after: 100ms}";
+    let unit = Unit::new(settings, WORKER);
+    let probe = unit.command(&wrapper, &["--version"]).output();
+    if !probe.is_ok_and(|output| output.status.success()) {
+        return eprintln!("SKIPPED: cannot mount /proc here");
+    }
+    for run in 1..=3 {
+        let args = ["run", "fleet.yaml", "--until-converged", "--format", "json"];
+        let output = unit.command(&wrapper, &args).output();
+        let output = output.expect("the driver runs");
+        let events = String::from_utf8_lossy(&output.stdout);
+        assert!(output.status.success(), "{output:?}");
+        assert!(!events.contains(r#""notice":"lost""#), "{events}");
+        let adopted = events.matches(r#""adopted":true"#).count();
+        assert_eq!(adopted, if run == 1 { 0 } else { 2 }, "{events}");
+    }
+}
