@@ -82,7 +82,7 @@ Output:
   redirect it with `2> FILE`.
 
 Exit status:
-  0    the run ended normally
+  0    the run ended normally, or was stopped on request, even if halted
   1    the fleet halted or failed, its shutdown did not finish, or it never
        reached its target despite --for or --until-converged
   2    invalid usage, or a missing or invalid file
