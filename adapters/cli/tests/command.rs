@@ -76,7 +76,7 @@ fn validate_prints_summary_and_warnings() {
     );
     let (status, out, err) = run_cli(&["validate", path_str(&path)]);
     let expected = format!(
-        "{}: valid: fleet demo on fake, 1 group, 3 executors\n",
+        "{}: valid: fleet demo (cluster: fake) with 1 group and 3 executors\n",
         path.display()
     );
     assert_eq!((status, out), (0, expected));

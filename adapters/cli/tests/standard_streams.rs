@@ -4,8 +4,9 @@ use crate::{
     kit::{assert_contains, run_in},
     manage::{FAKE, kill_and_wait},
     serving::start_serving,
+    waits::{Run, interrupt},
 };
-use std::fs;
+use std::{fs, process::Command};
 
 #[test]
 fn fleet_files_records_and_reports_use_standard_streams() {
@@ -29,6 +30,20 @@ fn fleet_files_records_and_reports_use_standard_streams() {
 
     fs::write(dir.path().join("-"), FAKE).expect("written");
     assert_contains(&run(&["validate", "./-"], ""), "./-: valid");
+}
+
+#[test]
+fn fleet_file_from_standard_input_cannot_be_reloaded() {
+    let dir = tempfile::tempdir().expect("a directory");
+    let mut shell = Command::new("sh");
+    let script = "exec \"$0\" run - < fleet.yaml";
+    shell.args(["-c", script, env!("CARGO_BIN_EXE_evenkeel")]);
+    fs::write(dir.path().join("fleet.yaml"), FAKE).expect("written");
+    let run = Run::spawn(dir.path(), shell.current_dir(dir.path()));
+    run.wait_for_output("at target");
+    run.signal("-HUP");
+    run.wait_for_output("standard input: not a regular file, so it cannot be reloaded");
+    assert_eq!(interrupt(run).0, 0);
 }
 
 #[test]

@@ -77,7 +77,7 @@ fn validate(dir: &TempDir, args: &[&str]) -> String {
         .expect("the process runs");
     let out = String::from_utf8(output.stdout).expect("text");
     assert!(
-        out.starts_with("fleet.yaml: valid: fleet demo on kube"),
+        out.starts_with("fleet.yaml: valid: fleet demo (cluster: kube)"),
         "{out}"
     );
     assert_eq!(output.status.code(), Some(0));

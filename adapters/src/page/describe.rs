@@ -255,13 +255,15 @@ pub fn evidence(cause: &Cause, evidence: &Evidence) -> String {
     if let Some(phase) = evidence.phase {
         parts.push(format!("phase {phase:?}"));
     }
-    if let Some(code) = evidence.exit_code {
-        parts.push(format!("exit {code}"));
+    // The description of `AppFailed` already includes the exit code.
+    let exit_code = evidence.exit_code;
+    if let Some(code) = exit_code.filter(|_| !matches!(cause, Cause::AppFailed { .. })) {
+        parts.push(format!("exit code {code}"));
     }
     for (label, value) in [
         ("reason", &evidence.reason),
         ("disruption", &evidence.disruption),
-        ("message", &evidence.message),
+        ("message:", &evidence.message),
     ] {
         if let Some(value) = value {
             parts.push(format!("{label} {}", elide_middle(value)));

@@ -79,10 +79,15 @@ impl Poller {
             (self.text, self.since) = (text, now);
         }
         self.last.unchanged_for = now.saturating_duration_since(self.since);
-        FileSnapshot {
+        let mut snapshot = FileSnapshot {
             forced,
             ..self.last.clone()
+        };
+        // An input that could only be read once never changes, but a forced reload still fails.
+        if let (true, Err(reason)) = (forced, &self.text) {
+            snapshot.version = Err(reason.clone());
         }
+        snapshot
     }
 }
 

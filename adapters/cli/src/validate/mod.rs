@@ -76,5 +76,5 @@ fn summarize(file: &FleetFile) -> String {
     let groups = pluralize(file.groups.len() as u64, "group");
     let (fleet, cluster) = (&file.fleet, cluster_name(file.cluster));
     let desired = executors(desired);
-    format!("valid: fleet {fleet} on {cluster}, {groups}, {desired}")
+    format!("valid: fleet {fleet} (cluster: {cluster}) with {groups} and {desired}")
 }
