@@ -43,6 +43,8 @@ mod process;
 #[cfg(feature = "fake")]
 mod restricted_on_fake;
 #[cfg(feature = "fake")]
+mod targets_on_fake;
+#[cfg(feature = "fake")]
 mod upgrade;
 #[cfg(all(feature = "fake", feature = "http"))]
 mod valid;

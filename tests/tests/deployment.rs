@@ -218,6 +218,15 @@ async fn driver_deployment_from_install_to_deletion() {
     )
     .await;
 
+    // The next driver must keep a target that is higher than the file's (LIVE-2).
+    let scale = Command::new().args(["scale", &url, "workers=6", "--token-file", &token]);
+    assert_eq!(scale.run(TIMEOUT).await.code(), Some(0));
+    wait_until("the fleet has grown", TIMEOUT, async || {
+        executors(&admin).await.len() == 6
+    })
+    .await;
+    let first = executors(&admin).await;
+
     driver.signal(Signal::TERM);
     let exited = driver.wait_with_output(TIMEOUT).await;
     assert_eq!(
@@ -236,6 +245,12 @@ async fn driver_deployment_from_install_to_deletion() {
     wait_until("the new driver leads the fleet", TIMEOUT, async || {
         pod.probe_succeeds("readinessProbe").await
     })
+    .await;
+    wait_until(
+        "the new driver has the previous target",
+        TIMEOUT,
+        async || explain.clone().run(TIMEOUT).await.text() == "workers is at its target of 6.\n",
+    )
     .await;
     assert_eq!(uids(&executors(&admin).await), uids(&first));
     let events = plane.shell("kubectl -n engines get events -o json");

@@ -349,6 +349,13 @@ pub struct RunArgs {
     /// Shut down as soon as the fleet reaches its target or is halted
     #[arg(long)]
     pub until_converged: bool,
+    /// Start from the file's targets, even if the previous driver saved others
+    #[arg(long)]
+    pub reset_targets: bool,
+    /// Save targets and continue with the previous driver's, unless the file's have changed [default:
+    /// on, except with --with-parent]
+    #[arg(long, conflicts_with = "reset_targets")]
+    pub keep_targets: bool,
     /// Random seed for the fake cluster and for retry jitter
     #[arg(long, value_name = "N")]
     pub seed: Option<u64>,
@@ -393,6 +400,14 @@ pub struct RunArgs {
     /// Abandon a shutdown that takes longer than this and exit with status 1
     #[arg(long, value_name = "DURATION", value_parser = parse_duration, default_value = "10m")]
     pub shutdown_timeout: Span,
+}
+
+impl RunArgs {
+    /// Returns whether targets are saved for the next driver. A parent process, such as Spark or
+    /// Dask, outlives the driver and has its own targets, which saved ones must not override.
+    pub fn saves_targets(&self) -> bool {
+        self.keep_targets || !self.with_parent
+    }
 }
 
 /// Options that select the Kubernetes cluster and namespace.

@@ -27,6 +27,7 @@ mod service;
 mod serving;
 mod spark_pods;
 mod standard_streams;
+mod targets;
 mod terminal;
 mod validate;
 mod waits;

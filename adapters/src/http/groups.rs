@@ -84,7 +84,10 @@ pub(super) async fn set(
         if has_target && target.is_none() {
             return Err(unprocessable("target: expected an integer, found null"));
         }
-        return no_content(api.handle.scale_with_removals(group, target, removals));
+        let result = api.handle.scale_with_removals(group, target, removals);
+        // Respond only once the target would survive a crash of this driver.
+        api.handle.flush_targets().await;
+        return no_content(result);
     }
     peer.require_trusted(&api, "this request controls which commands run")?;
     let keys = Value::Object(body).to_string();
@@ -95,7 +98,9 @@ pub(super) async fn set(
         processes,
     };
     let spec = parse_group(&keys, &group, context).map_err(unprocessable)?;
-    no_content(api.handle.set_group_with_removals(group, spec, removals))
+    let result = api.handle.set_group_with_removals(group, spec, removals);
+    api.handle.flush_targets().await;
+    no_content(result)
 }
 
 impl From<AddError> for Problem {

@@ -15,7 +15,7 @@ use super::{
     },
     task::{
         Lease, Task, TaskResult, clock::Clock, eviction_protection, lost::LostExecutors,
-        owner::OwnerState,
+        owner::OwnerState, target_saver::TargetSaver,
     },
 };
 use crate::{
@@ -31,7 +31,7 @@ use evenkeel_core::{
 };
 use futures::FutureExt;
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     sync::{Arc, Mutex},
 };
 use tokio::sync::{mpsc, oneshot, watch};
@@ -57,6 +57,7 @@ impl Fleet {
             desired: DesiredState::new(requests),
             groups: BTreeMap::new(),
             fallbacks: BTreeMap::new(),
+            groups_without_target: BTreeSet::new(),
             lease: true,
             identity: None,
             effects: false,
@@ -74,6 +75,7 @@ pub struct FleetBuilder {
     desired: DesiredState,
     groups: BTreeMap<Group, GroupConfig>,
     fallbacks: BTreeMap<Group, Vec<Fallback>>,
+    groups_without_target: BTreeSet<Group>,
     lease: bool,
     identity: Option<Identity>,
     effects: bool,
@@ -219,6 +221,33 @@ impl FleetBuilder {
         self
     }
 
+    /// Sets whether targets outlive this controller. Off by default, because an engine that links
+    /// this library usually computes its targets itself.
+    ///
+    /// When on, the controller saves its targets in the Lease, and continues with those of its
+    /// predecessor instead of this builder's. A group's saved target is ignored if the two builders
+    /// had different targets for it, or if this controller's target was set later. A fleet that was
+    /// shut down with its executors has no saved targets. Only groups that exist when the Lease is
+    /// acquired are restored.
+    pub fn keep_targets(mut self, keep: bool) -> Self {
+        self.desired.origins.is_saving = keep;
+        self
+    }
+
+    /// Sets whether the predecessor's targets are ignored. With
+    /// [`keep_targets`](Self::keep_targets), this controller still saves its own.
+    pub fn reset_targets(mut self, reset: bool) -> Self {
+        self.desired.origins.ignores_saved = reset;
+        self
+    }
+
+    /// Marks a group for which the fleet file has no `target` key, so that any saved target applies.
+    #[doc(hidden)]
+    pub fn without_configured_target(mut self, group: Group) -> Self {
+        self.groups_without_target.insert(group);
+        self
+    }
+
     /// Sets the holder identity written to the Lease. Defaults to an identity of the current
     /// process.
     pub fn identity(mut self, identity: Identity) -> Self {
@@ -296,6 +325,11 @@ impl FleetBuilder {
             (Lease::Off, Numbers::without_lease())
         };
         self.desired.record_initial_groups();
+        self.desired.origins.is_saving &= self.lease;
+        for (group, spec) in &self.desired.groups {
+            let target = Some(spec.target).filter(|_| !self.groups_without_target.contains(group));
+            self.desired.origins.configure(group.clone(), target);
+        }
         let initial = DesiredChange {
             whole: Some(self.desired.groups.clone()),
             ..DesiredChange::default()
@@ -353,6 +387,8 @@ impl FleetBuilder {
             needs_group_cleanup: false,
             zones: BTreeMap::new(),
             lease: Some(lease),
+            deferred_lease_operation: None,
+            target_saver: TargetSaver::default(),
             recorder,
             emit_actions: self.effects,
             inputs,

@@ -45,6 +45,16 @@ pub enum Diagnostic {
         /// A human-readable description of the other driver.
         holder: String,
     },
+    /// A group continues with the target that the previous driver saved (LIVE-2).
+    #[non_exhaustive]
+    TargetRestored {
+        /// The affected group.
+        group: Group,
+        /// The saved target.
+        target: u64,
+        /// The target that this controller had before.
+        previous: u64,
+    },
     /// The namespace accepts only restricted pods, so new pods are restricted from now on (FAIL-3).
     PodsRestricted,
     /// New executors avoid a node for a while, because executors keep failing on it (GROW-7).
@@ -219,6 +229,10 @@ impl fmt::Display for Diagnostic {
             Self::StandingBy { holder } => write!(
                 f,
                 "{holder} holds this fleet's lease; this controller will take over when it stops"
+            ),
+            Self::TargetRestored { group, target, previous } => write!(
+                f,
+                "group {group}: keeping the previous driver's target of {target} instead of {previous}"
             ),
             Self::PodsRestricted => f.write_str(
                 "this namespace accepts only restricted pods: from now on, groups without a \

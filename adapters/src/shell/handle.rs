@@ -285,7 +285,11 @@ impl Handle {
     /// # Errors
     /// The fleet has ended.
     pub fn update(&self, change: DesiredChange) -> Result<(), Closed> {
-        self.change(&mut lock(&self.desired), change)
+        let mut desired = lock(&self.desired);
+        for (group, _) in change.whole.iter().flatten().chain(&change.groups) {
+            desired.origins.record_set(group);
+        }
+        self.change(&mut desired, change)
     }
 
     /// Sets the desired number of executors in a group.
@@ -328,6 +332,7 @@ impl Handle {
             template: template.hash(),
         };
         self.derive_fallbacks(&mut desired, &group, &template)?;
+        desired.origins.record_set(&group);
         Ok(self.submit_group(&mut desired, group, template, desired_group)?)
     }
 

@@ -68,6 +68,9 @@ pub use reporting::pending_reasons::{Reasons, Said};
 #[doc(hidden)]
 pub use self::{
     groups::{request::RequestMaker, rolls::as_said},
-    lease::{LeaseKeeper, LeaseStep, always_ours, checkpoint::memory_of, keeper_of},
+    lease::{
+        LeaseKeeper, LeaseStep, always_ours, checkpoint::memory_of, keeper_of,
+        saved_targets::kept_targets,
+    },
     record::flight::{Steps, open as open_record},
 };

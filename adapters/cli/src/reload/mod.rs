@@ -365,7 +365,9 @@ impl Reloader {
             let changed = match self.last.spec(group) {
                 Some(_) if is_same => continue,
                 Some(before) => fleet.amend_group(group.clone(), &before, after),
-                None => fleet.set_group(group.clone(), after),
+                None => fleet.set_group(group.clone(), after).map(|()| {
+                    fleet.record_configured_target(group.clone(), new.target(group));
+                }),
             };
             if let Err(error @ AddError::Group(_)) = changed {
                 rejected.push((group.clone(), error));

@@ -123,6 +123,12 @@ impl Version {
         group.is_some_and(|keys| keys.get("target").is_some())
     }
 
+    /// Returns the target that the file sets for the group, if any.
+    pub fn target(&self, group: &str) -> Option<u64> {
+        let target = self.file.groups.get(group)?.wish.target;
+        self.has_target(group).then_some(target)
+    }
+
     /// Returns the spec of a group. If the file sets no target, the spec leaves the current one
     /// unchanged.
     pub fn spec(&self, group: &str) -> Option<GroupSpec> {

@@ -147,7 +147,7 @@ async fn start(
         )
     })?;
     if args.dry_run {
-        return unless_stopped(&mut stops, run_dry(args, &version.file)).await;
+        return unless_stopped(&mut stops, run_dry(args, &version)).await;
     }
     if args.with_parent {
         stop::on_parent_exit(stop.clone()).map_err(|reason| format!("--with-parent: {reason}"))?;
@@ -177,7 +177,8 @@ async fn unless_stopped<T>(
 }
 
 /// Reads the fleet's current state from the cluster and prints what running the file would change.
-async fn run_dry(args: &RunArgs, file: &FleetFile) -> Result<Exit, CliError> {
+async fn run_dry(args: &RunArgs, version: &Version) -> Result<Exit, CliError> {
+    let file = &version.file;
     let (location, listing, lease) = match file.cluster {
         ClusterKind::Fake => {
             let fake = FakeCluster::new(World::new(WorldConfig::default()), &file.fleet);
@@ -222,12 +223,20 @@ async fn run_dry(args: &RunArgs, file: &FleetFile) -> Result<Exit, CliError> {
         );
         CliError(Exit::Unreachable, reason)
     })?;
+    let mut file = file.clone();
+    if let (Ok(Some(lease)), false) = (&lease, args.reset_targets) {
+        for (group, target) in shell::kept_targets(lease, |group| version.target(group)) {
+            file.groups
+                .entry(group)
+                .and_modify(|group| group.wish.target = target);
+        }
+    }
     let current = CurrentState {
         location,
         listing,
         lease,
     };
-    Ok(dry_run::print_preview(file, current, args.format))
+    Ok(dry_run::print_preview(&file, current, args.format))
 }
 
 /// Awaits a startup request to the cluster for at most the run's time limit. Prints a waiting
@@ -319,8 +328,17 @@ async fn run_file(
     }
     let mut builder = Fleet::builder(file.fleet.clone())
         .usual_shutdown(file.shutdown)
+        .keep_targets(executors_outlive_run && args.saves_targets())
+        .reset_targets(args.reset_targets)
         .wish(file.wishes())
         .templates(file.templates());
+    for group in file
+        .groups
+        .keys()
+        .filter(|group| !version.has_target(group))
+    {
+        builder = builder.without_configured_target(group.clone());
+    }
     for (group, path) in file.claim_paths() {
         builder = builder.claim_path(group, path);
     }

@@ -115,9 +115,9 @@ pub fn print_preview(file: &FleetFile, current: CurrentState, format: Format) ->
 fn format_header(file: &FleetFile, current: &CurrentState) -> String {
     let holder = current.lease.as_ref();
     let holder = match holder.map(|lease| lease.as_ref().and_then(shell::keeper_of)) {
-        Ok(Some(holder)) => format!(
-            "managed by {holder}; this preview uses the file and ignores changes made at run time"
-        ),
+        Ok(Some(holder)) => {
+            format!("managed by {holder}; this preview uses the file and the saved targets")
+        }
         Ok(None) => "no controller is managing it".to_owned(),
         Err(error) => format!("cannot read the lease holder: {}", messages::failure(error)),
     };

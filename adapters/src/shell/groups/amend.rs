@@ -33,11 +33,14 @@ impl Handle {
         after: GroupSpec,
     ) -> Result<(), AddError> {
         let (group, mut desired) = (group.into(), lock(&self.desired));
+        let configured = after.target;
         let spec = match desired.groups.get(&group) {
             Some(desired_group) => merge_spec(&desired, &group, desired_group, before, after),
             None => after,
         };
-        self.put_group(&mut desired, group, spec, DesiredChange::default())
+        self.put_group(&mut desired, group.clone(), spec, DesiredChange::default())?;
+        desired.origins.configure(group, configured);
+        Ok(())
     }
 
     /// Updates the fleet's config. Per-group config is ignored (use

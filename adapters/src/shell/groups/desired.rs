@@ -2,7 +2,7 @@
 //! controller receives each change later, on another thread, so a template is stored here before
 //! any change that refers to it is sent.
 
-use super::{request::RequestMaker, rolls::Rolls};
+use super::{request::RequestMaker, rolls::Rolls, targets::TargetOrigins};
 use crate::template::{
     CLAIM_PATH, ClaimPathError, PodTemplate, Template, Templates, names::is_label_value,
 };
@@ -26,6 +26,8 @@ pub(in crate::shell) struct DesiredState {
     pub main_container: Option<String>,
     /// Rollouts triggered for these groups.
     pub rolls: Rolls,
+    /// Where the groups' targets came from.
+    pub origins: TargetOrigins,
     /// Groups configured before the fleet started. Their config is always kept, so it applies
     /// whenever they are added.
     pub initial_groups: BTreeSet<Group>,
@@ -59,6 +61,7 @@ impl DesiredState {
             requests: Arc::new(requests),
             main_container: None,
             rolls: Rolls::default(),
+            origins: TargetOrigins::default(),
             initial_groups: BTreeSet::new(),
             shutdown: None,
             idled_out: false,
@@ -122,6 +125,7 @@ impl DesiredState {
         self.groups
             .retain(|group, _| !change.remove.contains(group));
         self.rolls.retain_groups(&self.groups);
+        self.origins.retain_groups(&self.groups);
     }
 
     /// Validates a group's name and, if the group uses claims, its claim mount path.

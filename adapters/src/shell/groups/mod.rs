@@ -4,6 +4,7 @@ pub(in crate::shell) mod amend;
 pub(in crate::shell) mod desired;
 pub(in crate::shell) mod request;
 pub(in crate::shell) mod rolls;
+pub(in crate::shell) mod targets;
 
 use self::desired::DesiredState;
 use super::{
@@ -101,7 +102,12 @@ impl Handle {
         spec: GroupSpec,
         removals: DesiredChange,
     ) -> Result<(), AddError> {
-        self.put_group(&mut lock(&self.desired), group, spec, removals)
+        let (mut desired, has_target) = (lock(&self.desired), spec.target.is_some());
+        self.put_group(&mut desired, group.clone(), spec, removals)?;
+        if has_target {
+            desired.origins.record_set(&group);
+        }
+        Ok(())
     }
 
     pub(super) fn put_group(
@@ -188,6 +194,7 @@ impl Handle {
         if let Some(target) = target {
             let mut desired_group = desired_group.clone();
             desired_group.target = target;
+            desired.origins.record_set(&group);
             change.groups.insert(group, desired_group);
         }
         Ok(self.change(&mut desired, change)?)

@@ -5,11 +5,13 @@
 pub(in crate::shell) mod checkpoint;
 pub(in crate::shell) mod identity;
 pub(in crate::shell) mod numbers;
+pub(in crate::shell) mod saved_targets;
 
 use self::{
     checkpoint::{restore_checkpoint, save_checkpoint},
     identity::Identity,
     numbers::{Numbering, Numbers},
+    saved_targets::SavedTargets,
 };
 use super::groups::rolls::Rolls;
 use crate::port::{Lease, LeaseError, LeaseRequest, LeaseSpec};
@@ -35,6 +37,8 @@ pub struct LeaseKeeper {
     numbers: Option<Numbers>,
     /// The rollouts, if they are stored in the Lease.
     rolls: Option<Rolls>,
+    /// The targets, if they are stored in the Lease.
+    targets: Option<SavedTargets>,
 }
 
 /// Returns the result of a lease operation when leasing is disabled. No other process uses the
@@ -98,6 +102,7 @@ impl LeaseKeeper {
             unchanged_since: None,
             numbers: None,
             rolls: None,
+            targets: None,
         }
     }
 
@@ -118,6 +123,24 @@ impl LeaseKeeper {
             .as_ref()
             .map(Rolls::from_lease)
             .unwrap_or_default()
+    }
+
+    /// Sets the targets to store in subsequent writes. With `None`, the annotation is left as it is.
+    pub(super) fn set_targets(&mut self, targets: Option<SavedTargets>) {
+        self.targets = targets;
+    }
+
+    /// Returns the targets stored in the last known Lease.
+    pub(super) fn saved_targets(&self) -> Option<SavedTargets> {
+        SavedTargets::read(&self.last_known.as_ref()?.spec)
+    }
+
+    /// Returns a renewal that keeps the Lease's incarnation and checkpoint.
+    pub(super) fn extra_renewal(&self) -> Option<LeaseWish> {
+        Some(LeaseWish::Renew {
+            incarnation: self.last_known.as_ref()?.spec.transitions,
+            memory: None,
+        })
     }
 
     /// Returns a human-readable description of the holder that this keeper is waiting for, or
@@ -174,7 +197,8 @@ impl LeaseKeeper {
                 self.finish_without_lease(LeaseNews::Gone)
             }
             // The Lease is too large, including other clients' annotations. Holding it matters more
-            // than the data in it, so retry without the checkpoint, and then without the rollouts.
+            // than the data in it, so retry without the checkpoint, and then without the rollouts
+            // and the targets.
             (
                 State::Writing(
                     LeaseWish::Renew {
@@ -187,12 +211,20 @@ impl LeaseKeeper {
             ) if memory.is_some() || self.rolls.is_some() => {
                 if memory.is_none() {
                     self.rolls = None;
+                    self.targets = self.targets.as_ref().map(|_| SavedTargets::default());
                 }
                 let memory = None;
                 let operation = LeaseWish::Renew {
                     incarnation,
                     memory,
                 };
+                self.begin(now, wall, operation)
+            }
+            (
+                State::Writing(operation @ (LeaseWish::Take | LeaseWish::GiveUp), ..),
+                Err(LeaseError::Failed(Failure::Server(413 | 422))),
+            ) if self.targets.is_some() => {
+                self.targets = None;
                 self.begin(now, wall, operation)
             }
             (
@@ -248,7 +280,8 @@ impl LeaseKeeper {
         match (operation, found) {
             (LeaseWish::Take, None) => {
                 self.last_known = None;
-                let spec = self.spec(wall, 1, BTreeMap::new());
+                let mut spec = self.spec(wall, 1, BTreeMap::new());
+                self.write_targets(&mut spec);
                 self.start_write(now, wall, LeaseWish::Take, LeaseRequest::Create(spec))
             }
             (LeaseWish::Take, Some(lease)) if !self.can_acquire(now, &lease) => {
@@ -264,7 +297,13 @@ impl LeaseKeeper {
                         .as_ref()
                         .is_none_or(|lease| lease.spec.transitions < last);
                 let transitions = last.saturating_add(u32::from(!is_unused));
-                let spec = self.spec(wall, transitions, lease.spec.annotations.clone());
+                let mut spec = self.spec(wall, transitions, lease.spec.annotations.clone());
+                // Carry the previous holder's targets over in the same write, so that they survive
+                // a crash right after it.
+                match SavedTargets::read(&lease.spec).filter(|_| self.targets.is_some()) {
+                    Some(inherited) => inherited.write(&mut spec),
+                    None => self.write_targets(&mut spec),
+                }
                 self.start_write(now, wall, LeaseWish::Take, replace_request(&lease, spec))
             }
             (operation, Some(lease)) if lease.spec.holder == Some(self.identity.to_string()) => {
@@ -332,6 +371,7 @@ impl LeaseKeeper {
         }
         spec.annotations = self.with_numbering(incarnation, spec.annotations);
         self.write_rolls(&mut spec);
+        self.write_targets(&mut spec);
         replace_request(last_known, spec)
     }
 
@@ -359,12 +399,19 @@ impl LeaseKeeper {
             numbering.write(&mut spec.annotations);
         }
         self.write_rolls(&mut spec);
+        self.write_targets(&mut spec);
         replace_request(last_known, spec)
     }
 
     fn write_rolls(&self, spec: &mut LeaseSpec) {
         if let Some(rolls) = &self.rolls {
             rolls.write(&mut spec.annotations);
+        }
+    }
+
+    fn write_targets(&self, spec: &mut LeaseSpec) {
+        if let Some(targets) = &self.targets {
+            targets.write(spec);
         }
     }
 
@@ -389,6 +436,7 @@ impl LeaseKeeper {
         };
         save_checkpoint(&mut spec.annotations, &Memory::default(), wall);
         Rolls::default().write(&mut spec.annotations);
+        SavedTargets::default().write(&mut spec);
         numbering.write(&mut spec.annotations);
         replace_request(last_known, spec)
     }

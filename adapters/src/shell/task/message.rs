@@ -26,6 +26,8 @@ pub(in crate::shell) enum Message {
     Config(Box<Config>),
     /// A watch was opened successfully.
     WatchOpened,
+    /// The sender is dropped once the current targets are saved, or cannot be.
+    FlushTargets(oneshot::Sender<()>),
     /// Requests the controller's snapshot.
     Snapshot(oneshot::Sender<Snapshot>),
     /// Requests the controller's snapshot together with the matching status and its details.

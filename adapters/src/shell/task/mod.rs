@@ -8,6 +8,7 @@ pub(in crate::shell) mod eviction_protection;
 pub(in crate::shell) mod lost;
 pub(in crate::shell) mod message;
 pub(in crate::shell) mod owner;
+pub(in crate::shell) mod target_saver;
 
 use self::{
     actions::PendingAction,
@@ -15,6 +16,7 @@ use self::{
     lost::{LostExecutors, kill_as_unhealthy},
     message::Message,
     owner::OwnerState,
+    target_saver::TargetSaver,
 };
 use super::{
     diagnostic::Diagnostic,
@@ -75,6 +77,9 @@ pub(super) struct Task {
     pub zones: BTreeMap<Name, String>,
     /// `None` while a lease operation is in flight, because its task owns the value.
     pub lease: Option<Lease>,
+    /// A lease operation of the controller that waits for an extra write of the targets to finish.
+    pub deferred_lease_operation: Option<LeaseWish>,
+    pub target_saver: TargetSaver,
     pub recorder: Recorder,
     pub emit_actions: bool,
     pub inputs: mpsc::UnboundedSender<Message>,
@@ -98,6 +103,8 @@ pub(super) enum TaskResult {
     Nothing,
     Stream(RequestId),
     Lease(Lease, LeaseNews),
+    /// The result of an extra Lease write that saves the targets.
+    TargetsSaved(Lease, LeaseNews),
     /// The grace period of an executor reported as failed has expired. It is killed unless it has
     /// reconnected.
     GraceExpired(ExecutorId, Name, Instant),
@@ -122,6 +129,7 @@ impl Task {
     pub async fn run(mut self) -> Result<(), RunError> {
         let mut has_handles = true;
         loop {
+            self.save_changed_targets();
             if self.inbox.is_empty() {
                 if std::mem::take(&mut self.needs_group_cleanup) {
                     self.clean_up_groups();
@@ -187,20 +195,12 @@ impl Task {
     fn on_task_finished(&mut self, result: TaskResult) -> Option<Input> {
         match result {
             TaskResult::Nothing => {}
-            TaskResult::Lease(lease, lease_result) => {
-                if let (Lease::On(keeper), LeaseNews::HeldByOther) = (&lease, &lease_result)
-                    && let Some(holder) = keeper.waits_for().or_else(|| self.cluster.kept_by())
-                {
-                    let diagnostic = self.diagnostics.on_lease_held_by(holder);
-                    self.emit_diagnostics(diagnostic);
-                }
-                if let (Lease::On(keeper), LeaseNews::Held { .. }) = (&lease, &lease_result) {
-                    // Resume rollouts before the pods are relisted, so that the controller never
-                    // acts on outdated template hashes.
-                    let _ = self.handle.resume_rollouts(keeper.rolls());
-                }
+            TaskResult::Lease(lease, result) => return self.on_lease_result(lease, result),
+            TaskResult::TargetsSaved(lease, result) => {
+                self.target_saver.on_lease_result(&result);
                 self.lease = Some(lease);
-                return Some(Input::Lease(lease_result));
+                let operation = self.deferred_lease_operation.take()?;
+                self.start_lease_operation(operation);
             }
             TaskResult::Stream(request) => drop(self.streams.remove(&request)),
             TaskResult::GraceExpired(executor, reason, at) => {
@@ -220,6 +220,36 @@ impl Task {
         None
     }
 
+    /// Handles the result of one of the controller's lease operations and returns it as an input,
+    /// unless it has to be queued behind restored targets.
+    fn on_lease_result(&mut self, lease: Lease, result: LeaseNews) -> Option<Input> {
+        self.target_saver.on_lease_result(&result);
+        let mut has_restored_targets = false;
+        match (&lease, &result) {
+            (Lease::On(keeper), LeaseNews::HeldByOther) => {
+                if let Some(holder) = keeper.waits_for().or_else(|| self.cluster.kept_by()) {
+                    let diagnostic = self.diagnostics.on_lease_held_by(holder);
+                    self.emit_diagnostics(diagnostic);
+                }
+            }
+            (Lease::On(keeper), LeaseNews::Held { .. }) => {
+                has_restored_targets = self.inherit_targets(keeper.saved_targets());
+                // Resume rollouts before the pods are relisted, so that the controller never acts
+                // on outdated template hashes.
+                let _ = self.handle.resume_rollouts(keeper.rolls());
+            }
+            _ => {}
+        }
+        self.lease = Some(lease);
+        if has_restored_targets {
+            // The controller needs the targets before the checkpoint. Otherwise they would look
+            // like a change, which resumes a fleet that was suspended as idle (COST).
+            let _ = self.inputs.send(Input::Lease(result).into());
+            return None;
+        }
+        Some(Input::Lease(result))
+    }
+
     /// Handles a message and returns the resulting controller input, if any.
     fn on_message(&mut self, message: Message) -> Option<Input> {
         // Failed replies are ignored, because the caller may have stopped waiting.
@@ -228,6 +258,17 @@ impl Task {
                 if let Input::Engine(EngineReport::Registered(executor)) = &input {
                     self.lost.cancel(*executor);
                 }
+                if let Input::Listed {
+                    outcome: Ok(listing),
+                    ..
+                } = &input
+                    && self.decide_inherited_targets(listing)
+                {
+                    // The controller needs the targets before it acts on the list.
+                    let _ = self.inputs.send(input.into());
+                    return None;
+                }
+                self.target_saver.needs_check |= matches!(input, Input::Desired(_));
                 return Some(input);
             }
             Message::Lost {
@@ -256,6 +297,7 @@ impl Task {
                 let diagnostic = self.diagnostics.on_watch_opened();
                 self.emit_diagnostics(diagnostic);
             }
+            Message::FlushTargets(waiter) => self.target_saver.add_waiter(waiter),
             Message::Snapshot(reply_tx) => drop(reply_tx.send(self.controller.snapshot().clone())),
             Message::SnapshotAndStatus(reply_tx) => {
                 let status = self.controller.status().clone();
@@ -485,25 +527,41 @@ impl Task {
     }
 
     fn start_lease_operation(&mut self, operation: LeaseWish) {
-        // The controller issues only one lease operation at a time.
+        // The controller issues only one lease operation at a time, so an operation in flight is an
+        // extra write of the targets.
+        match self.lease {
+            Some(_) => self.spawn_lease_operation(operation, TaskResult::Lease),
+            None => self.deferred_lease_operation = Some(operation),
+        }
+    }
+
+    /// Runs a lease operation in a background task, whose result `finish` wraps.
+    fn spawn_lease_operation(
+        &mut self,
+        operation: LeaseWish,
+        finish: fn(Lease, LeaseNews) -> TaskResult,
+    ) {
         let Some(mut lease) = self.lease.take() else {
             return;
         };
         if let Lease::On(keeper) = &mut lease {
             keeper.set_rolls(self.handle.rolls());
+            let targets = self.targets_to_save();
+            keeper.set_targets(targets.clone());
+            self.target_saver.on_write_started(targets);
         }
         let (clock, cluster) = (self.clock.clone(), self.cluster.clone());
         let third = Span(self.controller.config().living.lease_duration.0 / 3);
         let time_limit = duration(third).min(self.request_timeout());
         self.tasks.spawn(async move {
             match lease {
-                Lease::Off => TaskResult::Lease(Lease::Off, lease::always_ours(&operation)),
+                Lease::Off => finish(Lease::Off, lease::always_ours(&operation)),
                 Lease::On(mut keeper) => {
                     let operation_future =
                         run_lease_operation(&clock, &*cluster, &mut keeper, operation);
                     let result = timeout(time_limit, operation_future).await;
                     let result = result.unwrap_or(LeaseNews::Failed(Failure::TimedOut));
-                    TaskResult::Lease(Lease::On(keeper), result)
+                    finish(Lease::On(keeper), result)
                 }
             }
         });
