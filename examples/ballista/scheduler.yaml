@@ -3,7 +3,7 @@
 #
 #   kubectl apply -f scheduler.yaml
 #   kubectl rollout status -n engines deployment/ballista
-#   kubectl exec -n engines deployment/ballista -- sh -c '/ballista --folder /data --address $POD_IP:50050 query'
+#   kubectl exec -n engines deployment/ballista -- sh -c '/ballista --folder /data --address "[$POD_IP]:50050" query'
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -20,7 +20,7 @@ spec:
       containers:
       - name: scheduler
         image: registry.example/ballista:1
-        args: [--address, "$(POD_IP):50050", scheduler, --image, "registry.example/ballista:1"]
+        args: [--address, "[$(POD_IP)]:50050", scheduler, --image, "registry.example/ballista:1"]
         readinessProbe: {tcpSocket: {port: 50050}, periodSeconds: 2}
         env:
         - name: POD_NAME          # the executors' owner, so that they are deleted with this pod

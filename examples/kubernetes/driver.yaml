@@ -27,7 +27,8 @@ spec:
         args:
         - run
         - /etc/evenkeel/fleet.yaml
-        - --listen=0.0.0.0:7370
+        - --listen=[::]:7370                # IPv6 and IPv4, or only IPv4 on a node without IPv6
+        - --metrics-listen=[::]:7371        # only /metrics, without the token
         - --token-file=/etc/evenkeel-token/token
         - --advertise=http://driver:7370    # EVENKEEL_URL in the executors: the Service below
         env:
@@ -35,6 +36,7 @@ spec:
           valueFrom: {fieldRef: {fieldPath: metadata.name}}
         ports:
         - {name: http, containerPort: 7370}
+        - {name: metrics, containerPort: 7371}
         livenessProbe:
           httpGet: {path: /healthz, port: http}
           timeoutSeconds: 5

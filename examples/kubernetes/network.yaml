@@ -1,5 +1,5 @@
-# Allows only pods in the driver's namespace to connect to its control API. The kubelet's probes are always allowed.
-# Requires a network plugin that enforces NetworkPolicies. Applied by kustomization.yaml.
+# Allows connections to the driver's control API only from its own namespace, and to its metrics also from Prometheus.
+# The kubelet's probes are always allowed. Requires a network plugin that enforces policies. Applied by kustomization.yaml.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -12,8 +12,13 @@ spec:
   policyTypes: [Ingress]
   ingress:
   - from:
-    - podSelector: {}           # engine and executors
-    # An engine or Prometheus in another namespace:
-    # - namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}
+    - podSelector: {}           # the engine and the executors
+    # An engine in another namespace:
+    # - namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: my-engine}}
     ports:
     - {port: http}
+  - from:
+    - podSelector: {}
+    - namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}    # where Prometheus runs
+    ports:
+    - {port: metrics}

@@ -56,3 +56,40 @@ tests:
       exp_annotations:
         summary: Fleet a is losing executors to external causes
         runbook: docs/operating.md#executors-are-lost
+- name: an older driver serves a cause only after its first loss
+  interval: 1m
+  input_series:
+  - {series: 'evenkeel_executors_desired{fleet="a",group="g"}', values: '100x40'}
+  - {series: 'evenkeel_executors_lost_total{fleet="a",cause="node_lost"}', values: '_x10 100x30'}
+  alert_rule_test:
+  - eval_time: 13m
+    alertname: EvenkeelLosses
+    exp_alerts:
+    - exp_labels: {severity: ticket, fleet: a}
+      exp_annotations:
+        summary: Fleet a is losing executors to external causes
+        runbook: docs/operating.md#executors-are-lost
+  - eval_time: 21m
+    alertname: EvenkeelLosses
+- name: namespace a loses its driver, then b replaces its driver, and later loses it too
+  interval: 1m
+  input_series:
+  - {series: 'up{job="evenkeel",namespace="a",instance="1"}', values: '1x10 stale'}
+  - {series: 'up{job="evenkeel",namespace="b",instance="2"}', values: '1x20 stale'}
+  - {series: 'up{job="evenkeel",namespace="b",instance="3"}', values: '_x22 1x60 stale'}
+  alert_rule_test:
+  - eval_time: 12m
+    alertname: EvenkeelDriverGone
+  - eval_time: 24m
+    alertname: EvenkeelDriverGone
+    exp_alerts:
+    - exp_labels: {severity: page, job: evenkeel, namespace: a}
+      exp_annotations: &gone {summary: A driver is not responding, runbook: docs/operating.md#the-driver-does-not-answer}
+  - eval_time: 90m
+    alertname: EvenkeelDriverGone
+    exp_alerts:
+    - {exp_labels: {severity: page, job: evenkeel, namespace: b}, exp_annotations: *gone}
+  - eval_time: 5h
+    alertname: EvenkeelDriverGone
+    exp_alerts:
+    - {exp_labels: {severity: page, job: evenkeel}, exp_annotations: *gone}

@@ -8,9 +8,15 @@
 groups:
 - name: evenkeel
   rules:
-  # Lost executors are not replaced. Two minutes exceed a normal restart, including the 15 s lease.
+  # A driver does not respond, or has no pod and therefore no scrape target, so lost executors are
+  # not replaced. A restart takes less than 2 minutes, including the 15 s lease. If other drivers
+  # remain, a namespace without one fires for an hour: silence it when you remove a fleet.
   - alert: EvenkeelDriverGone
-    expr: up{job="evenkeel"} == 0
+    expr: >
+      up{job="evenkeel"} == 0
+      or (group by (job, namespace) (last_over_time(up{job="evenkeel"}[1h]))
+      unless on (job, namespace) up{job="evenkeel"})
+      or on (job) absent(up{job="evenkeel"})
     for: 2m
     labels: {severity: page}
     annotations:
@@ -36,11 +42,13 @@ groups:
 
   # Fewer than 90% of the executors are ready. 15 minutes allow for one start that times out (start_timeout, 10 minutes)
   # and a second attempt.
+  # A standby's target does not count, because it may differ from the leader's.
   - alert: EvenkeelShort
     expr: >
       max by (namespace, fleet, group) (evenkeel_executors_ready or evenkeel_executors_serving)
       < 0.9 * max by (namespace, fleet, group)
-      (evenkeel_executors_desired or evenkeel_executors_wanted)
+      ((evenkeel_executors_desired or evenkeel_executors_wanted)
+      unless ignoring (reason) evenkeel_unmet{reason="no_lease"} > 0)
     for: 15m
     labels: {severity: page}
     annotations:
@@ -82,9 +90,15 @@ groups:
       runbook: docs/operating.md#executors-are-lost
 
   # The cluster or another client removed a fifth of the fleet within 10 minutes.
+  # `increase` misses losses before a series' first scrape, such as right after a driver's restart,
+  # so a new series of a known fleet counts with its full value.
   - alert: EvenkeelLosses
     expr: >
-      sum by (namespace, fleet) (increase(evenkeel_executors_lost_total{
+      sum by (namespace, fleet) (
+      (evenkeel_executors_lost_total{cause=~"evicted|preempted|node_lost|deleted_by_other|missing"}
+      unless last_over_time(evenkeel_executors_lost_total[1h] offset 10m)
+      and on (namespace, fleet) last_over_time(evenkeel_executors_desired[1h] offset 10m))
+      or increase(evenkeel_executors_lost_total{
       cause=~"evicted|preempted|node_lost|deleted_by_other|missing"}[10m]))
       > 0.2 * clamp_min(sum by (namespace, fleet)
       (max by (namespace, fleet, group)

@@ -9,11 +9,11 @@ use evenkeel_tests::{
 };
 use rustix::process::Signal;
 use serde_json::{Value, json};
-use std::{collections::BTreeMap, time::Duration};
+use std::{collections::BTreeMap, net::TcpListener, time::Duration};
 use tempfile::TempDir;
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
-    net::{TcpListener, TcpStream},
+    net::TcpStream,
 };
 
 const TIMEOUT: Duration = Duration::from_secs(60);
@@ -25,6 +25,7 @@ struct Pod {
     /// The root of the pod's file system.
     root: TempDir,
     port: u16,
+    metrics_port: u16,
 }
 
 impl Pod {
@@ -53,13 +54,14 @@ impl Pod {
         kubeconfig["users"][0]["user"] = json!({"token": token.trim()});
         kubeconfig["contexts"][0]["context"]["namespace"] = json!("engines");
         std::fs::write(root.path().join("kubeconfig"), kubeconfig.to_string()).expect("a file");
-        let port = TcpListener::bind(("127.0.0.1", 0))
-            .await
-            .and_then(|item| item.local_addr());
+        let listeners = [(); 2].map(|()| TcpListener::bind(("127.0.0.1", 0)).expect("a free port"));
+        let [port, metrics_port] =
+            listeners.map(|listener| listener.local_addr().expect("an address").port());
         Self {
             spec,
             root,
-            port: port.expect("a free port").port(),
+            port,
+            metrics_port,
         }
     }
 
@@ -78,7 +80,9 @@ impl Pod {
             if let Some(inside) = mounts.find(|inside| argument.contains(inside)) {
                 argument = argument.replace(&inside, &self.file(&inside));
             }
-            argument.replace("0.0.0.0:7370", &format!("127.0.0.1:{}", self.port))
+            argument
+                .replace("[::]:7370", &format!("127.0.0.1:{}", self.port))
+                .replace("[::]:7371", &format!("127.0.0.1:{}", self.metrics_port))
         };
         Command::new()
             .args(list(&container["args"]).iter().map(localize))
@@ -90,15 +94,20 @@ impl Pod {
     /// Returns whether the given HTTP probe succeeds.
     async fn probe_succeeds(&self, probe: &str) -> bool {
         let get = &self.spec["containers"][0][probe]["httpGet"];
-        let Ok(mut stream) = TcpStream::connect(("127.0.0.1", self.port)).await else {
-            return false;
-        };
-        let request = format!("GET {} HTTP/1.0\r\n\r\n", text(&get["path"]));
-        let mut response = String::new();
-        stream.write_all(request.as_bytes()).await.is_ok()
-            && stream.read_to_string(&mut response).await.is_ok()
-            && response.split(' ').nth(1) == Some("200")
+        get_succeeds(self.port, text(&get["path"])).await
     }
+}
+
+/// Returns whether a GET request without a token succeeds.
+async fn get_succeeds(port: u16, path: &str) -> bool {
+    let Ok(mut stream) = TcpStream::connect(("127.0.0.1", port)).await else {
+        return false;
+    };
+    let request = format!("GET {path} HTTP/1.0\r\n\r\n");
+    let mut response = String::new();
+    stream.write_all(request.as_bytes()).await.is_ok()
+        && stream.read_to_string(&mut response).await.is_ok()
+        && response.split(' ').nth(1) == Some("200")
 }
 
 /// Returns the files of a ConfigMap or Secret volume.
@@ -199,6 +208,24 @@ async fn driver_deployment_from_install_to_deletion() {
     })
     .await;
     assert!(pod.probe_succeeds("livenessProbe").await);
+    assert!(get_succeeds(pod.metrics_port, "/metrics").await);
+    assert!(!get_succeeds(pod.port, "/metrics").await);
+    // Other namespaces may reach the metrics port, and no other.
+    let policy = "/apis/networking.k8s.io/v1/namespaces/engines/networkpolicies/driver";
+    let policy = admin.get(policy).await.expect("a NetworkPolicy");
+    let is_external = |peer: &Value| !peer["namespaceSelector"].is_null();
+    let open_ports: Vec<_> = list(&policy["spec"]["ingress"])
+        .iter()
+        .filter(|rule| list(&rule["from"]).iter().any(is_external))
+        .flat_map(|rule| list(&rule["ports"]))
+        .flat_map(|port| {
+            list(&pod.spec["containers"][0]["ports"])
+                .iter()
+                .filter(|declared| declared["name"] == port["port"])
+        })
+        .map(|declared| declared["containerPort"].as_u64())
+        .collect();
+    assert_eq!(open_ports, [Some(7371)]);
     let first = executors(&admin).await;
     for pod in first.values() {
         let environment = list(&pod["spec"]["containers"][0]["env"]);

@@ -374,6 +374,9 @@ pub struct RunArgs {
     /// address requires --token-file
     #[arg(long, value_name = "ADDRESS:PORT", value_parser = parse_address)]
     pub listen: Option<SocketAddr>,
+    /// Serve only /metrics on this address, without a token, e.g. [::]:7371
+    #[arg(long, value_name = "ADDRESS:PORT", value_parser = parse_address, conflicts_with = "dry_run")]
+    pub metrics_listen: Option<SocketAddr>,
     /// URL at which executors reach the control API, e.g. http://driver:7370 [default: the --listen
     /// address]
     #[arg(long, value_name = "URL", requires = "listen")]

@@ -1,6 +1,7 @@
 //! All end-to-end tests of the CLI, in one binary, because each additional binary would have to be
 //! linked separately.
 
+mod alerts;
 mod api_protection;
 mod chaos;
 mod command;

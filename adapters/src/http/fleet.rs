@@ -92,6 +92,9 @@ pub(super) async fn ready(State(api): State<Api>) -> Result<&'static str, Proble
     Err(Problem::new(StatusCode::SERVICE_UNAVAILABLE, reason))
 }
 
+/// The content type of the Prometheus text format.
+pub(super) const PROMETHEUS_TEXT: &str = "text/plain; version=0.0.4";
+
 /// Get metrics in the Prometheus text format
 #[cfg_attr(feature = "openapi", utoipa::path(get, path = "/metrics", responses((status = 200, body = String, content_type = "text/plain"),
     (status = 404, body = Problem, description = "Metrics are not enabled"))))]
@@ -101,8 +104,5 @@ pub(super) async fn metrics(State(api): State<Api>) -> Result<impl IntoResponse,
             "metrics are not enabled in this program",
         ));
     };
-    Ok((
-        [(header::CONTENT_TYPE, "text/plain; version=0.0.4")],
-        render(),
-    ))
+    Ok(([(header::CONTENT_TYPE, PROMETHEUS_TEXT)], render()))
 }

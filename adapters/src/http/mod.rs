@@ -30,6 +30,7 @@ mod groups;
 mod life;
 mod limits;
 mod log;
+mod metrics_port;
 mod notices;
 mod past;
 mod peer;
@@ -44,6 +45,7 @@ mod slots;
 pub use document::generated::document as openapi;
 
 pub use auth::PoolUser;
+pub use metrics_port::serve_metrics;
 
 use crate::{Event, Handle};
 use auth::Auth;

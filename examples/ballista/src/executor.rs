@@ -1,6 +1,6 @@
 //! Runs a standard Ballista executor with the id that Evenkeel assigned.
 
-use crate::Outcome;
+use crate::{Outcome, address::host};
 use ballista_core::config::TaskSchedulingPolicy;
 use ballista_executor::executor_process::{ExecutorProcessConfig, start_executor_process};
 use std::{
@@ -23,10 +23,11 @@ pub(crate) async fn run() -> Outcome {
         || Ok::<_, std::io::Error>(TcpListener::bind((local_ip, 0))?.local_addr()?.port());
     let config = ExecutorProcessConfig {
         executor_id: required_env("EVENKEEL_EXECUTOR_ID")?,
-        bind_host: local_ip.to_string(),
+        bind_host: host(local_ip),
+        external_host: Some(host(local_ip)),
         port: free_port()?,
         grpc_port: free_port()?,
-        scheduler_host: scheduler.ip().to_string(),
+        scheduler_host: host(scheduler.ip()),
         scheduler_port: scheduler.port(),
         vcores: usize::try_from(TASKS)?,
         // Tasks spill to disk above this. The rest is for memory that the pool does not track.

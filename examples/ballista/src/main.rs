@@ -4,6 +4,7 @@
 //! queries them. Executors run this same binary, as local processes or, with `--image IMAGE`, as
 //! pods.
 
+mod address;
 mod executor;
 mod executors;
 mod query;
@@ -20,7 +21,7 @@ type Outcome = Result<(), Box<dyn std::error::Error>>;
 #[derive(Debug, Parser)]
 struct Cli {
     /// The scheduler's address
-    #[arg(long, global = true, default_value = "127.0.0.1:50050")]
+    #[arg(long, global = true, default_value = "127.0.0.1:50050", value_parser = address::parse)]
     address: SocketAddr,
     /// Directory for the tables and the state of local executor processes
     #[arg(long, global = true, default_value = "target/ballista")]

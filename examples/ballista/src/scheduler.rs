@@ -1,7 +1,7 @@
 //! Runs a standard Ballista scheduler and a fleet of executors that scales with its tasks.
 
 use crate::executor::{MEMORY, TASKS};
-use crate::{Outcome, executors::Executors};
+use crate::{Outcome, address::host, executors::Executors};
 use ballista_core::serde::protobuf::scheduler_grpc_server::SchedulerGrpc;
 use ballista_core::serde::protobuf::{ExecutorStoppedParams, task_status::Status};
 use ballista_core::{config::TaskSchedulingPolicy, extension::*, utils::default_session_builder};
@@ -74,7 +74,7 @@ pub(crate) async fn run(
         .split();
 
     let config = Arc::new(SchedulerConfig {
-        external_host: address.ip().to_string(),
+        external_host: host(address.ip()),
         bind_port: address.port(),
         scheduling_policy: TaskSchedulingPolicy::PushStaged,
         // A stage restarts when its input files are lost, which should not fail the query.

@@ -5,7 +5,7 @@ use std::{
     collections::BTreeMap,
     fmt::Write,
     sync::{
-        Arc, Mutex, MutexGuard, PoisonError,
+        Arc, Mutex, MutexGuard, OnceLock, PoisonError,
         atomic::{AtomicU64, Ordering},
     },
 };
@@ -25,6 +25,17 @@ struct Family {
 }
 
 impl Metrics {
+    /// Returns the process's registry. The first call installs it as the global recorder.
+    pub fn global() -> &'static Self {
+        static GLOBAL: OnceLock<Metrics> = OnceLock::new();
+        GLOBAL.get_or_init(|| {
+            let metrics = Self::default();
+            let installed = metrics::set_global_recorder(metrics.clone());
+            assert!(installed.is_ok(), "nothing else installs a recorder");
+            metrics
+        })
+    }
+
     /// Renders all metrics in the Prometheus text format.
     pub fn render(&self) -> String {
         let mut text = String::new();

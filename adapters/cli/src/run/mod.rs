@@ -1,5 +1,6 @@
 //! `evenkeel run`: starts a fleet from a fleet file.
 
+pub mod bind;
 pub mod lifecycle;
 pub mod metrics;
 pub mod owner;
@@ -289,7 +290,10 @@ async fn run_file(
         }
         ClusterKind::Process => process_backend(args, &file)?,
     };
-    let listener = serve::ApiListener::bind(args, &file).await?;
+    let listener = serve::ApiListener::bind(args, &file)?;
+    if let Some(address) = args.metrics_listen {
+        serve::start_metrics_server(address)?;
+    }
     let is_remote = file.cluster == ClusterKind::Kube;
     let executors_outlive_run = file.cluster != ClusterKind::Fake;
     let advertised = listener

@@ -1,19 +1,19 @@
-//! `--listen`: serves the control API of a run over TCP.
+//! `--listen` and `--metrics-listen`: serve the control API and the metrics of a run over TCP.
 
 use crate::{
     args::RunArgs,
     client::token::read_token,
     exit::CliError,
-    run::{metrics::Metrics, users::UsersFile},
+    print,
+    run::{bind, metrics::Metrics, users::UsersFile},
 };
 use evenkeel::{
     Handle,
     file::{ClusterKind, FleetFile},
-    http::{Options, PoolUser, Server},
+    http::{Options, PoolUser, Server, serve_metrics},
 };
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use std::{
-    io::ErrorKind,
     net::{Ipv4Addr, SocketAddr},
     sync::Arc,
 };
@@ -35,7 +35,7 @@ pub struct ApiListener {
 impl ApiListener {
     /// Binds the `--listen` address, or a local port if a pool needs one. Returns `None` if no
     /// listener is needed.
-    pub async fn bind(args: &RunArgs, file: &FleetFile) -> Result<Option<Self>, CliError> {
+    pub fn bind(args: &RunArgs, file: &FleetFile) -> Result<Option<Self>, CliError> {
         let Some(addr) = listen_address(args, file)? else {
             return Ok(None);
         };
@@ -49,16 +49,8 @@ impl ApiListener {
                  --token-file";
             return Err(listen_error(reason).into());
         }
-        let listener = TcpListener::bind(addr).await;
-        let listener = listener.map_err(|error| match error.kind() {
-            ErrorKind::AddrInUse => {
-                listen_error("address already in use; use port 0 to pick a free port")
-            }
-            _ => listen_error(&error.to_string()),
-        })?;
-        let metrics = Metrics::default();
-        let recorder = metrics::set_global_recorder(metrics.clone());
-        recorder.map_err(|error| listen_error(&error.to_string()))?;
+        let listener = bind::listen(addr).map_err(|reason| listen_error(&reason))?;
+        let metrics = Metrics::global();
         let metrics = Arc::new(move || metrics.render());
         Ok(Some(Self {
             listener,
@@ -104,6 +96,18 @@ impl ApiListener {
         server.set_users(users.unwrap_or_default());
         Ok((server, file))
     }
+}
+
+/// Serves the metrics on `address` until the process exits. Must be called before the fleet starts,
+/// so that its metrics are recorded from the beginning.
+pub fn start_metrics_server(address: SocketAddr) -> Result<(), CliError> {
+    let listener = bind::listen(address);
+    let listener = listener.map_err(|reason| format!("--metrics-listen {address}: {reason}"))?;
+    let address = listener.local_addr().unwrap_or(address);
+    print::info(&format!("metrics at http://{address}/metrics"));
+    let metrics = Metrics::global();
+    tokio::spawn(serve_metrics(listener, move || metrics.render()));
+    Ok(())
 }
 
 /// Returns the number of pool groups whose executors connect to the control API.

@@ -2,9 +2,42 @@
 //! recorder. Without one, they cost almost nothing.
 
 use crate::json::variant_name;
-use evenkeel_core::{Name, Status, output::Notice, plan::GroupStatus};
+use evenkeel_core::{
+    Group, Name, Status,
+    output::{Cause, Notice},
+    plan::{GroupStatus, Unmet},
+};
 use metrics::{counter, describe_counter, describe_gauge, gauge};
 use std::{collections::BTreeMap, sync::Arc};
+
+/// The verbs that [`Cluster::calls`](crate::port::Cluster::calls) counts.
+const VERBS: [&str; 7] = [
+    "create", "delete", "get", "list", "patch", "update", "watch",
+];
+
+/// Returns one cause of each kind.
+fn all_causes() -> [Cause; 17] {
+    let reason = Name::default;
+    [
+        Cause::Completed,
+        Cause::AppFailed { exit_code: None },
+        Cause::OomKilled,
+        Cause::Evicted,
+        Cause::Preempted,
+        Cause::NodeLost,
+        Cause::DeletedByOther,
+        Cause::Vanished,
+        Cause::Missing,
+        Cause::StartTimeout,
+        Cause::StartFailed { reason: reason() },
+        Cause::CreateRejected { reason: reason() },
+        Cause::Released,
+        Cause::Killed,
+        Cause::Shrunk,
+        Cause::Rolled,
+        Cause::Unhealthy { reason: reason() },
+    ]
+}
 
 /// Records the metrics of one fleet.
 pub(in crate::shell) struct Meter {
@@ -20,15 +53,33 @@ impl Meter {
     pub(in crate::shell) fn new(fleet: &Name) -> Self {
         describe();
         let fleet = fleet.to_string();
-        // Initialize the counters to 0, so that the first increment is visible as a change.
+        // Export every counter at 0. Prometheus cannot see the increase with which a series first
+        // appears.
         for name in ["evenkeel_drains_total", "evenkeel_halts_total"] {
-            counter!(name, "fleet" => fleet.clone()).absolute(0);
+            counter!(name, "fleet" => fleet.clone()).increment(0);
+        }
+        for cause in all_causes() {
+            counter!("evenkeel_executors_lost_total", "fleet" => fleet.clone(), "cause" => cause.name())
+                .increment(0);
+        }
+        for verb in VERBS {
+            counter!("evenkeel_api_requests_total", "fleet" => fleet.clone(), "verb" => verb)
+                .increment(0);
         }
         Self {
             fleet,
             last: Arc::default(),
             sent: BTreeMap::new(),
         }
+    }
+
+    /// Exports a new group's series at 0.
+    fn add_group(&self, group: &Group) {
+        let labels = [("fleet", self.fleet.clone()), ("group", group.to_string())];
+        counter!("evenkeel_executors_started_total", &labels).increment(0);
+        // Alerts recognize the leader among a fleet's drivers by this series being 0.
+        let no_lease = [("reason", variant_name(&Unmet::NoLease))];
+        gauge!("evenkeel_unmet", &[&labels[..], &no_lease].concat()).set(0);
     }
 
     pub(in crate::shell) fn notice(&self, notice: &Notice) {
@@ -66,10 +117,14 @@ impl Meter {
             .iter()
             .chain(removed.map(|group| (group, &empty)))
         {
-            let previous = self.last.groups.get(group).unwrap_or(&empty);
-            if previous == current {
-                continue;
-            }
+            let previous = match self.last.groups.get(group) {
+                Some(previous) if previous == current => continue,
+                Some(previous) => previous,
+                None => {
+                    self.add_group(group);
+                    &empty
+                }
+            };
             let group = || group.to_string();
             for (name, value) in [
                 ("evenkeel_executors_desired", current.target),
@@ -234,6 +289,15 @@ mod tests {
         let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/operating.md");
         let page = std::fs::read_to_string(page).expect("docs page is readable");
         assert!(page.contains(&format!("version {version} of")), "{version}");
+    }
+
+    #[test]
+    fn every_cause_has_a_counter() {
+        // The error for an unknown variant lists all variants in backticks.
+        let error = serde_json::from_str::<super::Cause>("\"\"").expect_err("no such cause");
+        let variants = error.to_string().matches('`').count() / 2 - 1;
+        let names = std::collections::BTreeSet::from(super::all_causes().map(|cause| cause.name()));
+        assert_eq!(names.len(), variants, "{error}");
     }
 
     #[tokio::test(start_paused = true)]

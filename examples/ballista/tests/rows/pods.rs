@@ -33,7 +33,7 @@ impl Deployment {
 
 impl Scheduler for Deployment {
     fn client(&self) -> Command {
-        let query = r#"/ballista --folder /data --address $POD_IP:50050 query "$0""#;
+        let query = r#"/ballista --folder /data --address "[$POD_IP]:50050" query "$0""#;
         let mut client = Command::new("kubectl");
         client.args(["exec", "-n", "engines", "deployment/ballista"]);
         client.args(["--", "sh", "-c", query]);
