@@ -68,8 +68,8 @@ pause-ends-at-a-crash:
   found-by: [scenarios]
   edits:
     - file: core/src/snapshot/extra_resources.rs
-      text: state.gang = Gang::restore(self.now, memory);
-      becomes: if !PLANTED { state.gang = Gang::restore(self.now, memory); }
+      text: state.gang = Gang::restore(self.state.now, memory);
+      becomes: if !PLANTED { state.gang = Gang::restore(self.state.now, memory); }
 
 a-queue-is-no-node:
   rule: NEXT
