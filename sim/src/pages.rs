@@ -72,7 +72,7 @@ pub fn builder(name: &str, case: &TestCase, recorder: &Recorder) -> Builder {
 /// Returns the name and description of the event's fault kind.
 fn describe_event(event: &Event) -> String {
     match event.kind() {
-        Some(kind) => format!("{}: {}", kind.name(), kind.says()),
+        Some(kind) => format!("{}: {}", kind.name(), kind.description()),
         None => "engine: a routine request or report".to_owned(),
     }
 }

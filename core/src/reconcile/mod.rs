@@ -206,7 +206,8 @@ impl<'a> Planner<'a> {
         self.gate.hold.is_some()
     }
 
-    /// Adds an action to the plan and uses up one slot of the write window.
+    /// Adds an action to the plan. It takes one of the concurrency slots for writes other than pod
+    /// creates, which have their own limit (GROW-4).
     fn push_action(&mut self, action: Action, rule: Why) {
         self.slots -= 1;
         self.plan.decisions.push(Decision { action, why: rule });

@@ -60,7 +60,8 @@ impl Planner<'_> {
         Some((action, rule))
     }
 
-    /// SEE-3, SEE-4, LIVE-4: plans the deletion of orphan pods by UID.
+    /// SEE-3, SEE-4, LIVE-4: plans the deletion, by UID, of pods that no executor record owns:
+    /// stale duplicates, pods that lost the fleet label, and kept finished pods at shutdown.
     pub(super) fn delete_orphans(&mut self) {
         let snapshot = self.snapshot;
         if snapshot.orphans.is_empty() {

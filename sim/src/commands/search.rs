@@ -90,7 +90,7 @@ impl Args {
     pub fn run(self) -> ExitCode {
         if self.faults == "list" {
             for kind in Kind::ALL {
-                println!("{:<20} {}", kind.name(), kind.says());
+                println!("{:<20} {}", kind.name(), kind.description());
             }
             return ExitCode::SUCCESS;
         }

@@ -573,7 +573,7 @@ impl ControllerModel {
                 && view.deleting.is_none()
                 && !is_finished(view, check_all_containers);
         } else if changed {
-            // The fleet label was restored, so the pod is in view again.
+            // A newer revision shows that the pod is in view, even if it had lost the fleet label.
             record.left_view = false;
         }
         if record

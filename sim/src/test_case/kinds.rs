@@ -22,7 +22,7 @@ macro_rules! kinds {
 
             /// Returns a one-sentence description of the fault.
             #[must_use]
-            pub const fn says(self) -> &'static str {
+            pub const fn description(self) -> &'static str {
                 match self { $(Self::$kind => concat!($($doc),+).trim_ascii()),* }
             }
         }

@@ -85,7 +85,8 @@ impl<'de> Deserialize<'de> for Termination {
             .find(|termination| termination.to_string() == text);
         termination.ok_or_else(|| {
             D::Error::custom(format!(
-                "unknown termination example {text:?}; see docs/causes.md"
+                "unknown termination example {text:?}; use ROW/N, such as own_disk_limit/1, where \
+                 ROW is a row of docs/causes.md and N is the number of its example"
             ))
         })
     }

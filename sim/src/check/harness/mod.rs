@@ -72,8 +72,6 @@ pub struct Harness {
     missed: Vec<WatchEvent>,
     /// Whether the next list request was triggered by a `list` step, and so is not counted.
     list_is_forced: bool,
-    /// The latest lease request made while another controller holds the lease.
-    lease_request: Option<LeaseWish>,
     lease_lost: bool,
     pub finished: bool,
     limits: BTreeMap<Group, Option<MemoryView>>,
@@ -115,7 +113,6 @@ impl Harness {
             silent: false,
             missed: Vec::new(),
             list_is_forced: false,
-            lease_request: None,
             lease_lost: false,
             finished: false,
             limits,
@@ -186,7 +183,6 @@ impl Harness {
         self.watch = None;
         self.silent = false;
         self.missed.clear();
-        self.lease_request = None;
         self.list_is_forced = false;
         self.lease_lost = false;
         self.started = self.now;
@@ -357,7 +353,6 @@ impl Harness {
     /// Gives the lease back to the controller as a new incarnation.
     pub fn win_lease(&mut self) -> Result<(), Livelock> {
         self.lease_lost = false;
-        self.lease_request = None;
         let event = LeaseNews::Held {
             incarnation: self.incarnation() + 1,
             until: Time::NEVER,
@@ -426,7 +421,7 @@ impl Harness {
                     .pending_list
                     .filter(|pending| pending.request != request);
             }
-            Output::Lease(request) => self.handle_lease_request(request),
+            Output::Lease(request) => self.simulate_lease_response(request),
             Output::Notice(notice) => self.handle_notice(&notice),
             Output::Status(_) => {}
             Output::Finished => {
@@ -436,9 +431,9 @@ impl Harness {
         }
     }
 
-    fn handle_lease_request(&mut self, request: LeaseWish) {
+    /// Queues the simulated response. Ignores `Take`, and every request while the lease is lost.
+    fn simulate_lease_response(&mut self, request: LeaseWish) {
         if self.lease_lost {
-            self.lease_request = Some(request);
             return;
         }
         match request {
