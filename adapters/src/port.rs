@@ -95,6 +95,12 @@ pub trait Cluster: Send + Sync + 'static {
         }
     }
 
+    /// Returns `true` if Karpenter is installed. Called only while nodes are avoided (GROW-7), to
+    /// choose a node affinity that Karpenter accepts.
+    async fn has_karpenter(&self) -> bool {
+        false
+    }
+
     /// Adds `owner` to every pod of the fleet as a plain owner, with `controller: false`. Owners
     /// such as Deployments release pods that name them as their controller, as pods created by
     /// Evenkeel's first version do.

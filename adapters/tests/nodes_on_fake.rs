@@ -88,7 +88,7 @@ async fn node_with_repeated_failures_is_excluded() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn only_busy_executors_have_autoscaler_annotations() {
+async fn only_busy_executors_are_protected_from_autoscalers() {
     let cluster = healthy_cluster();
     let mut config = evenkeel::defaults::config();
     config.shrinking.protect_busy = true;
@@ -110,9 +110,9 @@ async fn only_busy_executors_have_autoscaler_annotations() {
                 let annotations = &pod.metadata.annotations;
                 let safe = annotations.get("cluster-autoscaler.kubernetes.io/safe-to-evict");
                 let hold = annotations.get("karpenter.sh/do-not-disrupt");
-                assert_eq!(safe.is_some(), hold.is_some());
-                assert!(safe.is_none_or(|safe| safe == "false"));
-                safe.is_some()
+                let expected = if hold.is_some() { "false" } else { "true" };
+                assert_eq!(safe.map(String::as_str), Some(expected));
+                hold.is_some()
             });
             protected.collect::<Vec<_>>()
         })

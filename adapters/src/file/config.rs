@@ -51,8 +51,7 @@ keys! {
         avoid_nodes: AvoidNodesKey => growing.avoid_nodes | "GROW-7" | "a map, or `never`" | "" | "",
         /// Scale-down deletes no pending pod younger than this.
         pending_protection: Duration => shrinking.pending_protection | "SHRINK-1" | "DURATION" | "`60s`" | "30s",
-        /// Whether to stop Cluster Autoscaler and Karpenter from removing nodes with busy
-        /// executors.
+        /// Whether Cluster Autoscaler and Karpenter may evict only idle executors.
         protect_busy: bool => shrinking.protect_busy | "SPOT" | "SWITCH" | "`false`" | "true",
         /// An executor is deleted after draining for this long.
         drain_timeout: Duration => shrinking.drain_timeout | "SHRINK-2" | "DURATION" | "`5m`" | "10m",

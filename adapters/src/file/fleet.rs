@@ -206,14 +206,18 @@ pub(super) fn validate(
         let finish = |template| with_main_container(group, template, &keys.config);
         let fallbacks = group_keys.fallback_templates(&template, &at, finish);
         let fallbacks = fallbacks.map_err(to_file_error)?;
+        let templates = || [&template].into_iter().chain(&fallbacks);
+        if keys.config.protect_busy {
+            let warning = check::protect_busy_warning(templates(), &at);
+            diagnostics.warnings.extend(warning);
+        }
         if let Some(group_config) = config.groups.get_mut(group) {
             group_config.fallbacks =
                 group_keys.fallbacks_of(fallbacks.iter().map(PodTemplate::hash));
         }
         let claim_path = group_keys.claims.as_ref().map(|claims| claims.path.clone());
         if let Some(path) = &claim_path {
-            let mut templates = [&template].into_iter().chain(&fallbacks);
-            templates
+            templates()
                 .try_for_each(|template| template.check_claim_path(path))
                 .map_err(|error| {
                     to_file_error((at.then("claims").then("mount_path"), error.to_string()))

@@ -24,6 +24,7 @@ mod config;
 mod dry_run;
 pub(crate) mod events;
 mod gzip;
+mod karpenter;
 mod lease;
 mod log;
 mod owner;
@@ -44,6 +45,7 @@ pub use version::lacks;
 use self::{
     client_manager::ClientManager,
     config::LoadedConfig,
+    karpenter::KarpenterDetector,
     lease::LeaseObject,
     transport::{RequestError, Transport, TransportError, encode},
 };
@@ -113,6 +115,7 @@ pub struct KubeCluster {
     lease: LeaseObject,
     /// Pending reasons and node zones, collected from the pods seen so far.
     pod_cache: Arc<Mutex<Known>>,
+    karpenter: KarpenterDetector,
 }
 
 impl KubeCluster {
@@ -171,6 +174,7 @@ impl KubeCluster {
             transport: Arc::new(transport),
             lease: LeaseObject::new(namespace, fleet),
             pod_cache: Arc::default(),
+            karpenter: KarpenterDetector::default(),
         }
     }
 
@@ -515,6 +519,10 @@ impl Cluster for KubeCluster {
         let annotations: BTreeMap<_, _> = annotations.iter().copied().collect();
         let patch = json!({"metadata": {"uid": uid.to_string(), "annotations": annotations}});
         self.patch(&self.pod_path(pod), &patch).await
+    }
+
+    async fn has_karpenter(&self) -> bool {
+        self.karpenter.is_installed(&self.transport).await
     }
 
     fn zone_of(&self, node: &str) -> Option<String> {

@@ -15,7 +15,7 @@ use super::{
     },
     task::{
         Lease, Task, TaskResult, clock::Clock, eviction_protection, lost::LostExecutors,
-        owner::OwnerState, target_saver::TargetSaver,
+        node_avoidance::Replacements, owner::OwnerState, target_saver::TargetSaver,
     },
 };
 use crate::{
@@ -349,10 +349,12 @@ impl FleetBuilder {
             .map(|()| TaskResult::Nothing)
             .instrument(span.clone());
         tasks.spawn_on(monitor, &runtime);
+        let desired = Arc::new(Mutex::new(self.desired));
         if config.shrinking.protect_busy {
             let annotator = eviction_protection::sync_annotations(
                 fleet.clone(),
                 cluster.clone(),
+                desired.clone(),
                 inputs.clone(),
             );
             let annotator = annotator
@@ -369,7 +371,7 @@ impl FleetBuilder {
             clock: clock.clone(),
             pending_reasons: pending_reasons.clone(),
             numbers: numbers.clone(),
-            desired: Arc::new(Mutex::new(self.desired)),
+            desired,
             _alive: Arc::new(alive_tx),
         };
         let mut task = Task {
@@ -384,6 +386,7 @@ impl FleetBuilder {
             tokens: self.tokens,
             numbers,
             owner_state: OwnerState::default(),
+            replacements: Replacements::default(),
             needs_group_cleanup: false,
             zones: BTreeMap::new(),
             lease: Some(lease),

@@ -21,6 +21,59 @@ pub(crate) fn with_excluded_nodes(manifest: String, nodes: &[Name]) -> String {
     modify_manifest(manifest, |pod| exclude_nodes(pod, nodes))
 }
 
+/// Returns `manifest` with a preference for nodes other than `nodes`, which outweighs the
+/// template's own preferences. The pod still goes to one of `nodes` if no other node fits.
+pub(crate) fn with_deprioritized_nodes(manifest: String, nodes: &[Name]) -> String {
+    modify_manifest(manifest, |pod| deprioritize_nodes(pod, nodes))
+}
+
+/// The path to a pod's preferred node affinity terms.
+const PREFERENCES: [&str; 4] = [
+    "spec",
+    "affinity",
+    "nodeAffinity",
+    "preferredDuringSchedulingIgnoredDuringExecution",
+];
+
+/// The highest weight that the API server accepts for a preference.
+const MAX_WEIGHT: u64 = 100;
+
+fn deprioritize_nodes(pod: &mut Value, nodes: &[Name]) {
+    let Some(terms) = field_mut(pod, &PREFERENCES) else {
+        return;
+    };
+    if terms.is_null() {
+        *terms = json!([]);
+    }
+    let Some(terms) = terms.as_array_mut() else {
+        return;
+    };
+    let weights = terms.iter().filter_map(|term| term["weight"].as_u64());
+    let weights: Vec<u64> = weights.map(|weight| weight.min(MAX_WEIGHT)).collect();
+    // Karpenter chooses a new node by the heaviest term alone, which must remain the template's.
+    // The scheduler adds up all terms, so several lighter ones can still outweigh the template's.
+    let heaviest = weights.iter().max();
+    let weight = heaviest.map_or(MAX_WEIGHT, |weight| weight.saturating_sub(1).max(1));
+    let count = weights.iter().sum::<u64>() / weight + 1;
+    let term = json!({"weight": weight, "preference": {"matchFields": requirements(nodes)}});
+    terms.extend((0..count).map(|_| term.clone()));
+}
+
+/// Returns the field requirements that every node except `nodes` meets. They match on the name,
+/// because a node's hostname label may differ or be missing. Each can have only one value.
+fn requirements(nodes: &[Name]) -> Vec<Value> {
+    let requirement =
+        |node: &Name| json!({"key": "metadata.name", "operator": "NotIn", "values": [&**node]});
+    nodes.iter().map(requirement).collect()
+}
+
+/// Returns the field at `path`, creating missing maps, or `None` if a parent is not a map.
+fn field_mut<'a>(pod: &'a mut Value, path: &[&str]) -> Option<&'a mut Value> {
+    path.iter().try_fold(pod, |value, key| {
+        (value.is_null() || value.is_object()).then(|| &mut value[key])
+    })
+}
+
 /// The path to a pod's required node affinity terms.
 const TERMS: [&str; 5] = [
     "spec",
@@ -36,15 +89,8 @@ pub(super) fn exclude_nodes(pod: &mut Value, nodes: &[Name]) {
     if nodes.is_empty() {
         return;
     }
-    // Match on the name field, because a node's hostname label may differ or be missing. A field
-    // requirement can have only one value.
-    let exclusion =
-        |node: &Name| json!({"key": "metadata.name", "operator": "NotIn", "values": [&**node]});
-    let exclusions: Vec<Value> = nodes.iter().map(exclusion).collect();
-    let terms = TERMS.iter().try_fold(&mut *pod, |value, key| {
-        (value.is_null() || value.is_object()).then(|| &mut value[key])
-    });
-    match terms {
+    let exclusions = requirements(nodes);
+    match field_mut(pod, &TERMS) {
         Some(none @ Value::Null) => *none = json!([{"matchFields": exclusions}]),
         Some(Value::Array(terms)) => terms
             .iter_mut()
@@ -123,5 +169,32 @@ mod tests {
             {},
         ]);
         assert_eq!(terms(affinity), both);
+    }
+
+    #[test]
+    fn preference_outweighs_the_templates_without_becoming_the_heaviest() {
+        let cases: [(&[u64], &[u64]); 4] = [
+            (&[], &[100]),
+            (&[100], &[99, 99]),
+            (&[50, 40, 10], &[49, 49, 49]),
+            (&[1], &[1, 1]),
+        ];
+        for (own, added) in cases {
+            let spot = json!({"matchExpressions": [{"key": "spot", "operator": "Exists"}]});
+            let own = own
+                .iter()
+                .map(|weight| json!({"weight": weight, "preference": spot}));
+            let mut terms: Vec<Value> = own.collect();
+            let pod_with = |terms: &[Value]| json!({"spec": {"affinity": {"nodeAffinity": {(PREFERENCES[3]): terms}}}});
+            let mut pod = pod_with(&terms);
+            deprioritize_nodes(&mut pod, &["n-1".into()]);
+            let preference = json!({"matchFields": [not("n-1")]});
+            terms.extend(
+                added
+                    .iter()
+                    .map(|weight| json!({"weight": weight, "preference": preference})),
+            );
+            assert_eq!(pod, pod_with(&terms));
+        }
     }
 }

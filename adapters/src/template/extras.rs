@@ -1,14 +1,10 @@
 //! Per-executor additions to a group's pod template.
 
-use super::{avoid::exclude_nodes, grant::apply_grant, manifest::add_variables};
+use super::{
+    avoid::exclude_nodes, grant::apply_grant, manifest::add_variables, protection::protect,
+};
 use evenkeel_core::{ExecutorId, Name, Snapshot, config::More, input::Grant};
 use serde_json::Value;
-
-/// The annotations that stop the Cluster Autoscaler and Karpenter from removing a pod's node.
-pub(crate) const AUTOSCALER_ANNOTATIONS: [(&str, &str); 2] = [
-    ("cluster-autoscaler.kubernetes.io/safe-to-evict", "false"),
-    ("karpenter.sh/do-not-disrupt", "true"),
-];
 
 /// The additions to one executor's pod, from the controller's decisions and the fleet's config.
 #[derive(Clone, Debug, Default)]
@@ -49,14 +45,8 @@ impl Extras {
         add_variables(pod, &variables);
         apply_grant(pod, self.grant, self.more_disk);
         exclude_nodes(pod, &self.avoid);
-        let annotations = &mut pod["metadata"]["annotations"];
-        for (key, value) in AUTOSCALER_ANNOTATIONS
-            .into_iter()
-            .filter(|_| self.protect_from_autoscalers)
-        {
-            if annotations[key].is_null() {
-                annotations[key] = value.into();
-            }
+        if self.protect_from_autoscalers {
+            protect(pod);
         }
     }
 }

@@ -36,6 +36,7 @@ pub mod names;
 pub mod object;
 mod parts;
 pub mod path;
+mod protection;
 mod short;
 
 pub use check::{TemplateError, TemplateProblem};
@@ -45,10 +46,11 @@ pub use many::{Template, Templates};
 pub use path::FieldPath;
 pub use short::{ShortResources, ShortTemplate};
 
-pub(crate) use avoid::{spreads_over_zones, with_excluded_nodes};
+pub(crate) use avoid::{spreads_over_zones, with_deprioritized_nodes, with_excluded_nodes};
 pub(crate) use claim::claim_manifest;
-pub(crate) use extras::{AUTOSCALER_ANNOTATIONS, Extras};
+pub(crate) use extras::Extras;
 pub(crate) use grant::with_grant;
+pub(crate) use protection::autoscaler_annotations;
 
 use crate::{
     api::{labels, quantity::Quantity},

@@ -639,6 +639,18 @@ impl ExecutorState<'_> {
         self.executor.uid()
     }
 
+    /// Returns the node that the executor's pod is or was on.
+    #[must_use]
+    pub fn node(&self) -> Option<&Name> {
+        self.executor.node.as_ref()
+    }
+
+    /// Returns the hash of the template that the executor was created from.
+    #[must_use]
+    pub fn template(&self) -> u64 {
+        self.executor.template
+    }
+
     /// Returns the age of the executor's pod at `now`. For a pod from an earlier incarnation, the
     /// age is based on the server's clock. Returns `None` if the pod has not been created yet or is
     /// gone.

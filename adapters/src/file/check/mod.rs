@@ -5,8 +5,10 @@ mod config;
 mod fallbacks;
 mod fleet;
 mod group;
+mod spot;
 mod template;
 
+pub(super) use spot::protect_busy_warning;
 pub(super) use template::template_warnings;
 
 use super::{

@@ -169,6 +169,20 @@ impl RequestMaker {
         catch_template_panic(group, executor, || template.of(executor))
     }
 
+    /// Returns the template that an existing executor was created from. For an adopted executor
+    /// whose template is unknown, returns the group's newest.
+    pub(in crate::shell) fn template_of(
+        &self,
+        executor: ExecutorId,
+        group: &Group,
+        hash: u64,
+    ) -> Result<PodTemplate, Refusal> {
+        match self.templates.get_for_group(group, hash) {
+            Some(template) => catch_template_panic(group, executor, || template.of(executor)),
+            None => self.newest_template(executor, group),
+        }
+    }
+
     fn pod_context(&self, group: &Group, claim: Option<ClaimMount>) -> Place {
         Place {
             fleet: self.fleet.clone(),

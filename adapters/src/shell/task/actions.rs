@@ -1,7 +1,7 @@
 //! Executes the controller's actions: builds each request, sends it before its deadline, and
 //! reports exactly one result.
 
-use super::{Task, TaskResult, clock::Clock, message::Message};
+use super::{Task, TaskResult, clock::Clock, message::Message, node_avoidance::Avoidance};
 use crate::shell::{diagnostic::Diagnostic, groups::request::extras_for, handle::Event};
 #[cfg(any(feature = "http", feature = "kube"))]
 use crate::token::TOKEN_ENV_VAR;
@@ -37,6 +37,8 @@ pub(in crate::shell) struct PendingAction {
     /// The request must not be sent after this time.
     not_after: Time,
     deadline: Instant,
+    /// The nodes that the pod avoids, if the action creates one.
+    avoidance: Avoidance,
 }
 
 impl PendingAction {
@@ -55,16 +57,20 @@ impl Task {
         // Use the same log target as the action's result.
         tracing::debug!(target: "evenkeel::shell::task", id = id.0, ?action, "action started");
         self.pending_reasons.on_action_started(id, &action);
-        let (extras, mut attempt) = (self.extras(&action), Attempt::Final);
+        let (mut extras, mut attempt) = (self.extras(&action), Attempt::Final);
+        let mut avoidance = Avoidance::default();
         if let (
             Ok(extras),
             Action::Create {
                 executor, group, ..
             },
-        ) = (&extras, &action)
+        ) = (&mut extras, &action)
         {
             let diagnostics = self.diagnostics.on_create(group, *executor, extras);
             self.emit_diagnostics(diagnostics);
+            // The form of the affinity depends on the cluster, so it is added when sending.
+            let nodes = std::mem::take(&mut extras.avoid);
+            avoidance = self.replacements.avoidance(*executor, group, nodes);
             if !self.requests().templates.are_restricted() {
                 attempt = Attempt::First(action.clone());
             }
@@ -78,6 +84,7 @@ impl Task {
             id,
             not_after,
             deadline: Instant::now() + self.request_timeout(),
+            avoidance,
         };
         if self.emit_actions {
             self.emit(Event::Action { id, action });
@@ -98,8 +105,7 @@ impl Task {
             let outcome = match request {
                 Err(refusal) => Outcome::Refused(refusal),
                 Ok(request) => {
-                    let response =
-                        send_before_deadline(&clock, &*cluster, pending.not_after, request);
+                    let response = send_before_deadline(&clock, &*cluster, &pending, request);
                     let response = timeout_at(pending.deadline, response);
                     let outcome = clock.run_unless_suspended(response).await;
                     outcome.unwrap_or(Outcome::Unclear(Failure::TimedOut))
@@ -130,9 +136,11 @@ impl Task {
         action: &Action,
         refused: Outcome,
     ) {
-        let request = self
-            .extras(action)
-            .map(|extras| self.requests().build_restricted(action, &extras));
+        let request = self.extras(action).map(|mut extras| {
+            // `pending` already has the nodes to avoid.
+            extras.avoid.clear();
+            self.requests().build_restricted(action, &extras)
+        });
         match request {
             Ok(Some(request)) => self.send(pending, request, Attempt::Restricted),
             _ => pending.complete(refused, &self.inputs),
@@ -178,15 +186,17 @@ impl Task {
     }
 }
 
-/// Sends `request`, or returns `TooLate` if `not_after` passes before it can be sent.
+/// Sends `request`, or returns `TooLate` if the action expires before it can be sent.
 async fn send_before_deadline(
     clock: &Clock,
     cluster: &dyn Cluster,
-    not_after: Time,
+    pending: &PendingAction,
     mut request: Request,
 ) -> Outcome {
+    let not_after = pending.not_after;
     if clock.now() <= not_after {
         cluster.ready().await;
+        request = pending.avoidance.apply(cluster, request).await;
         adjust_resize(cluster, &mut request).await;
     }
     match clock.now() > not_after {

@@ -1,15 +1,25 @@
 //! Maintains the annotations that stop cluster autoscalers from removing the nodes of busy
-//! executors (SPOT). Each pod is created with them, and they are removed while it is idle. Updates
-//! run in the background and do not affect the core's decisions.
+//! executors (SPOT). Each pod is created protected, and is marked as evictable while it is idle.
+//! Updates run in the background and do not affect the core's decisions.
 
 use super::message::{Message, query};
-use crate::{port::Cluster, template::AUTOSCALER_ANNOTATIONS};
+use crate::{
+    lock::lock,
+    port::Cluster,
+    shell::groups::{desired::DesiredState, request::RequestMaker},
+    template::{PodTemplate, autoscaler_annotations},
+};
 use evenkeel_core::{
     ExecutorId, Name, Snapshot, Uid,
     input::{Failure, Outcome, Refusal},
 };
 use futures::{StreamExt, stream};
-use std::{collections::BTreeMap, sync::Arc, time::Duration};
+use serde_json::Value;
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, Mutex},
+    time::Duration,
+};
 use tokio::{
     sync::mpsc,
     time::{sleep, timeout},
@@ -26,7 +36,7 @@ const MAX_PATCHES_PER_SYNC: usize = 400;
 /// Timeout for each patch request.
 const PATCH_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// Whether each executor's pod has the annotations, or `None` if that is unknown.
+/// Whether each executor's pod is protected, or `None` if that is unknown.
 #[derive(Default)]
 struct ProtectionState(BTreeMap<ExecutorId, Option<bool>>);
 
@@ -41,7 +51,7 @@ impl ProtectionState {
                 continue;
             };
             let busy = !executor.is_idle();
-            // Pods of this incarnation start with the annotations. For adopted pods, the state is
+            // Pods of this incarnation start protected. For adopted pods, the state is
             // unknown.
             let initial = (id.incarnation == snapshot.incarnation()).then_some(true);
             let protected = self.0.get(&id).copied().unwrap_or(initial);
@@ -58,10 +68,29 @@ impl ProtectionState {
     }
 }
 
-/// Periodically adds and removes the annotations until the fleet ends.
+/// Returns the annotations for an executor's pod, taking its template's own values into account.
+fn annotations_for(
+    id: ExecutorId,
+    busy: bool,
+    snapshot: &Snapshot,
+    requests: &RequestMaker,
+) -> Vec<(&'static str, Option<&'static str>)> {
+    let template = snapshot.executor(id).and_then(|state| {
+        requests
+            .template_of(id, state.group(), state.template())
+            .ok()
+    });
+    autoscaler_annotations(
+        template.as_ref().map_or(&Value::Null, PodTemplate::value),
+        busy,
+    )
+}
+
+/// Periodically updates the annotations until the fleet ends.
 pub(in crate::shell) async fn sync_annotations(
     fleet: Name,
     cluster: Arc<dyn Cluster>,
+    desired: Arc<Mutex<DesiredState>>,
     inputs: mpsc::UnboundedSender<Message>,
 ) {
     let mut state = ProtectionState::default();
@@ -77,12 +106,12 @@ pub(in crate::shell) async fn sync_annotations(
             .find_outdated(&snapshot)
             .into_iter()
             .take(MAX_PATCHES_PER_SYNC);
+        let requests = lock(&desired).requests.clone();
         let patches = stream::iter(outdated).map(|(id, uid, busy)| {
             let pod = id.pod_name(&fleet);
             let cluster = &cluster;
+            let annotations = annotations_for(id, busy, &snapshot, &requests);
             async move {
-                let annotations =
-                    AUTOSCALER_ANNOTATIONS.map(|(key, value)| (key, busy.then_some(value)));
                 let outcome =
                     timeout(PATCH_TIMEOUT, cluster.annotate(&pod, &uid, &annotations)).await;
                 let unclear = Outcome::Unclear(Failure::TimedOut);

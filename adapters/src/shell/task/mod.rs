@@ -7,6 +7,7 @@ pub(in crate::shell) mod disk;
 pub(in crate::shell) mod eviction_protection;
 pub(in crate::shell) mod lost;
 pub(in crate::shell) mod message;
+pub(in crate::shell) mod node_avoidance;
 pub(in crate::shell) mod owner;
 pub(in crate::shell) mod target_saver;
 
@@ -71,6 +72,7 @@ pub(super) struct Task {
     pub tokens: Option<crate::token::ExecutorTokens>,
     pub numbers: Numbers,
     pub owner_state: OwnerState,
+    pub replacements: node_avoidance::Replacements,
     /// Set when a group may have been removed and its state should be dropped.
     pub needs_group_cleanup: bool,
     /// The zone last reported to the core for each node.
@@ -450,6 +452,8 @@ impl Task {
                     self.recheck_owner();
                 }
                 self.pending_reasons
+                    .on_notice(&notice, self.controller.snapshot());
+                self.replacements
                     .on_notice(&notice, self.controller.snapshot());
                 self.report_zone(&notice);
                 self.emit(Event::Notice(notice));
