@@ -25,6 +25,7 @@ groups:
     claims:
       size: 10Gi
       # storage_class: fast   # if omitted, the cluster's default storage class
+      fs_group: 1000      # makes the volume writable if the image does not run as root
       mount_path: /scratch  # the default is /data
       wait: true          # never more claims than the target: an executor waits for a free one
     # The engine reports each executor's usage in the metric `memory`.

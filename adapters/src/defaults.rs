@@ -106,6 +106,8 @@ pub fn group() -> GroupConfig {
             on_change: true,
         },
         claims: None,
+        claim_labels: BTreeMap::new(),
+        keep_unusable_claims: false,
         resize: None,
         fallbacks: Vec::new(),
         replace_fallbacks: false,

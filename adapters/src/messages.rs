@@ -2,7 +2,7 @@
 //! Events.
 
 use crate::{
-    api::waits::one_line,
+    api::waits::{of_refusal, one_line},
     meaning,
     status::{GroupView, ReasonView},
 };
@@ -137,7 +137,7 @@ fn refusal(refusal: &Refusal) -> String {
         Refusal::Quota(_)
         | Refusal::NotPermitted(_)
         | Refusal::Forbidden(_)
-        | Refusal::Invalid(_) => truncate_end(refusal.message().unwrap_or_default()),
+        | Refusal::Invalid(_) => of_refusal(refusal.message().unwrap_or_default()),
         Refusal::QuotaRace => "conflict with a concurrent write".to_owned(),
         Refusal::NamespaceGone => "the namespace is terminating or missing".to_owned(),
         Refusal::Unauthorized => failure(&Failure::Unauthorized),

@@ -148,6 +148,15 @@ pub trait Cluster: Send + Sync + 'static {
         Ok(None)
     }
 
+    /// Like [`told_of`](Self::told_of), but ignores the Events of earlier pods with the same name.
+    /// Names repeat when a fleet is deleted and started again, and Events outlive their pods.
+    ///
+    /// # Errors
+    /// The request failed or was forbidden.
+    async fn reason_from_events(&self, pod: &str, _uid: &Uid) -> Result<Option<Waits>, Failure> {
+        self.told_of(pod).await
+    }
+
     /// Returns a node's zone if the fleet's pods reveal it, without sending a request.
     fn zone_of(&self, _node: &str) -> Option<String> {
         None

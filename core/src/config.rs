@@ -298,6 +298,13 @@ pub struct GroupConfig {
     pub roll: Roll,
     /// The persistent volume claim of each executor (CLAIM). `None` if executors use no claims.
     pub claims: Option<Claims>,
+    /// Additional labels for new claims (CLAIM).
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub claim_labels: BTreeMap<String, String>,
+    /// Whether free claims that are too small or of another storage class are kept instead of
+    /// deleted (CLAIM).
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub keep_unusable_claims: bool,
     /// In-place memory resizing (SIZE). `None` disables it.
     pub resize: Option<Resize>,
     /// Templates to try, in order, when pods from the group's own template cannot be scheduled

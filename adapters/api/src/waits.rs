@@ -333,10 +333,11 @@ pub fn of_pull(event: &PodEvent) -> Option<Waits> {
     ))))
 }
 
-/// Returns the API server's message for a refused create, without the pod's name.
+/// Returns the API server's message for a refused create, without the pod's or claim's name.
 #[must_use]
 pub fn of_refusal(message: &str) -> String {
     let stripped = message.strip_prefix("pods \"");
+    let stripped = stripped.or_else(|| message.strip_prefix("persistentvolumeclaims \""));
     let stripped = stripped.and_then(|text| text.split_once("\" is forbidden: "));
     truncate(stripped.map_or(message, |(_, cause)| cause))
 }

@@ -205,3 +205,26 @@ fn unresponsive_cluster_times_out() {
     assert_eq!(stderr.lines().count(), 1, "{stderr}");
     assert!(took < Duration::from_secs(10), "{took:?}");
 }
+
+#[test]
+fn claims_are_validated_with_their_labels() {
+    let server = Server::start(|object| {
+        let is_labeled = object["metadata"]["labels"]["team"] == "data";
+        if object["kind"] == "Pod" || is_labeled {
+            return (201, String::new(), "");
+        }
+        let message = r#"persistentvolumeclaims "c" is forbidden: the label team is required"#;
+        (403, message.to_owned(), "")
+    });
+    let groups = "a: {image: i, claims: {size: 1Gi}}, \
+                  b: {image: i, claims: {size: 1Gi, labels: {team: data}}}, c: {image: i}";
+    assert_eq!(
+        validate(&fleet_dir(groups, &server), KUBECONFIG),
+        "warning: group a: the API server rejects the claims: the label team is required\n"
+    );
+    let requests = server.requests();
+    let path = "POST /api/v1/namespaces/engines/persistentvolumeclaims?";
+    let claims = requests.iter().filter(|line| line.starts_with(path));
+    assert_eq!(claims.count(), 2, "{requests:?}");
+    assert!(requests.iter().all(|line| line.contains("&dryRun=All ")));
+}

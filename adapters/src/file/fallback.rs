@@ -93,7 +93,7 @@ impl GroupKeys {
                         let field = error.field.below(&template_path);
                         (field, error.problem.to_string())
                     })?;
-                    (template_path, finish(template)?)
+                    (template_path, finish(self.with_fs_group(template))?)
                 }
             };
             let template = template

@@ -217,6 +217,8 @@ pub(super) fn validate(
         }
         let claim_path = group_keys.claims.as_ref().map(|claims| claims.path.clone());
         if let Some(path) = &claim_path {
+            let warning = check::fs_group_warning(templates(), &at);
+            diagnostics.warnings.extend(warning);
             templates()
                 .try_for_each(|template| template.check_claim_path(path))
                 .map_err(|error| {

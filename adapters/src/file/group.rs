@@ -209,6 +209,16 @@ pub struct ClaimKeys {
     /// target. Defaults to `false`.
     #[serde(default)]
     pub wait: bool,
+    /// Whether free claims that are too small or of another storage class are kept instead of
+    /// deleted. Defaults to `false`.
+    #[serde(default)]
+    pub keep_unusable: bool,
+    /// Additional labels for new claims.
+    #[serde(default)]
+    pub labels: BTreeMap<String, String>,
+    /// The pod's `fsGroup`, which makes the volume writable for a user other than root.
+    #[serde(default)]
+    pub fs_group: Option<u32>,
 }
 
 fn default_mount_path() -> String {
@@ -360,6 +370,15 @@ impl GroupKeys {
             },
             roll: self.roll.settings(),
             claims: self.claims.as_ref().map(ClaimKeys::config),
+            claim_labels: self
+                .claims
+                .as_ref()
+                .map(|claims| claims.labels.clone())
+                .unwrap_or_default(),
+            keep_unusable_claims: self
+                .claims
+                .as_ref()
+                .is_some_and(|claims| claims.keep_unusable),
             resize: self.resize.as_ref().map(ResizeKeys::config),
             minimum: self.core_minimum(),
             more_memory: self.more_memory.as_ref().map(MoreKeys::config),
@@ -384,9 +403,19 @@ impl GroupKeys {
     /// Returns an error if the template is invalid.
     pub fn pod_template(&self) -> Option<Result<PodTemplate, TemplateError>> {
         if let Some(template) = &self.template {
-            return Some(PodTemplate::from_value(template.clone()));
+            let template = PodTemplate::from_value(template.clone());
+            return Some(template.map(|template| self.with_fs_group(template)));
         }
-        Some(self.short_template(self.image.clone()?))
+        let template = self.short_template(self.image.clone()?);
+        Some(template.map(|template| self.with_fs_group(template)))
+    }
+
+    /// Applies `claims.fs_group` to the template, if that key is set.
+    pub(super) fn with_fs_group(&self, template: PodTemplate) -> PodTemplate {
+        match self.claims.as_ref().and_then(|claims| claims.fs_group) {
+            Some(id) => template.with_fs_group(id),
+            None => template,
+        }
     }
 
     /// Builds the template for `cluster: process`, which needs no image. Returns `None` if neither

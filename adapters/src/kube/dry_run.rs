@@ -1,15 +1,15 @@
-//! Server-side dry runs of pod creation.
+//! Server-side dry runs of creating pods and claims.
 
 use super::{ConnectError, JSON, KubeCluster, create_path};
 use crate::api::answer::Refused;
 use http::{HeaderMap, Method, header::WARNING};
 
-/// The result of a server-side dry run of creating a pod.
+/// The result of a server-side dry run of creating a pod or a claim.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Verdict {
-    /// Why the server would reject the pod, or `None` if it would be accepted.
+    /// Why the server would reject the object, or `None` if it would be accepted.
     pub refused: Option<Refused>,
-    /// The server's warnings, which may be present even if the pod is accepted.
+    /// The server's warnings, which may be present even if the object is accepted.
     pub warnings: Vec<String>,
 }
 
@@ -20,7 +20,23 @@ impl KubeCluster {
     /// Fails if the server does not respond, rejects the credentials, or is not a Kubernetes API
     /// server.
     pub async fn dry_run(&self, manifest: String) -> Result<Verdict, ConnectError> {
-        let path = format!("{}&dryRun=All", create_path(&self.pods_path));
+        self.dry_run_at(&self.pods_path, manifest).await
+    }
+
+    /// Like [`dry_run`](Self::dry_run), for the manifest of a persistent volume claim.
+    ///
+    /// # Errors
+    /// Fails in the same cases as [`dry_run`](Self::dry_run).
+    pub async fn dry_run_claim(&self, manifest: String) -> Result<Verdict, ConnectError> {
+        self.dry_run_at(&self.claims_path, manifest).await
+    }
+
+    async fn dry_run_at(
+        &self,
+        collection: &str,
+        manifest: String,
+    ) -> Result<Verdict, ConnectError> {
+        let path = format!("{}&dryRun=All", create_path(collection));
         let content = Some((JSON, manifest.into_bytes()));
         let error = |error| self.transport_error(&error);
         let response = self

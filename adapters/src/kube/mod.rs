@@ -538,7 +538,11 @@ impl Cluster for KubeCluster {
     }
 
     async fn told_of(&self, pod: &str) -> Result<Option<Waits>, Failure> {
-        self.reason_from_events(pod).await
+        self.read_pod_events(pod, None).await
+    }
+
+    async fn reason_from_events(&self, pod: &str, uid: &Uid) -> Result<Option<Waits>, Failure> {
+        self.read_pod_events(pod, Some(uid)).await
     }
 
     async fn log(&self, pod: &str, options: LogWish) -> Result<LogText, LogError> {

@@ -3,7 +3,7 @@
 
 use super::{KubeCluster, transport::encode};
 use crate::api::waits::{PodEvent, Waits, of_events, of_pull};
-use evenkeel_core::input::Failure;
+use evenkeel_core::{Uid, input::Failure};
 use jiff::Timestamp;
 use serde::Deserialize;
 use serde_json::Value;
@@ -28,8 +28,15 @@ fn last_seen(event: &Value) -> Option<Timestamp> {
 
 impl KubeCluster {
     /// Returns why the pod is not running, according to its Events.
-    pub(super) async fn reason_from_events(&self, pod: &str) -> Result<Option<Waits>, Failure> {
-        let field_selector = format!("regarding.kind=Pod,regarding.name={pod}");
+    pub(super) async fn read_pod_events(
+        &self,
+        pod: &str,
+        uid: Option<&Uid>,
+    ) -> Result<Option<Waits>, Failure> {
+        let mut field_selector = format!("regarding.kind=Pod,regarding.name={pod}");
+        if let Some(uid) = uid {
+            field_selector += &format!(",regarding.uid={uid}");
+        }
         let path = format!(
             "/apis/events.k8s.io/v1/namespaces/{}/events?fieldSelector={}&limit={MAX_EVENTS}",
             encode(&self.namespace),

@@ -14,7 +14,7 @@ mod throttle;
 pub use throttle::Pace;
 
 use self::{
-    problems::{Observations, collect_problems},
+    problems::{Observations, Refusals, collect_problems},
     throttle::{RECOVERED, Throttle},
 };
 use crate::{
@@ -63,6 +63,7 @@ impl Reporter {
             handle.status(),
             handle.details(),
             observations_rx,
+            handle.refusals(),
             Throttle::new(pace),
         ));
         Self {
@@ -116,13 +117,18 @@ async fn run(
     mut status: watch::Receiver<Arc<Status>>,
     mut details: watch::Receiver<Arc<Details>>,
     mut observations: watch::Receiver<Observations>,
+    refusals: impl Fn() -> Refusals,
     mut throttle: Throttle,
 ) {
     loop {
+        let observed = Observations {
+            refusals: refusals(),
+            ..observations.borrow_and_update().clone()
+        };
         let problems = collect_problems(
             &status.borrow_and_update(),
             &details.borrow_and_update(),
-            &observations.borrow_and_update(),
+            &observed,
         );
         throttle.observe(Instant::now(), problems);
         for (reason, note) in throttle.take_due(Instant::now()) {

@@ -6,7 +6,7 @@
 
 use crate::{json::variant_name, meaning, messages};
 use evenkeel_core::{
-    Details, Status,
+    Details, Group, Status,
     details::Reason,
     output::Cause,
     plan::{Finding, Unmet},
@@ -18,6 +18,9 @@ const MAX_NOTE_BYTES: usize = 1024;
 /// Maximum number of pods or groups named in a note. The rest are only counted.
 const MAX_NAMED_SUBJECTS: usize = 5;
 
+/// The server's latest message for each group whose creates are held.
+pub(super) type Refusals = BTreeMap<(Group, Unmet), String>;
+
 /// Information from the fleet's events that the status does not include.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Observations {
@@ -25,6 +28,7 @@ pub(super) struct Observations {
     pub(super) failing_operations: BTreeMap<&'static str, String>,
     /// The cause of the most recent executor failure.
     pub(super) last_failure: Option<Cause>,
+    pub(super) refusals: Refusals,
 }
 
 /// Returns a note for each current problem, keyed by Event `reason`.
@@ -40,9 +44,15 @@ pub(super) fn collect_problems(
             .or_insert((description, advice, vec![]));
         entry.2.extend(subject);
     };
+    // The server's message for each Event reason, from the first group that has one.
+    let mut responses = BTreeMap::new();
     for (group, reasons) in &details.reasons {
         for reason in reasons.keys() {
             if let Some(name) = event_name(*reason) {
+                let key = reason.unmet().map(|unmet| (group.clone(), unmet));
+                if let Some(message) = key.and_then(|key| observations.refusals.get(&key)) {
+                    responses.entry(event_reason(&name)).or_insert(message);
+                }
                 add(
                     name,
                     meaning::reason(*reason),
@@ -51,7 +61,15 @@ pub(super) fn collect_problems(
             }
         }
     }
+    let mut reasons = details.reasons.values();
+    let claims_rejected = reasons.any(|reasons| reasons.contains_key(&Reason::ClaimRejected));
     for finding in &status.findings {
+        // `ClaimRejected` reports the same refusal, and no permission would fix it.
+        if claims_rejected
+            && matches!(finding, Finding::Refused { verb, .. } if **verb == *"create claim")
+        {
+            continue;
+        }
         // These pods are deleted or released automatically, so no action is needed.
         if !matches!(finding, Finding::GhostPod(_) | Finding::UnknownGroup(_)) {
             add(
@@ -69,6 +87,9 @@ pub(super) fn collect_problems(
             _ => messages::some(subjects.into_iter(), MAX_NAMED_SUBJECTS, ", ") + ": ",
         };
         let mut note = format!("{subjects}{description}. What to do: {advice}.");
+        if let Some(message) = responses.get(&reason) {
+            note += &format!(" The server's response: {message}");
+        }
         if let Some(cause) = observations
             .last_failure
             .as_ref()
@@ -236,5 +257,26 @@ mod tests {
             ),
             BTreeMap::new()
         );
+    }
+
+    #[test]
+    fn rejected_claim_is_reported_with_the_servers_message() {
+        let finding = Finding::Refused {
+            verb: "create claim".into(),
+            why: evenkeel_core::input::Failure::Forbidden,
+        };
+        let status = Status {
+            findings: [finding].into_iter().collect(),
+            ..Status::default()
+        };
+        let message = "the label team is required";
+        let observations = Observations {
+            refusals: [(("a".into(), Unmet::NotPermitted), message.to_owned())].into(),
+            ..Observations::default()
+        };
+        let details = details(&["a"], &[Reason::ClaimRejected]);
+        let notes = collect_problems(&status, &details, &observations);
+        assert_eq!(Vec::from_iter(notes.keys()), ["ClaimRejected"]);
+        assert!(notes["ClaimRejected"].ends_with(message), "{notes:?}");
     }
 }

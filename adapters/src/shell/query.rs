@@ -90,6 +90,16 @@ impl Handle {
         self.pending_reasons.queued()
     }
 
+    /// Returns a function that reads the server's latest message for each group whose creates are
+    /// held. Unlike a handle, it does not keep the fleet running.
+    #[cfg(feature = "kube")]
+    pub(crate) fn refusals(
+        &self,
+    ) -> impl Fn() -> BTreeMap<(Group, evenkeel_core::plan::Unmet), String> + Send + use<> {
+        let pending_reasons = self.pending_reasons.clone();
+        move || pending_reasons.refusals()
+    }
+
     /// Returns the full fleet status, including pending reasons and costs, as served by the control
     /// API. After the fleet has ended, returns the last status without those details.
     pub async fn look(&self) -> FleetStatus {

@@ -3,9 +3,12 @@
 
 use super::{Place, PodTemplate};
 use crate::api::{claim::VOLUME, labels, quantity::binary};
-use evenkeel_core::{Name, config::Claims};
+use evenkeel_core::{
+    Name,
+    config::{Claims, GroupConfig},
+};
 use serde_json::{Value, json};
-use std::path::Path;
+use std::{collections::BTreeMap, path::Path};
 
 /// The default path at which the main container mounts its claim.
 pub const CLAIM_PATH: &str = "/data";
@@ -43,6 +46,23 @@ pub enum ClaimPathError {
 }
 
 impl PodTemplate {
+    /// Returns this template with `id` as the group that owns its volumes, so that a user other
+    /// than root can write to its claim. This changes the hash.
+    #[must_use]
+    pub fn with_fs_group(&self, id: u32) -> Self {
+        self.with_change(|pod| {
+            let context = &mut pod["spec"]["securityContext"];
+            // The server reports a malformed security context.
+            if context.is_null() || context.is_object() {
+                context["fsGroup"] = id.into();
+                // By default, the kubelet visits every file of a reused volume at each start.
+                if context["fsGroupChangePolicy"].is_null() {
+                    context["fsGroupChangePolicy"] = "OnRootMismatch".into();
+                }
+            }
+        })
+    }
+
     /// Checks that pods of this template can mount a claim at `path`. Conflicts are not checked if
     /// the template mounts the volume `evenkeel-claim` itself.
     ///
@@ -75,6 +95,16 @@ impl PodTemplate {
     }
 }
 
+impl Place {
+    /// Returns the JSON manifest of the claim in [`claim`](Self::claim), or `None` if there is none
+    /// or the group's `config` has no claims.
+    #[must_use]
+    pub fn claim_manifest(&self, config: &GroupConfig) -> Option<String> {
+        let (name, claims) = (&self.claim.as_ref()?.claim, config.claims.as_ref()?);
+        Some(claim_manifest(self, name, claims, &config.claim_labels))
+    }
+}
+
 /// Adds the claim's volume to the pod, and mounts it in the main container unless the template
 /// mounts it itself.
 pub(super) fn mount(pod: &mut Value, main: &str, mount: &ClaimMount) {
@@ -91,8 +121,14 @@ pub(super) fn mount(pod: &mut Value, main: &str, mount: &ClaimMount) {
     }
 }
 
-/// Returns the JSON manifest of the claim called `name`.
-pub(crate) fn claim_manifest(context: &Place, name: &str, claims: &Claims) -> String {
+/// Returns the JSON manifest of the claim called `name`. Evenkeel's own labels take precedence over
+/// `extra_labels`.
+pub(crate) fn claim_manifest(
+    context: &Place,
+    name: &str,
+    claims: &Claims,
+    extra_labels: &BTreeMap<String, String>,
+) -> String {
     let mut claim = json!({
         "apiVersion": "v1", "kind": "PersistentVolumeClaim",
         "metadata": {
@@ -107,6 +143,12 @@ pub(crate) fn claim_manifest(context: &Place, name: &str, claims: &Claims) -> St
             "resources": {"requests": {"storage": binary(claims.bytes)}},
         },
     });
+    for (key, value) in extra_labels {
+        let label = &mut claim["metadata"]["labels"][key];
+        if label.is_null() {
+            *label = value.as_str().into();
+        }
+    }
     if let Some(class) = &claims.class {
         claim["spec"]["storageClassName"] = (**class).into();
     }
@@ -246,11 +288,13 @@ mod tests {
             wait: false,
         };
         let manifest = |context: &Place, claims: &Claims| -> Value {
-            let text = claim_manifest(context, "demo-claim-1-1", claims);
+            let labels = [("team", "data"), (labels::FLEET, "other")];
+            let labels = labels.map(|(key, value)| (key.to_owned(), value.to_owned()));
+            let text = claim_manifest(context, "demo-claim-1-1", claims, &labels.into());
             serde_json::from_str(&text).expect("JSON")
         };
         let labels = json!({"evenkeel.dev/fleet": "demo", "evenkeel.dev/group": "small",
-            "app.kubernetes.io/managed-by": "evenkeel"});
+            "app.kubernetes.io/managed-by": "evenkeel", "team": "data"});
         assert_eq!(
             manifest(&context(), &claims),
             json!({

@@ -30,19 +30,32 @@ pub(super) fn apply_grant(pod: &mut Value, grant: Grant, disk: Option<More>) {
                 .min(disk_config.max)
         })
     };
+    let mut increase = [0; 2];
     let containers = pod["spec"]["containers"].as_array_mut();
     for (index, container) in containers.into_iter().flatten().enumerate() {
         let is_main = main.map_or(index == 0, |main| container["name"] == main);
         if let Some(memory) = grant.memory.filter(|_| is_main) {
             let limit = &container["resources"]["limits"]["memory"];
             let limit = parse_bytes(limit).unwrap_or(memory);
+            let before = memory_of(container);
             raise_limit(container, "memory", limit, memory);
+            let after = memory_of(container);
+            increase = [0, 1].map(|side| after[side].saturating_sub(before[side]));
         }
         let limit = &container["resources"]["limits"][DISK];
         if let Some(limit) = parse_bytes(limit)
             && let Some(raised) = more_disk(limit)
         {
             raise_limit(container, DISK, limit, raised);
+        }
+    }
+    // The server rejects a pod whose containers exceed its pod-level resources.
+    for (side, increase) in ["requests", "limits"].into_iter().zip(increase) {
+        let amount = pod.pointer_mut(&format!("/spec/resources/{side}/memory"));
+        if let Some(amount) = amount.filter(|_| increase > 0)
+            && let Some(current) = parse_bytes(amount)
+        {
+            *amount = binary(current.saturating_add(increase)).into();
         }
     }
     // The kubelet also evicts a pod for exceeding the size limit of an emptyDir volume.
@@ -62,6 +75,14 @@ pub(super) fn apply_grant(pod: &mut Value, grant: Grant, disk: Option<More>) {
 }
 
 const DISK: &str = "ephemeral-storage";
+
+/// Returns a container's memory request and limit in bytes, or 0 if unset. As on the server, the
+/// request defaults to the limit.
+fn memory_of(container: &Value) -> [u64; 2] {
+    let amount = |side: &str| parse_bytes(&container["resources"][side]["memory"]);
+    let limit = amount("limits").unwrap_or(0);
+    [amount("requests").unwrap_or(limit), limit]
+}
 
 /// Raises the limit to `new_limit`, and the request by the same factor, so that the pod keeps its
 /// QoS class. Never lowers either.
@@ -154,5 +175,40 @@ mod tests {
             granted_spec(&spec_with("4Mi", "20Gi"), grant),
             spec_with("9Mi", "20Gi")
         );
+    }
+
+    #[test]
+    fn pod_level_memory_grows_as_much_as_the_main_containers() {
+        let grant = Grant {
+            memory: Some(3 << 30),
+            disk: None,
+        };
+        let limit_only = |limit: &str| json!({"limits": {"memory": limit}});
+        for (container, before, after) in [
+            (
+                resources("1Gi", "2Gi", "memory"),
+                limit_only("2200Mi"),
+                limit_only("3224Mi"),
+            ),
+            (
+                resources("1Gi", "2Gi", "memory"),
+                resources("2Gi", "4Gi", "memory"),
+                resources("2560Mi", "5Gi", "memory"),
+            ),
+            (
+                limit_only("2Gi"),
+                resources("2Gi", "2Gi", "memory"),
+                resources("3Gi", "3Gi", "memory"),
+            ),
+            (
+                limit_only("2Gi"),
+                resources("1", "2", "cpu"),
+                resources("1", "2", "cpu"),
+            ),
+        ] {
+            let spec =
+                json!({"resources": before, "containers": [{"name": "b", "resources": container}]});
+            assert_eq!(granted_spec(&spec, grant)["resources"], after);
+        }
     }
 }

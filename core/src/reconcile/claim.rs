@@ -108,7 +108,8 @@ impl Planner<'_> {
     }
 
     /// Retries failed claim actions and deletes claims that will not be used: those that are lost,
-    /// belong to a removed group or cannot be reused, and all claims at shutdown.
+    /// no longer match their group's config, belong to a removed group or cannot be reused, and all
+    /// claims at shutdown.
     pub(super) fn clean_up_claims(&mut self) {
         let (config, desired, groups) = (self.config, self.desired, self.groups);
         let claims = &self.snapshot.claims;

@@ -257,6 +257,7 @@ impl<S: Scope> Reducer<'_, S> {
         let held = self.is_held(name);
         let shared = self.holders(name).nth(1).is_some();
         set_membership(&mut self.claims.shared, name.clone(), shared);
+        let config = self.config;
         let claims = &mut self.claims;
         let Some(claim) = claims.all.get_mut(name) else {
             return;
@@ -264,7 +265,12 @@ impl<S: Scope> Reducer<'_, S> {
         claim.used |= held;
         let key = (claim.group.clone(), claim.created_at, name.clone());
         let free = !held && claim.phase == ClaimPhase::Exists && !claim.deleting;
-        let lost = claim.bytes == 0;
+        let group = config.group(&claim.group);
+        let is_unusable = group
+            .claims
+            .as_ref()
+            .is_some_and(|wanted| !claim.matches(wanted));
+        let lost = claim.bytes == 0 || (is_unusable && !group.keep_unusable_claims);
         set_membership(&mut claims.free, key, free && !lost);
         set_membership(&mut claims.lost, name.clone(), free && lost);
     }

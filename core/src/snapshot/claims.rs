@@ -15,7 +15,8 @@ pub(crate) struct Claims {
     pub busy: OrdSet<Name>,
     /// Claims that more than one executor holds.
     pub shared: OrdSet<Name>,
-    /// Claims whose volume is lost and that no executor holds.
+    /// Claims that no executor holds or can use, and that are to be deleted: their volume is lost,
+    /// or they no longer match their group's config.
     pub lost: OrdSet<Name>,
     pub actions: OrdMap<ActionId, Name>,
     /// Number of claims requested so far, which determines the name of the next one.
@@ -132,12 +133,17 @@ impl Claim {
     /// Returns whether a new executor can use the claim under `config`: it has the right class, is
     /// large enough, is not being deleted, and is unused or reusable.
     pub fn fits(&self, config: &crate::config::Claims) -> bool {
-        let class = config.class.is_none() || config.class == self.class;
         let deleting = self.deleting
             || matches!(
                 self.phase,
                 ClaimPhase::Deleting { .. } | ClaimPhase::RetryDelete { .. }
             );
-        class && self.bytes >= config.bytes && !deleting && (config.reuse || !self.used)
+        self.matches(config) && !deleting && (config.reuse || !self.used)
+    }
+
+    /// Returns whether the claim has the class and at least the size that `config` asks for.
+    pub fn matches(&self, config: &crate::config::Claims) -> bool {
+        let class = config.class.is_none() || config.class == self.class;
+        class && self.bytes >= config.bytes
     }
 }

@@ -4,7 +4,7 @@
 use super::{Snapshot, restart_backoff::RestartBackoff};
 use crate::{
     config::{Config, TooMany},
-    types::{ExecutorId, Group},
+    types::{ExecutorId, Group, Name},
 };
 use std::collections::BTreeSet;
 
@@ -40,6 +40,14 @@ impl Snapshot {
             if let Some(orphan) = self.reducer(before).take_orphan(id) {
                 self.reducer(now).put_orphan(id, orphan);
             }
+        }
+        // CLAIM: whether a free claim is still usable depends on its group's config.
+        let claims = self.claims.all.iter();
+        let claims =
+            claims.filter(|(_, claim)| before.group(&claim.group) != now.group(&claim.group));
+        let claims: Vec<Name> = claims.map(|(name, _)| name.clone()).collect();
+        for name in claims {
+            self.reducer(now).refresh_claim(&name);
         }
         self.limiter.window = self.limiter.window.min(now.growing.max_in_flight);
         // GROW-7: end all node exclusions if `avoid_nodes` is now disabled.

@@ -9,6 +9,15 @@ no-claim-again:
       text: group_claims.filter(|(_, claim)| claim.fits(claim_config))
       becomes: group_claims.filter(|(_, claim)| claim.fits(claim_config) && !PLANTED)
 
+unusable-claims-kept:
+  rule: CLAIM
+  what: free claims that no executor can use are never deleted
+  found-by: [scenarios]
+  edits:
+    - file: core/src/snapshot/claim_updates.rs
+      text: is_unusable && !group.keep_unusable_claims
+      becomes: is_unusable && !group.keep_unusable_claims && !PLANTED
+
 claim-shared:
   rule: CLAIM
   what: two pods that use one claim are both kept

@@ -213,6 +213,7 @@ impl Reloader {
             0 if has_executors && changes.iter().any(|change| change.is_removed) => {
                 "This removes existing keys".to_owned()
             }
+            0 if self.may_delete_claims(new) => "This may delete free claims".to_owned(),
             0 => return None,
             _ => format!(
                 "This terminates or replaces executors ({})",
@@ -231,6 +232,21 @@ impl Reloader {
             DEBOUNCE_DESTRUCTIVE.as_secs(),
             process::id()
         ))
+    }
+
+    /// Returns whether `new` changes a group's claims so that existing ones become unusable.
+    fn may_delete_claims(&self, new: &Version) -> bool {
+        new.file.groups.keys().any(|group| {
+            let (before, after) = (
+                self.last.file.config.group(group),
+                new.file.config.group(group),
+            );
+            let (Some(old), Some(claims)) = (&before.claims, &after.claims) else {
+                return false;
+            };
+            let is_stricter = claims.bytes > old.bytes || claims.class != old.class;
+            !after.keep_unusable_claims && (is_stricter || before.keep_unusable_claims)
+        })
     }
 
     /// Applies the differences from the last applied version. Changes made at run time are kept

@@ -1,10 +1,10 @@
-//! Validates the pods of a fleet file with a server-side dry run. No pod is created.
+//! Validates the pods and claims of a fleet file with a server-side dry run. Nothing is created.
 
 use crate::{args::ValidateArgs, print, runtime::runtime};
 use evenkeel::{
     api::{
         answer::{Refused, asks_for_restricted},
-        waits::one_line,
+        waits::{of_refusal, one_line},
     },
     core::{ExecutorId, Group, types::ID_PART_MAX},
     file::{FleetFile, GroupFile},
@@ -30,7 +30,7 @@ const MAX_CONCURRENT: usize = 8;
 /// warnings.
 type GroupWarnings = Result<(Group, Vec<String>), ConnectError>;
 
-/// Dry-runs one pod of each group and prints the API server's objections as warnings.
+/// Dry-runs one pod and one claim of each group, and prints the server's objections as warnings.
 pub fn check_pods(args: &ValidateArgs, file: FleetFile) {
     let deadline = Instant::now() + TIMEOUT;
     // Run on another thread, because a kubeconfig credential plugin can block its thread
@@ -104,20 +104,22 @@ async fn check_groups(options: KubeOptions, file: FleetFile, sender: Sender<Grou
                 path,
             }),
         };
+        let claim = placement.claim_manifest(file.config.group(&name));
         tokio::spawn(async move {
             let _permit = permits.acquire().await;
-            let warnings = check_group(&cluster, &group, &placement).await;
+            let warnings = check_group(&cluster, &group, &placement, claim).await;
             let _ = sender.send(warnings.map(|warnings| (name, warnings)));
         });
     }
 }
 
-/// Returns the warnings for the templates of a group. A fallback does not repeat the warnings for
-/// the group's main template.
+/// Returns the warnings for the templates and the claim of a group. A fallback does not repeat the
+/// warnings for the group's main template.
 async fn check_group(
     cluster: &KubeCluster,
     group: &GroupFile,
     placement: &Place,
+    claim: Option<String>,
 ) -> Result<Vec<String>, ConnectError> {
     let mut warnings = check_template(cluster, &group.template, placement).await?;
     for (index, template) in group.fallbacks.iter().enumerate() {
@@ -129,7 +131,35 @@ async fn check_group(
                 .map(|warning| format!("fallbacks[{index}]: {warning}")),
         );
     }
+    if let Some(manifest) = claim {
+        warnings.extend(check_claim(cluster, manifest).await?);
+    }
     Ok(warnings)
+}
+
+async fn check_claim(cluster: &KubeCluster, manifest: String) -> Result<Vec<String>, ConnectError> {
+    let result = cluster.dry_run_claim(manifest).await?;
+    let warnings = result.warnings.iter().map(|warning| {
+        format!(
+            "the API server warns about the claims: {}",
+            one_line(warning)
+        )
+    });
+    let rejection = result
+        .refused
+        .map(|refused| match of_refusal(&refused.message) {
+            message if message.contains("does not support dry run") => {
+                format!("the claims cannot be validated until they are created: {message}")
+            }
+            message if message.is_empty() => {
+                format!(
+                    "the API server rejects the claims: HTTP status {}",
+                    refused.code
+                )
+            }
+            message => format!("the API server rejects the claims: {message}"),
+        });
+    Ok(warnings.chain(rejection).collect())
 }
 
 async fn check_template(

@@ -26,16 +26,8 @@ pub(super) fn check_features(
     if keys.engine == EngineMode::None {
         check_metrics_unused(group, path, diagnostics);
     }
-    if group
-        .claims
-        .as_ref()
-        .is_some_and(|claims| claims.wait && !claims.reuse)
-    {
-        diagnostics.error(
-            path.then("claims").then("wait"),
-            "true conflicts with reuse: false, because no claim would ever become free; remove \
-             one of the two keys",
-        );
+    if let Some(claims) = &group.claims {
+        super::claims::check_claims(claims, &path.then("claims"), diagnostics);
     }
     if group.pool {
         check_pool(&path.then("pool"), keys, diagnostics);

@@ -1,6 +1,7 @@
 //! Validation that goes beyond decoding a single key: conflicting keys, invalid zero durations, and
 //! likely mistakes.
 
+mod claims;
 mod config;
 mod fallbacks;
 mod fleet;
@@ -8,6 +9,7 @@ mod group;
 mod spot;
 mod template;
 
+pub(super) use claims::fs_group_warning;
 pub(super) use spot::protect_busy_warning;
 pub(super) use template::template_warnings;
 

@@ -53,6 +53,9 @@ groups.NAME.claims.class | CLAIM | TEXT | the cluster's default | fast | Storage
 groups.NAME.claims.path | CLAIM | an absolute path | `/data` | /var/spill | Mount path in the main container.
 groups.NAME.claims.reuse | CLAIM | SWITCH | `true` | false | Whether a free claim is reused instead of deleted.
 groups.NAME.claims.wait | CLAIM | SWITCH | `false` | true | Whether executors wait for a free claim once claims reach the target.
+groups.NAME.claims.keep_unusable | CLAIM | SWITCH | `false` | true | Whether free claims that are too small or of another class are kept.
+groups.NAME.claims.labels | CLAIM | a map from names to text | none | {team: data} | Labels for new claims.
+groups.NAME.claims.fs_group | CLAIM | NUMBER | the template's | 1000 | The pod's `fsGroup`, which lets non-root images write to the volume.
 groups.NAME.resize.threshold | SIZE | a whole number of percent, from 1 to 99 | `90` | 80 | Resize when the `memory` metric exceeds this percentage of the limit.
 groups.NAME.resize.percent | SIZE | a whole number of percent, at least 1 | `10` | 25 | Increase per resize.
 groups.NAME.resize.max | SIZE | a quantity above 0: `8Gi` | no bound | 8Gi | Maximum memory limit.

@@ -101,7 +101,8 @@ impl RequestMaker {
             Action::CreateClaim { name, group } => {
                 let claims = config.group(group).claims.as_ref();
                 let claims = claims.ok_or_else(|| invalid(group, "claims are not configured"))?;
-                let manifest = claim_manifest(&self.pod_context(group, None), name, claims);
+                let labels = &config.group(group).claim_labels;
+                let manifest = claim_manifest(&self.pod_context(group, None), name, claims, labels);
                 let name = name.clone();
                 Request::CreateClaim { name, manifest }
             }

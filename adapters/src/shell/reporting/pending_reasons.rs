@@ -16,7 +16,7 @@ use crate::{
     port::Cluster,
 };
 use evenkeel_core::{
-    ActionId, ExecutorId, Group, Name, Snapshot, Span, Status, Time,
+    ActionId, ExecutorId, Group, Name, Snapshot, Span, Status, Time, Uid,
     encoded::ClusterMetric,
     input::{Failure, Input, Outcome, Refusal},
     output::{Action, Cause, Notice},
@@ -97,7 +97,7 @@ struct State {
     short_lived: BTreeMap<Group, u64>,
     /// Executors that failed to start for an unknown reason, which their Events may explain. The
     /// flag is set if reading the Events has already failed once.
-    unexplained: VecDeque<(Group, ExecutorId, bool)>,
+    unexplained: VecDeque<(Group, ExecutorId, Uid, bool)>,
     /// Reasons found in the executors' Events.
     from_events: BTreeMap<ExecutorId, Waits>,
     /// Number of executors in each group that are waiting in an admission queue.
@@ -201,7 +201,7 @@ impl PendingReasons {
                     None if matches!(cause, Cause::AppFailed { .. } | Cause::OomKilled) => {}
                     None if cause.is_failure() => {
                         drop(state);
-                        self.on_failed_to_start(group, *executor);
+                        self.on_failed_to_start(group, *executor, record.uid());
                     }
                     None => {}
                 }
@@ -212,15 +212,15 @@ impl PendingReasons {
 
     /// Records why an executor failed to start, or queues it for an Events lookup if the reason is
     /// unknown.
-    fn on_failed_to_start(&self, group: &Group, executor: ExecutorId) {
+    fn on_failed_to_start(&self, group: &Group, executor: ExecutorId, uid: Option<&Uid>) {
         let reason = self.reason_for(executor);
         let mut state = lock(&self.state);
         match reason {
             Some(reason) => state.record_failure(group.clone(), reason.says),
             None if state.unexplained.len() < MAX_FAILURE_REASONS => {
-                state
-                    .unexplained
-                    .push_back((group.clone(), executor, false));
+                // Without a UID, the pod's Events cannot be told from an earlier pod's.
+                let entry = uid.map(|uid| (group.clone(), executor, uid.clone(), false));
+                state.unexplained.extend(entry);
             }
             None => {}
         }
@@ -239,6 +239,12 @@ impl PendingReasons {
         state.refused.retain(|(group, _), _| is_off_target(group));
         state.failed.retain(|group, _| is_off_target(group));
         state.short_lived.retain(|group, _| is_off_target(group));
+    }
+
+    /// Returns the server's latest message for each group whose creates are held.
+    #[cfg(feature = "kube")]
+    pub fn refusals(&self) -> BTreeMap<(Group, Unmet), String> {
+        lock(&self.state).refused.clone()
     }
 
     /// Updates the number of executors waiting in an admission queue.
@@ -475,8 +481,8 @@ impl Monitor {
             return None;
         }
         let unexplained = lock(&pending_reasons.state).unexplained.pop_front();
-        let (failed, executor) = match unexplained {
-            Some((group, executor, is_retry)) => (Some((group, is_retry)), executor),
+        let (failed, executor, uid) = match unexplained {
+            Some((group, executor, uid, is_retry)) => (Some((group, is_retry)), executor, uid),
             None => {
                 let due = self.silent.iter_mut().filter(|(_, (since, read_at))| {
                     now - *since >= STUCK_AFTER
@@ -485,12 +491,18 @@ impl Monitor {
                 let (executor, (_, read_at)) =
                     due.min_by_key(|(_, (since, read_at))| (*read_at, *since))?;
                 *read_at = Some(now);
-                (None, *executor)
+                (
+                    None,
+                    *executor,
+                    snapshot.executor(*executor)?.uid()?.clone(),
+                )
             }
         };
         let reason = match timeout(
             EVENTS_TIMEOUT,
-            pending_reasons.cluster.told_of(&pod(&executor)),
+            pending_reasons
+                .cluster
+                .reason_from_events(&pod(&executor), &uid),
         )
         .await
         {
@@ -499,7 +511,7 @@ impl Monitor {
             Ok(Err(_)) | Err(_) => {
                 // A stuck pod is retried after the others. A failed executor is retried only once.
                 let failed = failed.filter(|(_, is_retry)| !is_retry);
-                let failed = failed.map(|(group, _)| (group, executor, true));
+                let failed = failed.map(|(group, _)| (group, executor, uid, true));
                 lock(&pending_reasons.state).unexplained.extend(failed);
                 return None;
             }
