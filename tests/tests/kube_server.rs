@@ -32,6 +32,8 @@ const CHECKS: &[(&str, Check)] = &[
     ("admission", |plane| Box::pin(admission(plane))),
     ("webhooks", |plane| Box::pin(webhooks(plane))),
     ("dry_run", |plane| Box::pin(dry_run(plane))),
+    ("pod_events", |plane| Box::pin(pod_events(plane))),
+    ("karpenter", |plane| Box::pin(karpenter(plane))),
     ("namespaces", |plane| Box::pin(namespaces(plane))),
     ("permissions", |plane| Box::pin(permissions(plane))),
     ("version", |plane| Box::pin(version(plane))),
@@ -119,6 +121,50 @@ fn assert_refused(
 async fn create_object(admin: &Admin, path: &str, object: Value) -> Value {
     let created = admin.post(path, &object).await;
     created.unwrap_or_else(|refusal| panic!("{path}: {refusal:?}"))
+}
+
+/// Events outlive their pod, and a later pod can have the same name.
+async fn pod_events(plane: &ControlPlane) {
+    let admin = plane.admin();
+    admin.create_namespace("events").await;
+    let event = json!({
+        "apiVersion": "v1", "kind": "Event", "metadata": {"name": "old"},
+        "type": "Warning", "reason": "FailedMount",
+        "involvedObject": {"kind": "Pod", "namespace": "events", "name": "a", "uid": "earlier"},
+        "message": "MountVolume.SetUp failed for volume \"keys\" : secret \"typo\" not found",
+    });
+    create_object(&admin, "/api/v1/namespaces/events/events", event).await;
+    let cluster = cluster(plane, "events");
+    let earlier = cluster.reason_from_events("a", &"earlier".into()).await;
+    let earlier = earlier.expect("a response").expect("a reason");
+    assert!(earlier.says.contains("typo"), "{}", earlier.says);
+    let later = cluster.reason_from_events("a", &"later".into()).await;
+    assert!(later.expect("a response").is_none());
+}
+
+/// Karpenter is detected by the API group of its custom resources.
+async fn karpenter(plane: &ControlPlane) {
+    assert!(!cluster(plane, "default").has_karpenter().await);
+    let schema = json!({"openAPIV3Schema": {"type": "object"}});
+    let definition = json!({
+        "apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition",
+        "metadata": {"name": "nodepools.karpenter.sh"},
+        "spec": {
+            "group": "karpenter.sh", "scope": "Cluster",
+            "names": {"plural": "nodepools", "kind": "NodePool"},
+            "versions": [{"name": "v1", "served": true, "storage": true, "schema": schema}],
+        },
+    });
+    let path = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
+    create_object(&plane.admin(), path, definition).await;
+    // Each client caches its result, so every attempt uses a new one.
+    let detected = async {
+        while !cluster(plane, "default").has_karpenter().await {
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
+    };
+    let detected = tokio::time::timeout(Duration::from_secs(30), detected).await;
+    detected.expect("Karpenter is detected");
 }
 
 async fn quota(plane: &ControlPlane) {
