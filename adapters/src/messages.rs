@@ -184,6 +184,10 @@ pub fn finding(finding: &Finding) -> String {
         Finding::SuspiciousLoss => "too many executors are missing at once".to_owned(),
         Finding::RevisionWentBack => "the cluster has reverted to an older state".to_owned(),
         Finding::Undecodable(name) => format!("{name} can't be decoded"),
+        // The core reports every lasting refusal of a claim this way, whatever its cause.
+        Finding::Refused { verb, .. } if **verb == *"create claim" => {
+            format!("{verb} is refused; see the server's message in `evenkeel explain`")
+        }
         Finding::Refused { verb, why } => format!("{verb} is refused: {}", failure(why)),
         Finding::StrayAnswer => "response to an unknown request".to_owned(),
         Finding::Superseded => "a later incarnation is managing this fleet".to_owned(),
