@@ -7,7 +7,8 @@ use super::{
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Maps whose keys the user chooses.
-const FREE_FORM_MAPS: [&str; 4] = [
+const FREE_FORM_MAPS: [&str; 5] = [
+    "groups.NAME.claims.labels",
     "groups",
     "groups.NAME.env",
     "groups.NAME.node_selector",
