@@ -280,7 +280,7 @@ pub enum LogFormat {
 pub enum Command {
     /// Run a fleet from a fleet file
     #[command(after_help = RUN_HELP)]
-    Run(RunArgs),
+    Run(Box<RunArgs>),
     /// Check a fleet file without running it
     #[command(after_help = VALIDATE_HELP)]
     Validate(ValidateArgs),
