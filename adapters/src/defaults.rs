@@ -101,6 +101,9 @@ pub fn group() -> GroupConfig {
         roll: Roll {
             every: None,
             at_once: 1,
+            max_unavailable: 0,
+            wait_for_ready: true,
+            progress_timeout: Some(Span::seconds(600)),
             policy: RollPolicy::Oldest,
             min_tasks: 0,
             on_change: true,

@@ -225,6 +225,17 @@ const fn describe_reason(reason: Reason) -> [&'static str; 3] {
             "the executor is running, but has not run for healthy_after yet",
             "wait",
         ],
+        Reason::PodNotReady => [
+            "not Ready",
+            "the rollout waits for a pod that is not Ready",
+            "wait, or check the pod's readiness probes and sidecars",
+        ],
+        Reason::RolloutStalled => [
+            "in a stalled rollout",
+            "the rollout has made no progress for roll.progress_timeout",
+            "fix or restore the template; if there is no spare quota or capacity, set \
+             roll.max_unavailable",
+        ],
         Reason::Terminating => [
             "terminating",
             "the executor no longer counts, but is still draining, or its pod is not gone yet",

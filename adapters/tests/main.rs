@@ -45,6 +45,8 @@ mod process;
 #[cfg(feature = "fake")]
 mod restricted_on_fake;
 #[cfg(feature = "fake")]
+mod rollouts_on_fake;
+#[cfg(feature = "fake")]
 mod targets_on_fake;
 #[cfg(feature = "fake")]
 mod upgrade;

@@ -377,8 +377,22 @@ pub struct Minimum {
 pub struct Roll {
     /// Interval between periodic replacements. `None` disables them.
     pub every: Option<Span>,
-    /// Maximum number of executors being replaced at the same time.
+    /// Maximum number of replacements that are created before their old executors are released. It
+    /// can be 0 only if `max_unavailable` is not.
     pub at_once: u32,
+    /// How many executors below the target a rollout may go, by releasing old executors before
+    /// their replacements are available.
+    #[serde(default)]
+    pub max_unavailable: u32,
+    /// Whether an executor is available only while its pod is Ready. Otherwise it is available once
+    /// it has started successfully, and each replacement releases its old executor regardless of
+    /// the rest of the group. Flight records that lack this field were written with that behavior.
+    #[serde(default)]
+    pub wait_for_ready: bool,
+    /// How long a rollout may go without progress before it is reported as stalled. `None` means
+    /// that it is never reported.
+    #[serde(default)]
+    pub progress_timeout: Option<Span>,
     /// How the executors to replace are chosen.
     pub policy: RollPolicy,
     /// Only executors that have completed at least this many tasks (metric `tasks`) are eligible.

@@ -169,6 +169,10 @@ reasons! {
         IdsExhausted => Some(Unmet::MaxExecutors),
         /// With `engine: none`, the executor is running, but not yet for `healthy_after` (FAIL-2).
         WarmingUp => Some(Unmet::WaitingForRegistration),
+        /// A rollout waits for the executor's pod, which is not Ready (ROLL).
+        PodNotReady => Some(Unmet::WaitingForRegistration),
+        /// The rollout has made no progress for `roll.progress_timeout` (ROLL).
+        RolloutStalled => None,
         /// The executor no longer counts, but is still draining, or its pod is not gone yet.
         Terminating => None,
         /// A write to the executor's pod is in flight, or its result has not been observed (SEE-5).

@@ -26,8 +26,7 @@ pub struct Plan {
     /// Executors to start replacing, by group. An empty list means that none is eligible, and ends
     /// the group's turn (ROLL).
     pub rolls: BTreeMap<Group, Vec<ExecutorId>>,
-    /// Executors to release because their replacement has started successfully, each with its group
-    /// (ROLL).
+    /// Executors that a rollout releases, each with its group (ROLL).
     pub rolled: Vec<(ExecutorId, Group)>,
     /// The round-robin cursor: the last group that was allocated a new executor. The next round
     /// starts after it (GROW-2).
@@ -71,7 +70,7 @@ pub struct Status {
     pub findings: OrdSet<Finding>,
     /// Whether the fleet has converged: every group is at its target, all executors are registered
     /// (with `engine: none`, have run for `healthy_after`), none is being removed or in excess, and
-    /// no write is outstanding.
+    /// no write is outstanding. A rollout also lasts until the new pods are Ready.
     pub at_target: bool,
 }
 
@@ -82,8 +81,8 @@ pub struct GroupStatus {
     pub target: u64,
     /// The number of executors that count toward the target (GROW-1). Shown as `current`.
     pub counting: u64,
-    /// The number of current executors that are registered (with `engine: none`, running). Shown as
-    /// `ready`.
+    /// The number of current executors that are registered (with `engine: none`, running). During a
+    /// rollout, their pods must also be Ready. Shown as `ready`.
     pub serving: u64,
     /// The number of executors in each class, excluding those that are gone.
     pub by_class: BTreeMap<Class, u64>,

@@ -33,7 +33,7 @@ fn shows_one_key_or_suggests_the_closest() {
     assert!(out.starts_with("config.backoff_first   FAIL-2\n"), "{out}");
     assert_eq!(out.lines().count(), 3);
     let (status, out, _) = config(&["groups.small.roll", "--format", "json"]);
-    assert_eq!((status, out.matches("\"key\"").count()), (0, 6));
+    assert_eq!((status, out.matches("\"key\"").count()), (0, 9));
     let (status, out, err) = config(&["config.max_failure"]);
     let expected = "error: unknown key \"config.max_failure\"; did you mean config.max_failures";
     assert_eq!((status, out.as_str()), (2, ""));

@@ -4,7 +4,7 @@ use super::{
     fallback::FallbackKeys,
     keys::keys,
     values::{
-        Amount, Bound, Bytes, Duration, Factor, OrNever, QuantityText, at_least_one, number,
+        Amount, Bound, Bytes, Duration, Factor, OrNever, QuantityText, at_least_one, count, number,
         target, tasks,
     },
 };
@@ -172,9 +172,16 @@ keys! {
     RollKeys for Roll = defaults::group().roll, at "groups.NAME.roll." {
         /// Interval between replacements, even if the template is unchanged.
         every: OrNever => every | "ROLL" | "a duration, not 0, or `never`" | "`never`" | "24h",
-        /// Maximum concurrent replacements.
-        #[serde(rename = "max_surge", alias = "at_once", deserialize_with = "at_least_one")]
-        at_once: u32 => at_once | "ROLL" | "a whole number, at least 1" | "`1`" | "2",
+        /// Maximum executors above the target. 0 requires `max_unavailable`.
+        #[serde(rename = "max_surge", alias = "at_once", deserialize_with = "count")]
+        at_once: u32 => at_once | "ROLL" | "a whole number" | "`1`" | "2",
+        /// Maximum executors below the target, for groups without spare quota or capacity.
+        #[serde(deserialize_with = "count")]
+        max_unavailable: u32 => max_unavailable | "ROLL" | "a whole number" | "`0`" | "1",
+        /// Whether a replacement counts only once its pod is Ready.
+        wait_for_ready: bool => wait_for_ready | "ROLL" | "SWITCH" | "`true`" | "false",
+        /// Time without progress after which a rollout is reported as stalled.
+        progress_timeout: OrNever => progress_timeout | "ROLL" | "a duration, not 0, or `never`" | "`10m`" | "2m",
         /// Replacement order. `outlier` picks executors over two standard deviations above the
         /// mean, else the highest.
         policy: RollPolicy => policy | "ROLL" | "`lowest_id`, `oldest`, `{highest: METRIC}` or `{outlier: METRIC}`" | "`oldest`" | "lowest_id",

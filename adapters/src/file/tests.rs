@@ -291,7 +291,7 @@ group image: i, inherit_env: [{TOKEN: secret}]
 config max_cost: 99999999999999
     fleet.yaml:2:20: config.max_cost: 99999999999999 is not a valid amount; use a non-negative number such as 0.25, or none
 group image: i, roll: {every: 1h, max_surge: 0}
-    fleet.yaml:3:50: groups.small.roll.max_surge: 0 is not allowed; use 1 or more
+    fleet.yaml:3:50: groups.small.roll.max_surge: 0 is not allowed; use 1 or more, or set max_unavailable
 fleet: demo\nconfig: {engine: none}\ngroups: {a: {image: i, roll: {policy: {highest: gc}}}}\n
     fleet.yaml:3:31: groups.a.roll.policy: this policy requires metrics, which are not reported with config.engine: none; use oldest or lowest_id
 fleet: demo\nconfig: {engine: none}\ngroups: {a: {image: i, resources: {memory: 1Gi}, resize: {}}}\n

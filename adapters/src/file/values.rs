@@ -281,6 +281,12 @@ pub(super) fn number<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Optio
     scalar(deserializer, "a whole number", parse)
 }
 
+/// Deserializes a count that may be 0.
+pub(super) fn count<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u32, D::Error> {
+    let parse = |text: &str| parse_integer(text, "the value", MOST_EXECUTORS);
+    scalar(deserializer, "a whole number", parse)
+}
+
 /// Deserializes a count for which 0 would make no sense.
 pub(super) fn at_least_one<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u32, D::Error> {
     let parse = |text: &str| match parse_integer(text, "the value", MOST_EXECUTORS)? {

@@ -134,6 +134,7 @@ fn event_name(reason: Reason) -> Option<String> {
         | Reason::ClaimRejected
         | Reason::MaxExecutorHours
         | Reason::MaxCost
+        | Reason::RolloutStalled
         | Reason::IdsExhausted => Some(variant_name(&reason)),
         _ => None,
     }

@@ -22,7 +22,7 @@ use crate::{
     output::Output,
     plan::{Plan, Status, WakeReason},
     reconcile::{Desired, plan},
-    snapshot::{Change, Snapshot},
+    snapshot::{Change, Snapshot, groups::GroupState},
     types::{ActionId, Group, Name, RequestId, Time},
 };
 use lease::LeaseScheduler;
@@ -256,7 +256,11 @@ impl Controller {
             && plan.groups.iter().all(|(group, status)| {
                 let state = groups.get(group);
                 let tally = state.map(|state| state.tally).unwrap_or_default();
+                let roll = &self.config.group(group).roll;
+                let is_rolling_out =
+                    |state: &GroupState| state.is_rolling_out(roll, status.rolling);
                 status.counting == status.target
+                    && (tally.unavailable == 0 || !state.is_some_and(is_rolling_out))
                     && tally.healthy == tally.counting
                     && tally.leaving == 0
                     && tally.open_writes == 0

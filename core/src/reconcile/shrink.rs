@@ -100,6 +100,7 @@ impl Planner<'_> {
             Rank::Queued,
             Rank::Unscheduled,
             Rank::Scheduled,
+            Rank::NotReady,
             Rank::Running,
             Rank::Unknown,
         ] {
@@ -161,7 +162,7 @@ impl Planner<'_> {
             return false;
         }
         let (rule, revision) = match rank {
-            Rank::Running | Rank::Unknown => (Why::Shrink2, None),
+            Rank::NotReady | Rank::Running | Rank::Unknown => (Why::Shrink2, None),
             _ => (Why::Shrink1, executor.revision()),
         };
         self.delete(id, executor, revision, rule);

@@ -53,6 +53,14 @@ impl Planner<'_> {
 
     fn group_status(&mut self, index: usize, summary: &GroupSummary<'_>) -> GroupStatus {
         let tally = &summary.state.tally;
+        // ROLL: the readiness of pods matters only during a rollout. With `engine: none`, a pod that
+        // has not been Ready for `healthy_after` is then still warming up.
+        let roll = &self.config.group(summary.group).roll;
+        let (pod_not_ready, unavailable) =
+            match summary.state.is_rolling_out(roll, summary.rolling()) {
+                true => (tally.pod_not_ready, tally.unavailable),
+                false => (0, 0),
+            };
         let unready = match self.config.engine {
             EngineMode::None => Reason::WarmingUp,
             _ => Reason::WaitingForRegistration,
@@ -61,7 +69,8 @@ impl Planner<'_> {
             (Reason::WaitingForAnswer, tally.create_in_flight),
             (Reason::WaitingForSchedule, tally.unscheduled),
             (Reason::Starting, tally.starting),
-            (unready, tally.unready),
+            (unready, tally.unready + unavailable - pod_not_ready),
+            (Reason::PodNotReady, pod_not_ready),
             (Reason::Terminating, tally.leaving),
         ] {
             self.record_shortfall(index, reason, u64::from(executors), None);
@@ -89,7 +98,7 @@ impl Planner<'_> {
         GroupStatus {
             target: summary.requested,
             counting: summary.counting(),
-            serving: u64::from(tally.ready),
+            serving: u64::from(tally.ready - pod_not_ready),
             by_class,
             failures: u64::from(summary.state.failures),
             outdated: u64::from(tally.outdated),

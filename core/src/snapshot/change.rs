@@ -156,9 +156,7 @@ impl<S: Scope> Reducer<'_, S> {
             self.groups.change(group, |state| {
                 state.accrue_usage(config, group, moment);
                 state.tally.change(old.counter_flags, new.counter_flags);
-                if state.tally.healthy >= state.required_healthy {
-                    state.required_healthy = 0;
-                }
+                state.check_recovery();
                 state.candidates.change(id, old, new);
                 wanted = state.spec.is_some();
             });

@@ -106,6 +106,7 @@ impl Reducer<'_> {
         let missing = target(spec).saturating_sub(u64::from(state.tally.counting));
         state.reserved_slots = state.reserved_slots.min(missing);
         state.restart_backoff.truncate(missing);
+        state.check_recovery();
         if let Some(spec) = spec {
             if !state.declared {
                 state.rolled_at = snapshot.now;
@@ -114,6 +115,7 @@ impl Reducer<'_> {
             state.largest_target = state.largest_target.max(spec.target);
             state.startup.pending_replacements = state.startup.pending_replacements.min(missing);
             if before.is_none_or(|before| before.template != spec.template) {
+                state.rollout_progress_at = snapshot.now;
                 self.compare_templates(group);
             }
         }

@@ -5,7 +5,7 @@ use super::{
     index::RemovalCandidates, restart_backoff::RestartBackoff, startup::Startup,
 };
 use crate::{
-    config::{Config, Ramp},
+    config::{Config, Ramp, Roll},
     details::Reason,
     encoded::Denial,
     input::GroupWish,
@@ -30,7 +30,12 @@ pub(crate) struct Tally {
     /// Executors that count and have started successfully (FAIL-2).
     #[serde(rename = "well")]
     pub healthy: u32,
-    /// Executors that count and are requested, created or pending (GROW-2).
+    /// Executors in `ready` whose pod is not Ready (ROLL).
+    pub pod_not_ready: u32,
+    /// Executors in `healthy` that are not available to a rollout (ROLL).
+    pub unavailable: u32,
+    /// Executors that are requested, created or pending, and that count (GROW-2) or keep their slot
+    /// until a rollout deletes them (ROLL).
     pub pending: u32,
     /// Executors that count and whose create request is in flight.
     #[serde(rename = "sent")]
@@ -84,6 +89,11 @@ impl Tally {
         *self == Self::default()
     }
 
+    /// ROLL: returns the number of executors that count and that a rollout may rely on.
+    pub fn available(&self) -> u32 {
+        self.healthy - self.unavailable
+    }
+
     /// GROW-2: returns the number of pending executors that are not queued. Only these count toward
     /// the fleet's `max_pending`.
     pub fn unqueued_pending(&self) -> u32 {
@@ -135,6 +145,8 @@ counters! {
     Counting => counting,
     Ready => ready,
     Healthy => healthy,
+    PodNotReady => pod_not_ready,
+    Unavailable => unavailable,
     Pending => pending,
     CreateInFlight => create_in_flight,
     CreateRetrying => create_retrying,
@@ -230,12 +242,17 @@ pub(crate) struct GroupState {
     /// ROLL: maps each executor that is being replaced to its replacement, once that has been
     /// created.
     pub rolls: OrdMap<ExecutorId, Option<ExecutorId>>,
-    /// ROLL: number of executors that must be healthy again before the next replacement starts. Set
-    /// when an executor is released for a replacement that is still queued.
+    /// ROLL: number of executors that must be available again before the next replacement starts.
+    /// Set when an executor is released for a replacement that is still queued.
     #[serde(rename = "regains")]
     pub required_healthy: u32,
     /// ROLL: the time of the last periodic rollout, or when the group was first declared.
     pub rolled_at: Time,
+    /// ROLL: when the template last changed, or a replacement last started or finished.
+    pub rollout_progress_at: Time,
+    /// ROLL: whether a rollout has released an executor, and the available executors have not
+    /// reached the target since.
+    pub recovering: bool,
     /// Extra memory and disk for new executors (MORE).
     #[serde(rename = "more")]
     pub extra_resources: ExtraResources,
@@ -423,6 +440,22 @@ impl GroupState {
         if let Some(old) = waiting.map(|(old, _)| *old) {
             self.rolls.insert(old, Some(new));
         }
+    }
+
+    /// ROLL: returns whether the group has executors to replace, or has yet to recover from the last
+    /// replacement. `rolling` is the number of replacements in progress.
+    pub fn is_rolling_out(&self, roll: &Roll, rolling: u64) -> bool {
+        rolling > 0 || self.recovering || roll.on_change && self.tally.outdated > 0
+    }
+
+    /// ROLL: ends the waits for available executors that are over. Must be called after each change
+    /// to the tally or the target.
+    pub fn check_recovery(&mut self) {
+        let available = self.tally.available();
+        if available >= self.required_healthy {
+            self.required_healthy = 0;
+        }
+        self.recovering &= u64::from(available) < self.target();
     }
 
     /// ROLL: returns when the next periodic rollout is due.

@@ -50,6 +50,9 @@ pub(crate) struct RemovalCandidates {
     pub idle: OrdSet<(i32, Time, ExecutorId)>,
     /// ROLL: ready executors that were created from an outdated template.
     pub outdated: OrdSet<ExecutorId>,
+    /// ROLL: executors that count, were created from an outdated template, and do not serve.
+    #[serde(default)]
+    pub out_of_service: OrdSet<ExecutorId>,
     /// NEXT: ready executors that were created from a fallback, if the group has
     /// `replace_fallbacks`.
     #[serde(default)]
@@ -97,6 +100,9 @@ impl RemovalCandidates {
         if before.outdated != now.outdated {
             set_membership(&mut self.outdated, id, now.outdated);
         }
+        if before.out_of_service != now.out_of_service {
+            set_membership(&mut self.out_of_service, id, now.out_of_service);
+        }
         if before.fallback != now.fallback {
             set_membership(&mut self.fallbacks, id, now.fallback);
         }
@@ -115,6 +121,8 @@ pub(crate) enum Rank {
     Unscheduled,
     /// The pod is pending on a node.
     Scheduled,
+    /// The pod is running, but not Ready (only with `engine: none`).
+    NotReady,
     /// The pod is running (only with `engine: none`).
     Running,
     /// The pod's phase is unknown (only with `engine: none`).
@@ -149,6 +157,8 @@ pub(crate) struct GroupKeys {
     pub idle: Option<(i32, Time)>,
     /// ROLL: whether the executor can be replaced right away because its template is outdated.
     pub outdated: bool,
+    /// ROLL: whether the executor's template is outdated and the executor does not serve.
+    pub out_of_service: bool,
     /// NEXT: whether the executor can be replaced when a preferred template is available.
     pub fallback: bool,
 }
@@ -294,13 +304,22 @@ impl<S: Scope> Reducer<'_, S> {
         }
         let healthy_at = healthy.err().flatten().filter(|_| counts);
         due_at(healthy_at, WakeReason::Healthy);
+        let available = executor.availability(config, now);
+        let available_at = available.err().flatten().filter(|_| counts);
+        due_at(available_at, WakeReason::Healthy);
+        let mut counter_flags = counter_flags(config, executor, class, counts, healthy.is_ok());
+        let pod_not_ready = is_ready && executor.awaits_readiness(config);
+        counter_flags.add(Counter::PodNotReady, pod_not_ready);
+        let unavailable = counts && healthy.is_ok() && available.is_err();
+        counter_flags.add(Counter::Unavailable, unavailable);
         let due = executor.write_due(config, now, &start_deadline).is_some();
         IndexKeys {
             group_keys: GroupKeys {
-                counter_flags: counter_flags(config, executor, class, counts, healthy.is_ok()),
+                counter_flags,
                 victim: victim_key(config, executor),
                 idle: idle_key(config, executor),
                 outdated: executor.outdated && is_ready,
+                out_of_service: executor.outdated && counts && executor.is_out_of_service(config),
                 fallback: executor.template_status.replace_when_possible && is_ready,
             },
             deadline: Some(earliest).filter(|(at, _)| *at < Time::NEVER),
@@ -393,7 +412,12 @@ fn victim_key(config: &Config, executor: &Executor) -> Option<(Rank, Moment)> {
             Class::Pending if seen.on_node => Rank::Scheduled,
             Class::Pending if executor.is_queued() => Rank::Queued,
             Class::Pending => Rank::Unscheduled,
-            Class::Running if config.engine == EngineMode::None => Rank::Running,
+            Class::Running if config.engine == EngineMode::None => {
+                match executor.awaits_readiness(config) {
+                    true => Rank::NotReady,
+                    false => Rank::Running,
+                }
+            }
             Class::Unknown if config.engine == EngineMode::None => Rank::Unknown,
             _ => return None,
         },
@@ -450,7 +474,19 @@ fn counter_flags(
         counter_flags.add(Counter::RollingOut, rolling_out);
         // GROW-1 calls these executors *waiting*.
         let group = config.group(&executor.group);
+        // ROLL: an executor that goes before its replacement, and without a drain, keeps its slot
+        // until its delete is issued. A delayed delete would otherwise let the group exceed
+        // `max_surge` or `max_pending`.
+        let may_go_first = group.roll.wait_for_ready || group.roll.max_unavailable > 0;
+        let undrained = matches!(
+            executor.lifecycle,
+            Lifecycle::MarkedForDeletion { drained: false, .. }
+        );
+        let keeps_slot = rolling_out && may_go_first && undrained && !executor.delete_issued;
+        let is_pending = matches!(class, Class::Requested | Class::Created | Class::Pending);
+        counter_flags.add(Counter::Pending, keeps_slot && is_pending);
         let blocks_replacement = group.replace == Replace::AfterTermination
+            || keeps_slot
             || (executor.disruption.is_some() && !group.before_loss);
         counter_flags.add(
             Counter::BlockingReplacement,

@@ -28,15 +28,7 @@ impl Reducer<'_> {
             self.on_rollout_issued(group, olds);
         }
         for (id, group) in &plan.rolled {
-            let snapshot = &mut *self.snapshot;
-            if let Some(state) = snapshot.state.groups.get_mut(group) {
-                let new = state.rolls.remove(id).flatten();
-                let new = new.and_then(|new| snapshot.executors.get(&new));
-                if new.is_some_and(Executor::is_queued) {
-                    state.required_healthy = state.required_healthy.max(state.tally.healthy);
-                }
-            }
-            self.release(*id, Why::Roll, Cause::Rolled);
+            self.on_rolled(*id, group);
         }
         for (action, decision) in (first.0..).map(ActionId).zip(&plan.decisions) {
             self.newest_action = action;
@@ -255,10 +247,33 @@ impl Reducer<'_> {
         let rolls = rolls.map(|(id, new)| (*id, *new));
         state.rolls = rolls.chain(olds.iter().map(|id| (*id, None))).collect();
         if !olds.is_empty() {
-            state.required_healthy = 0;
+            state.rollout_progress_at = now;
+            if u64::from(state.tally.available()) >= state.target() {
+                state.required_healthy = 0;
+            }
         }
         if let Some(every) = every {
             state.advance_rollout_schedule(now, every);
+        }
+    }
+
+    /// ROLL: releases an old executor.
+    fn on_rolled(&mut self, id: ExecutorId, group: &Group) {
+        let (now, snapshot) = (self.now, &mut *self.snapshot);
+        if let Some(state) = snapshot.state.groups.get_mut(group) {
+            let new = state.rolls.remove(&id).flatten();
+            let new = new.and_then(|new| snapshot.executors.get(&new));
+            if new.is_some_and(Executor::is_queued) {
+                // The replacement of an executor that did not serve must become available too.
+                let out_of_service = state.candidates.out_of_service.contains(&id);
+                let required = state.tally.available() + u32::from(out_of_service);
+                state.required_healthy = state.required_healthy.max(required);
+            }
+            (state.rollout_progress_at, state.recovering) = (now, true);
+        }
+        self.release(id, Why::Roll, Cause::Rolled);
+        if let Some(state) = self.groups.get_mut(group) {
+            state.check_recovery();
         }
     }
 

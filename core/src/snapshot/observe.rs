@@ -326,6 +326,8 @@ impl<S: Scope> Reducer<'_, S> {
         let before = executor.seen();
         let same_class = before.filter(|seen| seen.class == transition.class);
         let container_report = before.map(|seen| seen.container).unwrap_or_default();
+        let ready_since = before.and_then(|seen| seen.ready_since);
+        let is_ready = view.ready && transition.class == Class::Running;
         let by_age = || Moment::from(now).before(Span(view.age_ms));
         executor.pod = Pod::Seen(Seen {
             class: transition.class,
@@ -339,6 +341,7 @@ impl<S: Scope> Reducer<'_, S> {
             startup_phase_since: startup_phase_since.unwrap_or_default(),
             all_containers_done: matches!(view.phase, Phase::Succeeded | Phase::Failed),
             container: container_report.after(view.main.as_ref()),
+            ready_since: is_ready.then(|| ready_since.unwrap_or(now.into())),
         });
         if first && !executor.has_ended() {
             // The pod exists, so drop the provisional termination reason from a rejection that

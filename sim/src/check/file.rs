@@ -49,6 +49,8 @@ pub struct ExplicitKeys {
 pub enum Step {
     /// The engine sets targets.
     Target(BTreeMap<Group, u64>),
+    /// The engine changes the templates of groups to these versions. Groups start with version 0.
+    Template(BTreeMap<Group, u16>),
     /// Replaces the fleet's configuration.
     Config(Box<ConfigKeys>),
     /// Replaces the configuration of the groups. Their targets and templates are kept.
@@ -242,6 +244,11 @@ pub struct StateKeys {
     pub pending: Option<u64>,
     pub in_flight: Option<u64>,
     pub unmet: Option<BTreeSet<String>>,
+    /// The precise reasons, of which `unmet` has only the categories.
+    pub reasons: Option<BTreeSet<String>>,
+    pub ready: Option<u64>,
+    /// Whether the whole fleet is at its target.
+    pub at_target: Option<bool>,
     /// Total time that the group's executors have been scheduled on nodes (COST).
     pub executor_seconds: Option<u64>,
 }
@@ -251,6 +258,7 @@ impl Step {
     pub fn key(&self) -> &'static str {
         match self {
             Self::Target(_) => "target",
+            Self::Template(_) => "template",
             Self::Config(_) => "config",
             Self::Groups(_) => "groups",
             Self::Pods(_) => "pods",

@@ -193,6 +193,7 @@ impl<'a> Runner<'a> {
                 }
                 harness.send_and_settle(Input::Desired(change))?;
             }
+            Step::Template(versions) => self.run_template_step(index, versions)?,
             Step::Config(keys) => {
                 self.settings.config = keys;
                 harness.reconfigure(self.settings.resolve())?;
@@ -675,6 +676,24 @@ impl<'a> Runner<'a> {
         Ok(())
     }
 
+    fn run_template_step(
+        &mut self,
+        index: usize,
+        versions: &BTreeMap<Group, u16>,
+    ) -> Result<(), StepError> {
+        let mut change = DesiredChange::default();
+        for (group, version) in versions {
+            let Some(spec) = self.group_specs.get_mut(group) else {
+                let message = format!("unknown group {group}; check the group name");
+                return Err(self.step_error(index, "template", &message));
+            };
+            // The hashes above `TEMPLATE` belong to the fallbacks.
+            spec.template = TEMPLATE - u64::from(*version);
+            change.groups.insert(group.clone(), spec.clone());
+        }
+        Ok(self.harness.send_and_settle(Input::Desired(change))?)
+    }
+
     fn compare_state(&self, group: &Group, keys: &StateKeys, mismatches: &mut Vec<String>) {
         let status = self
             .harness
@@ -696,6 +715,7 @@ impl<'a> Runner<'a> {
             ("executor_seconds", keys.executor_seconds, seconds),
             ("target", keys.target, status.target),
             ("counting", keys.counting, status.counting),
+            ("ready", keys.ready, status.serving),
             ("running", keys.running, class(Class::Running)),
             ("pending", keys.pending, class(Class::Pending)),
             ("in_flight", keys.in_flight, in_flight.count() as u64),
@@ -703,6 +723,20 @@ impl<'a> Runner<'a> {
         for (key, expected, got) in numbers {
             if let Some(expected) = expected.filter(|expected| *expected != got) {
                 mismatches.push(format!("{group}.{key}: expected {expected}, got {got}"));
+            }
+        }
+        let at_target = harness.controller.status().at_target;
+        if let Some(expected) = keys.at_target.filter(|expected| *expected != at_target) {
+            mismatches.push(format!("at_target: expected {expected}, got {at_target}"));
+        }
+        if let Some(expected) = &keys.reasons {
+            let reasons = harness.controller.details().reasons.get(group).into_iter();
+            let got: BTreeSet<String> =
+                reasons.flat_map(BTreeMap::keys).map(variant_name).collect();
+            if *expected != got {
+                mismatches.push(format!(
+                    "{group}.reasons: expected {expected:?}, got {got:?}"
+                ));
             }
         }
         if let Some(expected) = &keys.unmet {

@@ -104,6 +104,24 @@ pub(super) fn generate_independent(seed: u64, config: &mut Config) {
     }
 }
 
+/// Generates the values that limit each group's rollouts.
+pub(super) fn generate_rollout_limits(rng: &mut Generator, config: &mut Config) {
+    for group in config.groups.values_mut() {
+        let roll = &mut group.roll;
+        roll.wait_for_ready = rng.percent(90);
+        roll.progress_timeout =
+            rng.choose(&[Some(Span::seconds(60)), Some(Span::seconds(600)), None]);
+        if rng.percent(35) {
+            roll.max_unavailable = rng.choose(&[1, 1, 2, 1000]);
+            // Executors on a fallback, and those of a gang at its minimum, are only replaced by a
+            // surge.
+            if rng.percent(40) && !group.replace_fallbacks && group.minimum.is_none() {
+                roll.at_once = 0;
+            }
+        }
+    }
+}
+
 /// Gives some groups a fallback to other nodes, and some a minimum gang size.
 pub(super) fn generate_fallbacks_and_gangs(rng: &mut Generator, case: &mut TestCase) {
     // One node is on-demand, so a second one is needed to have a spot node.

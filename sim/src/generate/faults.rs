@@ -30,6 +30,7 @@ pub(super) fn generate_faults(
         | Kind::ShortLives
         | Kind::SoldOut
         | Kind::SpotWave
+        | Kind::NeverReady
         | Kind::Outgrown => 1 + size.max_faults() / 6,
         _ => size.max_faults(),
     };
@@ -89,7 +90,7 @@ fn generate_fault(rng: &mut Generator, kind: Kind, size: Size, case: &TestCase) 
         .or_else(|| engine_fault(rng, kind));
     let events = single.map(|event| vec![(NOW, event)]);
     events
-        .or_else(|| combined_fault(rng, kind))
+        .or_else(|| combined_fault(rng, kind, case))
         .or_else(|| spec_changes(rng, kind, size, case))
         .unwrap_or_else(|| unreachable!("no generator for the fault kind {kind}"))
 }
@@ -220,6 +221,7 @@ fn pod_fault(rng: &mut Generator, kind: Kind) -> Option<Event> {
         Kind::Tainted => PodFault::Tainted,
         Kind::Finalizer => PodFault::Finalizer(long(rng)),
         Kind::Restart => PodFault::Restarts,
+        Kind::Unready => PodFault::Unready(long(rng)),
         Kind::StrangerDeletes => PodFault::StrangerDeletes,
         Kind::StrangerForces => PodFault::StrangerForces,
         Kind::StrangerRelabels => PodFault::LosesLabel(rng.percent(50).then(|| short(rng))),
@@ -337,7 +339,7 @@ fn engine_fault(rng: &mut Generator, kind: Kind) -> Option<Event> {
 }
 
 /// Generates a fault that has no effect by itself, together with an event that exposes it.
-fn combined_fault(rng: &mut Generator, kind: Kind) -> Option<Events> {
+fn combined_fault(rng: &mut Generator, kind: Kind, case: &TestCase) -> Option<Events> {
     let (fault, offset, trigger) = match kind {
         Kind::LateEngine => (
             Event::LateEngine {
@@ -357,6 +359,14 @@ fn combined_fault(rng: &mut Generator, kind: Kind) -> Option<Events> {
                 by: rng.span(100, 20_000),
                 lasts: Span(120_000),
             },
+        ),
+        Kind::NeverReady => (
+            Event::NeverReady(rng.span(5000, 1_200_000)),
+            Span(1),
+            Event::Wish(SpecChange::Template {
+                group: rng.choose(&group_names(case)),
+                version: 1 + rng.below(2) as u32,
+            }),
         ),
         Kind::ListStale => {
             let behind = rng.choose(&[1, 3, 10, 40]);

@@ -164,6 +164,12 @@ pub fn test_case(seed: u64, size: Option<Size>, mix: &Mix) -> TestCase {
             group.fallbacks_when_queued = queue_rng.percent(30);
         }
     }
+    let mut rollout_rng = Generator::named_stream(seed, ROLLOUT_STREAM);
+    if *mix == Mix::Swarm {
+        let rollout_kinds = ROLLOUT_KINDS.into_iter();
+        kinds.extend(rollout_kinds.filter(|_| rollout_rng.percent(15)));
+    }
+    config::generate_rollout_limits(&mut rollout_rng, &mut case.config);
     case.engine.idle |= kinds.contains(&Kind::Resting);
     let mut happenings = generate_engine_events(&mut rng, size, &names);
     for kind in &kinds {
@@ -171,6 +177,7 @@ pub fn test_case(seed: u64, size: Option<Size>, mix: &Mix) -> TestCase {
             kind if SPOT_KINDS.contains(kind) => &mut spot_rng,
             kind if RARE_KINDS.contains(kind) => &mut rare_rng,
             Kind::Queue => &mut queue_rng,
+            kind if ROLLOUT_KINDS.contains(kind) => &mut rollout_rng,
             kind if SECONDARY_KINDS.contains(kind) => &mut secondary_rng,
             _ => &mut rng,
         };
@@ -211,6 +218,12 @@ const RARE_KINDS: [Kind; 2] = [Kind::Outgrown, Kind::Resting];
 /// none.
 const QUEUE_STREAM: &str = "a quota that shrinks";
 
+/// Fault kinds that keep pods from being Ready.
+const ROLLOUT_KINDS: [Kind; 2] = [Kind::NeverReady, Kind::Unready];
+
+/// Name of the random stream for [`ROLLOUT_KINDS`] and the limits of rollouts.
+const ROLLOUT_STREAM: &str = "rollouts";
+
 /// Fault kinds that affect controller processes.
 const PROCESS_KINDS: [Kind; 7] = [
     Kind::LateEngine,
@@ -232,6 +245,7 @@ fn generate_kinds(rng: &mut Generator, mix: &Mix) -> Vec<Kind> {
                 &SECONDARY_KINDS[..],
                 &SPOT_KINDS,
                 &RARE_KINDS,
+                &ROLLOUT_KINDS,
                 &[Kind::Queue],
             ]
             .concat();

@@ -558,6 +558,7 @@ impl ControllerModel {
             record.trusted_revision = record.observed_revision;
         }
         record.create_confirmed = true;
+        record.observe_status(view, maybe_set_aside);
         record.disrupted |= view.disruption.is_some();
         record.main_status_lost |= view.phase == Phase::Running && view.main.is_none();
         if let Some(end) = injected
@@ -661,6 +662,9 @@ impl ControllerModel {
                     Some(view) => {
                         record.created_revision = record.created_revision.max(Some(view.revision));
                         record.uid = record.uid.take().or(Some(view.uid.clone()));
+                        if record.observed_revision < Some(view.revision) {
+                            record.observe_status(view, true);
+                        }
                         // GROW-3: if the pod was never observed, the conflict response is its first
                         // observation.
                         if record.observed_revision.is_none()

@@ -63,6 +63,16 @@ pub fn unconverged_reason(
                 view.name
             ));
         }
+        let template = view.labels.template;
+        let mut fallbacks = group_config.fallbacks.iter();
+        let is_current = fallbacks.any(|fallback| template == Some(fallback.template))
+            || (model.groups.get(group)).is_none_or(|spec| template == Some(spec.template));
+        if group_config.roll.on_change && template.is_some() && !is_current {
+            pending_upgrade = Some(format!(
+                "{} has an outdated template and has not been replaced yet",
+                view.name
+            ));
+        }
         *live.entry(group).or_default() += 1;
     }
     let status = converged.controller.status();

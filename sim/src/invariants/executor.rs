@@ -4,7 +4,7 @@
 use super::ground_truth::End;
 use evenkeel::core::{
     Group, Revision, Time, Uid,
-    input::PodView,
+    input::{Phase, PodView},
     output::{Action, Cause, Why},
 };
 use serde::Serialize;
@@ -85,6 +85,12 @@ pub struct ExecutorRecord {
     /// caused the container's exit.
     #[serde(rename = "taken_back")]
     pub(super) main_status_lost: bool,
+    /// Whether the pod was running and Ready in its latest observation.
+    #[serde(skip)]
+    pub(super) pod_ready: Observed,
+    /// Whether the pod was waiting in a queue in its latest observation.
+    #[serde(skip)]
+    pub(super) queued: Observed,
     /// The revision that the successful create returned.
     #[serde(rename = "made")]
     pub created_revision: Option<Revision>,
@@ -161,6 +167,21 @@ pub struct ExecutorRecord {
     pub ghost_or_unlabeled: bool,
 }
 
+/// A property of a pod as the controller knows it. That is uncertain after a list that the
+/// controller may have set aside (SHRINK-5).
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Observed {
+    pub certainly: bool,
+    pub possibly: bool,
+}
+
+impl Observed {
+    pub fn update(&mut self, value: bool, maybe_set_aside: bool) {
+        self.certainly = value && (self.certainly || !maybe_set_aside);
+        self.possibly = value || (self.possibly && maybe_set_aside);
+    }
+}
+
 /// The parameter that distinguishes an action from others with the same verb.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub enum ActionParam {
@@ -211,6 +232,16 @@ impl ExecutorRecord {
     #[must_use]
     pub fn matches_pod(&self, view: &PodView) -> bool {
         self.was_requested_or_observed() && self.uid.as_ref().is_none_or(|uid| *uid == view.uid)
+    }
+
+    /// Records the parts of a pod's status that rollouts depend on. `uncertain` is true if the
+    /// controller may not have applied the view.
+    pub(super) fn observe_status(&mut self, view: &PodView, uncertain: bool) {
+        let is_ready = view.phase == Phase::Running && view.ready;
+        self.pod_ready.update(is_ready, uncertain);
+        let mut waiting = view.waiting.iter();
+        let is_queued = waiting.any(|reason| **reason == *PodView::QUEUED);
+        self.queued.update(is_queued, uncertain);
     }
 
     /// Returns whether the pod that `action` targets has left the watch, so that the action's

@@ -24,6 +24,7 @@ mod no_phantom_executors;
 mod one_open_write;
 mod pending_limit;
 pub mod properties;
+mod rollout_availability;
 mod status_explains_shortfall;
 mod termination;
 mod unique_ids;
@@ -310,6 +311,7 @@ fn all_invariants() -> Vec<Box<dyn Invariant>> {
         Box::<monotonic_view::MonotonicView>::default(),
         Box::<memory_after_oom::MemoryAfterOom>::default(),
         Box::<cost_budget::CostBudget>::default(),
+        Box::<rollout_availability::RolloutAvailability>::default(),
         Box::<convergence::Convergence>::default(),
         Box::<no_phantom_executors::NoPhantomExecutors>::default(),
         Box::<bounded_start_attempts::BoundedStartAttempts>::default(),

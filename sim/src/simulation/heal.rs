@@ -11,7 +11,7 @@ use evenkeel::{
     api::labels,
     core::{
         Controller, Group, Input, Name, Span, Time,
-        input::{DesiredChange, KillReason, Shutdown},
+        input::{ContainerView, DesiredChange, KillReason, PodView, Shutdown},
         plan::Unmet,
     },
 };
@@ -84,6 +84,7 @@ impl Simulation {
         self.world.set_scheduler(true);
         self.world.set_quota(None);
         self.world.heal();
+        self.remove_pods_that_block_rollouts();
         let baseline = self.setup.world.weather.clone();
         self.world.set_weather(baseline);
         for verb in [
@@ -115,6 +116,32 @@ impl Simulation {
             .collect();
         for name in unlabeled {
             self.force_delete(&name);
+        }
+    }
+
+    /// ROLL: deletes the pods that can never be Ready again because a sidecar has exited, if their
+    /// group may need a rollout. The rollout would rightly stall until an operator deletes them.
+    fn remove_pods_that_block_rollouts(&mut self) {
+        let pods = self.world.pods();
+        let names: Vec<Name> = pods.map(|pod| (*pod.metadata.name).into()).collect();
+        let mut views: Vec<PodView> = names
+            .iter()
+            .filter_map(|name| self.pod_view(name))
+            .collect();
+        let blocks_rollout = |view: &PodView| {
+            let may_roll = view.labels.group.as_ref().is_some_and(|group| {
+                let group_config = self.setup.config.group(group);
+                let has_cause = group_config.roll.every.is_some()
+                    || group_config.replace_fallbacks
+                    || self.changed_groups.contains(group);
+                has_cause && group_config.roll.wait_for_ready
+            });
+            let is_running = view.main == Some(ContainerView::Running) && view.deleting.is_none();
+            may_roll && is_running && !view.ready
+        };
+        views.retain(blocks_rollout);
+        for view in views {
+            self.try_world(|world| world.delete_as_stranger(&view.name));
         }
     }
 

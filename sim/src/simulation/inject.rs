@@ -45,6 +45,8 @@ pub(super) enum FaultTimer {
     /// Sets the admission queue's quota, or removes the queue if `None`.
     Queue(Option<u64>),
     SoldOut,
+    NeverReady,
+    Unready(Name),
     /// The executor in this pod finishes its work and exits successfully.
     ExecutorCompletes(Name),
     /// The executor in this pod runs out of memory.
@@ -354,6 +356,11 @@ impl Simulation {
             } => {
                 self.required_memory = Some((*memory, now.after(*duration)));
             }
+            Event::NeverReady(duration) => {
+                self.world.set_never_ready(true);
+                let timer = ScheduledEvent::FaultTimer(FaultTimer::NeverReady);
+                self.schedule(now.after(*duration), timer);
+            }
             Event::KubeletRejects(count) => self
                 .world
                 .set_rejection(Some(Rejection::UnexpectedAdmissionError), Some(*count)),
@@ -433,6 +440,11 @@ impl Simulation {
                     now.after(duration),
                     ScheduledEvent::FaultTimer(FaultTimer::Finalizer(name.clone())),
                 );
+            }
+            PodFault::Unready(duration) => {
+                self.try_world(|world| world.set_ready(name, false));
+                let timer = ScheduledEvent::FaultTimer(FaultTimer::Unready(name.clone()));
+                self.schedule(now.after(duration), timer);
             }
             PodFault::Restarts => self.try_world(|world| {
                 world.restart_container(name, &Exit::with_code(1), RESTART_DELAY)
@@ -557,6 +569,8 @@ impl Simulation {
             FaultTimer::Full => self.world.set_crowded(false),
             FaultTimer::Gated => self.world.set_gating(false),
             FaultTimer::Queue(quota) => self.world.set_queue(quota),
+            FaultTimer::NeverReady => self.world.set_never_ready(false),
+            FaultTimer::Unready(name) => self.try_world(|world| world.set_ready(&name, true)),
             FaultTimer::SoldOut => self.world.uncordon_all(),
             FaultTimer::ExecutorCompletes(name) => {
                 self.try_world(|world| world.kill_container(&name, 0, None))
@@ -728,6 +742,7 @@ impl Simulation {
                 let Some((spec, template)) = spec.zip(version(self, group, *index)) else {
                     return;
                 };
+                self.changed_groups.insert(group.clone());
                 DesiredChange {
                     groups: BTreeMap::from([(group.clone(), GroupWish { template, ..spec })]),
                     ..DesiredChange::default()

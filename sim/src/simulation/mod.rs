@@ -93,6 +93,8 @@ pub struct Simulation {
     owners: u32,
     spare_nodes: u32,
     broken_groups: BTreeSet<Group>,
+    /// Groups whose template has been changed.
+    changed_groups: BTreeSet<Group>,
     /// Lifetime of executors that start before the given time. If `None`, executors run until they
     /// are terminated.
     short_lifetime: Option<(Span, Time)>,
@@ -164,6 +166,7 @@ impl Simulation {
             owners: 0,
             spare_nodes: 0,
             broken_groups: BTreeSet::new(),
+            changed_groups: BTreeSet::new(),
             short_lifetime: None,
             required_memory: None,
             crash_trigger: None,

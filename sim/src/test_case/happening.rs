@@ -93,6 +93,8 @@ pub enum PodFault {
     Finalizer(Span),
     /// The main container exits and is restarted in place.
     Restarts,
+    /// The pod fails its readiness probe for this duration.
+    Unready(Span),
 }
 
 /// A pod that is created by another client.
@@ -409,6 +411,9 @@ pub enum Event {
     },
     /// The engine reports every executor as idle.
     Resting,
+    /// Pods that start within this duration run, but do not become Ready until all faults are
+    /// healed.
+    NeverReady(Span),
     /// From now on, this group's pods fail as soon as they run. Healing the cluster does not end
     /// this fault.
     Break(Group),
@@ -463,6 +468,7 @@ impl Event {
                 PodFault::EventLost => Kind::EventLost,
                 PodFault::Finalizer(_) => Kind::Finalizer,
                 PodFault::Restarts => Kind::Restart,
+                PodFault::Unready(_) => Kind::Unready,
             },
             Self::Sidecar { .. } => Kind::Sidecar,
             Self::NodeLost { .. } => Kind::NodeLost,
@@ -522,6 +528,7 @@ impl Event {
             Self::SpotWave(_) => Kind::SpotWave,
             Self::Outgrown { .. } => Kind::Outgrown,
             Self::Resting => Kind::Resting,
+            Self::NeverReady(_) => Kind::NeverReady,
         })
     }
 
@@ -574,10 +581,14 @@ impl Event {
             | Self::Rejecting(lasts)
             | Self::LateEngine { lasts, .. }
             | Self::OwnerGone(lasts)
+            | Self::NeverReady(lasts)
             | Self::Crash { back: lasts, .. }
             | Self::CrashAtEffect { back: lasts, .. }
             | Self::Pod {
-                fate: PodFault::Finalizer(lasts) | PodFault::LosesLabel(Some(lasts)),
+                fate:
+                    PodFault::Finalizer(lasts)
+                    | PodFault::Unready(lasts)
+                    | PodFault::LosesLabel(Some(lasts)),
                 ..
             } => *lasts,
             Self::Break(_) => Span(u64::MAX),

@@ -201,6 +201,10 @@ kinds! {
     Outgrown = "outgrown",
     /// All executors become idle in a fleet that is configured to suspend when idle.
     Resting = "resting",
+    /// A template changes, and the pods that start afterward run but do not become Ready.
+    NeverReady = "never-ready",
+    /// A running pod fails its readiness probe for a while.
+    Unready = "unready",
 }
 
 impl fmt::Display for Kind {

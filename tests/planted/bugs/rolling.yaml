@@ -19,5 +19,26 @@ rolls-uncounted:
       text: .saturating_sub(summary.rolling())
       becomes: .saturating_sub(if PLANTED { 0 } else { summary.rolling() })
     - file: core/src/reconcile/roll.rs
+      text: .saturating_sub(summary.rolls.len() as u64)
+      becomes: .saturating_sub(if PLANTED { 0 } else { summary.rolls.len() as u64 })
+    - file: core/src/reconcile/roll.rs
       text: summary.counting() >= summary.surge_target();
       becomes: summary.counting() >= summary.surge_target() || PLANTED;
+
+readiness-ignored:
+  rule: ROLL
+  what: a replacement counts although its pod is not Ready
+  found-by: [scenarios, S16]
+  edits:
+    - file: core/src/snapshot/observe.rs
+      text: let is_ready = view.ready &&
+      becomes: let is_ready = (view.ready || PLANTED) &&
+
+one-too-many-unavailable:
+  rule: ROLL
+  what: a rollout releases one executor more than max_unavailable allows
+  found-by: [scenarios, S16]
+  edits:
+    - file: core/src/reconcile/roll.rs
+      text: summary.target.saturating_sub(max_unavailable);
+      becomes: summary.target.saturating_sub(max_unavailable + u64::from(PLANTED));

@@ -1,8 +1,8 @@
-scenario: with engine none, running executors with an outdated template are rolled at once, and pending executors are not
+scenario: with engine none and wait_for_ready false, running executors with an outdated template are rolled at once, and pending executors are not
 about: ROLL, LIVE-1; on_change, running ones there
 config: {engine: none, healthy_after: 10s, start_timeout: never}
 adopt: {"1-1": {pending: {labels: {evenkeel.dev/template: "ab"}}}, "1-2": {running: {labels: {evenkeel.dev/template: "ab"}}}, "1-3": running}
-groups: {default: {target: 3, roll: {at_once: 5}}}
+groups: {default: {target: 3, roll: {at_once: 5, wait_for_ready: false}}}
 steps:
 - expect: {create: [1]}
 - pods: {1: running}

@@ -1,7 +1,7 @@
-scenario: a running executor that has not registered is not replaced, even if it has the lowest id and there is capacity
+scenario: with wait_for_ready false, a running executor that has not registered is not replaced, even if it has the lowest id and there is capacity
 about: ROLL, GROW-6; at_once is a most, not a must
 config: {register_timeout: never}
-groups: {default: {target: 3, roll: {every: 1h, at_once: 3, policy: lowest_id}}}
+groups: {default: {target: 3, roll: {every: 1h, at_once: 3, policy: lowest_id, wait_for_ready: false}}}
 steps:
 - expect: {create: [1, 2, 3]}
 - pods: {1: running, 2: running, 3: running}

@@ -1,6 +1,6 @@
-scenario: a replacement that registers before its pod is seen has started successfully
+scenario: with wait_for_ready false, a replacement that registers before its pod is seen has started successfully
 about: ROLL, FAIL-2, GROW-5
-groups: {default: {target: 1, roll: {every: 1h}}}
+groups: {default: {target: 1, roll: {every: 1h, wait_for_ready: false}}}
 steps:
 - expect: {create: [1]}
 - pods: {1: running}

@@ -57,6 +57,23 @@ fn check_roll(group: &GroupKeys, path: &FieldPath, diagnostics: &mut Diagnostics
             "0 would replace executors continuously; use a value such as 1h, or never",
         );
     }
+    if roll.progress_timeout.0 == Some(Span(0)) {
+        diagnostics.error(
+            path.then("progress_timeout"),
+            "0 would report every rollout as stalled; use a value such as 10m, or never",
+        );
+    }
+    if roll.at_once == 0 && roll.max_unavailable == 0 {
+        diagnostics.error(
+            path.then("max_surge"),
+            "0 is not allowed; use 1 or more, or set max_unavailable",
+        );
+    } else if roll.at_once == 0 && group.replace_fallbacks {
+        diagnostics.error(
+            path.then("max_surge"),
+            "0 conflicts with replace_fallbacks, which needs an extra executor; use 1 or more",
+        );
+    }
     if roll.min_tasks > 0 && roll.every.0.is_none() {
         diagnostics.warn(
             path.then("min_tasks"),

@@ -293,7 +293,7 @@ fn find_matches_path_suffix_and_includes_nested_keys() {
         ["config.max_pending", "groups.NAME.max_pending"]
     );
     assert_eq!(paths("groups.small.target"), ["groups.NAME.target"]);
-    assert_eq!(paths("roll").len(), 6);
+    assert_eq!(paths("roll").len(), 9);
     assert!(paths("simulation").len() > 10);
     assert_eq!(paths("simulation"), paths("weather"));
     assert_eq!(paths("max_surge"), ["groups.NAME.roll.at_once"]);

@@ -1,5 +1,6 @@
 //! The record of one executor: its pod, open write, engine state and lifecycle.
 
+mod availability;
 mod lifecycle;
 mod pod;
 mod resize;

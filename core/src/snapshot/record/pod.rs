@@ -5,7 +5,7 @@ use crate::{
     config::Config,
     input::ContainerView,
     plan::Class,
-    types::{Moment, Name, Revision, Span, Time, Uid},
+    types::{Moment, Name, Revision, Span, Stamp, Time, Uid},
 };
 use serde::{Deserialize, Serialize};
 
@@ -67,6 +67,9 @@ pub(crate) struct Seen {
     /// Whether the kubelet has reported a status for the main container.
     #[serde(default)]
     pub container: ContainerReport,
+    /// ROLL: since when the pod has been running and Ready, or `None` if it is not.
+    #[serde(default)]
+    pub ready_since: Option<Stamp>,
 }
 
 /// Whether the kubelet has reported a status for a pod's main container.
