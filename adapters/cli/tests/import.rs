@@ -445,11 +445,34 @@ fn deployment(spec: &str, container: &str) -> String {
 }
 
 #[test]
-fn a_deployments_rollout_is_carried_over_or_reported() {
+fn a_deployments_strategy_becomes_roll_keys() {
+    for (spec, roll) in [
+        ("strategy: {}", Value::Null),
+        (
+            "strategy: {rollingUpdate: {maxSurge: 0, maxUnavailable: 2}}",
+            json!({"max_surge": 0, "max_unavailable": 2}),
+        ),
+        (
+            "replicas: 10\n  strategy: {type: RollingUpdate}",
+            json!({"max_surge": 3, "max_unavailable": 2}),
+        ),
+        (
+            "strategy: {rollingUpdate: {maxSurge: 0%, maxUnavailable: 10%}}",
+            json!({"max_surge": 0, "max_unavailable": 1}),
+        ),
+        (
+            "paused: true\n  progressDeadlineSeconds: 90",
+            json!({"on_change": false, "progress_timeout": "90s"}),
+        ),
+    ] {
+        let (status, fleet, err) = import(&deployment(spec, ""));
+        assert_eq!((status, err.as_str()), (0, ""), "{spec}");
+        assert_eq!(fleet["groups"]["workers"]["roll"], roll, "{spec}");
+    }
     let (_, fleet, _) = import(&deployment("minReadySeconds: 120", ""));
     assert_eq!(fleet["config"]["healthy_after"], "120s");
     let recreate = deployment("strategy: {type: Recreate}", "");
-    assert_eq!(reported(&recreate), ["spec.strategy"]);
+    assert_eq!(reported(&recreate), ["spec.strategy.type"]);
 }
 
 #[test]

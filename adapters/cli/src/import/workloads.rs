@@ -79,20 +79,57 @@ pub fn import(root: &Field<'_>) -> Option<Object> {
     report_adoption(root, &kind);
     let group = object.add_group("workers", target, pod);
     if kind == "Deployment" {
-        read_rollout(&spec, group);
+        read_rollout(&spec, target, group);
     }
     Some(object)
 }
 
 /// Maps the rollout of a Deployment onto the group's `roll` keys.
-fn read_rollout(spec: &Field<'_>, group: &mut Group) {
+fn read_rollout(spec: &Field<'_>, replicas: u64, group: &mut Group) {
     if spec.get("paused").bool() == Some(true) {
         group.set("roll.on_change", false, "paused");
     }
-    for key in ["strategy", "progressDeadlineSeconds"] {
-        let reason = "configure rollouts with the group's `roll` keys";
-        spec.get(key).unsupported(reason);
+    if let Some(seconds) = spec.get("progressDeadlineSeconds").u64() {
+        let timeout = format!("{seconds}s");
+        group.set("roll.progress_timeout", timeout, "progressDeadlineSeconds");
     }
+    let strategy = spec.get("strategy");
+    let (kind, limits) = (strategy.get("type"), strategy.get("rollingUpdate"));
+    let (surge, unavailable) = match kind.str() {
+        None if !limits.is_present() => return,
+        None | Some("RollingUpdate") => {
+            // As in Kubernetes, the surge is rounded up and the unavailable count down.
+            let surge = hundredths(&limits.get("maxSurge"), replicas).div_ceil(100);
+            let unavailable = hundredths(&limits.get("maxUnavailable"), replicas) / 100;
+            (surge, unavailable)
+        }
+        Some("Recreate") => {
+            kind.unsupported(
+                "all executors are replaced at once, but a new one may start before the last old \
+                 one has exited",
+            );
+            (0, replicas)
+        }
+        Some(_) => return kind.unsupported("expected RollingUpdate or Recreate"),
+    };
+    // If both limits are 0, Kubernetes allows one unavailable pod.
+    let unavailable = unavailable.max(u64::from(surge == 0));
+    group.set("roll.max_surge", surge, "strategy");
+    group.set("roll.max_unavailable", unavailable, "strategy");
+}
+
+/// Returns a count, or a percentage of `replicas`, in hundredths of a pod. The default is 25%.
+fn hundredths(limit: &Field<'_>, replicas: u64) -> u64 {
+    if let Some(count) = limit.u64() {
+        return count.saturating_mul(100);
+    }
+    let percent = limit.str().unwrap_or("25%").strip_suffix('%');
+    let percent = percent.and_then(|percent| percent.parse().ok());
+    let percent = percent.unwrap_or_else(|| {
+        limit.unsupported("expected a number or a percentage");
+        25
+    });
+    replicas.saturating_mul(percent)
 }
 
 fn read_stateful_set(spec: &Field<'_>, pod: &mut Value) {
