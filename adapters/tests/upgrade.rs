@@ -8,10 +8,12 @@ use evenkeel::{
     core::{input::Shutdown, output::Notice},
     fake::FakeCluster,
     port::LeaseSpec,
+    shell,
 };
+use flate2::read::GzDecoder;
 use jiff::Timestamp;
 use serde_json::{Value, json};
-use std::{collections::BTreeMap, time::Duration};
+use std::{collections::BTreeMap, io::BufReader, time::Duration};
 
 const STATE_0_1: &str = include_str!("left-by/0.1.json");
 const LEASE: &str = "evenkeel-demo";
@@ -129,4 +131,16 @@ async fn state_of_version_0_1_is_adopted() {
         cluster.world(|world| world.pods().map(|pod| pod.metadata.name.clone()).collect());
     assert_eq!(names, ["demo-exec-1-2", "demo-exec-1-3", "demo-exec-2-1"]);
     on_fake::shut_down(&mut fleet, Shutdown::Delete).await;
+}
+
+/// A record that does not start at the beginning of a run contains the whole controller, so this
+/// pins the serialized names of the core's private state.
+#[test]
+fn flight_record_that_starts_with_a_controller_of_0_1_replays() {
+    let compressed = include_bytes!("left-by/0.1-flight.jsonl.gz");
+    let record = || BufReader::new(GzDecoder::new(&compressed[..]));
+    let (head, _) = shell::open_record(record()).expect("a flight record");
+    assert!(head.start.is_some());
+    let replayed = shell::replay(record()).expect("the replay matches");
+    assert_eq!(replayed.steps, 59);
 }
