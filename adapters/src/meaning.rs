@@ -97,9 +97,8 @@ const fn describe_reason(reason: Reason) -> [&'static str; 3] {
         ],
         Reason::NotPermitted => [
             "not permitted to create",
-            "RBAC forbids creating pods, the server isn't ready, a webhook fails, or the pods' \
-             owner is gone",
-            "grant create on pods, fix the webhook, or recreate the owner",
+            "creating pods or claims is not permitted at the moment",
+            "check the server's message; creates are retried automatically",
         ],
         Reason::Throttled => [
             "throttled",
@@ -194,6 +193,16 @@ const fn describe_reason(reason: Reason) -> [&'static str; 3] {
             "owner missing",
             "the executors' owner does not exist",
             "recreate the owner under the same name, or stop the fleet",
+        ],
+        Reason::PriorityClassMissing => [
+            "PriorityClass missing",
+            "the pods' PriorityClass does not exist",
+            "create it, or correct priorityClassName",
+        ],
+        Reason::RuntimeClassMissing => [
+            "RuntimeClass missing",
+            "the pods' RuntimeClass does not exist",
+            "create it, or correct runtimeClassName",
         ],
         Reason::ClaimRejected => [
             "claim rejected",

@@ -157,6 +157,10 @@ reasons! {
         WebhookFailing => Some(Unmet::NotPermitted),
         /// The executors' owner no longer exists (LIVE-3).
         OwnerMissing => Some(Unmet::NotPermitted),
+        /// The PriorityClass that the pods name does not exist yet (FAIL-3).
+        PriorityClassMissing => Some(Unmet::NotPermitted),
+        /// The RuntimeClass that the pods name does not exist yet (FAIL-3).
+        RuntimeClassMissing => Some(Unmet::NotPermitted),
         /// The server rejects the group's claims as invalid, or a policy forbids them (CLAIM).
         ClaimRejected => Some(Unmet::NotPermitted),
         /// The group's creates fail with server errors or time out (GROW-4).

@@ -32,17 +32,23 @@ pub enum Denial {
     WebhookFailing,
     /// The executors' owner no longer exists, so the request was not sent.
     OwnerMissing,
+    /// The PriorityClass that the pod names does not exist.
+    PriorityClassMissing,
+    /// The RuntimeClass that the pod names does not exist.
+    RuntimeClassMissing,
 }
 
 /// Precedes [`Refusal::NO_OWNER`], which programs expect at the end of that refusal.
 const NO_OWNER_LEAD_IN: &str = "; nothing exists ";
 
 impl Denial {
-    const ALL: [Self; 4] = [
+    const ALL: [Self; 6] = [
         Self::Permission,
         Self::ServerNotReady,
         Self::WebhookFailing,
         Self::OwnerMissing,
+        Self::PriorityClassMissing,
+        Self::RuntimeClassMissing,
     ];
 
     /// Returns a refusal with this cause and any `message`. [`Refusal::denial`] returns both.
@@ -67,6 +73,8 @@ impl Denial {
             Self::ServerNotReady => Reason::ServerNotReady,
             Self::WebhookFailing => Reason::WebhookFailing,
             Self::OwnerMissing => Reason::OwnerMissing,
+            Self::PriorityClassMissing => Reason::PriorityClassMissing,
+            Self::RuntimeClassMissing => Reason::RuntimeClassMissing,
         }
     }
 
@@ -77,6 +85,8 @@ impl Denial {
             Self::ServerNotReady => "[server_not_ready] ",
             Self::WebhookFailing => "[webhook_failing] ",
             Self::OwnerMissing => "[owner_missing] ",
+            Self::PriorityClassMissing => "[priority_class_missing] ",
+            Self::RuntimeClassMissing => "[runtime_class_missing] ",
         }
     }
 

@@ -45,6 +45,8 @@ fn each_denial_has_its_own_reason() {
         (Denial::ServerNotReady, Reason::ServerNotReady),
         (Denial::WebhookFailing, Reason::WebhookFailing),
         (Denial::OwnerMissing, Reason::OwnerMissing),
+        (Denial::PriorityClassMissing, Reason::PriorityClassMissing),
+        (Denial::RuntimeClassMissing, Reason::RuntimeClassMissing),
     ] {
         for message in [
             "",

@@ -247,7 +247,11 @@ async fn admission(plane: &ControlPlane) {
     let mut important = pod("a");
     important["spec"]["priorityClassName"] = json!("no-such");
     let refused = create(&cluster(plane, "priority"), &important).await;
-    assert_refused(&refused, Refusal::Forbidden, "no PriorityClass with name");
+    assert_refused(
+        &refused,
+        Refusal::NotPermitted,
+        "no PriorityClass with name",
+    );
 }
 
 /// An unreachable webhook is not treated as a failure of the server or of the pod.

@@ -161,6 +161,14 @@ fn classify_forbidden(write: Write, response: &Refused) -> Refusal {
     if contains("serviceaccount") && contains("not found") {
         return Refusal::NamespaceGone;
     }
+    // These classes are cluster-scoped, and often installed separately from the fleet. The messages
+    // come from the admission plugins `priority` and `runtimeclass`.
+    if contains("is forbidden: no PriorityClass with name ") {
+        return Denial::PriorityClassMissing.refusal(&response.message);
+    }
+    if contains("is forbidden: pod rejected: RuntimeClass \"") && contains("\" not found") {
+        return Denial::RuntimeClassMissing.refusal(&response.message);
+    }
     if Refusal::IN_TROUBLE.iter().any(|text| contains(text)) {
         return Denial::ServerNotReady.refusal(&response.message);
     }
@@ -256,7 +264,8 @@ mod tests {
             r#"pods "a" is forbidden: failed quota: cpu: must specify limits.cpu for: main"#,
             r#"pods "a" is forbidden: maximum cpu usage per Container is 1, but limit is 2"#,
             r#"pods "a" is forbidden: violates PodSecurity "restricted:latest": allowPrivilegeEscalation != false"#,
-            r#"pods "a" is forbidden: no PriorityClass with name no-such was found"#,
+            r#"pods "a" is forbidden: pod rejected: Pod's Overhead doesn't match RuntimeClass's defined Overhead"#,
+            r#"pods "a" is forbidden: the integer value of priority (1) must not be provided in pod spec; priority admission controller computed 2 from the given PriorityClass name"#,
             r#"admission webhook "w.example.org" denied the request: no"#,
         ] {
             let rejected = Outcome::Refused(Refusal::Forbidden(message.into()));
@@ -274,6 +283,24 @@ mod tests {
             outcome(Write::Create, &terminating),
             Outcome::Refused(Refusal::NamespaceGone)
         );
+    }
+
+    /// The messages are taken from the source of Kubernetes 1.36.3.
+    #[test]
+    fn missing_class_is_retryable() {
+        for (message, denial) in [
+            (
+                r#"pods "a" is forbidden: no PriorityClass with name batch was found"#,
+                Denial::PriorityClassMissing,
+            ),
+            (
+                r#"pods "a" is forbidden: pod rejected: RuntimeClass "gvisor" not found"#,
+                Denial::RuntimeClassMissing,
+            ),
+        ] {
+            let refusal = classify_forbidden(Write::Create, &refused(403, "Forbidden", message));
+            assert_eq!(refusal.denial(), Some((denial, message)));
+        }
     }
 
     /// The messages are taken from the Kubernetes source.

@@ -400,6 +400,10 @@ pub struct RunArgs {
     /// parent process has exited
     #[arg(long)]
     pub with_parent: bool,
+    /// Retry an unreachable API server for this long at startup [default: 10s, or 5m in a pod
+    /// without a terminal]
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
+    pub connect_timeout: Option<Span>,
     /// Abandon a shutdown that takes longer than this and exit with status 1
     #[arg(long, value_name = "DURATION", value_parser = parse_duration, default_value = "10m")]
     pub shutdown_timeout: Span,

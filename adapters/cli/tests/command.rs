@@ -164,17 +164,25 @@ fn a_cluster_that_cannot_be_reached_is_status_3() {
     let (status, _, err) = run_cli(&["run", path_str(&path)]);
     assert_eq!(status, 3, "{err}");
     let config = dir.path().join("kubeconfig");
-    let text = "apiVersion: v1
+    let listener = std::net::TcpListener::bind("127.0.0.1:0").expect("a free port");
+    let closed = listener.local_addr().expect("its address");
+    drop(listener);
+    let text = format!(
+        "apiVersion: v1
 kind: Config
-clusters: [{name: c, cluster: {server: 'http://127.0.0.1:1'}}]
-users: [{name: u, user: {}}]
-contexts: [{name: x, context: {cluster: c, user: u}}]
+clusters: [{{name: c, cluster: {{server: 'http://{closed}'}}}}]
+users: [{{name: u, user: {{}}}}]
+contexts: [{{name: x, context: {{cluster: c, user: u}}}}]
 current-context: x
-";
+"
+    );
     fs::write(&config, text).expect("the file is writable");
-    let (status, _, err) = run_cli(&["run", path_str(&path), "--kubeconfig", path_str(&config)]);
-    assert_eq!(status, 3, "{err}");
-    assert_eq!(err.lines().count(), 1, "{err}");
+    let run = ["run", path_str(&path), "--kubeconfig", path_str(&config)];
+    let (status, _, err) = run_cli(&[&run[..], &["--connect-timeout", "0s"]].concat());
+    assert_eq!((status, err.lines().count()), (3, 1), "{err}");
+    let (status, _, err) = run_cli(&run);
+    assert_eq!((status, err.lines().count()), (3, 2), "{err}");
+    assert!(err.starts_with("retrying for up to 10s: "), "{err}");
 }
 
 #[test]

@@ -131,6 +131,8 @@ fn event_name(reason: Reason) -> Option<String> {
         | Reason::Quota
         | Reason::NamespaceGone
         | Reason::WebhookFailing
+        | Reason::PriorityClassMissing
+        | Reason::RuntimeClassMissing
         | Reason::ClaimRejected
         | Reason::MaxExecutorHours
         | Reason::MaxCost

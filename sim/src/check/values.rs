@@ -321,6 +321,7 @@ pub enum Answer {
     Conflict,
     Quota,
     Webhook,
+    ClassMissing,
     QuotaConflict,
     Terminating,
     Forbidden,

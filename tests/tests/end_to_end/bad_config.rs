@@ -13,6 +13,7 @@ async fn assert_fails_with(fleet: &Fleet, kubeconfig: &Path, code: i32, fragment
     let file = fleet.file(1, "delete", json!({}));
     let output = fleet
         .run_with_kubeconfig(&file, kubeconfig)
+        .args(["--connect-timeout", "0s"])
         .run(ERROR_TIMEOUT)
         .await;
     let errors = output.errors();
@@ -30,6 +31,46 @@ async fn assert_fails_with(fleet: &Fleet, kubeconfig: &Path, code: i32, fragment
         "the error leaks a token: {errors}"
     );
     assert_eq!(output.text(), "", "nothing must have been started");
+}
+
+/// A service mesh sidecar starts after the driver: at first, connections are refused.
+pub async fn proxy_starts_late(env: &mut TestEnv) {
+    let fleet = env.fleet("meshed").await;
+    let text = std::fs::read_to_string(env.kubeconfig()).expect("a kubeconfig");
+    let mut config: Value = serde_json::from_str(&text).expect("JSON");
+    let server = &mut config["clusters"][0]["cluster"]["server"];
+    let upstream = server.as_str().and_then(|url| url.strip_prefix("https://"));
+    let upstream = upstream.expect("the server's address").to_owned();
+    // A socket that is bound but not listening refuses connections.
+    let socket = tokio::net::TcpSocket::new_v4().expect("a socket");
+    socket
+        .bind(([127, 0, 0, 1], 0).into())
+        .expect("a free port");
+    *server = json!(format!(
+        "https://{}",
+        socket.local_addr().expect("its address")
+    ));
+    let kubeconfig = fleet.write("meshed", &config.to_string());
+    let proxy = tokio::spawn(async move {
+        tokio::time::sleep(Duration::from_secs(4)).await;
+        let listener = socket.listen(128).expect("the socket listens");
+        while let Ok((mut client, _)) = listener.accept().await {
+            let server = tokio::net::TcpStream::connect(&upstream).await;
+            let mut server = server.expect("the server accepts");
+            tokio::spawn(
+                async move { tokio::io::copy_bidirectional(&mut client, &mut server).await },
+            );
+        }
+    });
+    let file = fleet.file(2, "delete", json!({}));
+    let run = fleet
+        .run_with_kubeconfig(&file, &kubeconfig)
+        .arg("--until-converged");
+    let output = run.run(crate::TIMEOUT).await;
+    proxy.abort();
+    let errors = output.errors();
+    assert_eq!(output.code(), Some(0), "{errors}");
+    assert!(errors.starts_with("retrying for up to 10s: "), "{errors}");
 }
 
 pub async fn bad_kubeconfigs(env: &mut TestEnv) {

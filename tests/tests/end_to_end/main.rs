@@ -27,7 +27,7 @@ const CASES: &[(&str, Case)] = cases! {
     ending: nothing_left_at_target_0, nothing_left_after_sigterm, nothing_left_after_a_drain, a_second_ctrl_c;
     records: flight;
     secured: restricted_and_logged;
-    bad_config: bad_kubeconfigs;
+    bad_config: bad_kubeconfigs, proxy_starts_late;
     concurrent: two_drivers;
 };
 

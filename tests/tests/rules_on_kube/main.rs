@@ -22,7 +22,7 @@ use serde_json::{Value, json};
 use std::time::Duration;
 
 const CASES: &[(&str, Case)] = cases! {
-    rejections: quota_full_and_freed, limit_range, create_forbidden, delete_forbidden, malformed_pods;
+    rejections: quota_full_and_freed, limit_range, classes_arrive_late, create_forbidden, delete_forbidden, malformed_pods;
     starting: image_never_pulls, sidecar_failed;
     ending: evicted, lost_label, node_deleted, owned_by_a_set, held_by_a_finalizer;
     rolling: new_template;

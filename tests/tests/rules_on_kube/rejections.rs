@@ -3,6 +3,7 @@
 use crate::{TIMEOUT, config, fleet_builder, pod, pod_name, template};
 use evenkeel::core::{
     ExecutorId,
+    details::Reason,
     input::{Failure, Shutdown},
     output::{Cause, Notice},
     plan::{Finding, Unmet},
@@ -147,6 +148,40 @@ pub async fn limit_range(env: &mut TestEnv) {
         engine.notices().iter().any(backoff_ended),
         "the end of the backoff must be reported"
     );
+    engine.shutdown(Shutdown::Delete, TIMEOUT).await;
+}
+
+/// A missing PriorityClass or RuntimeClass holds its group without a failure. The group continues
+/// once the class exists.
+pub async fn classes_arrive_late(env: &mut TestEnv) {
+    let fleet = env.fleet("late-classes").await;
+    let naming = |field: &str| {
+        let mut pod = pod();
+        pod["spec"][field] = json!("late");
+        template(pod)
+    };
+    let builder = fleet_builder(&fleet, config())
+        .group("priority", 2, naming("priorityClassName"))
+        .group("runtime", 2, naming("runtimeClassName"));
+    let engine = Engine::start(builder, fleet.cluster(env.kubeconfig()).await);
+    engine
+        .wait_until("both groups are held", TIMEOUT, |engine| {
+            let details = engine.handle.details().borrow().clone();
+            details.has("priority", Reason::PriorityClassMissing)
+                && details.has("runtime", Reason::RuntimeClassMissing)
+        })
+        .await;
+    for (api, kind, field, value) in [
+        ("scheduling.k8s.io/v1", "PriorityClass", "value", json!(10)),
+        ("node.k8s.io/v1", "RuntimeClass", "handler", json!("runc")),
+    ] {
+        let class =
+            json!({"apiVersion": api, "kind": kind, "metadata": {"name": "late"}, field: value});
+        let path = format!("/apis/{api}/{}es", kind.to_lowercase());
+        env.admin.post(&path, &class).await.expect("created");
+    }
+    engine.wait_for_target(TIMEOUT).await;
+    assert_eq!(engine.lost(), []);
     engine.shutdown(Shutdown::Delete, TIMEOUT).await;
 }
 

@@ -4,6 +4,7 @@ pub mod bind;
 pub mod lifecycle;
 pub mod metrics;
 pub mod owner;
+mod probe;
 pub mod running_fleet;
 pub mod serve;
 mod service;
@@ -197,7 +198,7 @@ async fn run_dry(args: &RunArgs, version: &Version) -> Result<Exit, CliError> {
         ClusterKind::Kube => {
             executor_owner(args, file)?;
             let (cluster, version) = {
-                let waiting_for = Cell::new(DEFAULT_WAIT_SUBJECT);
+                let waiting_for = Cell::new(Some(DEFAULT_WAIT_SUBJECT));
                 await_cluster(args, file, &waiting_for, connect(args, file, &waiting_for)).await?
             };
             let request = ListWish {
@@ -245,17 +246,18 @@ async fn run_dry(args: &RunArgs, version: &Version) -> Result<Exit, CliError> {
 async fn await_cluster<T>(
     args: &RunArgs,
     file: &FleetFile,
-    waiting_for: &Cell<&str>,
+    waiting_for: &Cell<Option<&str>>,
     request: impl Future<Output = Result<T, CliError>>,
 ) -> Result<T, CliError> {
     let mut request = pin!(request);
     if let Ok(result) = timeout(WAIT_MESSAGE_DELAY, &mut request).await {
         return result;
     }
-    let waiting_for = waiting_for.get();
-    print::info(&format!(
-        "waiting for {waiting_for} to respond; press Ctrl-C to cancel"
-    ));
+    if let Some(waiting_for) = waiting_for.get() {
+        print::info(&format!(
+            "waiting for {waiting_for} to respond; press Ctrl-C to cancel"
+        ));
+    }
     let Some(run_for) = args.run_for.or(file.run_for) else {
         return request.await;
     };
@@ -279,7 +281,7 @@ async fn run_file(
     let backend = match file.cluster {
         ClusterKind::Fake => fake_backend(&mut file),
         ClusterKind::Kube => {
-            let waiting_for = Cell::new(DEFAULT_WAIT_SUBJECT);
+            let waiting_for = Cell::new(Some(DEFAULT_WAIT_SUBJECT));
             let connecting = await_cluster(
                 args,
                 &file,
@@ -444,18 +446,18 @@ fn executor_owner(args: &RunArgs, file: &FleetFile) -> Result<Owner, String> {
 }
 
 /// Connects to Kubernetes and returns the cluster and its version. Keeps `waiting_for` set to the
-/// subject of the waiting message.
+/// subject of the waiting message, or to `None` once a more specific message has been printed.
 async fn connect(
     args: &RunArgs,
     file: &FleetFile,
-    waiting_for: &Cell<&str>,
+    waiting_for: &Cell<Option<&str>>,
 ) -> Result<(KubeCluster, String), CliError> {
     let unreachable =
         |error: &dyn std::fmt::Display| CliError(Exit::Unreachable, error.to_string());
     // The credential plugin is the only slow part of this step; everything else is local.
-    waiting_for.set("the kubeconfig's credential plugin");
+    waiting_for.set(Some("the kubeconfig's credential plugin"));
     let connected = KubeCluster::connect(&args.kube.options(file), &file.fleet).await;
-    waiting_for.set(DEFAULT_WAIT_SUBJECT);
+    waiting_for.set(Some(DEFAULT_WAIT_SUBJECT));
     // No request has been sent yet, so errors are about local files and count as usage errors. The
     // exceptions are a failed credential plugin and a missing cluster.
     let cluster = connected.map_err(|error| match error {
@@ -464,7 +466,13 @@ async fn connect(
         | ConnectError::NotConfigured { .. } => unreachable(&error),
         error => error.to_string().into(),
     })?;
-    let version = cluster.probe().await.map_err(|error| unreachable(&error))?;
+    let report = |message: String| {
+        waiting_for.set(None);
+        print::info(&message);
+    };
+    let time_limit = args.connect_timeout.unwrap_or_else(probe::default_timeout);
+    let version = probe::retry(time_limit, || cluster.probe(), report).await;
+    let version = version.map_err(|error| unreachable(&error))?;
     let templates = file.groups.iter().flat_map(|(name, group)| {
         let all = std::iter::once(&group.template).chain(&group.fallbacks);
         all.map(move |template| (name, template))
@@ -482,7 +490,7 @@ fn describe_namespace(cluster: &KubeCluster, version: &str) -> String {
 async fn kube_backend(
     args: &RunArgs,
     file: &FleetFile,
-    waiting_for: &Cell<&str>,
+    waiting_for: &Cell<Option<&str>>,
 ) -> Result<Backend, CliError> {
     let owner = executor_owner(args, file)?;
     let (cluster, version) = connect(args, file, waiting_for).await?;

@@ -148,6 +148,20 @@ impl<'a> Unreachable<'a> {
 }
 
 impl ConnectError {
+    /// Returns `true` if the server, or a proxy in front of it, may just not be up yet. A service
+    /// mesh sidecar refuses connections or responds with 503 until it has started.
+    #[must_use]
+    pub fn is_transient(&self) -> bool {
+        matches!(
+            self,
+            Self::TimedOut { .. }
+                | Self::NotKubernetes {
+                    code: 502..=504,
+                    ..
+                }
+        ) || matches!(self.unreachable(), Some(Unreachable::Server { .. }))
+    }
+
     /// Returns the precise cause if this is [`Unreachable`](Self::Unreachable).
     #[must_use]
     pub fn unreachable(&self) -> Option<Unreachable<'_>> {

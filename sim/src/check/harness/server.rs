@@ -7,6 +7,7 @@ use crate::check::{
 };
 use evenkeel::core::{
     ActionId, ExecutorId, Group, Input,
+    encoded::Denial,
     input::{ClaimView, Failure, Labels, Outcome, PodView, Refusal},
     output::Action,
 };
@@ -102,6 +103,7 @@ impl Harness {
             Answer::Webhook => refused(Refusal::NotPermitted(
                 "failed calling webhook \"by the story\"".into(),
             )),
+            Answer::ClassMissing => refused(Denial::PriorityClassMissing.refusal("no such class")),
             Answer::QuotaConflict => refused(Refusal::QuotaRace),
             Answer::Terminating => refused(Refusal::NamespaceGone),
             Answer::Forbidden => refused(Refusal::Forbidden("forbidden by the story".into())),
