@@ -50,6 +50,15 @@ pub fn problem(problem: &Problem) -> (String, &'static str) {
             format!("the executors' owner, {kind} {name:?}, does not exist"),
             reason(Reason::OwnerMissing).1,
         ),
+        Problem::OwnerNotSet { why } => (
+            format!(
+                "some pods or claims have no owner, and it cannot be added ({}), so they would \
+                 outlive it",
+                crate::messages::failure(why)
+            ),
+            "allow the driver to get the owner and to patch pods and persistentvolumeclaims, and \
+             check that no admission policy removes ownerReferences",
+        ),
         other => (format!("{other:?}"), UNKNOWN_REMEDY),
     }
 }
@@ -203,6 +212,12 @@ const fn describe_reason(reason: Reason) -> [&'static str; 3] {
             "RuntimeClass missing",
             "the pods' RuntimeClass does not exist",
             "create it, or correct runtimeClassName",
+        ],
+        Reason::LabelsChanged => [
+            "blocked by label changes at admission",
+            "admission control removes or changes the evenkeel.dev labels of new pods or claims, so \
+             they are deleted",
+            "make the mutating webhook or policy keep these labels",
         ],
         Reason::ClaimRejected => [
             "claim rejected",

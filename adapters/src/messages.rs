@@ -9,6 +9,7 @@ use crate::{
 use evenkeel_core::{
     Details, Group, Span, Status,
     details::Reason,
+    encoded::PodFlag,
     ends,
     input::{Failure, Outcome, Refusal},
     output::{Action, Cause, Notice},
@@ -119,6 +120,9 @@ pub fn action(action: &Action) -> String {
 pub fn trouble(outcome: &Outcome) -> Option<String> {
     Some(match outcome {
         Outcome::Done { .. } | Outcome::Absent => return None,
+        Outcome::Exists(Some(pod)) if pod.has(PodFlag::LabelsChanged) => {
+            "the pod's evenkeel.dev labels were removed or changed at admission".to_owned()
+        }
         Outcome::Exists(_) => "the name is taken".to_owned(),
         Outcome::Changed => "the object was modified concurrently".to_owned(),
         Outcome::Refused(refusal) => format!("refused: {}", self::refusal(refusal)),

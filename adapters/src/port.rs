@@ -101,9 +101,15 @@ pub trait Cluster: Send + Sync + 'static {
         false
     }
 
-    /// Adds `owner` to every pod of the fleet as a plain owner, with `controller: false`. Owners
-    /// such as Deployments release pods that name them as their controller, as pods created by
-    /// Evenkeel's first version do.
+    /// Returns whether a pod or claim without an owner was seen since the last call, as after a
+    /// restore from a backup. The fleet then calls [`own`](Self::own). Must not send a request.
+    fn take_ownerless(&self) -> bool {
+        false
+    }
+
+    /// Adds `owner` to the fleet's pods and claims that have no owner. If the owner
+    /// [must not be their controller](OwnerReference::may_be_controller), also corrects the pods
+    /// that name it as such, as pods created by Evenkeel's first version do.
     ///
     /// # Errors
     /// Some pods may not have been updated yet.

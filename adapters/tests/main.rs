@@ -29,6 +29,8 @@ mod layering;
 #[cfg(all(feature = "fake", feature = "http", feature = "kube"))]
 mod logs;
 #[cfg(feature = "fake")]
+mod metadata_on_fake;
+#[cfg(feature = "fake")]
 mod node_autoscalers;
 #[cfg(feature = "fake")]
 mod nodes_on_fake;

@@ -5,6 +5,7 @@
 //! [`Reason`] and [`Problem`], to which new versions may add variants.
 
 use crate::{
+    input::Failure,
     plan::{Unfilled, Unmet},
     types::{Group, Name},
 };
@@ -44,6 +45,11 @@ pub enum Problem {
         kind: Name,
         /// The owner's name.
         name: Name,
+    },
+    /// Some pods or claims have no owner, and the owner could not be added (LIVE-3).
+    OwnerNotSet {
+        /// Why reading the owner or patching an object failed.
+        why: Failure,
     },
 }
 
@@ -161,6 +167,8 @@ reasons! {
         PriorityClassMissing => Some(Unmet::NotPermitted),
         /// The RuntimeClass that the pods name does not exist yet (FAIL-3).
         RuntimeClassMissing => Some(Unmet::NotPermitted),
+        /// Admission control changes the labels of new pods or claims, so they are deleted (SEE-4).
+        LabelsChanged => Some(Unmet::NotPermitted),
         /// The server rejects the group's claims as invalid, or a policy forbids them (CLAIM).
         ClaimRejected => Some(Unmet::NotPermitted),
         /// The group's creates fail with server errors or time out (GROW-4).

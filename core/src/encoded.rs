@@ -36,19 +36,23 @@ pub enum Denial {
     PriorityClassMissing,
     /// The RuntimeClass that the pod names does not exist.
     RuntimeClassMissing,
+    /// Admission control changed the labels of the new claim, so the adapter deleted it again. For
+    /// pods, see [`PodFlag::LabelsChanged`].
+    LabelsChanged,
 }
 
 /// Precedes [`Refusal::NO_OWNER`], which programs expect at the end of that refusal.
 const NO_OWNER_LEAD_IN: &str = "; nothing exists ";
 
 impl Denial {
-    const ALL: [Self; 6] = [
+    const ALL: [Self; 7] = [
         Self::Permission,
         Self::ServerNotReady,
         Self::WebhookFailing,
         Self::OwnerMissing,
         Self::PriorityClassMissing,
         Self::RuntimeClassMissing,
+        Self::LabelsChanged,
     ];
 
     /// Returns a refusal with this cause and any `message`. [`Refusal::denial`] returns both.
@@ -75,6 +79,7 @@ impl Denial {
             Self::OwnerMissing => Reason::OwnerMissing,
             Self::PriorityClassMissing => Reason::PriorityClassMissing,
             Self::RuntimeClassMissing => Reason::RuntimeClassMissing,
+            Self::LabelsChanged => Reason::LabelsChanged,
         }
     }
 
@@ -87,6 +92,7 @@ impl Denial {
             Self::OwnerMissing => "[owner_missing] ",
             Self::PriorityClassMissing => "[priority_class_missing] ",
             Self::RuntimeClassMissing => "[runtime_class_missing] ",
+            Self::LabelsChanged => "[labels_changed] ",
         }
     }
 
@@ -191,6 +197,12 @@ pub enum PodFlag {
     NodesExcluded,
     /// A scheduling gate holds the pod until it is admitted, as in a Kueue queue (GROW-6).
     Queued,
+    /// The fleet created this pod, but its labels do not identify the executor (SEE-4). An adapter
+    /// sets this only in the outcome of a create, which is then [`Outcome::Exists`] even if the
+    /// create succeeded, because `Done` cannot carry a pod.
+    ///
+    /// [`Outcome::Exists`]: crate::input::Outcome::Exists
+    LabelsChanged,
 }
 
 impl PodFlag {
@@ -207,6 +219,7 @@ impl PodFlag {
             Self::VolumeNodeConflict => PodView::VOLUME_ELSEWHERE,
             Self::NodesExcluded => PodView::NODES_LEFT_OUT,
             Self::Queued => PodView::QUEUED,
+            Self::LabelsChanged => "LabelsChanged",
         }
     }
 }

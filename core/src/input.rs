@@ -584,7 +584,8 @@ pub enum Outcome {
     },
     /// 409 AlreadyExists, with the pod that a follow-up GET returned. `None` if the GET found
     /// nothing or, for a claim, nothing that this fleet may use. If the GET itself fails, the
-    /// outcome is `Unclear` instead.
+    /// outcome is `Unclear` instead. Also reports a new pod whose
+    /// [labels were changed](crate::encoded::PodFlag::LabelsChanged).
     Exists(Option<Box<PodView>>),
     /// 404: the object does not exist. Deletes go to the store, not to a cache, so this counts as
     /// observing the removal.

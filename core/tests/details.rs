@@ -45,6 +45,7 @@ fn each_denial_has_its_own_reason() {
         (Denial::ServerNotReady, Reason::ServerNotReady),
         (Denial::WebhookFailing, Reason::WebhookFailing),
         (Denial::OwnerMissing, Reason::OwnerMissing),
+        (Denial::LabelsChanged, Reason::LabelsChanged),
         (Denial::PriorityClassMissing, Reason::PriorityClassMissing),
         (Denial::RuntimeClassMissing, Reason::RuntimeClassMissing),
     ] {
@@ -104,4 +105,17 @@ fn fleet_with_all_executors_ready_explains_why_it_is_not_at_target() {
     });
     assert!(!harness.controller.status().at_target);
     assert_eq!(reasons(&harness), (vec![], vec![Reason::Terminating]));
+}
+
+/// SEE-4: a user may have detached this pod from an earlier fleet of the same name.
+#[test]
+fn old_pod_without_labels_is_foreign() {
+    let mut harness = Harness::start(1, Vec::new());
+    let mut view = pod(FIRST_EXECUTOR, 5, Phase::Running);
+    (view.labels, view.age_ms) = (Default::default(), 60_000);
+    view.waiting
+        .push(evenkeel_core::encoded::PodFlag::LabelsChanged.entry());
+    harness.respond(Outcome::Exists(Some(Box::new(view))));
+    assert_eq!(harness.lost()[0].1.name(), "create_rejected");
+    assert_eq!(harness.deletes(), []);
 }

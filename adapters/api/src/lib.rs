@@ -18,5 +18,7 @@ pub mod pod;
 pub mod quantity;
 #[doc(hidden)]
 pub mod status;
+#[doc(hidden)]
+pub mod stored;
 pub mod view;
 pub mod waits;

@@ -403,6 +403,8 @@ pub struct Known {
     removed: VecDeque<String>,
     /// The zone of each node that has hosted a pod.
     zones: BTreeMap<String, String>,
+    /// Whether a pod or claim without an owner was seen since this flag was last taken.
+    saw_ownerless: bool,
 }
 
 impl Known {
@@ -411,6 +413,7 @@ impl Known {
 
     /// Updates the cache from a pod's current state.
     pub fn see(&mut self, pod: &Pod) {
+        self.see_owners(&pod.metadata);
         if let (Some(node), Some(zone)) = (&pod.spec.node_name, pod.metadata.labels.get(ZONE))
             && self.zones.get(node) != Some(zone)
         {
@@ -428,6 +431,18 @@ impl Known {
             (None, Some(_)) => drop(self.reasons.remove(name)),
             (None, None) => {}
         }
+    }
+
+    /// Records whether a pod or claim has an owner.
+    #[doc(hidden)]
+    pub fn see_owners(&mut self, object: &super::pod::Metadata) {
+        self.saw_ownerless |= super::stored::is_ownerless(object);
+    }
+
+    /// Returns whether a pod or claim without an owner was seen since the last call.
+    #[doc(hidden)]
+    pub fn take_ownerless(&mut self) -> bool {
+        std::mem::take(&mut self.saw_ownerless)
     }
 
     /// Records that `pod` is gone.

@@ -19,6 +19,7 @@ const PROTECTION_DELAY: Span = Span(50);
 impl World {
     pub(super) fn create_claim(&mut self, mut claim: Claim) -> Answer<Arc<Claim>> {
         self.check_namespace(CLAIMS, &claim.metadata.name)?;
+        self.apply_label_policy(&mut claim.metadata);
         checks::validate_claim(&mut claim, &self.config.namespace)?;
         self.check_claim_quota(&claim.metadata.name)?;
         let name: Name = claim.metadata.name.as_str().into();

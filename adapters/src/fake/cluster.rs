@@ -4,6 +4,7 @@ use super::{Patch, WatchId, port_requests::Pages, world::World};
 use crate::{
     api::{
         answer::{self, Write},
+        pod::OwnerReference,
         view::resized,
         waits::{self, Waits},
     },
@@ -237,6 +238,15 @@ impl Cluster for FakeCluster {
             Ok(pod) => done(&pod.metadata),
             Err(refused) => answer::outcome(Write::Patch, &refused),
         }
+    }
+
+    fn take_ownerless(&self) -> bool {
+        self.shared.lock().world.take_dropped_owners()
+    }
+
+    async fn own(&self, owner: &OwnerReference) -> Result<(), Failure> {
+        self.world(|world| world.restore_owner(&self.fleet, owner));
+        Ok(())
     }
 
     fn zone_of(&self, node: &str) -> Option<String> {

@@ -36,6 +36,12 @@ pub(super) struct Overrides {
     pub max_memory: Option<u64>,
     pub denied: OrdSet<(Kind, Verb)>,
     pub webhook: Option<Webhook>,
+    /// Whether admission control replaces the labels of new pods and claims.
+    pub replaces_labels: bool,
+    /// The UIDs of the pods whose labels admission control has replaced.
+    pub relabeled: OrdSet<Name>,
+    /// Whether objects have lost their owners since a fleet last asked.
+    pub dropped_owners: bool,
     /// Whether the API server is unreachable for fleets.
     pub api_unreachable: bool,
     /// One-time faults for the next requests, in order. `faults` applies to all requests after

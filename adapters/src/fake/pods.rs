@@ -35,11 +35,17 @@ impl World {
         if let Some(webhook) = &self.overrides.webhook {
             webhook.mutate(&mut pod);
         }
+        let is_relabeled = self.apply_label_policy(&mut pod.metadata);
         checks::validate_pod(&mut pod, &self.config.namespace)?;
         self.check_limit_range(&pod)?;
         self.check_pod_quota(&pod, None)?;
         let is_gated = placement.as_ref().is_some_and(|placement| placement.gated);
         pods::init(self, &mut pod, is_gated)?;
+        if is_relabeled {
+            self.overrides
+                .relabeled
+                .insert(pod.metadata.uid.as_str().into());
+        }
         self.placement = placement;
         Ok(self.write_pod(pod))
     }

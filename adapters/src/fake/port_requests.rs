@@ -13,6 +13,7 @@ use crate::{
         claim::Claim,
         decode, labels,
         pod::Pod,
+        stored,
     },
     port::{Lease, LeaseError, LeaseRequest, ListWish, Request},
     store::results::{self, done},
@@ -59,7 +60,10 @@ impl World {
                 self.queue_group_fault(manifest);
                 let target = (Kind::Pods, Verb::Create, &**name);
                 let sent = self.send(&client_name, target, |api| api.create(manifest));
-                (Write::Create, sent.map(pod_done))
+                (
+                    Write::Create,
+                    sent.map(|pod| self.check_created_pod(fleet, manifest, &pod)),
+                )
             }
             Request::Delete {
                 name,
@@ -105,7 +109,10 @@ impl World {
             Request::CreateClaim { name, manifest } => {
                 let target = (Kind::Claims, Verb::Create, &**name);
                 let sent = self.send(&client_name, target, |api| api.create_claim(manifest));
-                (Write::Create, sent.map(claim_done))
+                (
+                    Write::Create,
+                    sent.map(|claim| self.check_created_claim(fleet, manifest, &claim)),
+                )
             }
             Request::DeleteClaim { name } => {
                 let target = (Kind::Claims, Verb::Get, &**name);
@@ -128,6 +135,32 @@ impl World {
         }
     }
 
+    /// Returns the outcome of a successful create, which depends on the stored labels (SEE-4).
+    fn check_created_pod(&mut self, fleet: &str, manifest: &str, pod: &Arc<Pod>) -> Outcome {
+        if !self.was_relabeled(pod) || stored::changed_labels(manifest, &pod.metadata).is_empty() {
+            return done(&pod.metadata);
+        }
+        let view = self.view(pod, fleet);
+        view.map_or(Outcome::Unclear(Failure::Undecodable), stored::altered_pod)
+    }
+
+    /// Like [`Self::check_created_pod`], but deletes a claim whose labels were changed.
+    fn check_created_claim(&mut self, fleet: &str, manifest: &str, claim: &Claim) -> Outcome {
+        let changed = stored::changed_labels(manifest, &claim.metadata);
+        if changed.is_empty() {
+            return done(&claim.metadata);
+        }
+        let deleted = self.api(fleet).delete_claim(&claim.metadata.name);
+        debug_assert!(deleted.is_ok(), "{deleted:?}");
+        stored::altered_claim(&changed)
+    }
+
+    /// Returns whether admission control replaced the pod's labels. The Kubernetes adapter
+    /// recognizes such a pod by its environment, which the store does not keep.
+    fn was_relabeled(&self, pod: &Pod) -> bool {
+        self.overrides.relabeled.contains(pod.metadata.uid.as_str())
+    }
+
     /// Fetches the existing pod after an `AlreadyExists` error (GROW-3). Returns `Exists` with the
     /// pod, or `Unclear` if the GET failed.
     pub fn look(&mut self, fleet: &str, name: &str) -> Outcome {
@@ -135,6 +168,7 @@ impl World {
         let target = (Kind::Pods, Verb::Get, name);
         let pod = self.send(&client_name, target, |api| api.get(name));
         let outcome = pod.map(|pod| match self.view(&pod, fleet) {
+            Ok(view) if self.was_relabeled(&pod) => stored::altered_pod(view),
             Ok(view) => Outcome::Exists(Some(Box::new(view))),
             Err(_) => Outcome::Unclear(Failure::Undecodable),
         });

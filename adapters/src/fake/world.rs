@@ -268,6 +268,7 @@ impl World {
     pub(super) fn drop_pod(&mut self, name: &str) -> Option<Arc<Pod>> {
         let last = self.store.remove(name)?;
         self.views.evict(name);
+        self.overrides.relabeled.remove(last.metadata.uid.as_str());
         if let Some(runtime) = self.runtimes.remove(name) {
             self.queue.remove(&runtime.number);
             self.parked.remove(&runtime.number);

@@ -37,16 +37,20 @@ impl KubeCluster {
         manifest: String,
     ) -> Result<Verdict, ConnectError> {
         let path = format!("{}&dryRun=All", create_path(collection));
-        let content = Some((JSON, manifest.into_bytes()));
+        let content = Some((JSON, manifest.clone().into_bytes()));
         let error = |error| self.transport_error(&error);
         let response = self
             .transport
             .send("create", Method::POST, &path, content)
             .await;
         let response = response.map_err(error)?;
-        let warnings = response.warnings.clone();
+        let mut warnings = response.warnings.clone();
         let refused = match response.is_success() {
-            true => None,
+            true => {
+                let object = response.bytes().await.map_err(error)?;
+                warnings.extend(label_warning(&manifest, &object));
+                None
+            }
             false => Some(response.into_refusal().await.map_err(error)?),
         };
         match refused {
@@ -63,6 +67,15 @@ impl KubeCluster {
             }),
         }
     }
+}
+
+/// Returns a warning if admission control changed labels that the fleet depends on (SEE-4).
+fn label_warning(manifest: &str, body: &[u8]) -> Option<String> {
+    let (_, changed) = super::create::with_changed_labels(manifest, body)?;
+    Some(format!(
+        "admission control removes or changes the labels {}, so every new one would be deleted",
+        changed.join(", ")
+    ))
 }
 
 /// Returns the text of each `Warning` header, which has the form `299 - "text"`.

@@ -21,6 +21,7 @@
 
 mod client_manager;
 mod config;
+mod create;
 mod dry_run;
 pub(crate) mod events;
 mod gzip;
@@ -28,7 +29,7 @@ mod karpenter;
 mod lease;
 mod log;
 mod owner;
-mod owner_migration;
+mod owner_repair;
 mod plugin;
 mod pod_events;
 mod proxy;
@@ -60,6 +61,7 @@ use crate::{
         owner::Owner,
         pod::OwnerReference,
         quantity::binary,
+        stored,
         view::resized,
         waits::{Known, Waits},
     },
@@ -79,7 +81,10 @@ use jiff::Timestamp;
 use serde_json::{Value, json};
 use std::{
     collections::BTreeMap,
-    sync::{Arc, Mutex},
+    sync::{
+        Arc, Mutex,
+        atomic::{AtomicBool, Ordering},
+    },
     time::Duration,
 };
 
@@ -98,7 +103,7 @@ const PROBE_TIMEOUT: Duration = Duration::from_secs(10);
 /// - `list`, `watch`, `create`, `get`, `delete` and `patch` on `pods`.
 /// - `get`, `create`, `update` and `delete` on `leases.coordination.k8s.io`.
 /// - `list`, `create`, `get` and `delete` on `persistentvolumeclaims`, if a group uses claims
-///   (CLAIM).
+///   (CLAIM), and `patch` to restore their owner (LIVE-3).
 /// - `patch` on `pods/resize`, if a group is resized (SIZE).
 /// - `get` on `pods/log`, to read executors' logs.
 /// - `list` on `events.events.k8s.io`, to explain stuck pods whose status gives no reason.
@@ -116,6 +121,10 @@ pub struct KubeCluster {
     /// Pending reasons and node zones, collected from the pods seen so far.
     pod_cache: Arc<Mutex<Known>>,
     karpenter: KarpenterDetector,
+    /// Claims that were stored with changed labels, and whose delete has not succeeded yet.
+    altered_claims: Mutex<BTreeMap<Name, create::AlteredClaim>>,
+    /// Whether the last list included claims, which shows that the fleet uses them.
+    lists_claims: AtomicBool,
 }
 
 impl KubeCluster {
@@ -175,6 +184,8 @@ impl KubeCluster {
             lease: LeaseObject::new(namespace, fleet),
             pod_cache: Arc::default(),
             karpenter: KarpenterDetector::default(),
+            altered_claims: Mutex::default(),
+            lists_claims: AtomicBool::new(false),
         }
     }
 
@@ -354,27 +365,6 @@ impl KubeCluster {
         }
         Ok(items)
     }
-
-    /// Reads the existing object after a create hit a name conflict (GROW-3), and converts it with
-    /// `decode`.
-    async fn read_conflicting(
-        &self,
-        path: &str,
-        decode: impl FnOnce(&[u8], Timestamp) -> Outcome,
-    ) -> Outcome {
-        match self.transport.read("get", path).await {
-            Ok((body, clock)) => decode(&body, clock.now()),
-            Err(RequestError::Refused(refused)) if refused.is_absent() => Outcome::Exists(None),
-            Err(error) => Outcome::Unclear(error.failure()),
-        }
-    }
-
-    fn decode_conflicting_pod(&self, pod: &[u8], now: Timestamp) -> Outcome {
-        match decode::pod(pod, &self.fleet, now, &mut lock(&self.pod_cache)) {
-            Ok(view) => Outcome::Exists(Some(Box::new(view))),
-            Err(_) => Outcome::Unclear(Failure::Undecodable),
-        }
-    }
 }
 
 #[async_trait]
@@ -408,9 +398,13 @@ impl Cluster for KubeCluster {
             .await?;
         let listed = pods.iter().map(|pod| &*pod.name);
         lock(&self.pod_cache).keep(listed);
+        self.lists_claims.store(options.claims, Ordering::Relaxed);
         if options.claims {
             let selector = labels::selector(fleet, true);
             self.list_pages(&self.claims_path, &selector, page_timeout, |item, now| {
+                if let Some(claim) = stored::metadata(item) {
+                    lock(&self.pod_cache).see_owners(&claim);
+                }
                 match decode::claim(item, now) {
                     Ok(view) => claims.push(view),
                     Err(name) => undecodable.push(name),
@@ -452,15 +446,7 @@ impl Cluster for KubeCluster {
 
     async fn execute(&self, request: Request) -> Outcome {
         match request {
-            Request::Create { name, manifest } => {
-                match self.create(&self.pods_path, manifest).await {
-                    Outcome::Exists(_) => {
-                        let decode = |pod: &[u8], now| self.decode_conflicting_pod(pod, now);
-                        self.read_conflicting(&self.pod_path(&name), decode).await
-                    }
-                    outcome => outcome,
-                }
-            }
+            Request::Create { name, manifest } => self.create_pod(&name, &manifest).await,
             Request::Delete {
                 name,
                 uid,
@@ -492,15 +478,7 @@ impl Cluster for KubeCluster {
                 });
                 self.write(Write::Resize, &path, patch.to_string()).await
             }
-            Request::CreateClaim { name, manifest } => {
-                match self.create(&self.claims_path, manifest).await {
-                    Outcome::Exists(_) => {
-                        let decode = |claim: &[u8], _| decode::own_claim(claim, &self.fleet);
-                        self.read_conflicting(&self.claim_path(&name), decode).await
-                    }
-                    outcome => outcome,
-                }
-            }
+            Request::CreateClaim { name, manifest } => self.create_claim(name, &manifest).await,
             Request::DeleteClaim { name } => self.delete_claim(&self.claim_path(&name)).await,
         }
     }
@@ -549,8 +527,12 @@ impl Cluster for KubeCluster {
         self.read_log(pod, options).await
     }
 
+    fn take_ownerless(&self) -> bool {
+        lock(&self.pod_cache).take_ownerless()
+    }
+
     async fn own(&self, owner: &OwnerReference) -> Result<(), Failure> {
-        self.set_owner_on_orphans(owner).await
+        self.repair_owners(owner).await
     }
 
     async fn owner_now(&self, owner: &OwnerReference) -> Result<Option<OwnerReference>, Failure> {

@@ -137,6 +137,12 @@ pub enum Diagnostic {
         /// The last known reference to the owner.
         owner: OwnerReference,
     },
+    /// Some pods or claims have no owner, and the owner could not be added (LIVE-3).
+    #[non_exhaustive]
+    OwnerNotSet {
+        /// Why reading the owner or patching an object failed.
+        why: Failure,
+    },
     /// The executors' owner was deleted and created again under the same name (LIVE-3).
     #[non_exhaustive]
     OwnerRecreated {
@@ -285,6 +291,11 @@ impl fmt::Display for Diagnostic {
                  is recreated",
                 owner.kind, owner.name
             ),
+            Self::OwnerNotSet { why } => {
+                let problem = evenkeel_core::details::Problem::OwnerNotSet { why: why.clone() };
+                let (message, remedy) = crate::meaning::problem(&problem);
+                write!(f, "{message}; {remedy}")
+            }
             Self::OwnerRecreated { owner } => write!(
                 f,
                 "{} {:?} was recreated; new executors reference the new object as their owner",

@@ -256,8 +256,13 @@ impl<'a> Planner<'a> {
         let by_gate = self.gate.blocking_reason();
         let stopped = by_gate.or(self.stopped.map(|reason| (reason, None)));
         let stopped = stopped.or(hold.map(|hold| (hold.reason.reason(), Some(hold.until))));
-        if let Some((unmet, until)) = stopped {
-            self.record_shortfall(index, unmet, needed, until);
+        // SEE-4: if deletes fail too, every further create would leak another pod.
+        let stopped = stopped.or_else(|| {
+            let is_blocked = self.snapshot.has_altered_pod(summary.group);
+            is_blocked.then_some((Reason::LabelsChanged, None))
+        });
+        if let Some((reason, until)) = stopped {
+            self.record_shortfall(index, reason, needed, until);
             let reason = match hold {
                 Some(_) => WakeReason::Quota,
                 None => WakeReason::Ramp,

@@ -9,6 +9,7 @@
 //! 3. `change` also updates the derived state: the `index`, and the counts for the executor's
 //!    group, node and claims.
 
+mod altered;
 mod budget;
 mod cause;
 mod change;

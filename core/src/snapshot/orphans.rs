@@ -11,7 +11,7 @@ use crate::{
     config::Config,
     input::{Outcome, PodView, Refusal},
     plan::Finding,
-    types::{ExecutorId, Name, Revision, Time, Uid},
+    types::{ExecutorId, Group, Name, Revision, Time, Uid},
 };
 use serde::{Deserialize, Serialize};
 use std::ops::Bound;
@@ -26,6 +26,10 @@ pub(crate) struct OrphanPod {
     pub write: Write,
     /// The claims that the pod uses (CLAIM).
     pub claims: Vec<Name>,
+    /// The group that may not create pods until this one is deleted, because admission control would
+    /// probably change their labels too (SEE-4).
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub blocks: Option<Group>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -65,6 +69,7 @@ impl Reducer<'_> {
             deleting: view.deleting.is_some() && kind != OrphanKind::Unlabeled,
             write: Write::None,
             claims: view.claims.clone(),
+            blocks: None,
         };
         self.upsert_orphan(id, orphan);
     }
@@ -79,6 +84,7 @@ impl Reducer<'_> {
             // label is watched again, so its removal will be observed.
             if orphan.uid == known.uid {
                 orphan.write = known.write.clone();
+                orphan.blocks = known.blocks.clone();
             }
         }
         self.remove_orphan(id);

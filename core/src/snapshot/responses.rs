@@ -1,7 +1,9 @@
 //! SEE-5, FAIL-3: applies the responses to actions.
 
 use super::{
-    InFlightAction, Precondition, Reducer, classify,
+    InFlightAction, Precondition, Reducer,
+    altered::is_altered_create,
+    classify,
     classify::Ownership,
     groups::{GroupState, HoldReason},
     limiter::{INITIAL_RETRY_DELAY, RequestSource, Response, Verb, retry_delay},
@@ -31,6 +33,12 @@ impl Reducer<'_> {
             true => self.orphans.get(&id).map(|orphan| &orphan.write),
             false => self.executors.get(&id).map(|executor| &executor.write),
         };
+        if let Outcome::Exists(Some(view)) = outcome
+            && kind == WriteKind::Create
+            && is_altered_create(view, write, self.now.since(in_flight.at))
+        {
+            return self.on_labels_changed(id, action, view);
+        }
         let failed = matches!(outcome, Outcome::Refused(_) | Outcome::Unclear(_));
         let sent = match write {
             Some(Write::Sent(sent)) if { sent.action } == action => *sent,
@@ -117,6 +125,7 @@ impl Reducer<'_> {
                         deleting: false,
                         write: Write::None,
                         claims,
+                        blocks: None,
                     };
                     self.upsert_orphan(id, ghost);
                 }
@@ -240,7 +249,7 @@ impl Reducer<'_> {
 
     /// FAIL-3, GROW-4: applies `hold` to the executor's group. Returns when to retry the create: at
     /// the end of the hold, but not before `earliest`.
-    fn hold_group(
+    pub(super) fn hold_group(
         &mut self,
         id: ExecutorId,
         earliest: Time,

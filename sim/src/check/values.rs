@@ -317,6 +317,7 @@ pub enum Answer {
     Lost,
     Exists,
     ExistsOther,
+    LabelsRemoved,
     NotFound,
     Conflict,
     Quota,

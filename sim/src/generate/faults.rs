@@ -160,6 +160,8 @@ fn server_fault(rng: &mut Generator, kind: Kind, size: Size) -> Option<Event> {
             lasts: long(rng),
         },
         Kind::Webhook => Event::Webhook(long(rng)),
+        Kind::LabelsReplaced => Event::LabelsReplaced(long(rng)),
+        Kind::OwnersDropped => Event::OwnersDropped(short(rng)),
         Kind::SecondOwner => Event::SecondOwner(long(rng)),
         Kind::Quota => Event::Quota {
             pods: rng.below(size.executors()),

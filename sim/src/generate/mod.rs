@@ -170,6 +170,14 @@ pub fn test_case(seed: u64, size: Option<Size>, mix: &Mix) -> TestCase {
         kinds.extend(rollout_kinds.filter(|_| rollout_rng.percent(15)));
     }
     config::generate_rollout_limits(&mut rollout_rng, &mut case.config);
+    let mut metadata_rng = Generator::named_stream(seed, METADATA_STREAM);
+    if *mix == Mix::Swarm {
+        kinds.extend(
+            METADATA_KINDS
+                .into_iter()
+                .filter(|_| metadata_rng.percent(3)),
+        );
+    }
     case.engine.idle |= kinds.contains(&Kind::Resting);
     let mut happenings = generate_engine_events(&mut rng, size, &names);
     for kind in &kinds {
@@ -178,6 +186,7 @@ pub fn test_case(seed: u64, size: Option<Size>, mix: &Mix) -> TestCase {
             kind if RARE_KINDS.contains(kind) => &mut rare_rng,
             Kind::Queue => &mut queue_rng,
             kind if ROLLOUT_KINDS.contains(kind) => &mut rollout_rng,
+            kind if METADATA_KINDS.contains(kind) => &mut metadata_rng,
             kind if SECONDARY_KINDS.contains(kind) => &mut secondary_rng,
             _ => &mut rng,
         };
@@ -224,6 +233,13 @@ const ROLLOUT_KINDS: [Kind; 2] = [Kind::NeverReady, Kind::Unready];
 /// Name of the random stream for [`ROLLOUT_KINDS`] and the limits of rollouts.
 const ROLLOUT_STREAM: &str = "rollouts";
 
+/// Fault kinds that make stored objects differ from what was sent.
+const METADATA_KINDS: [Kind; 2] = [Kind::LabelsReplaced, Kind::OwnersDropped];
+
+/// Name of the random stream for [`METADATA_KINDS`], chosen so that the seeds in
+/// `tests/mutants.json` get none of them.
+const METADATA_STREAM: &str = "mutated object metadata";
+
 /// Fault kinds that affect controller processes.
 const PROCESS_KINDS: [Kind; 7] = [
     Kind::LateEngine,
@@ -246,6 +262,7 @@ fn generate_kinds(rng: &mut Generator, mix: &Mix) -> Vec<Kind> {
                 &SPOT_KINDS,
                 &RARE_KINDS,
                 &ROLLOUT_KINDS,
+                &METADATA_KINDS,
                 &[Kind::Queue],
             ]
             .concat();

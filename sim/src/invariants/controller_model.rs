@@ -11,6 +11,7 @@ use super::{
 use evenkeel::core::{
     ActionId, Config, ExecutorId, Group, RequestId, Revision, Time,
     config::AtRest,
+    encoded::PodFlag,
     input::{
         DesiredChange, EngineReport, GroupWish, Input, KillReason, LeaseNews, Outcome, Phase,
         PodView, Refusal, Shutdown, WatchEvent,
@@ -650,6 +651,11 @@ impl ControllerModel {
                     record.awaited_revision =
                         revision.filter(is_awaited).or(record.awaited_revision);
                 }
+            }
+            // SEE-4: the pod was created with other labels, so it is out of view from the start.
+            Outcome::Exists(Some(view)) if view.has(PodFlag::LabelsChanged) => {
+                (record.create_confirmed, record.gone, record.left_view) = (true, true, true);
+                record.uid = record.uid.take().or(Some(view.uid.clone()));
             }
             Outcome::Exists(existing) => {
                 record.create_confirmed = true;

@@ -42,6 +42,9 @@ pub(super) enum FaultTimer {
     GroupFault(Group),
     Full,
     Gated,
+    LabelsReplaced,
+    /// The driver adds the owner to objects that lost it.
+    RestoreOwner,
     /// Sets the admission queue's quota, or removes the queue if `None`.
     Queue(Option<u64>),
     SoldOut,
@@ -300,6 +303,20 @@ impl Simulation {
                 self.schedule(
                     now.after(*duration),
                     ScheduledEvent::FaultTimer(FaultTimer::Full),
+                );
+            }
+            Event::LabelsReplaced(duration) => {
+                self.world.set_replacing_labels(true);
+                self.schedule(
+                    now.after(*duration),
+                    ScheduledEvent::FaultTimer(FaultTimer::LabelsReplaced),
+                );
+            }
+            Event::OwnersDropped(delay) => {
+                self.world.drop_owners();
+                self.schedule(
+                    now.after(*delay),
+                    ScheduledEvent::FaultTimer(FaultTimer::RestoreOwner),
                 );
             }
             Event::Gated(duration) => {
@@ -567,6 +584,12 @@ impl Simulation {
             }
             FaultTimer::GroupFault(group) => self.world.set_group_fault(&group, None),
             FaultTimer::Full => self.world.set_crowded(false),
+            FaultTimer::LabelsReplaced => self.world.set_replacing_labels(false),
+            FaultTimer::RestoreOwner => {
+                if let Some(owner) = &self.requests.owner {
+                    self.world.restore_owner(&self.setup.fleet, owner);
+                }
+            }
             FaultTimer::Gated => self.world.set_gating(false),
             FaultTimer::Queue(quota) => self.world.set_queue(quota),
             FaultTimer::NeverReady => self.world.set_never_ready(false),

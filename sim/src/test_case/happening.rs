@@ -298,6 +298,10 @@ pub enum Event {
     /// Pods that are created within this duration get a second owner, which is deleted when the
     /// duration ends.
     SecondOwner(Span),
+    /// For this duration, admission control replaces all labels of new pods and claims.
+    LabelsReplaced(Span),
+    /// All pods and claims lose their owner. The driver adds it again after this delay.
+    OwnersDropped(Span),
     /// Another client creates a pod.
     Stranger(ForeignPod),
     /// The process dies and the pods' owner is deleted. A new process with a new owner starts after
@@ -529,6 +533,8 @@ impl Event {
             Self::Outgrown { .. } => Kind::Outgrown,
             Self::Resting => Kind::Resting,
             Self::NeverReady(_) => Kind::NeverReady,
+            Self::LabelsReplaced(_) => Kind::LabelsReplaced,
+            Self::OwnersDropped(_) => Kind::OwnersDropped,
         })
     }
 
@@ -567,6 +573,8 @@ impl Event {
             | Self::SlowStop { lasts, .. }
             | Self::Webhook(lasts)
             | Self::SecondOwner(lasts)
+            | Self::LabelsReplaced(lasts)
+            | Self::OwnersDropped(lasts)
             | Self::Pause(lasts)
             | Self::LeaseTaken(lasts)
             | Self::Engine(

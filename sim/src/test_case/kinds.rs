@@ -205,6 +205,10 @@ kinds! {
     NeverReady = "never-ready",
     /// A running pod fails its readiness probe for a while.
     Unready = "unready",
+    /// Admission control replaces the labels of new pods and claims for a while.
+    LabelsReplaced = "labels-replaced",
+    /// All pods and claims lose their owner, as in a restore, until the driver adds it again.
+    OwnersDropped = "owners-dropped",
 }
 
 impl fmt::Display for Kind {

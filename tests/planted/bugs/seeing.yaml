@@ -220,3 +220,12 @@ delete-forgotten:
             Write::Acknowledged { kind, at: Time::NEVER, revision: None }
         }
         Outcome::Absent if in_flight.precondition == Precondition::Name
+
+altered-pod-ignored:
+  rule: SEE-4
+  what: a pod that is stored without its labels is taken for a foreign pod, and leaks
+  found-by: [scenarios]
+  edits:
+    - file: core/src/snapshot/altered.rs
+      text: (is_new || was_unclear)
+      becomes: (is_new || was_unclear) && !PLANTED

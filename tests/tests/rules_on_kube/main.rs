@@ -5,6 +5,7 @@
 mod ending;
 mod events;
 mod extras;
+mod metadata;
 mod permissions;
 mod rejections;
 mod rolling;
@@ -25,6 +26,7 @@ const CASES: &[(&str, Case)] = cases! {
     rejections: quota_full_and_freed, limit_range, classes_arrive_late, create_forbidden, delete_forbidden, malformed_pods;
     starting: image_never_pulls, sidecar_failed;
     ending: evicted, lost_label, node_deleted, owned_by_a_set, held_by_a_finalizer;
+    metadata: labels_replaced, owners_dropped;
     rolling: new_template;
     permissions: each_permission_needed, owner_forbidden, log_forbidden;
     events: events_of_a_full_quota, events_of_a_lost_watch, events_forbidden;

@@ -3,6 +3,7 @@
 use crate::run::running_fleet::Event;
 use evenkeel::core::{
     ActionId, Span, Status,
+    encoded::PodFlag,
     input::Outcome,
     output::{Action, Notice},
     plan::{Finding, GroupStatus, Unmet},
@@ -42,7 +43,11 @@ impl Tally {
                 self.in_flight.insert(*id, kind);
             }
             Event::Answer { id, outcome } => {
-                let done = matches!(outcome, Outcome::Done { .. });
+                let done = match outcome {
+                    // A pod whose labels were changed at admission was created nevertheless.
+                    Outcome::Exists(Some(pod)) => pod.has(PodFlag::LabelsChanged),
+                    _ => matches!(outcome, Outcome::Done { .. }),
+                };
                 match self.in_flight.remove(id).filter(|_| done) {
                     Some(ActionKind::Create) => self.so_far.created += 1,
                     Some(ActionKind::Delete) => self.so_far.deleted += 1,

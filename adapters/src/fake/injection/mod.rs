@@ -4,6 +4,7 @@
 mod ends;
 mod images;
 mod kubelets;
+mod metadata;
 mod namespace;
 mod nodes;
 mod other_clients;
@@ -26,6 +27,7 @@ impl World {
         let overrides = &mut self.overrides;
         overrides.rejection = None;
         overrides.slowness = 0;
+        overrides.replaces_labels = false;
         overrides.stopping = Stopping::Usual;
         self.set_start_trouble(None);
         self.heal_starts();

@@ -112,6 +112,8 @@ pub(super) enum TaskResult {
     GraceExpired(ExecutorId, Name, Instant),
     /// Whether the owner reference was set on all executors.
     OwnerSet(bool),
+    /// The result of adding the owner to objects that had none.
+    OwnerRepaired(Result<(), Failure>),
     /// The result of re-reading the owner.
     OwnerFetched(Result<Option<OwnerReference>, Failure>),
     /// A create was rejected for its pod's security context. The controller has not received the
@@ -217,6 +219,7 @@ impl Task {
                 pending.complete(outcome, &self.inputs);
             }
             TaskResult::OwnerSet(all) => self.owner_state.all_owned &= all,
+            TaskResult::OwnerRepaired(result) => self.on_owner_repaired(result),
             TaskResult::OwnerFetched(found) => self.on_owner_fetched(found),
         }
         None
@@ -341,6 +344,7 @@ impl Task {
                 self.emit(Event::Answer { id, outcome });
             }
         }
+        let listed = matches!(&input, Input::Listed { outcome: Ok(_), .. });
         let listed_pods = matches!(&input, Input::Listed { outcome: Ok(listing), .. } if !listing.pods.is_empty());
         let at = self.clock.now();
         let recorded_input = self.recorder.is_enabled().then(|| input.clone());
@@ -361,8 +365,11 @@ impl Task {
         for output in outputs {
             finished |= self.interpret(output);
         }
-        if listed_pods && self.controller.snapshot().is_acting() {
-            self.set_owner_references();
+        if self.controller.snapshot().is_acting() {
+            if listed_pods {
+                self.set_owner_references();
+            }
+            self.check_ownerless(listed);
         }
         let diagnostics = self.diagnostics.after_step(&self.controller);
         self.emit_diagnostics(diagnostics);
@@ -372,8 +379,8 @@ impl Task {
     /// Publishes the controller's details, together with the problems that only the shell detects.
     pub(super) fn publish_details(&self) {
         let mut details = self.controller.details().clone();
-        if let Some(problem) = &self.owner_state.problem {
-            Arc::make_mut(&mut details).problems.insert(problem.clone());
+        for problem in self.owner_state.problems() {
+            Arc::make_mut(&mut details).problems.insert(problem);
         }
         self.details.send_if_modified(|published| {
             let changed = !Arc::ptr_eq(published, &details) && *published != details;

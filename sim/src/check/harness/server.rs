@@ -5,6 +5,7 @@ use crate::check::{
     pods::{self, Cluster, PodRecord},
     values::{Answer, Reply},
 };
+use evenkeel::api::{labels, stored};
 use evenkeel::core::{
     ActionId, ExecutorId, Group, Input,
     encoded::Denial,
@@ -90,6 +91,16 @@ impl Harness {
                 }
                 Action::CreateClaim { .. } => Outcome::Exists(None),
                 _ => Outcome::Changed,
+            },
+            Answer::LabelsRemoved => match action {
+                Action::Create { executor, .. } => {
+                    let mut view = current_pod_view(&self.cluster, *executor, action);
+                    (view.labels, view.age_ms) = (Labels::default(), 0);
+                    view.revision = self.cluster.next_revision();
+                    stored::altered_pod(view)
+                }
+                Action::CreateClaim { .. } => stored::altered_claim(&[labels::FLEET]),
+                _ => self.apply_action(action),
             },
             Answer::NotFound => match action {
                 Action::Create { .. } => Outcome::Exists(None),

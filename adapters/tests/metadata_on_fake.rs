@@ -1,0 +1,154 @@
+//! A fleet on the fake cluster whose pods and claims lose their labels (SEE-4) or their owner
+//! (LIVE-3).
+
+use crate::on_fake::{at_target, delegate_to_fake, healthy_cluster, no_engine, start, template};
+use evenkeel::{
+    Fleet, Running,
+    api::pod::OwnerReference,
+    core::{
+        Config,
+        config::Claims,
+        details::{Problem, Reason},
+        input::{Failure, Outcome},
+    },
+    fake::FakeCluster,
+    port::Request,
+};
+use std::{
+    sync::{Arc, Mutex},
+    time::Duration,
+};
+use tokio::time::sleep;
+
+fn with_claims() -> Config {
+    let mut config = no_engine();
+    config.other_groups.claims = Some(Claims {
+        bytes: 1 << 30,
+        class: None,
+        reuse: true,
+        wait: false,
+    });
+    config
+}
+
+/// Returns the number of pods and of claims.
+fn objects(cluster: &FakeCluster) -> (usize, usize) {
+    cluster.world(|world| (world.pods().count(), world.claims().count()))
+}
+
+#[tokio::test(start_paused = true)]
+async fn objects_with_replaced_labels_do_not_accumulate() {
+    for (config, claims) in [(no_engine(), 0), (with_claims(), 2)] {
+        let cluster = healthy_cluster();
+        cluster.world(|world| world.set_replacing_labels(true));
+        let fleet = start(&cluster, config, &[("a", 2)]);
+        for _ in 0..3600 {
+            sleep(Duration::from_secs(1)).await;
+            let (pods, claims) = objects(&cluster);
+            assert!(pods + claims <= 2, "{pods} pods, {claims} claims");
+        }
+        assert!(
+            fleet
+                .handle
+                .details()
+                .borrow()
+                .has("a", Reason::LabelsChanged)
+        );
+        let creates = cluster.world(|world| world.calls("demo")["create"]);
+        assert!(creates < 80, "{creates} creates in an hour");
+        cluster.world(|world| world.set_replacing_labels(false));
+        assert_eq!(at_target(&fleet).await.groups["a"].failures, 0);
+        assert_eq!(objects(&cluster), (2, claims));
+    }
+}
+
+/// A fake cluster on which reading the owner has the given result.
+struct WithOwner {
+    fake: FakeCluster,
+    owner: Mutex<Result<Option<OwnerReference>, Failure>>,
+}
+
+delegate_to_fake!(WithOwner, fake, {
+    async fn execute(&self, request: Request) -> Outcome {
+        self.fake.execute(request).await
+    }
+
+    fn take_ownerless(&self) -> bool {
+        Cluster::take_ownerless(&self.fake)
+    }
+
+    async fn own(&self, owner: &OwnerReference) -> Result<(), Failure> {
+        self.fake.own(owner).await
+    }
+
+    async fn owner_now(&self, _: &OwnerReference) -> Result<Option<OwnerReference>, Failure> {
+        self.owner.lock().expect("no panic").clone()
+    }
+});
+
+impl WithOwner {
+    /// Starts a fleet of two executors with claims, and waits until it is at its target.
+    async fn start() -> (Arc<Self>, Running) {
+        let (fake, owner) = (healthy_cluster(), Mutex::new(Ok(None)));
+        let cluster = Arc::new(Self { fake, owner });
+        let builder = Fleet::builder("demo").config(with_claims());
+        let builder = builder.owner(Some(cluster.create_owner("first")));
+        let fleet = builder.group("a", 2, template()).start(cluster.clone());
+        let fleet = fleet.expect("the fleet starts");
+        at_target(&fleet).await;
+        (cluster, fleet)
+    }
+
+    fn create_owner(&self, uid: &str) -> OwnerReference {
+        let owner = OwnerReference {
+            api_version: "apps/v1".to_owned(),
+            kind: "Deployment".to_owned(),
+            name: "app".to_owned(),
+            uid: uid.to_owned(),
+        };
+        self.fake.world(|world| world.add_owner(uid));
+        *self.owner.lock().expect("no panic") = Ok(Some(owner.clone()));
+        owner
+    }
+
+    /// Deletes the owner, and waits for the garbage collector.
+    async fn delete_owner(&self, uid: &str) {
+        *self.owner.lock().expect("no panic") = Ok(None);
+        self.fake.world(|world| world.delete_owner(uid));
+        sleep(Duration::from_secs(120)).await;
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn dropped_owner_is_restored() {
+    let (cluster, fleet) = WithOwner::start().await;
+    *cluster.owner.lock().expect("no panic") = Err(Failure::Forbidden);
+    cluster.fake.world(|world| world.drop_owners());
+    sleep(Duration::from_secs(20)).await;
+    let problems = || Vec::from_iter(fleet.handle.details().borrow().problems.clone());
+    assert_eq!(
+        problems(),
+        [Problem::OwnerNotSet {
+            why: Failure::Forbidden
+        }]
+    );
+    cluster.create_owner("first");
+    sleep(Duration::from_secs(400)).await;
+    assert_eq!(problems(), []);
+    cluster.delete_owner("first").await;
+    assert_eq!(objects(&cluster.fake), (0, 0));
+}
+
+/// `kubectl delete --cascade=orphan` keeps the executors. A reference to the deleted owner would
+/// make the garbage collector delete them.
+#[tokio::test(start_paused = true)]
+async fn orphaned_executors_wait_for_a_new_owner() {
+    let (cluster, _fleet) = WithOwner::start().await;
+    cluster.fake.world(|world| world.drop_owners());
+    cluster.delete_owner("first").await;
+    assert_eq!(objects(&cluster.fake), (2, 2));
+    cluster.create_owner("second");
+    sleep(Duration::from_secs(20)).await;
+    cluster.delete_owner("second").await;
+    assert_eq!(objects(&cluster.fake), (0, 0));
+}
