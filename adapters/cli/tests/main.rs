@@ -11,6 +11,7 @@ mod docs;
 mod exit_status;
 mod import;
 mod import_fields;
+mod import_mistakes;
 mod import_operators;
 mod import_spark;
 mod kit;

@@ -84,6 +84,7 @@ pub fn import_cluster(root: &Field<'_>) -> Object {
     let counts = spec.at("clusterTolerations.instanceConfig");
     let count = |key: &str| counts.get(key).u64().unwrap_or(0);
     let (target, max) = (count("initWorkers"), count("maxWorkers"));
+    counts.get("initWorkers").report_invalid_count(target);
     let autoscaler = worker.get("horizontalPodAutoscalerSpec");
     if count("minWorkers") < max {
         autoscaler.report(

@@ -63,6 +63,7 @@ pub fn import(root: &Field<'_>) -> Object {
     ];
     template::add_variables_to_all(&mut pod, &variables);
     let target = worker.get("replicas").u64().unwrap_or(1);
+    worker.get("replicas").report_invalid_count(target);
     object.add_group("workers", target, pod);
     object
 }

@@ -4,6 +4,7 @@
 //! read, declared unneeded or declared unsupported. [`read`] reports every other field, so an
 //! importer cannot drop one by omission.
 
+use super::placeholders;
 use evenkeel::template::{FieldPath, path::Step};
 use serde_json::Value;
 use std::{cell::RefCell, collections::BTreeSet};
@@ -88,7 +89,7 @@ impl Ledger {
             }
             _ => {
                 let reason = match (self.known.contains(path), self.similar_key(path)) {
-                    (true, _) => "unexpected value; check its type".to_owned(),
+                    (true, _) => describe_unexpected(value),
                     (false, Some(key)) => format!("unknown field; did you mean {key}?"),
                     (false, None) => "unknown or unsupported field".to_owned(),
                 };
@@ -113,6 +114,11 @@ impl Ledger {
         let (distance, name) = distances.min()?;
         (distance <= 2 && distance * 3 <= key.len()).then_some(name)
     }
+}
+
+/// Explains why the value of a known field was not read.
+fn describe_unexpected(value: &Value) -> String {
+    placeholders::describe(value).unwrap_or_else(|| "unexpected value; check its type".to_owned())
 }
 
 /// A field of the input, which may be absent. A null value counts as absent.
@@ -268,6 +274,14 @@ impl<'a> Field<'a> {
     pub fn report(&self, reason: &str) {
         self.skip();
         self.report_item(&self.path.to_string(), reason);
+    }
+
+    /// Reports a number of pods that is not a whole number, with the target that is used instead.
+    pub fn report_invalid_count(&self, target: u64) {
+        if self.value.as_u64().is_none() {
+            let problem = describe_unexpected(self.value);
+            self.unsupported(&format!("{problem} (using a target of {target} instead)"));
+        }
     }
 
     /// Records that something other than a field cannot be carried over.

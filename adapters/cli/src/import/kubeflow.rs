@@ -22,7 +22,7 @@ deps.pyFiles spark.submit.pyFiles
 /// Fields that map to one setting each and override `sparkConf`. A later row overrides an earlier
 /// one.
 const OVERRIDE_FIELDS: &str = "
-image spark.kubernetes.executor.container.image
+image spark.kubernetes.container.image
 driver.serviceAccount spark.kubernetes.authenticate.driver.serviceAccountName
 executor.instances spark.executor.instances
 executor.cores spark.executor.cores
@@ -120,6 +120,13 @@ pub fn import(root: &Field<'_>, origin: &str) -> Application {
         for (key, value) in spec.at(field).text_entries() {
             set(&format!("{prefix}{key}"), &value);
         }
+    }
+    // The application's image also overrides an executor image in `sparkConf`.
+    let executor_image = "spark.kubernetes.executor.container.image";
+    if spec.get("sparkConf").get(executor_image).is_present()
+        && let Some(image) = spec.get("image").text()
+    {
+        set(executor_image, &image);
     }
     for (key, value) in rows(OVERRIDE_FIELDS).filter_map(lookup) {
         set(key, &value);

@@ -44,7 +44,7 @@ pub struct Generated {
 
 impl Generated {
     /// Validates the generated text, so that an invalid fleet file is never written, and
-    /// reports the placeholders in it.
+    /// reports the placeholders and the mistakes in its pod templates.
     pub fn new(
         mut text: String,
         name: &str,
@@ -67,13 +67,28 @@ impl Generated {
         let warnings = file.warnings.iter();
         let pod_warnings =
             warnings.filter(|warning| warning.field.to_string().contains(".template"));
-        let warnings = pod_warnings.map(|warning| format!("{}: {}", warning.field, warning.what));
+        let (mistakes, warnings): (Vec<_>, Vec<_>) = pod_warnings
+            .map(|warning| (warning.field.to_string(), warning.what.clone()))
+            // A placeholder in a numeric field is already reported.
+            .filter(|(field, _)| unsupported.iter().all(|(other, _)| other != field))
+            .partition(|(_, message)| is_pod_mistake(message));
+        append_comments(&mut text, "To correct:", &mistakes);
+        unsupported.extend(mistakes);
+        let warnings = warnings.iter();
+        let warnings = warnings.map(|(field, message)| format!("{field}: {message}"));
         Ok(Self {
             warnings: warnings.collect(),
             text,
             unsupported,
         })
     }
+}
+
+/// Returns whether a warning about a pod template is about a misspelled field or a value of the
+/// wrong type. An unknown field that resembles no known one may belong to a newer Kubernetes.
+fn is_pod_mistake(warning: &str) -> bool {
+    warning.starts_with("the API server will reject this value")
+        || warning.starts_with("unknown pod field") && warning.contains("did you mean")
 }
 
 /// A Spark application, independent of the format that it was read from.

@@ -21,12 +21,20 @@ pub fn find(fleet: &Value) -> Vec<(String, String)> {
     found
 }
 
+/// Returns a message that names the placeholder in a name or a number, if it has one.
+pub fn describe(value: &Value) -> Option<String> {
+    first_placeholder(value.as_str()?, Context::Literal).map(message)
+}
+
+fn message(placeholder: &str) -> String {
+    format!("{placeholder} is an unfilled placeholder; replace it")
+}
+
 fn visit(value: &Value, path: &FieldPath, context: Context, found: &mut Vec<(String, String)>) {
     match value {
         Value::String(text) => {
             if let Some(placeholder) = first_placeholder(text, context) {
-                let message = format!("{placeholder} is an unfilled placeholder; replace it");
-                found.push((path.to_string(), message));
+                found.push((path.to_string(), message(placeholder)));
             }
         }
         Value::Array(items) => {

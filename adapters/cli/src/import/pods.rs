@@ -3,6 +3,7 @@
 use super::{
     Generated, append_comments,
     input::{Field, Omissions},
+    placeholders,
 };
 use crate::spark::{
     ImportError,
@@ -44,6 +45,12 @@ impl Object {
     pub fn new(root: &Field<'_>) -> Self {
         let kind = root.get("kind").str().unwrap_or_default();
         let metadata = root.get("metadata");
+        // The fleet's name keeps only letters and digits, which would hide a placeholder.
+        for field in ["name", "generateName"].map(|key| metadata.get(key)) {
+            if let Some(message) = placeholders::describe(field.peek()) {
+                field.report(&message);
+            }
+        }
         let name = metadata.get("name").str();
         let name = name.or_else(|| metadata.get("generateName").str());
         let name = name.map(|name| name.trim_end_matches('-').to_owned());

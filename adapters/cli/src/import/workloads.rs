@@ -40,7 +40,7 @@ pub fn import(root: &Field<'_>) -> Option<Object> {
     let (source, target) = match kind.as_str() {
         "Pod" | "pod" => (root.clone(), 1),
         "PodTemplate" => (root.get("template"), 1),
-        "Job" => (spec.get("template"), read_job(&spec, "NonIndexed")),
+        "Job" => (spec.get("template"), read_single_job(&spec)),
         "CronJob" => {
             let reason = "schedule `evenkeel run` at these times instead";
             spec.get("schedule").unsupported(reason);
@@ -51,7 +51,7 @@ pub fn import(root: &Field<'_>) -> Option<Object> {
             );
             kinds::finish_metadata(&spec.at("jobTemplate.metadata"));
             let job = spec.at("jobTemplate.spec");
-            (job.get("template"), read_job(&job, "NonIndexed"))
+            (job.get("template"), read_single_job(&job))
         }
         _ => {
             spec.unneeded_keys("selector", OWN_SELECTOR);
@@ -59,8 +59,9 @@ pub fn import(root: &Field<'_>) -> Option<Object> {
             spec.unneeded_keys("revisionHistoryLimit", reason);
             let min_ready = spec.get("minReadySeconds").u64();
             object.min_ready_seconds = min_ready.filter(|seconds| *seconds > 0);
-            let replicas = spec.get("replicas").u64();
-            (spec.get("template"), replicas.unwrap_or(1))
+            let target = spec.get("replicas").u64().unwrap_or(1);
+            spec.get("replicas").report_invalid_count(target);
+            (spec.get("template"), target)
         }
     };
     template::mark_copied(&source);
@@ -173,6 +174,13 @@ fn report_adoption(root: &Field<'_>, kind: &str) {
     }
 }
 
+/// Reads the spec of a Job that is not part of a JobSet. Returns the target.
+fn read_single_job(spec: &Field<'_>) -> u64 {
+    let target = read_job(spec, "NonIndexed");
+    spec.get("parallelism").report_invalid_count(target);
+    target
+}
+
 /// Reads the spec of a Job, except for its pod template. Returns the number of pods.
 fn read_job(spec: &Field<'_>, default_mode: &str) -> u64 {
     for (keys, reason) in UNSUPPORTED_JOB_FIELDS {
@@ -214,7 +222,10 @@ pub fn import_job_set(root: &Field<'_>) -> Object {
         let name = job.get("name").str().unwrap_or("workers");
         job.unneeded_keys("groupName", "only used to label the jobs");
         let pod = template::read(&job_spec.get("template"));
-        object.add_group(name, unless_suspended(&spec, pods), pod);
+        let target = unless_suspended(&spec, pods);
+        job.get("replicas").report_invalid_count(target);
+        job_spec.get("parallelism").report_invalid_count(target);
+        object.add_group(name, target, pod);
     }
     object
 }

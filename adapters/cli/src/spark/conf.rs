@@ -68,16 +68,21 @@ impl Conf {
         match self.resolve(&setting.value, 0) {
             Ok(value) => Some(value),
             Err(name) => {
-                self.mark_unsupported(
-                    key,
-                    &format!(
-                        "${{{name}}} is only known where Spark runs; set the value with --set \
-                     {key}=VALUE"
-                    ),
-                );
+                let problem = match is_spark_reference(&name) {
+                    true => "is only known where Spark runs;",
+                    false => "is an unfilled placeholder; replace it, or",
+                };
+                let reason = format!("${{{name}}} {problem} set the value with --set {key}=VALUE");
+                self.mark_unsupported(key, &reason);
                 None
             }
         }
+    }
+
+    /// Like [`Self::get`], but returns a value with an unresolvable reference as it was written.
+    pub fn get_or_unresolved(&self, key: &str) -> Option<String> {
+        let written = || Some(self.settings.get(key)?.value.clone());
+        self.get(key).or_else(written)
     }
 
     /// Returns the value and the key of the first of these keys that is set.
@@ -168,6 +173,12 @@ impl Conf {
         let middle = self.resolve(&setting.value, depth + 1)?;
         Ok(format!("{before}{middle}{}", self.resolve(after, depth)?))
     }
+}
+
+/// Returns whether Spark resolves `${name}`, as it does `${spark.app.id}` and `${env:HOME}`, but not
+/// a shell's `${IMAGE}` or `${IMAGE:-default}`.
+fn is_spark_reference(name: &str) -> bool {
+    name.starts_with("spark.") || name.contains(':') && !name.contains(":-")
 }
 
 /// Returns the outcome of a setting that the import never read.

@@ -129,10 +129,12 @@ fn main_container(conf: &Conf, doc: &mut Document, spec: &FieldPath) -> usize {
 
 fn set_image(conf: &Conf, doc: &mut Document, paths: &PodPaths) -> Result<(), ImportError> {
     let image = paths.main.then("image");
-    match conf.first([
+    let mut keys = [
         "spark.kubernetes.executor.container.image",
         "spark.kubernetes.container.image",
-    ]) {
+    ]
+    .into_iter();
+    match keys.find_map(|key| Some((conf.get_or_unresolved(key)?, key))) {
         Some((name, key)) => doc.set(&image, name, key),
         None if doc.get(&image).is_some() => {}
         None => {

@@ -83,6 +83,7 @@ pub fn import(root: &Field<'_>) -> Result<Object, String> {
         let target = replicas.min(max).saturating_mul(hosts);
         let levels = [&outer, &spec, &group].into_iter();
         let target = levels.fold(target, |target, spec| unless_suspended(spec, target));
+        group.get("replicas").report_invalid_count(target);
         let reason = "only Ray's autoscaler uses it";
         group.unneeded_keys("idleTimeoutSeconds priority scaleStrategy", reason);
         let added = object.add_group(name, target, template);
