@@ -86,3 +86,42 @@ simulation: {start: 300ms, stop: 300ms}
     let [text] = run_in_formats(fleet, ["text"]);
     assert_contains_all(&text, &["b 1/4 (3 max_executors)"]);
 }
+
+#[test]
+fn a_requested_stop_is_worded_for_people_and_keeps_its_json_value() {
+    use crate::kit::{assert_contains, decode_output, evenkeel};
+    use std::{process::Stdio, thread::sleep, time::Duration};
+    let fleet = "fleet: stop-wording\ncluster: fake
+groups: {a: {target: 1, template: {spec: {containers: [{name: a, image: 'a:1'}]}}}}\n";
+    for (format, expected) in [
+        (&[][..], "stop requested: "),
+        (&["--format", "json"], "\"why\":\"asked over HTTP\""),
+    ] {
+        let dir = tempfile::tempdir().expect("temp dir");
+        let file = crate::kit::file(&dir, "fleet.yaml", fleet);
+        let command = |args: &[&str]| {
+            let mut command = evenkeel();
+            command
+                .env("XDG_RUNTIME_DIR", dir.path())
+                .env("TMPDIR", dir.path());
+            command
+                .args(args)
+                .stdout(Stdio::piped())
+                .stderr(Stdio::piped());
+            command
+        };
+        let run = command(&["run", &file, "--for", "30s"])
+            .args(format)
+            .spawn();
+        let mut run = run.expect("the process starts");
+        // The command fails until the driver has bound its socket.
+        while run.try_wait().expect("the process exists").is_none() {
+            command(&["stop", "stop-wording"])
+                .output()
+                .expect("the process starts");
+            sleep(Duration::from_millis(50));
+        }
+        let (_, out, err) = decode_output(&run.wait_with_output().expect("the process exits"));
+        assert_contains(&format!("{out}{err}"), expected);
+    }
+}

@@ -163,3 +163,17 @@ fn flags_and_a_changed_file_override_the_saved_target() {
     assert_eq!(driver.converged_target("a"), 2);
     driver.delete_fleet();
 }
+
+#[test]
+fn scale_suggests_joining_a_group_and_its_number() {
+    for number in ["2", "+2", "-1"] {
+        for args in [
+            &["scale", "no-such", number][..],
+            &["scale", "no-such-fleet", "no-such", number],
+        ] {
+            let (status, _, err) = crate::kit::run_with_input(args, "");
+            assert_eq!(status, 2, "{err}");
+            crate::kit::assert_contains(&err, &format!("did you mean no-such={number}?"));
+        }
+    }
+}

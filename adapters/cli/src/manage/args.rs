@@ -41,8 +41,9 @@ Examples:
   # Scale a fleet that was started with --listen
   evenkeel scale http://127.0.0.1:7370 small=5
 
-The new targets last until the run ends. The next run starts with the targets
-in the fleet file.
+After a crash or `stop --executors leave`, the next run keeps the new targets,
+unless the fleet file's have changed or it is started with --reset-targets.
+After the executors are shut down, it starts with the fleet file's targets.
 
 Exit status:
   0    the targets were set; the command does not wait for the executors
@@ -195,6 +196,7 @@ pub struct ScaleArgs {
     #[command(flatten)]
     pub whom: FleetSelector,
     /// Group name and desired number of executors; +N and -N change the current target
+    #[arg(allow_negative_numbers = true)]
     #[arg(value_name = "GROUP=N", add = ArgValueCandidates::new(complete::groups_or_executors))]
     pub groups: Vec<String>,
 }

@@ -39,6 +39,7 @@ pub fn is_target(text: &str) -> bool {
 
 /// Sets the targets of one or more groups.
 pub fn scale(args: &ScaleArgs) -> Result<Exit, CliError> {
+    reject_separate_number(args)?;
     let mut selector = args.whom.clone();
     let first = selector.fleet.take_if(|fleet| is_target(fleet));
     let amounts = parse_targets(first.iter().chain(&args.groups))?;
@@ -81,6 +82,20 @@ pub fn scale(args: &ScaleArgs) -> Result<Exit, CliError> {
         warn_if_inactive(&fleet);
     }
     Ok(exit)
+}
+
+/// Suggests `a=2` for the arguments `a 2`.
+fn reject_separate_number(args: &ScaleArgs) -> Result<(), String> {
+    let words: Vec<_> = args.whom.fleet.iter().chain(&args.groups).collect();
+    for pair in words.windows(2) {
+        let (number, joined) = (pair[1], format!("{}={}", pair[0], pair[1]));
+        if parse_target(&joined).is_some() {
+            return Err(format!(
+                "{number:?} is not a valid target; expected GROUP=N; did you mean {joined}?"
+            ));
+        }
+    }
+    Ok(())
 }
 
 fn target_of(fleet: &FleetStatus, group: &str) -> Option<u64> {

@@ -55,7 +55,7 @@ const TIME_LIMIT: &str = "time limit reached";
 const CONVERGED: &str = "at target";
 const HALTED: &str = "halted before reaching its target";
 const STOPPED: &str = "stopped";
-const API_REQUEST: &str = "asked over HTTP";
+const API_REQUEST: &str = "stop requested";
 const IDLE: &str = "idle for too long";
 const ORPHANED: &str = "the parent process exited";
 /// The reasons for abandoning a shutdown: this run has changed nothing and cannot find out which
@@ -68,6 +68,7 @@ const NEVER_LISTED: &str = "cannot list the executors; any existing executors ar
 /// do not change with the text that is shown to the user.
 pub fn reason_in_json(reason: &str) -> &str {
     match reason {
+        API_REQUEST => "asked over HTTP",
         TIME_LIMIT => "the time is over",
         HALTED => "halted, and will not get to its target",
         IDLE => "nobody had work",
