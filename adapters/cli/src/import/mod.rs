@@ -68,10 +68,18 @@ impl Generated {
         let pod_warnings =
             warnings.filter(|warning| warning.field.to_string().contains(".template"));
         let (mistakes, warnings): (Vec<_>, Vec<_>) = pod_warnings
-            .map(|warning| (warning.field.to_string(), warning.what.clone()))
             // A placeholder in a numeric field is already reported.
-            .filter(|(field, _)| unsupported.iter().all(|(other, _)| other != field))
-            .partition(|(_, message)| is_pod_mistake(message));
+            .filter(|warning| {
+                let field = warning.field.to_string();
+                unsupported.iter().all(|(other, _)| *other != field)
+            })
+            .partition(|warning| warning.is_pod_mistake());
+        let [mistakes, warnings] = [mistakes, warnings].map(|warnings| -> Vec<_> {
+            let warnings = warnings.into_iter();
+            warnings
+                .map(|warning| (warning.field.to_string(), warning.what.clone()))
+                .collect()
+        });
         append_comments(&mut text, "To correct:", &mistakes);
         unsupported.extend(mistakes);
         let warnings = warnings.iter();
@@ -82,13 +90,6 @@ impl Generated {
             unsupported,
         })
     }
-}
-
-/// Returns whether a warning about a pod template is about a misspelled field or a value of the
-/// wrong type. An unknown field that resembles no known one may belong to a newer Kubernetes.
-fn is_pod_mistake(warning: &str) -> bool {
-    warning.starts_with("the API server will reject this value")
-        || warning.starts_with("unknown pod field") && warning.contains("did you mean")
 }
 
 /// A Spark application, independent of the format that it was read from.

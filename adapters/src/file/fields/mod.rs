@@ -1,12 +1,27 @@
 //! Checks a pod template against the fields that Kubernetes publishes. Pods are created with strict
 //! field validation, so the API server rejects unknown fields.
 
-use super::{check::Diagnostic, decode::closest, values::exact_integer};
+use super::{FileError, check::Diagnostic, decode::closest, values::exact_integer};
 use crate::template::{
     FieldPath,
     known::{field, fields_of},
 };
 use serde_json::Value;
+
+/// The start of the warning for a value of the wrong type.
+const WRONG_TYPE: &str = "the API server will reject this value: expected";
+/// The start of the warning for an unknown field that resembles a known one.
+const MISSPELLED: &str = "unknown pod field, so the API server will reject the pod; did you mean";
+
+impl FileError {
+    /// Returns whether this warning is about a misspelled pod field or a value of the wrong type.
+    /// An unknown field that resembles no known one may belong to a newer Kubernetes.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_pod_mistake(&self) -> bool {
+        self.what.starts_with(WRONG_TYPE) || self.what.starts_with(MISSPELLED)
+    }
+}
 
 /// Converts strings to integers and booleans in the pod fields that have those types, as YAML 1.1
 /// and `kubectl` do. For example, `defaultMode: 0400` becomes 256.
@@ -104,7 +119,7 @@ fn check_field(value: &Value, path: &FieldPath, field: &str, warnings: &mut Vec<
         _ => (value.is_object(), "a map of keys and values"),
     };
     if !is_valid && !value.is_null() {
-        let message = format!("the API server will reject this value: expected {expected}");
+        let message = format!("{WRONG_TYPE} {expected}");
         warnings.push((path.clone(), message));
     } else if let Some(items) = value.as_array() {
         let maps = items.iter().enumerate().filter(|_| !type_name.is_empty());
@@ -127,12 +142,11 @@ fn unknown_field_message(key: &str, known: &str) -> String {
         .find(|name| name.eq_ignore_ascii_case(key))
         .copied();
     let suggestion = suggestion.or_else(|| closest(key, &names));
-    let consequence = "so the API server will reject the pod";
     match suggestion {
-        Some(suggestion) => format!("unknown pod field, {consequence}; did you mean {suggestion}?"),
-        None => {
-            format!("unknown pod field, {consequence}; remove it or move it to the correct level")
-        }
+        Some(suggestion) => format!("{MISSPELLED} {suggestion}?"),
+        None => "unknown pod field, so the API server will reject the pod; remove it or move it \
+                 to the correct level"
+            .to_owned(),
     }
 }
 
