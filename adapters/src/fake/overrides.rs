@@ -38,7 +38,7 @@ pub(super) struct Overrides {
     pub webhook: Option<Webhook>,
     /// Whether admission control replaces the labels of new pods and claims.
     pub replaces_labels: bool,
-    /// The UIDs of the pods whose labels admission control has replaced.
+    /// The UIDs of the executor pods whose labels admission control has replaced.
     pub relabeled: OrdSet<Name>,
     /// Whether objects have lost their owners since a fleet last asked.
     pub dropped_owners: bool,

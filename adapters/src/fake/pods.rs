@@ -18,6 +18,18 @@ use std::sync::Arc;
 
 const PODS: &str = Kind::Pods.resource();
 
+/// Returns whether the manifest is an executor's, judging by its environment.
+fn is_executor(manifest: &Value) -> bool {
+    let containers = manifest["spec"]["containers"]
+        .as_array()
+        .into_iter()
+        .flatten();
+    let mut variables = containers
+        .filter_map(|container| container["env"].as_array())
+        .flatten();
+    variables.any(|variable| variable["name"] == "EVENKEEL_EXECUTOR_ID")
+}
+
 impl World {
     /// Creates a pod. `pod` is the decoded form of `manifest`.
     pub(super) fn create_pod(&mut self, mut pod: Pod, manifest: &Value) -> Answer<Arc<Pod>> {
@@ -41,7 +53,7 @@ impl World {
         self.check_pod_quota(&pod, None)?;
         let is_gated = placement.as_ref().is_some_and(|placement| placement.gated);
         pods::init(self, &mut pod, is_gated)?;
-        if is_relabeled {
+        if is_relabeled && is_executor(manifest) {
             self.overrides
                 .relabeled
                 .insert(pod.metadata.uid.as_str().into());

@@ -137,7 +137,9 @@ impl World {
 
     /// Returns the outcome of a successful create, which depends on the stored labels (SEE-4).
     fn check_created_pod(&mut self, fleet: &str, manifest: &str, pod: &Arc<Pod>) -> Outcome {
-        if !self.was_relabeled(pod) || stored::changed_labels(manifest, &pod.metadata).is_empty() {
+        if !self.overrides.replaces_labels
+            || stored::changed_labels(manifest, &pod.metadata).is_empty()
+        {
             return done(&pod.metadata);
         }
         let view = self.view(pod, fleet);
