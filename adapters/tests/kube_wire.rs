@@ -535,19 +535,21 @@ async fn rejected_watch_reports_reason() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn burst_leaves_few_idle_connections() {
+async fn bursts_reuse_connections_which_close_when_idle() {
     const CONCURRENCY: usize = 60;
     let listener = tokio::net::TcpListener::bind(("127.0.0.1", 0)).await;
     let listener = listener.expect("a port");
     let port = listener.local_addr().expect("an address").port();
     let arrived = Arc::new(tokio::sync::Barrier::new(CONCURRENCY));
     let open = Arc::new(AtomicU64::new(0));
-    let counted = open.clone();
+    let accepted = Arc::new(AtomicU64::new(0));
+    let (counted, total) = (open.clone(), accepted.clone());
     tokio::spawn(async move {
         loop {
             let (mut stream, _) = listener.accept().await.expect("a connection");
             let (arrived, open) = (arrived.clone(), counted.clone());
             open.fetch_add(1, Ordering::SeqCst);
+            total.fetch_add(1, Ordering::SeqCst);
             tokio::spawn(async move {
                 let mut request = [0; 4096];
                 // No request is answered until all have arrived, so each one needs its own
@@ -566,22 +568,29 @@ async fn burst_leaves_few_idle_connections() {
         }
     });
     let cluster = connect(port).await;
-    let deletes = (0..CONCURRENCY).map(|_| {
-        cluster.execute(Request::Delete {
-            name: "p".into(),
-            uid: None,
-            revision: None,
-        })
-    });
-    let outcomes = futures::future::join_all(deletes).await;
-    assert!(outcomes.iter().all(|outcome| *outcome == Outcome::Absent));
-    let few = async {
-        while !(1..=16).contains(&open.load(Ordering::SeqCst)) {
-            tokio::time::sleep(Duration::from_millis(10)).await;
+    for _ in 0..3 {
+        let deletes = (0..CONCURRENCY).map(|_| {
+            cluster.execute(Request::Delete {
+                name: "p".into(),
+                uid: None,
+                revision: None,
+            })
+        });
+        let outcomes = futures::future::join_all(deletes).await;
+        assert!(outcomes.iter().all(|outcome| *outcome == Outcome::Absent));
+        tokio::time::sleep(Duration::from_millis(100)).await;
+    }
+    // A connection returns to the pool in the background, so a few may miss the next burst.
+    let accepted = accepted.load(Ordering::SeqCst);
+    assert!(accepted < 2 * CONCURRENCY as u64, "{accepted} connections");
+    let closed = async {
+        while open.load(Ordering::SeqCst) > 0 {
+            tokio::time::sleep(Duration::from_millis(100)).await;
         }
     };
-    let few = tokio::time::timeout(Duration::from_secs(20), few).await;
-    few.unwrap_or_else(|_| panic!("{open:?} connections are still open"));
+    // The pool looks for connections that were idle for 15 s once every 15 s.
+    let closed = tokio::time::timeout(Duration::from_secs(60), closed).await;
+    closed.unwrap_or_else(|_| panic!("{open:?} connections are still open"));
 }
 
 #[tokio::test]
