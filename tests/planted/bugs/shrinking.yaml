@@ -123,8 +123,8 @@ drain-not-awaited:
     - file: core/src/snapshot/issued.rs
       text: if let Lifecycle::Draining { notified_at, .. } = &mut executor.lifecycle {
       becomes: |-
-        if PLANTED && let Lifecycle::Draining { why, cause, .. } = executor.lifecycle.clone() {
-            executor.lifecycle = Lifecycle::marked_for_deletion(why, cause, true);
+        if PLANTED && let Lifecycle::Draining { rule, cause, .. } = executor.lifecycle.clone() {
+            executor.lifecycle = Lifecycle::marked_for_deletion(rule, cause, true);
         }
         if let Lifecycle::Draining { notified_at, .. } = &mut executor.lifecycle {
 
