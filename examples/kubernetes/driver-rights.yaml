@@ -38,6 +38,9 @@ rules:
 - apiGroups: [events.k8s.io]
   resources: [events]                     # only so that `kubectl describe` shows why a fleet is unhealthy,
   verbs: [create, patch, list]            # and `evenkeel explain` why a pod is stuck if its status does not
+- apiGroups: [""]
+  resources: [persistentvolumeclaims]     # only to set the owner again after a restore from a backup
+  verbs: [patch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -109,8 +109,13 @@ pub async fn owners_dropped(env: &mut TestEnv) {
         .await
         .expect("created");
     create_volumes(&env.admin, "restored", 2).await;
+    // The example's role must be enough, apart from reading this kind of owner.
+    let mut rules = evenkeel_tests::end_to_end::permissions();
+    let read_owner = json!({"apiGroups": [""], "resources": ["configmaps"], "verbs": ["get"]});
+    rules.as_array_mut().expect("rules").push(read_owner);
+    let kubeconfig = env.user("nobody-much", rules).await;
     let start = async || {
-        let cluster = fleet.cluster(&env.plane.kubeconfig()).await;
+        let cluster = fleet.cluster(&kubeconfig).await;
         let owner = Owner::Object {
             api_version: None,
             kind: "ConfigMap".into(),

@@ -133,14 +133,15 @@ const PERMISSIONS: &[(&str, &str, Trigger, Report)] = &[
     ),
 ];
 
-/// Permissions with their own test cases: [`log_forbidden`], [`owner_forbidden`], and
-/// `events_forbidden` in `events`.
-const TESTED_ELSEWHERE: [(&str, &str); 5] = [
+/// Permissions with their own test cases: [`log_forbidden`], [`owner_forbidden`],
+/// `events_forbidden` in `events`, and `owners_dropped` in `metadata`.
+const TESTED_ELSEWHERE: [(&str, &str); 6] = [
     ("pods/log", "get"),
     ("deployments", "get"),
     ("events", "create"),
     ("events", "patch"),
     ("events", "list"),
+    ("persistentvolumeclaims", "patch"),
 ];
 
 /// Revokes each permission in turn, and checks that the fleet needs it.

@@ -105,7 +105,8 @@ struct Run<'a> {
     terminates_executors: bool,
     /// Whether the message about a slow shutdown has been shown.
     wait_reported: bool,
-    /// The cluster operations that are currently failing.
+    /// The cluster operations that are currently failing. If there are any, a slow shutdown checks
+    /// whether to give up.
     failing_operations: BTreeSet<&'static str>,
     /// Current number of executors.
     executor_count: u64,

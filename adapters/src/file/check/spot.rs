@@ -1,4 +1,5 @@
-//! SPOT: warns if `protect_busy` is combined with spot nodes.
+//! SPOT: warns if a group uses spot nodes while `config.protect_busy` is set, because Karpenter
+//! then does not evict busy executors before an interruption.
 
 use super::Diagnostic;
 use crate::template::{FieldPath, PodTemplate};

@@ -38,7 +38,7 @@ impl DiagnosticTracker {
     }
 
     /// Returns diagnostics if a new executor gets other resources than the previous one in its
-    /// group, or avoids a node that the previous executor did not.
+    /// group, and for each node that is newly excluded since the fleet's previous create.
     pub fn on_create(
         &mut self,
         group: &Group,

@@ -538,8 +538,8 @@ impl Task {
     }
 
     fn start_lease_operation(&mut self, operation: LeaseWish) {
-        // The controller issues only one lease operation at a time, so an operation in flight is an
-        // extra write of the targets.
+        // `self.lease` is `None` while a write is in flight. The controller never overlaps its own
+        // operations, so that write is the shell saving the targets. This operation waits for it.
         match self.lease {
             Some(_) => self.spawn_lease_operation(operation, TaskResult::Lease),
             None => self.deferred_lease_operation = Some(operation),

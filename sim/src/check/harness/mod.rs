@@ -449,6 +449,7 @@ impl Harness {
         }
     }
 
+    /// Records the notice for the next expectation, and adds it to the trace.
     fn handle_notice(&mut self, notice: &Notice) {
         let incarnation = self.incarnation();
         let name = |id: &ExecutorId| format_id(*id, incarnation);

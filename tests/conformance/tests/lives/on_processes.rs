@@ -122,7 +122,8 @@ struct Driver {
 }
 
 impl Driver {
-    fn start(state: &Path) -> Self {
+    /// Opens the process cluster once the previous driver has released it. Runs no controller.
+    fn open(state: &Path) -> Self {
         let runtime = Runtime::new().expect("a runtime");
         let startup = async {
             let cluster = ProcessCluster::open(state, FLEET).expect("a usable state directory");
@@ -228,7 +229,7 @@ fn run_on_process(name: &str, trace: &PodTrace) -> Option<PodTrace> {
     let state = tempfile::tempdir().expect("a temporary directory");
     let state = state.path();
     let pod = id().pod_name(FLEET);
-    let (mut driver, mut steps) = (Some(Driver::start(state)), Vec::new());
+    let (mut driver, mut steps) = (Some(Driver::open(state)), Vec::new());
     for next in script {
         match (next, driver.as_ref()) {
             (ScriptCommand::Create, Some(driver)) => driver.execute(Request::Create {
@@ -259,7 +260,7 @@ fn run_on_process(name: &str, trace: &PodTrace) -> Option<PodTrace> {
             (ScriptCommand::StopDriver, _) => {
                 steps.extend(driver.take().into_iter().flat_map(Driver::stop))
             }
-            (ScriptCommand::StartDriver, _) => driver = Some(Driver::start(state)),
+            (ScriptCommand::StartDriver, _) => driver = Some(Driver::open(state)),
             (_, None) => panic!("{name}: no driver is running"),
         }
     }
