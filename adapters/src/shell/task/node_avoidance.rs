@@ -42,7 +42,7 @@ impl Replacements {
         };
         let mut avoided = snapshot.nodes_left_out();
         // A node that rejects a pod reports it as evicted.
-        let failed = cause.is_failure() || matches!(cause, Cause::Evicted { .. });
+        let failed = cause.is_failure() || matches!(cause, Cause::Evicted);
         if failed && avoided.any(|(node, _)| Some(node) == state.node()) {
             *self.unreplaced.entry(state.group().clone()).or_default() += 1;
         }
