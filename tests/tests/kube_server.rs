@@ -292,7 +292,7 @@ async fn webhooks(plane: &ControlPlane) {
         revision: None,
     };
     let refused = cluster.execute(delete).await;
-    assert_eq!(refused, Outcome::Refused(Refusal::QuotaRace));
+    assert_refused(&refused, Refusal::NotPermitted, expected_text);
     let deleted = admin.delete(&format!("{path}/nobody"), &json!({})).await;
     deleted.expect("deleted");
 }
