@@ -127,6 +127,10 @@ pub struct KubeCluster {
     lists_claims: AtomicBool,
 }
 
+// Part of the released API. The Karpenter detector only caches a response, so a panic cannot leave
+// it inconsistent.
+impl std::panic::RefUnwindSafe for KubeCluster {}
+
 impl KubeCluster {
     /// Wraps an existing kube-rs client.
     ///

@@ -81,6 +81,10 @@ pub struct ProcessCluster {
     node: Arc<Node>,
 }
 
+// Part of the released API. The proxy's state is behind a mutex, but its trait object hides that.
+impl std::panic::UnwindSafe for ProcessCluster {}
+impl std::panic::RefUnwindSafe for ProcessCluster {}
+
 impl ProcessCluster {
     /// Opens the state directory `state`, creating it if needed. Only one driver at a time can use
     /// a directory. To run several fleets in one directory, open it once and call
