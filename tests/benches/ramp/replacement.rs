@@ -38,13 +38,12 @@ pub async fn measure(failures: usize) -> String {
     // Let the controller manager's rate limiter refill.
     tokio::time::sleep(Duration::from_secs(3)).await;
 
-    let audit = env.plane.audit();
-    let pods = CONTENDERS.map(|namespace| created(&audit, namespace));
+    let pods = [pod_names(&env, ours).await, pod_names(&env, theirs).await];
     let evicted = json!({"status": {"phase": "Failed", "reason": "Evicted",
         "message": "The node was low on resource: memory."}});
     for index in 0..failures.min(PODS) {
         for (namespace, pods) in CONTENDERS.iter().zip(&pods) {
-            let name = &pods[index].name;
+            let name = &pods[index];
             let path = format!("/api/v1/namespaces/{namespace}/pods/{name}/status");
             let patched = env.admin.merge(&path, &evicted).await;
             patched.expect("the pod's status is patched");
@@ -62,6 +61,14 @@ pub async fn measure(failures: usize) -> String {
          evenkeel / replica-set: {:.2}",
         ours / theirs
     )
+}
+
+async fn pod_names(env: &TestEnv, namespace: &str) -> Vec<String> {
+    let path = format!("/api/v1/namespaces/{namespace}/pods");
+    let list = env.admin.get(&path).await.expect("a list");
+    let pods = list["items"].as_array().expect("items").iter();
+    pods.filter_map(|pod| Some(pod["metadata"]["name"].as_str()?.to_owned()))
+        .collect()
 }
 
 /// Returns, for each failure, the time from the arrival of the status patch at the API server to
