@@ -122,8 +122,12 @@ pub async fn counts(cluster: &Cluster) {
         let Some(cause) = cause else { continue };
         causes += 1;
         // The engine may notice a dead worker before the cluster does, and then reports it as
-        // unhealthy.
+        // unhealthy. An evicted worker is normally drained. If it was not, the driver was stalled
+        // for the whole grace period, and may have relisted after the pod and its eviction
+        // condition were gone.
+        let drained = !messages.contains(&&*format!("{id} did not finish"));
         let expected_causes: &[&str] = match *fault {
+            "evicted" if !drained => &["evicted", "unhealthy", "deleted_by_other"],
             "evicted" => &["evicted", "unhealthy"],
             "out of memory" => &["oom_killed", "unhealthy"],
             _ => &["app_failed", "unhealthy"],
@@ -164,7 +168,9 @@ fn job() -> Value {
     let text = std::fs::read_to_string(path).expect("the example");
     let mut job: Value = serde_saphyr::from_str(&text).expect("YAML");
     let driver = &mut job["spec"]["template"]["spec"]["containers"][0];
-    driver["resources"] = json!({"limits": {"cpu": "2"}, "requests": {"cpu": "10m"}});
+    // The request sets the driver's CPU weight. With the namespace's small default, other suites
+    // on the machine can starve it until it loses its lease.
+    driver["resources"] = json!({"limits": {"cpu": "2"}, "requests": {"cpu": "1"}});
     let arguments = driver["args"].as_array_mut().expect("arguments");
     let file = arguments.pop().expect("a file");
     arguments.extend((0..TIMES).map(|_| file.clone()));
