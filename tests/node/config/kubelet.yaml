@@ -16,7 +16,7 @@ authentication:
   webhook: {enabled: false}
 authorization: {mode: AlwaysAllow}
 healthzPort: 0
-# There is no DNS server. Nothing listens at this address, so lookups fail immediately instead of timing out.
+# The address of ../dns.
 clusterDNS: [10.89.0.1]
 clusterDomain: cluster.local
 resolvConf: ""
