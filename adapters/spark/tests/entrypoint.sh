@@ -1,7 +1,11 @@
 #!/bin/bash
-# Starts an executor from its environment variables like the entry point of Spark's images. Runs other commands
-# unchanged.
-[[ ${1-} == executor ]] || exec "$@"
+# Starts a driver or an executor from its arguments and environment variables, like the entry point of Spark's images. Runs other
+# commands unchanged.
+case ${1-} in
+  driver) exec "$SPARK_HOME/bin/spark-submit" --deploy-mode client --conf "spark.driver.bindAddress=$SPARK_DRIVER_BIND_ADDRESS" "${@:2}" ;;
+  executor) ;;
+  *) exec "$@" ;;
+esac
 mapfile -t options < <(env | grep '^SPARK_JAVA_OPT_' | sort -t_ -k4 -n | cut -d= -f2-)
 exec java "${options[@]}" "-Xms$SPARK_EXECUTOR_MEMORY" "-Xmx$SPARK_EXECUTOR_MEMORY" -cp "$SPARK_HOME/jars/*" \
   org.apache.spark.scheduler.cluster.k8s.KubernetesExecutorBackend --driver-url "$SPARK_DRIVER_URL" --executor-id "$SPARK_EXECUTOR_ID" \
