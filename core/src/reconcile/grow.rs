@@ -312,9 +312,10 @@ impl<'a> Planner<'a> {
         };
         let reserved: u64 = self.groups.iter().map(reserved_until_terminated).sum();
         let existing = self.sum(|tally| tally.counting + tally.stopping);
+        let used = self.sum(Tally::unqueued_pending) + self.count_released_pending();
         Capacity {
             window: window.saturating_sub(snapshot.limiter.creates_in_flight),
-            pending: pending.saturating_sub(self.sum(Tally::unqueued_pending) + reserved),
+            pending: pending.saturating_sub(used + reserved),
             over_pending_cap: self.is_over_pending_cap(),
             executors: executors.saturating_sub(existing + reserved),
             ids: if snapshot.incarnation() <= ID_PART_MAX {
@@ -323,6 +324,20 @@ impl<'a> Planner<'a> {
                 0
             },
         }
+    }
+
+    /// GROW-2: returns the number of pending executors of released groups that this plan does not
+    /// delete. Their pods still exist, and they count again if their group is wanted before then.
+    fn count_released_pending(&self) -> u64 {
+        let released = &self.snapshot.index.released_pending;
+        if released.is_empty() {
+            return 0;
+        }
+        let deleted = self.plan.decisions.iter().filter(|decision| {
+            matches!(&decision.action, Action::Delete { executor, .. }
+                if decision.why == Why::Shrink4 && released.contains(executor))
+        });
+        released.len().saturating_sub(deleted.count()) as u64
     }
 
     /// Plans the create retries that are due. They go before new creates, because their executors

@@ -140,6 +140,8 @@ pub(crate) struct IndexKeys {
     pub cleanup: bool,
     pub create: bool,
     pub relist: bool,
+    /// GROW-2: whether the executor is in [`Indices::released_pending`].
+    pub released_pending: bool,
     /// SEE-5, END-1: whether the executor's write or termination has taken long enough to raise a
     /// `Stuck` finding.
     pub stuck: bool,
@@ -186,6 +188,10 @@ pub(crate) struct Indices {
     /// Executors whose state can only be determined by a relist.
     #[serde(rename = "listing")]
     pub relist: OrdSet<ExecutorId>,
+    /// GROW-2: pending executors that were released with their group (SHRINK-4, GANG) and whose
+    /// delete has not been issued yet. They keep their slots in the fleet's `max_pending`.
+    #[serde(default)]
+    pub released_pending: OrdSet<ExecutorId>,
     /// CLAIM: pairs of a claim and an executor that holds it.
     pub claims: OrdSet<(Name, ExecutorId)>,
     /// Orphans that need a delete.
@@ -214,6 +220,11 @@ impl Indices {
             (before.cleanup, now.cleanup, &mut self.cleanup),
             (before.create, now.create, &mut self.create),
             (before.relist, now.relist, &mut self.relist),
+            (
+                before.released_pending,
+                now.released_pending,
+                &mut self.released_pending,
+            ),
         ] {
             if was_in != is_in {
                 set_membership(ids, id, is_in);
@@ -335,6 +346,7 @@ impl<S: Scope> Reducer<'_, S> {
             cleanup: due && executor.has_ended(),
             create,
             relist: relist || stuck,
+            released_pending: is_released_pending(executor, class),
             stuck: stuck || (overdue && executor.has_ended()),
             running: counts && class == Some(Class::Running) && executor.node.is_some(),
             claims: match executor.pod {
@@ -383,6 +395,20 @@ pub(super) fn drain_ends_at(config: &Config, executor: &Executor) -> Option<Time
         }
         _ => None,
     }
+}
+
+fn is_released_pending(executor: &Executor, class: Option<Class>) -> bool {
+    matches!(
+        executor.lifecycle,
+        Lifecycle::MarkedForDeletion {
+            rule: Why::Shrink4,
+            ..
+        }
+    ) && matches!(
+        class,
+        Some(Class::Requested | Class::Created | Class::Pending)
+    ) && !executor.delete_issued
+        && !executor.is_queued()
 }
 
 fn victim_key(config: &Config, executor: &Executor) -> Option<(Rank, Moment)> {
