@@ -270,7 +270,8 @@ impl<S: Scope> Reducer<'_, S> {
             .claims
             .as_ref()
             .is_some_and(|wanted| !claim.matches(wanted));
-        let lost = claim.bytes == 0 || (is_unusable && !group.keep_unusable_claims);
+        let lost =
+            claim.bytes == 0 || claim.abandoned || (is_unusable && !group.keep_unusable_claims);
         set_membership(&mut claims.free, key, free && !lost);
         set_membership(&mut claims.lost, name.clone(), free && lost);
     }
@@ -291,6 +292,12 @@ impl<S: Scope> Reducer<'_, S> {
     pub(super) fn mark_claims_suspect(&mut self, names: &[Name]) {
         let now = self.now;
         self.change_claims(names, |claim| claim.suspect_since = Some(now.into()));
+    }
+
+    /// Marks the claims of a pod that may still exist, but whose removal is no longer awaited.
+    /// Deleting them is safe, because Kubernetes keeps a claim while a scheduled pod uses it.
+    pub(super) fn abandon_claims(&mut self, names: &[Name]) {
+        self.change_claims(names, |claim| claim.abandoned = true);
     }
 
     fn change_claims(&mut self, names: &[Name], change: impl Fn(&mut Claim)) {

@@ -16,7 +16,7 @@ pub(crate) struct Claims {
     /// Claims that more than one executor holds.
     pub shared: OrdSet<Name>,
     /// Claims that no executor holds or can use, and that are to be deleted: their volume is lost,
-    /// or they no longer match their group's config.
+    /// they are abandoned, or they no longer match their group's config.
     pub lost: OrdSet<Name>,
     pub actions: OrdMap<ActionId, Name>,
     /// Number of claims requested so far, which determines the name of the next one.
@@ -51,6 +51,9 @@ pub(crate) struct Claim {
     /// without capacity.
     #[serde(rename = "roomless")]
     pub unschedulable: bool,
+    /// Whether a pod that is no longer tracked may still use the claim. Such a claim is deleted
+    /// instead of reused.
+    pub abandoned: bool,
 }
 
 /// The progress of creating or deleting a claim.

@@ -30,6 +30,9 @@ pub(crate) struct OrphanPod {
     /// probably change their labels too (SEE-4).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub blocks: Option<Group>,
+    /// When a delete of an unlabeled pod first succeeded, if it is repeated until the pod is gone.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub deleted_at: Option<Time>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -70,6 +73,7 @@ impl Reducer<'_> {
             write: Write::None,
             claims: view.claims.clone(),
             blocks: None,
+            deleted_at: None,
         };
         self.upsert_orphan(id, orphan);
     }
@@ -85,6 +89,7 @@ impl Reducer<'_> {
             if orphan.uid == known.uid {
                 orphan.write = known.write.clone();
                 orphan.blocks = known.blocks.clone();
+                orphan.deleted_at = known.deleted_at;
             }
         }
         self.remove_orphan(id);
@@ -197,9 +202,11 @@ impl Reducer<'_> {
 
     pub(super) fn apply_orphan_response(&mut self, id: ExecutorId, sent: Sent, outcome: &Outcome) {
         let now = self.now;
-        let Some(orphan) = self.orphans.get(&id) else {
+        let stuck_after = self.config.ending.stuck_after;
+        let Some(orphan) = self.orphans.get_mut(&id) else {
             return;
         };
+        let revision = orphan.revision;
         // The watch shows the removal of ghosts only. If an unlabeled pod holds a claim, its delete
         // is repeated until the pod is confirmed gone (CLAIM).
         let repeat_until_gone = orphan.kind == OrphanKind::Unlabeled && !orphan.claims.is_empty();
@@ -211,9 +218,19 @@ impl Reducer<'_> {
                 revision: *revision,
             },
             Outcome::Done { .. } if !repeat_until_gone => {
-                return self.on_orphan_gone(id, orphan.revision);
+                return self.on_orphan_gone(id, revision);
             }
-            Outcome::Absent | Outcome::Changed => return self.on_orphan_gone(id, orphan.revision),
+            // A finalizer can keep the pod forever. Kueue's does if the pod lost Kueue's label too.
+            Outcome::Done { .. } => {
+                let deleted_at = *orphan.deleted_at.get_or_insert(now);
+                if deleted_at.after(stuck_after) <= now {
+                    let claims = orphan.claims.clone();
+                    self.abandon_claims(&claims);
+                    return self.on_orphan_gone(id, revision);
+                }
+                sent.retry_after_failure(now, outcome)
+            }
+            Outcome::Absent | Outcome::Changed => return self.on_orphan_gone(id, revision),
             // The request was never sent, so it does not count as an attempt.
             Outcome::Refused(Refusal::TooLate) => Write::Retry {
                 kind: WriteKind::Delete,

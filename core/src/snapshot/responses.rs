@@ -126,6 +126,7 @@ impl Reducer<'_> {
                         write: Write::None,
                         claims,
                         blocks: None,
+                        deleted_at: None,
                     };
                     self.upsert_orphan(id, ghost);
                 }

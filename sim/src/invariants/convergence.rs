@@ -6,7 +6,11 @@
 //! the whole fleet (FAIL-1).
 
 use super::{ConvergedFleet, Fact, FactKind, GroundTruth, Invariant, Result, violated};
-use evenkeel::core::{Group, config::EngineMode, plan::Unmet};
+use evenkeel::core::{
+    Group,
+    config::EngineMode,
+    plan::{Finding, Unmet},
+};
 use std::collections::BTreeMap;
 
 /// Checks invariant L1.
@@ -76,6 +80,12 @@ pub fn unconverged_reason(
         *live.entry(group).or_default() += 1;
     }
     let status = converged.controller.status();
+    // SEE-4: the delete of an unlabeled pod may be repeated, but not forever.
+    for finding in &status.findings {
+        if let Finding::StrayedPod(name) = finding {
+            return Some(format!("the unlabeled pod {name} is still being deleted"));
+        }
+    }
     // COST: a fleet that was suspended for being idle must have no executors.
     let mut groups = status.groups.values();
     let suspended = groups.any(|group| group.unmet.contains_key(&Unmet::Suspended));
