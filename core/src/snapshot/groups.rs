@@ -222,6 +222,9 @@ pub(crate) struct GroupState {
     pub failures: u32,
     /// FAIL-3: a hold that temporarily stops the group's creates.
     pub hold: Option<Hold>,
+    /// FAIL-3: the time from which quota usage no longer includes the last pod that a rollout
+    /// removed.
+    pub quota_updated_at: Option<Time>,
     /// GROW-4 (fixed ramp): the start time of the current batch and the number of creates issued in
     /// it.
     pub batch: Option<(Time, u32)>,
@@ -271,8 +274,8 @@ pub(crate) struct Hold {
     pub last_covered_action: ActionId,
     #[serde(rename = "why")]
     pub reason: HoldReason,
-    /// Whether a create has succeeded since the hold began. If so, the next hold starts at the
-    /// shortest delay again.
+    /// Whether a create has succeeded since the hold began, or a rollout has freed quota. If so,
+    /// the next hold starts at the shortest delay again.
     #[serde(rename = "anew")]
     pub succeeded_since: bool,
 }

@@ -35,6 +35,7 @@ mod matching;
 mod nodes;
 mod observe;
 mod orphans;
+mod quota;
 mod recent;
 pub(crate) mod record;
 mod records;
@@ -616,6 +617,7 @@ impl Reducer<'_> {
         if self.executors.contains_key(&id) && !self.was_issued(id) {
             self.ended_adopted.insert(id);
         }
+        self.reuse_freed_quota(id);
         self.drop_executor(id);
     }
 }

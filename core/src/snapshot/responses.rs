@@ -238,6 +238,9 @@ impl Reducer<'_> {
                 let held_until = self.limiter.active_hold(now).map_or(now, |hold| hold.until);
                 return self.schedule_create_retry(id, held_until, sent);
             }
+            Refusal::Quota(_) if self.may_have_raced_quota(id, sent.at) => {
+                return self.schedule_create_retry(id, now.after(INITIAL_RETRY_DELAY), sent);
+            }
             Refusal::Quota(_) => HoldReason::Quota,
             Refusal::NotPermitted(encoded) => HoldReason::Denied(Denial::decode(encoded).0),
             Refusal::NamespaceGone => HoldReason::NamespaceGone,
