@@ -4,14 +4,15 @@
   <groupId>dev.evenkeel</groupId>
   <artifactId>evenkeel-spark</artifactId>
   <version>0.1.0</version>
-  <name>Evenkeel for Spark 4</name>
+  <name>Evenkeel for Spark</name>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>11</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
-    <!-- The oldest supported version, so that the jar runs on every Spark 4 release. -->
+    <!-- The oldest supported Spark 4. The allocator uses only what Spark 3.5 and Scala 2.12 have as well. -->
     <spark.version>4.0.2</spark.version>
+    <fabric8.version>7.1.0</fabric8.version>
   </properties>
 
   <!-- Spark provides all of these in its jars directory. Only the artifacts needed to compile are fetched. -->
@@ -41,6 +42,34 @@
       <groupId>org.apache.spark</groupId>
       <artifactId>spark-launcher_2.13</artifactId>
       <version>${spark.version}</version>
+      <scope>provided</scope>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.spark</groupId>
+      <artifactId>spark-kubernetes_2.13</artifactId>
+      <version>${spark.version}</version>
+      <scope>provided</scope>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
+    <dependency>
+      <groupId>io.fabric8</groupId>
+      <artifactId>kubernetes-client-api</artifactId>
+      <version>${fabric8.version}</version>
+      <scope>provided</scope>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
+    <dependency>
+      <groupId>io.fabric8</groupId>
+      <artifactId>kubernetes-model-core</artifactId>
+      <version>${fabric8.version}</version>
+      <scope>provided</scope>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
+    <dependency>
+      <groupId>io.fabric8</groupId>
+      <artifactId>kubernetes-model-common</artifactId>
+      <version>${fabric8.version}</version>
       <scope>provided</scope>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>

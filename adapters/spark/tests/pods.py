@@ -27,7 +27,6 @@ def request_profile():
 
 threading.Thread(target=request_profile, daemon=True).start()
 wait_until(lambda: "profile-1" in get_json(sc, "/v1/fleet")["groups"])
-wait_until(lambda: sc._jsc.sc().schedulerBackend().fleetFile().path("groups").has("profile-1"))  # the driver has received the response too
 before = evenkeel_pid(sc)
 os.kill(before, signal.SIGKILL)
 wait_until(lambda: evenkeel_pid(sc) not in (None, before) and "profile-1" in fleet_file(sc)["groups"])

@@ -4,6 +4,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import org.apache.spark.SparkConf;
 import org.apache.spark.resource.ResourceProfile;
 import org.apache.spark.util.Utils;
@@ -38,7 +39,7 @@ final class Capacity {
   synchronized Map<ResourceProfile, Integer> limit(Map<ResourceProfile, Object> totals) {
     Map<ResourceProfile, Integer> targets = new HashMap<>();
     double freeFraction = 1;
-    List<ResourceProfile> profiles = totals.keySet().stream().sorted(Comparator.comparing(ResourceProfile::id)).toList();
+    List<ResourceProfile> profiles = totals.keySet().stream().sorted(Comparator.comparing(ResourceProfile::id)).collect(Collectors.toList());
     for (ResourceProfile profile : profiles) {
       int requested = (Integer) totals.get(profile);
       int target = requested;

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -65,7 +66,7 @@ final class ClassArchive {
     try {
       Files.createDirectories(file.getParent());
       try (Stream<Path> others = Files.list(file.getParent())) {
-        for (Path other : others.filter(entry -> entry.getFileName().toString().startsWith("spark-")).toList()) {
+        for (Path other : others.filter(entry -> entry.getFileName().toString().startsWith("spark-")).collect(Collectors.toList())) {
           Duration maxAge = other.toString().endsWith(".jsa") ? MAX_ARCHIVE_AGE : MAX_PARTIAL_AGE;
           if (Files.getLastModifiedTime(other).toInstant().isBefore(Instant.now().minus(maxAge))) {
             Files.delete(other);

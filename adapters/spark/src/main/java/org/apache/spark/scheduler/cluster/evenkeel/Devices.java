@@ -21,7 +21,15 @@ final class Devices {
   static final String COMPONENT = "spark.executor";
 
   /** One resource type: the amount that each executor of a profile needs, and all available addresses. */
-  private record Resource(long amount, List<String> addresses) {}
+  private static final class Resource {
+    final long amount;
+    final List<String> addresses;
+
+    Resource(long amount, List<String> addresses) {
+      this.amount = amount;
+      this.addresses = addresses;
+    }
+  }
 
   private final SparkConf conf;
   private final Path dir;

@@ -20,6 +20,10 @@ public final class EvenkeelClusterManager implements ExternalClusterManager {
 
   @Override
   public TaskScheduler createTaskScheduler(SparkContext sc, String master) {
+    if (sc.version().startsWith("3.")) {
+      throw new UnsupportedOperationException(SCHEME + " requires Spark 4. With Spark 3.5, use a k8s:// master and set"
+          + " spark.kubernetes.allocation.pods.allocator=dev.evenkeel.spark.Allocator");
+    }
     return new TaskSchedulerImpl(sc);
   }
 

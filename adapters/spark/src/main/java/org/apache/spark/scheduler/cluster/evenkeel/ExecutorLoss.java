@@ -6,6 +6,7 @@ import org.apache.spark.executor.ExecutorExitCode;
 import org.apache.spark.scheduler.ExecutorExited;
 import org.apache.spark.scheduler.ExecutorKilled$;
 import org.apache.spark.scheduler.ExecutorLossReason;
+import org.apache.spark.util.SparkExitCode;
 
 /**
  * Translates the cause of an executor's loss for Spark. Losses caused by a node or the cluster do not count as task
@@ -13,6 +14,7 @@ import org.apache.spark.scheduler.ExecutorLossReason;
  */
 final class ExecutorLoss {
   private static final Set<String> INTENTIONAL_CAUSES = Set.of("killed", "released", "shrunk", "rolled");
+  private static final Set<String> FAILURE_CAUSES = Set.of("app_failed", "oom_killed", "create_rejected");
   /**
    * Causes that are not the application's fault. "unhealthy" is included because this driver reports it for unreachable
    * executors, for which no failure was observed.
@@ -22,10 +24,10 @@ final class ExecutorLoss {
 
   /**
    * Exit codes that indicate a node problem: no usable local disk, failed heartbeats, or a failed block manager
-   * re-registration.
+   * re-registration (58, for which Spark 3.5 has no constant).
    */
   private static final Set<Integer> NODE_FAILURE_CODES = Set.of(ExecutorExitCode.DISK_STORE_FAILED_TO_CREATE_DIR(),
-      ExecutorExitCode.HEARTBEAT_FAILURE(), ExecutorExitCode.BLOCK_MANAGER_REREGISTRATION_FAILED());
+      ExecutorExitCode.HEARTBEAT_FAILURE(), 58);
 
   /** Approximate maximum length of the log tail in a notice. */
   private static final int MAX_LOG_TAIL = 2000;
@@ -33,6 +35,11 @@ final class ExecutorLoss {
   /** A human-readable description, including the executor's last output. */
   final String description;
   final ExecutorLossReason reason;
+  /**
+   * Whether the loss counts toward spark.executor.maxNumFailures: the executor failed, or its pod was rejected. As in
+   * Spark, a pod that merely stays pending does not count.
+   */
+  final boolean isFailure;
 
   /** Parses a {@code lost} notice. */
   ExecutorLoss(JsonNode notice) {
@@ -48,6 +55,12 @@ final class ExecutorLoss {
     if (code >= 0) {
       message.append(", exit code ").append(code);
     }
+    // From 4.2, Spark's Kubernetes backend enters its recovery mode if the reason contains "OOM".
+    if (code == SparkExitCode.OOM()) {
+      message.append(" (JVM OOM)");
+    } else if (name.equals("oom_killed")) {
+      message.append(" (container OOM)");
+    }
     // If the program exited on its own, the exit code already gives the same information.
     if (notice.path("end").hasNonNull("says") && !notice.path("end").path("by").asText().equals("program")) {
       message.append(": ").append(notice.get("end").get("says").asText());
@@ -57,6 +70,7 @@ final class ExecutorLoss {
       message.append("; last output: ").append(dropPartialLine(evidence.get("message").asText()));
     }
     description = message.toString();
+    isFailure = FAILURE_CAUSES.contains(name) || (name.equals("start_failed") && code > 0);
     reason = INTENTIONAL_CAUSES.contains(name)
         ? ExecutorKilled$.MODULE$
         : new ExecutorExited(code, !EXTERNAL_CAUSES.contains(name) && !NODE_FAILURE_CODES.contains(code),

@@ -2,19 +2,27 @@ package org.apache.spark.scheduler.cluster.evenkeel;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
 import org.apache.spark.SparkException;
 import org.apache.spark.resource.ResourceProfile;
 
 /** Describes how executors are launched: as processes, as pods, or from a pool. */
 interface ExecutorProvider {
   /** Returns the options for {@code evenkeel run}. */
-  java.util.List<String> options();
+  List<String> options();
+
+  /** Returns additional environment variables for {@code evenkeel run}. */
+  default Map<String, String> environment() {
+    return Map.of();
+  }
 
   /** Returns the fleet file. The caller replaces its groups. */
   ObjectNode fleetSettings() throws SparkException, IOException;
 
   /** Returns the log file of the executor with this id, or null if the log is not available on this machine. */
-  default java.nio.file.Path logFile(String executor) {
+  default Path logFile(String executor) {
     return null;
   }
 

@@ -4,12 +4,14 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.io.OutputStream;
+import java.math.BigInteger;
+import java.net.HttpURLConnection;
+import java.net.Proxy;
 import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -18,9 +20,8 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
-import java.util.HexFormat;
-import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.apache.spark.SparkException;
@@ -32,7 +33,7 @@ final class Fleet {
   /** Callbacks from the fleet to the Spark driver. */
   interface Driver {
     /** Returns the fleet file for the current desired state. */
-    JsonNode fleetFile();
+    JsonNode fleetFile() throws SparkException, IOException;
 
     /** Called when the control API is listening. */
     void onListening(String url, Path token);
@@ -63,14 +64,10 @@ final class Fleet {
   /** The process is not restarted once it has been started this many times within a minute. */
   private static final int MAX_STARTS_PER_MINUTE = 5;
 
-  private final HttpClient http = HttpClient.newBuilder()
-      .version(HttpClient.Version.HTTP_1_1)
-      .proxy(HttpClient.Builder.NO_PROXY)
-      .connectTimeout(Duration.ofSeconds(10))
-      .build();
   private final Driver driver;
   private final Path file;
   private final List<String> command = new ArrayList<>();
+  private final Map<String, String> environment;
   private final String token;
   private final Deque<Long> starts = new ArrayDeque<>();
   private volatile Process process;
@@ -80,11 +77,12 @@ final class Fleet {
   private volatile String stopReason;
 
   /** Stores the fleet file and the token in {@code dir}, which must be private to the user. */
-  Fleet(Driver driver, Path dir, String binary, List<String> options) throws IOException {
+  Fleet(Driver driver, Path dir, String binary, List<String> options, Map<String, String> environment) throws IOException {
     this.driver = driver;
+    this.environment = environment;
     byte[] random = new byte[32];
     new SecureRandom().nextBytes(random);
-    token = HexFormat.of().formatHex(random);
+    token = String.format("%064x", new BigInteger(1, random));
     Path tokenFile = dir.resolve("token");
     file = dir.resolve("fleet.json");
     for (Path privateFile : List.of(tokenFile, file)) {
@@ -107,11 +105,13 @@ final class Fleet {
     starts.add(System.nanoTime());
     try {
       JSON.writeValue(file.toFile(), driver.fleetFile());
-      Process process = new ProcessBuilder(command).start();
+      ProcessBuilder builder = new ProcessBuilder(command);
+      builder.environment().putAll(environment);
+      Process process = builder.start();
       this.process = process;
       Deque<String> stderrTail = new ArrayDeque<>();
-      Thread stderrReader = startDaemon("errors", () -> forwardStderr(process.errorReader(), stderrTail));
-      BufferedReader lines = process.inputReader();
+      Thread stderrReader = startDaemon("errors", () -> forwardStderr(reader(process.getErrorStream()), stderrTail));
+      BufferedReader lines = reader(process.getInputStream());
       String first = lines.readLine();
       if (first == null) {
         int status = process.waitFor();
@@ -193,17 +193,15 @@ final class Fleet {
   private void streamNotices(Process process, String url) throws InterruptedException {
     String lastEventId = "0";
     while (process.isAlive() && !stopping) {
-      HttpRequest request = request(url + "/v1/notices").header("Last-Event-ID", lastEventId).build();
-      try (Stream<String> lines = http.send(request, BodyHandlers.ofLines()).body()) {
-        for (Iterator<String> iterator = lines.iterator(); iterator.hasNext();) {
-          String line = iterator.next();
+      try (BufferedReader lines = openNotices(url, lastEventId)) {
+        for (String line = lines.readLine(); line != null; line = lines.readLine()) {
           if (line.startsWith("id:")) {
             lastEventId = line.substring(3).strip();
           } else if (line.startsWith("data:")) {
             onNotice(line.substring(5));
           }
         }
-      } catch (IOException | java.io.UncheckedIOException e) {
+      } catch (IOException e) {
         LOG.debug("The notice stream was interrupted", e);
       }
       Thread.sleep(50);
@@ -221,8 +219,23 @@ final class Fleet {
     }
   }
 
-  private HttpRequest.Builder request(String url) {
-    return HttpRequest.newBuilder(URI.create(url)).header("Authorization", "Bearer " + token);
+  private BufferedReader openNotices(String url, String lastEventId) throws IOException {
+    HttpURLConnection connection = connect(url + "/v1/notices");
+    connection.setRequestProperty("Last-Event-ID", lastEventId);
+    return reader(connection.getInputStream());
+  }
+
+  /** Uses HttpURLConnection because java.net.http takes much longer to load, which delays the first executor. */
+  private HttpURLConnection connect(String url) throws IOException {
+    HttpURLConnection connection = (HttpURLConnection) URI.create(url).toURL().openConnection(Proxy.NO_PROXY);
+    connection.setConnectTimeout(10_000);
+    connection.setRequestProperty("Authorization", "Bearer " + token);
+    connection.setRequestProperty("Accept", "*/*");
+    return connection;
+  }
+
+  private static BufferedReader reader(InputStream in) {
+    return new BufferedReader(new InputStreamReader(in, StandardCharsets.UTF_8));
   }
 
   /** Calls the control API. Retries connection errors for up to a minute, to cover a restart of the process. */
@@ -242,21 +255,29 @@ final class Fleet {
     }
   }
 
-  private JsonNode send(String method, String path, JsonNode body) throws IOException, InterruptedException {
-    HttpRequest.BodyPublisher publisher =
-        body == null ? BodyPublishers.noBody() : BodyPublishers.ofString(body.toString());
-    HttpRequest request = request(url + path).timeout(Duration.ofSeconds(30))
-        .header("Content-Type", "application/json").method(method, publisher).build();
-    HttpResponse<String> response = http.send(request, BodyHandlers.ofString());
-    JsonNode json = response.body().isEmpty() ? JSON.nullNode() : JSON.readTree(response.body());
-    if (response.statusCode() >= 400) {
-      throw new ApiException(response.statusCode(), json.path("detail").asText(response.body()));
+  private JsonNode send(String method, String path, JsonNode body) throws IOException {
+    HttpURLConnection connection = connect(url + path);
+    connection.setReadTimeout(30_000);
+    connection.setRequestMethod(method);
+    if (!method.equals("GET")) {
+      connection.setRequestProperty("Content-Type", "application/json");
+      connection.setDoOutput(true);
+      try (OutputStream out = connection.getOutputStream()) {
+        out.write(body == null ? new byte[0] : JSON.writeValueAsBytes(body));
+      }
     }
-    return json;
+    int status = connection.getResponseCode();
+    try (InputStream in = status >= 400 ? connection.getErrorStream() : connection.getInputStream()) {
+      JsonNode json = in == null ? JSON.missingNode() : JSON.readTree(in.readAllBytes());
+      if (status >= 400) {
+        throw new ApiException(status, json.path("detail").asText("HTTP " + status));
+      }
+      return json;
+    }
   }
 
-  /** Starts deleting all executors. */
-  void beginShutdown() {
+  /** Starts the shutdown. {@code executors} is {@code delete} or {@code leave}. */
+  void beginShutdown(String executors) {
     if (url == null) {
       return; // The process never started.
     }
@@ -270,18 +291,16 @@ final class Fleet {
           start(); // The process has just died; restart it so that its executors are deleted too.
         }
       }
-      send("POST", "/v1/fleet/shutdown", JSON.createObjectNode().put("executors", "delete"));
+      send("POST", "/v1/fleet/shutdown", JSON.createObjectNode().put("executors", executors));
     } catch (IOException | SparkException | RuntimeException e) {
-      LOG.warn("Failed to request the deletion of the executors: {}", e.getMessage());
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+      LOG.warn("Failed to request the shutdown of the fleet: {}", e.getMessage());
     }
   }
 
-  /** Waits until the executors are deleted and the process has exited, or until the timeout. */
-  void awaitExit(Duration timeout) {
+  /** Waits until the process has exited, or until the timeout. Returns whether it has completed its shutdown. */
+  boolean awaitExit(Duration timeout) {
     if (process == null) {
-      return;
+      return true;
     }
     try {
       if (!process.waitFor(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
@@ -292,6 +311,15 @@ final class Fleet {
       LOG.debug("Evenkeel's standard input is already closed", e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
+    }
+    return !process.isAlive() && process.exitValue() == 0;
+  }
+
+  /** Kills the process without a shutdown, and does not restart it. */
+  synchronized void kill() {
+    stopping = true;
+    if (process != null) {
+      process.destroyForcibly();
     }
   }
 

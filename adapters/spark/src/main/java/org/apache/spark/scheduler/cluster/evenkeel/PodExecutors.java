@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.apache.spark.SparkException;
 import org.apache.spark.resource.ExecutorResourceRequest;
 import org.apache.spark.resource.ResourceProfile;
@@ -33,6 +34,10 @@ final class PodExecutors implements ExecutorProvider {
   /** Settings that Spark applies only to executors of the default profile. */
   private static final Pattern DEFAULT_PROFILE_ONLY =
       Pattern.compile("spark\\.executor\\.resource\\..*|spark\\.kubernetes\\.executor\\.(request|limit)\\.cores");
+  /** The setting that corresponds to each kind of memory in a resource profile. */
+  private static final Map<String, String> MEMORY_SETTINGS = Map.of("memory", "spark.executor.memory",
+      "memoryOverhead", "spark.executor.memoryOverhead", "offHeap", "spark.memory.offHeap.size",
+      "pyspark.memory", "spark.executor.pyspark.memory");
 
   private final Launch launch;
   private final String binary;
@@ -162,7 +167,7 @@ final class PodExecutors implements ExecutorProvider {
       options.add(0, "-Dspark.master=k8s://evenkeel");
       options.add(0, Launch.escape("-Dspark.authenticate.secret.file=" + secretFile()));
     }
-    List<String> simple = options.stream().takeWhile(option -> option.matches("[\\w+=:,./-]+")).toList();
+    List<String> simple = options.stream().takeWhile(option -> option.matches("[\\w+=:,./-]+")).collect(Collectors.toList());
     if (!simple.isEmpty()) {
       template.withObject("/metadata/annotations").put(OPTIONS_ANNOTATION, String.join("\n", simple));
       ObjectNode volume = template.withObject("spec").withArray("volumes").addObject().put("name", "evenkeel-java");
@@ -201,18 +206,14 @@ final class PodExecutors implements ExecutorProvider {
     // A task-only profile uses the devices of the default executors.
     requests.putAll(CollectionConverters.asJava(profile.getCustomExecutorResources()));
     requests.forEach((name, request) -> {
-      String mib = request.amount() + "m";
-      switch (name) {
-        case "cores" -> set(command, "spark.executor.cores", String.valueOf(request.amount()));
-        case "memory" -> set(command, "spark.executor.memory", mib);
-        case "memoryOverhead" -> set(command, "spark.executor.memoryOverhead", mib);
-        case "offHeap" -> set(command, "spark.memory.offHeap.size", mib);
-        case "pyspark.memory" -> set(command, "spark.executor.pyspark.memory", mib);
-        default -> {
-          set(command, "spark.executor.resource." + name + ".amount", String.valueOf(request.amount()));
-          if (!request.vendor().isEmpty()) {
-            set(command, "spark.executor.resource." + name + ".vendor", request.vendor());
-          }
+      if (name.equals("cores")) {
+        set(command, "spark.executor.cores", String.valueOf(request.amount()));
+      } else if (MEMORY_SETTINGS.containsKey(name)) {
+        set(command, MEMORY_SETTINGS.get(name), request.amount() + "m");
+      } else {
+        set(command, "spark.executor.resource." + name + ".amount", String.valueOf(request.amount()));
+        if (!request.vendor().isEmpty()) {
+          set(command, "spark.executor.resource." + name + ".vendor", request.vendor());
         }
       }
     });
@@ -237,13 +238,13 @@ final class PodExecutors implements ExecutorProvider {
     String stderr = new String(process.getErrorStream().readAllBytes(), StandardCharsets.UTF_8).strip();
     try {
       // Exit status 1 means that some settings have no equivalent; they are listed on standard error.
-      if (process.waitFor() > 1 || !(file instanceof ObjectNode fleetFile)) {
+      if (process.waitFor() > 1 || !(file instanceof ObjectNode)) {
         throw new SparkException("Cannot build a pod template from the Spark settings: " + stderr);
       }
       if (!stderr.isEmpty()) {
         LOG.info("{}", stderr);
       }
-      return fleetFile;
+      return (ObjectNode) file;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new SparkException("Interrupted while converting the Spark settings", e);

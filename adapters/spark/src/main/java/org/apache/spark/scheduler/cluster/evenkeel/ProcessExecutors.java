@@ -57,7 +57,7 @@ final class ProcessExecutors extends LocalExecutors {
     // Add the non-heap memory of the JVM and Python, calculated as Spark does when it requests memory from a cluster.
     long perExecutor = heap + Math.max(384, heap / 10) + Launch.amount(profile, ResourceProfile.OFFHEAP_MEM(), 0)
         + Launch.amount(profile, ResourceProfile.PYSPARK_MEM(), 0);
-    double memory = (double) (machine.getTotalMemorySize() >> 20) / perExecutor;
+    double memory = (double) (machine.getTotalPhysicalMemorySize() >> 20) / perExecutor;
     return Math.min(memory, (double) Runtime.getRuntime().availableProcessors() / cores(profile));
   }
 

@@ -1,8 +1,11 @@
 package org.apache.spark.scheduler.cluster.evenkeel;
 
+import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
+import java.io.InputStreamReader;
 import java.lang.ProcessBuilder.Redirect;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -50,7 +53,8 @@ final class WarmPython {
    * daemon as usual.
    */
   void await() throws IOException {
-    if (process != null && process.inputReader().lines().noneMatch("ready"::equals)) {
+    if (process != null && new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8)).lines()
+        .noneMatch("ready"::equals)) {
       process = null;
     }
   }

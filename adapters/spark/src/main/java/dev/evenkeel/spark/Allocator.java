@@ -1,0 +1,85 @@
+package dev.evenkeel.spark;
+
+import io.fabric8.kubernetes.client.KubernetesClient;
+import org.apache.spark.SecurityManager;
+import org.apache.spark.SparkConf;
+import org.apache.spark.SparkException;
+import org.apache.spark.resource.ResourceProfile;
+import org.apache.spark.scheduler.cluster.evenkeel.PodAllocator;
+import org.apache.spark.scheduler.cluster.evenkeel.ResizePlugins;
+import org.apache.spark.scheduler.cluster.k8s.ExecutorPodsAllocator;
+import org.apache.spark.scheduler.cluster.k8s.ExecutorPodsSnapshotsStore;
+import org.apache.spark.scheduler.cluster.k8s.KubernetesClusterSchedulerBackend;
+import org.apache.spark.scheduler.cluster.k8s.KubernetesExecutorBuilder;
+import org.apache.spark.util.Clock;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import scala.collection.immutable.Map;
+
+/**
+ * Lets Evenkeel manage the executor pods of a {@code k8s://} application. Select it with
+ * {@code spark.kubernetes.allocation.pods.allocator=dev.evenkeel.spark.Allocator}.
+ *
+ * <p>If Evenkeel cannot honor a setting or fails to start, this class behaves as its superclass, Spark's own allocator.
+ * It inherits instead of delegating because Spark enables some features only for instances of that class.
+ */
+public final class Allocator extends ExecutorPodsAllocator {
+  private static final Logger LOG = LoggerFactory.getLogger(Allocator.class);
+
+  /** Null after a hand-over to Spark's allocator. */
+  private final PodAllocator evenkeel;
+
+  /** Called by Spark, through reflection. */
+  public Allocator(SparkConf conf, SecurityManager security, KubernetesExecutorBuilder steps, KubernetesClient client,
+      ExecutorPodsSnapshotsStore snapshots, Clock clock) throws InterruptedException {
+    super(conf, security, steps, client, snapshots, clock);
+    PodAllocator started = null;
+    try {
+      started = new PodAllocator(conf, security, steps, client, driverPod());
+      // Spark reads these settings after it has constructed the allocator, so the decision cannot wait until start().
+      // Without pod snapshots, Spark's lifecycle manager neither deletes pods nor reports losses.
+      conf.set("spark.kubernetes.executor.enableApiWatcher", "false").set("spark.kubernetes.executor.enableApiPolling", "false");
+      LOG.info("Evenkeel manages the executor pods ({})", started);
+    } catch (InterruptedException e) {
+      throw e;
+    } catch (Exception | LinkageError e) {
+      String reason = e instanceof SparkException ? String.valueOf(e.getMessage()) : e.toString();
+      LOG.warn("Evenkeel hands over to Spark's allocator: {}", reason.replaceAll("\\s*\\R\\s*", " "));
+      LOG.debug("The cause of the hand-over", e);
+      conf.set("spark.kubernetes.allocation.pods.allocator", "direct");
+    }
+    evenkeel = started;
+  }
+
+  @Override
+  public void start(String applicationId, KubernetesClusterSchedulerBackend backend) {
+    if (evenkeel == null) {
+      super.start(applicationId, backend);
+      ResizePlugins.enable(backend);
+    } else {
+      evenkeel.start(backend);
+    }
+  }
+
+  @Override
+  public void setTotalExpectedExecutors(Map<ResourceProfile, Object> totals) {
+    if (evenkeel == null) {
+      super.setTotalExpectedExecutors(totals);
+    } else {
+      evenkeel.setTargets(totals);
+    }
+  }
+
+  @Override
+  public boolean isDeleted(String executorId) {
+    return evenkeel == null ? super.isDeleted(executorId) : evenkeel.isDeleted(executorId);
+  }
+
+  @Override
+  public void stop(String applicationId) {
+    // Spark's allocator deletes the application's pods by label, which also covers any that Evenkeel has left.
+    if (evenkeel == null || !evenkeel.stop()) {
+      super.stop(applicationId);
+    }
+  }
+}

@@ -1,0 +1,264 @@
+package org.apache.spark.scheduler.cluster.evenkeel;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.MissingNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.apache.spark.resource.ResourceProfile;
+import org.apache.spark.scheduler.ExecutorDecommissionInfo;
+import org.apache.spark.scheduler.ExecutorExited;
+import org.apache.spark.scheduler.ExecutorKilled$;
+import org.apache.spark.scheduler.ExecutorLossReason;
+import org.apache.spark.scheduler.Schedulable;
+import org.apache.spark.scheduler.TaskSchedulerImpl;
+import org.apache.spark.scheduler.TaskSetManager;
+import org.apache.spark.scheduler.cluster.CoarseGrainedSchedulerBackend;
+import org.apache.spark.scheduler.cluster.evenkeel.Groups.Group;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import scala.Option;
+
+/** Reports Spark's view of each executor to Evenkeel, and Evenkeel's notices about executors to Spark. */
+final class ExecutorTracker {
+  private static final Logger LOG = LoggerFactory.getLogger(ExecutorTracker.class);
+
+  private final FleetManager manager;
+  private final CoarseGrainedSchedulerBackend backend;
+  private final TaskSchedulerImpl scheduler;
+  private final BiConsumer<String, ExecutorLossReason> remove;
+  private final Consumer<ExecutorLoss> onLoss;
+  /** The {@code started} notice of each executor, keyed by executor number, which is the executor's id in Spark. */
+  private final Map<String, JsonNode> startNotices = new ConcurrentHashMap<>();
+  /** Executors that have registered and have not been reported lost. */
+  private final Set<String> registeredIds = ConcurrentHashMap.newKeySet();
+  /** The loss reason of each lost executor. */
+  private final Map<String, String> lossReasons = new ConcurrentHashMap<>();
+  /** Executors that are being removed, with the operation that removes them: {@code release} or {@code kill}. */
+  private final Map<String, String> pendingRemovals = new ConcurrentHashMap<>();
+  /** Executors that Spark itself is decommissioning or stopping, and that need no drain. */
+  private final Set<String> releasedBySpark = ConcurrentHashMap.newKeySet();
+
+  ExecutorTracker(FleetManager manager, CoarseGrainedSchedulerBackend backend, TaskSchedulerImpl scheduler,
+      BiConsumer<String, ExecutorLossReason> remove, Consumer<ExecutorLoss> onLoss) {
+    this.manager = manager;
+    this.backend = backend;
+    this.scheduler = scheduler;
+    this.remove = remove;
+    this.onLoss = onLoss;
+  }
+
+  boolean isRegistered(String id) {
+    return backend.getExecutorResourceProfileId(id) != ResourceProfile.UNKNOWN_RESOURCE_PROFILE_ID();
+  }
+
+  boolean isLost(String id) {
+    return lossReasons.containsKey(id);
+  }
+
+  /** Returns why the executor was lost, or null. */
+  String lossDescription(String id) {
+    return lossReasons.get(id);
+  }
+
+  /** Returns Evenkeel's id for the executor with this Spark id, or null. */
+  String evenkeelId(String id) {
+    JsonNode startNotice = startNotices.get(id);
+    return startNotice == null ? null : startNotice.path("executor").asText();
+  }
+
+  void onRegistered(Collection<String> ids) {
+    ArrayNode numbers = Fleet.JSON.createArrayNode();
+    for (String id : ids) {
+      if (isLost(id)) {
+        // The executor was lost while it was registering.
+        remove.accept(id, new ExecutorExited(-1, false, "Evenkeel: " + lossDescription(id)));
+        continue;
+      }
+      registeredIds.add(id);
+      numbers.add(id);
+      Group group = manager.groups.get(backend.getExecutorResourceProfileId(id));
+      if (group != null) {
+        group.onExecutorStarted();
+      }
+    }
+    manager.requests.post("/v1/executors", Fleet.JSON.createObjectNode().set("registered", numbers));
+  }
+
+  /**
+   * Reports an executor that has disconnected from the driver. If it exits within the timeout, its exit status
+   * determines the loss reason. Otherwise Evenkeel deletes it.
+   */
+  void onDisconnected(String id, Duration timeout) {
+    pendingRemovals.put(id, "kill");
+    ObjectNode body = Fleet.JSON.createObjectNode().put("reason", "the executor disconnected from the driver");
+    post(id, "failed", body.put("within_ms", timeout.toMillis()));
+    manager.timer.after(timeout.plusSeconds(2), () -> removeDisconnected(id));
+  }
+
+  /**
+   * Removes a disconnected executor whose loss has not been reported yet. A deleted pod can take long to terminate, and
+   * its tasks should not wait for that.
+   */
+  private void removeDisconnected(String id) {
+    String reason = "the executor disconnected from the driver and is being deleted";
+    if (!scheduler.sc().isStopped() && isRegistered(id) && lossReasons.putIfAbsent(id, reason) == null) {
+      remove.accept(id, new ExecutorExited(-1, false, "Evenkeel: " + reason));
+    }
+  }
+
+  /** Reports that Spark is decommissioning the executor, or has asked it to exit. */
+  void release(String id) {
+    if (!isLost(id) && pendingRemovals.putIfAbsent(id, "release") == null) {
+      releasedBySpark.add(id);
+      post(id, "release", null);
+    }
+  }
+
+  /** Deletes the executors immediately. */
+  CompletableFuture<Object> kill(List<String> ids) {
+    return manager.requests.submit(() -> {
+      for (String id : ids) {
+        pendingRemovals.put(id, "kill");
+        try {
+          manager.call("POST", "/v1/executors/" + id + "/kill", null);
+        } catch (Fleet.ApiException refused) {
+          LOG.info("Cannot kill executor {}: {}", id, refused.getMessage());
+          remove.accept(id, ExecutorKilled$.MODULE$);
+        }
+      }
+      return true;
+    });
+  }
+
+  void reportDrained(String id) {
+    post(id, "drained", null);
+  }
+
+  private void post(String id, String operation, JsonNode body) {
+    manager.requests.post("/v1/executors/" + id + "/" + operation, body);
+  }
+
+  void onNotice(JsonNode notice) {
+    String id = notice.path("number").asText();
+    switch (notice.path("notice").asText()) {
+      case "started":
+        startNotices.put(id, notice);
+        if (notice.path("adopted").asBoolean()) {
+          resendState(id);
+        }
+        break;
+      case "drain":
+        drain(id, notice.path("rule").asText());
+        break;
+      case "refuse":
+        // An executor that is gone gets a more specific reason from its lost notice.
+        if (!isLost(id)) {
+          remove.accept(id, ExecutorKilled$.MODULE$);
+        }
+        break;
+      case "lost":
+        onLost(id, new ExecutorLoss(notice));
+        break;
+      default:
+        LOG.debug("{}", notice);
+    }
+  }
+
+  /**
+   * Resends the state that a restarted Evenkeel has lost: whether the executor has registered, and whether it is being
+   * removed.
+   */
+  private void resendState(String id) {
+    if (isRegistered(id)) {
+      post(id, "registered", null);
+    }
+    String operation = pendingRemovals.get(id);
+    if (operation != null) {
+      post(id, operation, null);
+    }
+  }
+
+  private void onLost(String id, ExecutorLoss loss) {
+    JsonNode startNotice = startNotices.remove(id);
+    pendingRemovals.remove(id);
+    releasedBySpark.remove(id);
+    boolean registered = registeredIds.remove(id);
+    if (lossReasons.put(id, loss.description) != null) {
+      return; // The executor was already removed after it disconnected.
+    }
+    if (isRegistered(id)) {
+      remove.accept(id, loss.reason);
+    } else if (!registered && loss.reason != ExecutorKilled$.MODULE$) {
+      LOG.warn("Executor {} could not start: {}", id, loss.description);
+      List<Group> affected = manager.groups.named(startNotice == null ? MissingNode.getInstance() : startNotice.path("group"));
+      affected.forEach(group -> group.lastStartError = loss.description);
+      if (affected.stream().anyMatch(group -> group.inBackoff)) {
+        manager.checkStarts();
+      }
+    } else {
+      LOG.info("Executor {} has ended: {}", id, loss.description);
+    }
+    onLoss.accept(loss);
+  }
+
+  /**
+   * Stops scheduling tasks on the executor. With spark.decommission.enabled, the executor migrates its blocks and exits
+   * on its own.
+   */
+  private void drain(String id, String rule) {
+    if (releasedBySpark.contains(id)) {
+      return;
+    }
+    pendingRemovals.putIfAbsent(id, "release");
+    String reason = "Evenkeel is draining the executor (" + rule + ")";
+    backend.decommissionExecutor(id, new ExecutorDecommissionInfo(reason, Option.empty()), false, false);
+    if (!scheduler.sc().conf().getBoolean("spark.decommission.enabled", false)) {
+      reportDrainedWhenIdle(id);
+    }
+  }
+
+  private void reportDrainedWhenIdle(String id) {
+    if (isNeeded(id)) {
+      manager.timer.after(Duration.ofMillis(100), () -> reportDrainedWhenIdle(id));
+    } else {
+      reportDrained(id);
+    }
+  }
+
+  /**
+   * Returns whether the executor is running tasks or the driver is still fetching results from it. The scheduler no
+   * longer counts an executor as busy during such fetches.
+   */
+  private boolean isNeeded(String id) {
+    synchronized (scheduler) {
+      return scheduler.isExecutorBusy(id) || taskSets(scheduler.rootPool())
+          .flatMap(tasks -> Scala.toMap(tasks.taskInfos()).values().stream())
+          .anyMatch(task -> task.running() && task.executorId().equals(id));
+    }
+  }
+
+  /** Returns all task sets in the pool. Spark's own list omits task sets that have no pending tasks. */
+  private static Stream<TaskSetManager> taskSets(Schedulable pool) {
+    return pool instanceof TaskSetManager
+        ? Stream.of((TaskSetManager) pool)
+        : pool.schedulableQueue().stream().flatMap(ExecutorTracker::taskSets);
+  }
+
+  /** Registers all executors with a restarted Evenkeel, which reports those that have disappeared in the meantime. */
+  void onRestarted() {
+    ArrayNode ids = Fleet.JSON.createArrayNode();
+    // Use Evenkeel's executor ids, because the restarted process may not know the executor numbers yet.
+    registeredIds.stream().filter(this::isRegistered).map(this::evenkeelId).filter(id -> id != null).forEach(ids::add);
+    manager.requests.post("/v1/executors", Fleet.JSON.createObjectNode().set("registered", ids));
+  }
+}

@@ -1,0 +1,244 @@
+package org.apache.spark.scheduler.cluster.evenkeel;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.IntNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.node.TextNode;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import org.apache.spark.SparkConf;
+import org.apache.spark.SparkEnv;
+import org.apache.spark.SparkException;
+import org.apache.spark.resource.ResourceProfile;
+import org.apache.spark.resource.ResourceProfile$;
+import org.apache.spark.scheduler.ExecutorLossReason;
+import org.apache.spark.scheduler.TaskSchedulerImpl;
+import org.apache.spark.scheduler.cluster.CoarseGrainedSchedulerBackend;
+import org.apache.spark.scheduler.cluster.evenkeel.Groups.Group;
+import org.apache.spark.util.Utils;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs the fleet of one Spark application: starts Evenkeel, forwards Spark's executor targets, and routes the fleet's
+ * notices. {@link EvenkeelBackend} and {@link PodAllocator} are both built on this class.
+ */
+final class FleetManager implements Fleet.Driver {
+  private static final Logger LOG = LoggerFactory.getLogger(FleetManager.class);
+  static final String URL_SETTING = "spark.evenkeel.url";
+  private static final String TOKEN_SETTING = "spark.evenkeel.token.file";
+  /** The highest failure limit that Evenkeel supports. */
+  static final int MAX_FAILURE_LIMIT = 1 << 30;
+
+  final Groups groups = new Groups();
+  final Timer timer = new Timer();
+  final Requests requests;
+  private final SparkConf conf;
+  private final String name;
+  private final ExecutorProvider provider;
+  private final Fleet fleet;
+  /** Both are null until {@link #attach}. Before that all targets are 0, so there is nothing to report. */
+  private volatile GroupMonitor monitor;
+  private volatile ExecutorTracker executors;
+
+  FleetManager(SparkConf conf, String name, ExecutorProvider provider, Path dir, String binary) throws IOException {
+    this.conf = conf;
+    this.name = name;
+    this.provider = provider;
+    this.fleet = new Fleet(this, dir, binary, provider.options(), provider.environment());
+    this.requests = new Requests(fleet);
+  }
+
+  /** Converts the application name into a valid fleet and pod name, and appends a unique suffix. */
+  static String uniqueName(String name) {
+    String slug = name.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9]+", "-").replaceAll("^-+", "");
+    String prefix = slug.substring(0, Math.min(slug.length(), 24)).replaceAll("-+$", "");
+    long suffix = System.currentTimeMillis() * 1000 + ThreadLocalRandom.current().nextInt(1000);
+    return (prefix.isEmpty() ? "spark" : prefix) + "-" + Long.toString(suffix, 36);
+  }
+
+  /** Creates a private directory for the fleet's files, which Spark deletes when the driver exits. */
+  static Path createDir() {
+    return Utils.createTempDir(Path.of(SparkEnv.get().driverTmpDir().get()).getParent().toString(), "evenkeel").toPath();
+  }
+
+  /** Starts Evenkeel with the default profile's group and a target of 0. */
+  void start(ObjectNode defaultGroup) throws SparkException {
+    groups.getOrCreate(ResourceProfile$.MODULE$.getOrCreateDefaultProfile(conf)).spec = defaultGroup;
+    fleet.start();
+  }
+
+  /**
+   * Connects the fleet to Spark's scheduler. {@code remove} removes an executor from the backend, and {@code onLoss} is
+   * called for each executor that Evenkeel reports lost.
+   */
+  ExecutorTracker attach(CoarseGrainedSchedulerBackend backend, TaskSchedulerImpl scheduler,
+      BiConsumer<String, ExecutorLossReason> remove, Consumer<ExecutorLoss> onLoss) {
+    monitor = new GroupMonitor(scheduler, groups, fleet);
+    executors = new ExecutorTracker(this, backend, scheduler, remove, onLoss);
+    timer.every(Duration.ofSeconds(10), monitor::poll);
+    return executors;
+  }
+
+  /** Calls the control API directly, ahead of any queued requests. */
+  JsonNode call(String method, String path, JsonNode body) throws IOException, InterruptedException {
+    return fleet.call(method, path, body);
+  }
+
+  @Override
+  public JsonNode fleetFile() throws SparkException, IOException {
+    ObjectNode file = provider.fleetSettings();
+    file.put("fleet", name);
+    ObjectNode config = file.withObject("/config");
+    // Back off instead of halting: no operator would resume the fleet, and later jobs may succeed.
+    config.put("on_max_failures", "back_off");
+    // Spark already limits failures per task. Queries that crash executors must not leave later queries without any.
+    config.putIfAbsent("max_failures",
+        IntNode.valueOf(Math.min(MAX_FAILURE_LIMIT, conf.getInt("spark.executor.maxNumFailures", MAX_FAILURE_LIMIT))));
+    // One more than the number of failures that excludes a node, so that the next attempt can use another node.
+    config.putIfAbsent("backoff_after", IntNode.valueOf(4));
+    // Spark lets running tasks finish however long they take, and enforces any configured time limit itself.
+    config.putIfAbsent("drain_timeout", TextNode.valueOf("8760h"));
+    ObjectNode groupSpecs = file.putObject("groups");
+    for (Group group : groups.active()) {
+      groupSpecs.set(group.name(), group.spec.deepCopy().put("target", group.target));
+    }
+    return file;
+  }
+
+  @Override
+  public void onListening(String url, Path token) {
+    LOG.info("Evenkeel's dashboard is at {}, with the token in {}", url, token);
+    // Expose both to the application and on the Environment page of the Spark UI.
+    conf.set(URL_SETTING, url).set(TOKEN_SETTING, token.toString());
+  }
+
+  /** Sets the targets of these profiles. Other profiles keep theirs. */
+  CompletableFuture<Object> setTargets(Map<ResourceProfile, Integer> targets) {
+    return requests.submit(() -> {
+      for (Map.Entry<ResourceProfile, Integer> entry : targets.entrySet()) {
+        Group group = groups.getOrCreate(entry.getKey());
+        int target = entry.getValue();
+        if (group.target == target) {
+          continue;
+        }
+        if (group.spec == null) {
+          putGroup(group, target);
+        } else {
+          int previous = group.target;
+          group.target = target;
+          try {
+            fleet.call("PUT", "/v1/groups/" + group.name(), Fleet.JSON.createObjectNode().put("target", target));
+          } catch (IOException e) {
+            group.target = previous; // Otherwise a retry with the same target would be skipped.
+            throw e;
+          }
+        }
+      }
+      return true;
+    });
+  }
+
+  /** Rebuilds the definition of every group, after a change of the Spark settings. */
+  void reloadGroups() {
+    requests.submit(() -> {
+      for (Group group : groups.active()) {
+        putGroup(group, group.target);
+      }
+      return true;
+    });
+  }
+
+  /** Builds the group's definition and sends it to Evenkeel. On failure, aborts the jobs that need the profile. */
+  private void putGroup(Group group, int target) throws InterruptedException {
+    ObjectNode previousSpec = group.spec;
+    int previousTarget = group.target;
+    try {
+      // Record the group first, so that it is in the fleet file if Evenkeel restarts right after accepting it.
+      group.spec = provider.group(group.profile);
+      group.target = target;
+      fleet.call("PUT", "/v1/groups/" + group.name(), group.spec.deepCopy().put("target", target));
+      group.failure = null;
+    } catch (SparkException | IOException | RuntimeException e) {
+      group.spec = previousSpec;
+      group.target = previousTarget;
+      String failure = "Cannot create executors for resource profile " + group.profile.id() + ": " + e.getMessage();
+      timer.after(Duration.ZERO, () -> monitor.abort(group, failure));
+    }
+  }
+
+  /** Aborts the jobs that need executors of a failed group. */
+  void abortUnschedulableJobs() {
+    monitor.abortUnschedulableJobs();
+  }
+
+  /** Aborts, in the background, the jobs of groups whose executors cannot start. */
+  void checkStarts() {
+    timer.after(Duration.ZERO, monitor::checkStarts);
+  }
+
+  @Override
+  public void onNotice(JsonNode notice) {
+    if (executors == null) {
+      return;
+    }
+    switch (notice.path("notice").asText()) {
+      case "backoff":
+        groups.named(notice.path("group")).forEach(group -> group.inBackoff = notice.hasNonNull("until"));
+        checkStarts();
+        break;
+      case "halted":
+        groups.all().forEach(group -> group.inBackoff = true);
+        checkStarts();
+        break;
+      default:
+        executors.onNotice(notice);
+    }
+  }
+
+  @Override
+  public void onRestarted() {
+    if (executors != null) {
+      executors.onRestarted();
+    }
+  }
+
+  @Override
+  public void onTerminated(String reason) {
+    for (Group group : groups.all()) {
+      if (monitor == null) {
+        group.failure = reason;
+      } else {
+        monitor.abort(group, reason);
+      }
+    }
+  }
+
+  /** Starts the shutdown. {@code executors} is {@code delete} or {@code leave}. */
+  void beginShutdown(String executors) {
+    fleet.beginShutdown(executors);
+  }
+
+  /** Waits for Evenkeel to exit, and stops all threads. Returns whether Evenkeel has completed its shutdown. */
+  boolean awaitExit(Duration timeout) {
+    boolean completed = fleet.awaitExit(timeout);
+    requests.close();
+    timer.close();
+    return completed;
+  }
+
+  /** Discards a fleet that has no executors yet. */
+  void discard() {
+    fleet.kill();
+    requests.close();
+    timer.close();
+    conf.remove(URL_SETTING).remove(TOKEN_SETTING);
+  }
+}

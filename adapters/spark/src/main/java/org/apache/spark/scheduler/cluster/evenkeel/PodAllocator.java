@@ -1,0 +1,196 @@
+package org.apache.spark.scheduler.cluster.evenkeel;
+
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.readiness.Readiness;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import org.apache.spark.SecurityManager;
+import org.apache.spark.SparkConf;
+import org.apache.spark.SparkContext;
+import org.apache.spark.SparkException;
+import org.apache.spark.deploy.k8s.KubernetesConf;
+import org.apache.spark.resource.ResourceProfile;
+import org.apache.spark.scheduler.TaskSchedulerImpl;
+import org.apache.spark.scheduler.cluster.CoarseGrainedSchedulerBackend;
+import org.apache.spark.scheduler.cluster.k8s.KubernetesClusterSchedulerBackend;
+import org.apache.spark.scheduler.cluster.k8s.KubernetesExecutorBuilder;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import scala.Option;
+
+/**
+ * Manages the executor pods of Spark's own Kubernetes backend. This class is public only for
+ * {@link dev.evenkeel.spark.Allocator}; applications should not use it.
+ */
+public final class PodAllocator {
+  private static final Logger LOG = LoggerFactory.getLogger(PodAllocator.class);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
+  /** Short enough to leave time for Spark's own cleanup within the 30 s that a shutdown hook may take. */
+  private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(10);
+  private static final String SCHEDULER_FIELD = "org$apache$spark$scheduler$cluster$CoarseGrainedSchedulerBackend$$scheduler";
+  private static final String RECOVERY_MODE = "spark.kubernetes.allocation.recoveryMode.enabled";
+
+  private final SparkConf conf;
+  private final KubernetesClient client;
+  private final Option<Pod> driverPod;
+  private final String name;
+  private final FailureLimit failureLimit;
+  private final FleetManager manager;
+  private volatile SparkContext sc;
+  private volatile ExecutorTracker executors;
+  /** The value of {@link #RECOVERY_MODE} with which the templates were built. */
+  private String recoveryMode;
+  private boolean stopping;
+
+  /** Starts Evenkeel without executors. If this throws, nothing is left running, and Spark's allocator can take over. */
+  public PodAllocator(SparkConf conf, SecurityManager security, KubernetesExecutorBuilder steps, KubernetesClient client,
+      Option<Pod> driverPod) throws SparkException, IOException, InterruptedException, ReflectiveOperationException {
+    ResizePlugins.checkAbsent(conf);
+    CoarseGrainedSchedulerBackend.class.getField(SCHEDULER_FIELD); // If it is missing, fail while a hand-over is possible.
+    this.conf = conf;
+    this.client = client;
+    this.driverPod = driverPod;
+    // Unpack the binary while Spark builds the pod.
+    FutureTask<String> binary = new FutureTask<>(() -> Binary.find(conf));
+    new Thread(binary, "evenkeel-unpack").start();
+    name = FleetManager.uniqueName(conf.get("spark.app.name"));
+    failureLimit = new FailureLimit(conf);
+    recoveryMode = conf.get(RECOVERY_MODE, "");
+    // In client mode, the backend would generate the id later. It uses this setting instead if present.
+    conf.setIfMissing("spark.app.id", KubernetesConf.getKubernetesAppId());
+    Path dir = FleetManager.createDir();
+    AllocatorPods pods = new AllocatorPods(conf, new PodTemplate.Builder(conf, security, steps, client, driverPod), dir,
+        Kubeconfig.write(conf, client.getConfiguration(), dir));
+    try {
+      manager = new FleetManager(conf, name, pods, dir, binary.get());
+    } catch (ExecutionException e) {
+      throw new SparkException(e.getCause().getMessage(), e.getCause());
+    }
+    try {
+      manager.start(pods.defaultGroup());
+    } catch (SparkException | RuntimeException | LinkageError e) {
+      manager.discard();
+      throw e;
+    }
+  }
+
+  /** Describes the fleet for the log. */
+  @Override
+  public String toString() {
+    return "fleet " + name + ", dashboard at " + conf.get(FleetManager.URL_SETTING);
+  }
+
+  /** Connects the fleet to the backend. */
+  public void start(KubernetesClusterSchedulerBackend backend) {
+    TaskSchedulerImpl scheduler = scheduler(backend);
+    sc = scheduler.sc();
+    executors = manager.attach(backend, scheduler, backend::doRemoveExecutor, this::onLoss);
+    BackendPoller poller = new BackendPoller(conf, backend, executors, manager.timer);
+    manager.timer.every(POLL_INTERVAL, () -> {
+      if (sc.isStopped()) {
+        onContextStopped();
+      } else {
+        poller.poll();
+        manager.abortUnschedulableJobs();
+      }
+    });
+    awaitDriverPod();
+    // Up to Spark 4.2, the backend sets the first target before it creates the ConfigMap that the pods mount. Hold all
+    // requests until the backend has started, which is when the SparkContext gets its id.
+    manager.requests.submit(() -> {
+      while (sc.applicationId() == null && !sc.isStopped()) {
+        Thread.sleep(5);
+      }
+      return true;
+    });
+  }
+
+  /** Uses reflection, because there is no other way to reach the scheduler while the SparkContext is being constructed. */
+  static TaskSchedulerImpl scheduler(CoarseGrainedSchedulerBackend backend) {
+    try {
+      return (TaskSchedulerImpl) CoarseGrainedSchedulerBackend.class.getField(SCHEDULER_FIELD).get(backend);
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  /** As in Spark, waits briefly for the driver's pod to become ready: executors cannot resolve its DNS name before that. */
+  private void awaitDriverPod() {
+    if (driverPod.isEmpty() || conf.getBoolean("spark.kubernetes.driver.service.publishNotReadyAddresses", false)
+        || Readiness.isPodReady(driverPod.get())) {
+      return;
+    }
+    try {
+      client.pods().resource(driverPod.get())
+          .waitUntilReady(conf.getTimeAsSeconds("spark.kubernetes.allocation.driver.readinessTimeout", "1s"), TimeUnit.SECONDS);
+    } catch (RuntimeException e) {
+      LOG.warn("The driver's pod is not ready, so executors may fail to connect: {}", e.getMessage());
+    }
+  }
+
+  /** Sets the number of executors of each profile, without blocking. */
+  public void setTargets(scala.collection.immutable.Map<ResourceProfile, Object> totals) {
+    Map<ResourceProfile, Integer> targets = new HashMap<>();
+    Scala.toMap(totals).forEach((profile, total) -> targets.put(profile, (Integer) total));
+    setTargets(targets);
+  }
+
+  private void setTargets(Map<ResourceProfile, Integer> targets) {
+    manager.setTargets(targets).whenComplete((result, error) -> {
+      if (error != null && !sc.isStopped()) {
+        LOG.error("Failed to set the number of executors", error);
+      }
+    });
+  }
+
+  /** Returns whether the executor must not register, because its pod is gone. */
+  public boolean isDeleted(String id) {
+    return executors != null && executors.isLost(id);
+  }
+
+  private void onLoss(ExecutorLoss loss) {
+    if (sc.isStopped()) {
+      return;
+    }
+    if (loss.isFailure) {
+      failureLimit.onFailure(loss);
+    }
+    // From 4.2, Spark enables its recovery mode after an executor has run out of memory, which changes later pods.
+    if (!conf.get(RECOVERY_MODE, "").equals(recoveryMode)) {
+      recoveryMode = conf.get(RECOVERY_MODE, "");
+      manager.reloadGroups();
+    }
+  }
+
+  /**
+   * Stops replacing executors, because Spark asks them to exit before it calls {@link #stop}. With
+   * deleteOnTermination=false, Spark never calls that method, so the fleet ends here.
+   */
+  private void onContextStopped() {
+    if (stopping) {
+      return;
+    }
+    stopping = true;
+    if (AllocatorPods.keepsPods(conf)) {
+      manager.beginShutdown("leave");
+      manager.awaitExit(SHUTDOWN_TIMEOUT);
+    } else {
+      Map<ResourceProfile, Integer> targets = new HashMap<>();
+      manager.groups.active().forEach(group -> targets.put(group.profile, 0));
+      setTargets(targets);
+    }
+  }
+
+  /** Deletes all executors and stops Evenkeel. Returns false if pods may remain. */
+  public boolean stop() {
+    manager.beginShutdown("delete");
+    return manager.awaitExit(SHUTDOWN_TIMEOUT);
+  }
+}

@@ -1,0 +1,162 @@
+package org.apache.spark.scheduler.cluster.evenkeel;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.utils.Serialization;
+import java.io.IOException;
+import java.util.List;
+import org.apache.spark.SecurityManager;
+import org.apache.spark.SparkConf;
+import org.apache.spark.SparkException;
+import org.apache.spark.deploy.k8s.KubernetesConf;
+import org.apache.spark.deploy.k8s.KubernetesExecutorSpec;
+import org.apache.spark.resource.ResourceProfile;
+import org.apache.spark.scheduler.cluster.k8s.KubernetesExecutorBuilder;
+import scala.Option;
+import scala.collection.Iterable;
+
+/**
+ * The pod and the claims that Spark's feature steps build for a resource profile, with a placeholder instead of the
+ * executor id.
+ */
+final class PodTemplate {
+  /** Evenkeel replaces this text with each executor's number. It is an integer, because feature steps may parse it. */
+  static final String PLACEHOLDER = "2147480001";
+  private static final String FEATURE_STEPS = "spark.kubernetes.executor.pod.featureSteps";
+  private static final int MAX_HOSTNAME_LENGTH = 63;
+
+  /** Runs Spark's feature steps. */
+  static final class Builder {
+    private final SparkConf conf;
+    private final SecurityManager security;
+    private final KubernetesExecutorBuilder steps;
+    private final KubernetesClient client;
+    private final Option<Pod> driverPod;
+
+    Builder(SparkConf conf, SecurityManager security, KubernetesExecutorBuilder steps, KubernetesClient client, Option<Pod> driverPod) {
+      this.conf = conf;
+      this.security = security;
+      this.steps = steps;
+      this.client = client;
+      this.driverPod = driverPod;
+    }
+
+    /** Throws, naming the responsible setting, if one template cannot describe all pods of the profile. */
+    PodTemplate build(ResourceProfile profile) throws SparkException, IOException {
+      PodTemplate template = build(profile, PLACEHOLDER);
+      if (!conf.get(FEATURE_STEPS, "").isBlank()) {
+        for (String id : List.of("1", "2")) {
+          if (!template.comparableText().replace(PLACEHOLDER, id).equals(build(profile, id).comparableText())) {
+            throw new SparkException(FEATURE_STEPS + " builds pods that differ in more than the executor id");
+          }
+        }
+      }
+      if (!template.name().endsWith(PLACEHOLDER) || template.namePrefix().contains(PLACEHOLDER)) {
+        throw new SparkException(FEATURE_STEPS + " builds pod names that don't end with the executor id");
+      }
+      if (template.pod.path("metadata").path("ownerReferences").size() > (driverPod.isDefined() ? 1 : 0)) {
+        throw new SparkException("spark.kubernetes.executor.podTemplateFile or a feature step adds ownerReferences");
+      }
+      if (template.claims.size() > 1) {
+        throw new SparkException("spark.kubernetes.executor.volumes.persistentVolumeClaim.* creates more than one claim per executor");
+      }
+      return template;
+    }
+
+    private PodTemplate build(ResourceProfile profile, String id) throws SparkException, IOException {
+      KubernetesExecutorSpec spec = steps.buildFromFeatures(
+          KubernetesConf.createExecutorConf(conf, id, conf.get("spark.app.id"), driverPod, profile.id()), security, client, profile);
+      ObjectNode pod = toJson(spec.pod().pod());
+      pod.withObject("/spec").withArray("containers").add(toJson(spec.pod().container()));
+      ArrayNode claims = Fleet.JSON.createArrayNode();
+      for (Object resource : resources(spec)) {
+        ObjectNode json = toJson(resource);
+        // Spark's allocator ignores all other kinds, too.
+        if (json.path("kind").asText().equals("PersistentVolumeClaim")) {
+          claims.add(json);
+        }
+      }
+      return new PodTemplate(pod, claims);
+    }
+
+    /** Uses reflection, because the method's return type differs between Scala 2.12 and 2.13. */
+    private static List<?> resources(KubernetesExecutorSpec spec) throws SparkException {
+      try {
+        return Scala.toList((Iterable<?>) KubernetesExecutorSpec.class.getMethod("executorKubernetesResources").invoke(spec));
+      } catch (ReflectiveOperationException e) {
+        throw new SparkException("Cannot read the executor's resources on this version of Spark", e);
+      }
+    }
+
+    private static ObjectNode toJson(Object model) throws IOException {
+      return (ObjectNode) Fleet.JSON.readTree(Serialization.asJson(model));
+    }
+  }
+
+  private final ObjectNode pod;
+  private final ArrayNode claims;
+
+  private PodTemplate(ObjectNode pod, ArrayNode claims) {
+    this.pod = pod;
+    this.claims = claims;
+    // Spark shortens a long name to get the hostname. Evenkeel does the same, but after it has inserted the id.
+    String hostname = pod.path("spec").path("hostname").asText();
+    if (name().length() > MAX_HOSTNAME_LENGTH && !hostname.isEmpty() && name().endsWith(hostname)) {
+      pod.withObject("/spec").put("hostname", name());
+    }
+  }
+
+  private String name() {
+    return pod.path("metadata").path("name").asText();
+  }
+
+  /** Returns the text that precedes the executor id in the pod's name. */
+  String namePrefix() {
+    return name().substring(0, name().length() - PLACEHOLDER.length());
+  }
+
+  /** Returns the PodTemplateSpec. */
+  ObjectNode toJson() {
+    ObjectNode template = pod.deepCopy().retain("metadata", "spec");
+    template.withObject("/metadata").retain("labels", "annotations", "finalizers");
+    // Spark's container follows the sidecars.
+    JsonNode containers = pod.path("spec").path("containers");
+    template.withObject("/metadata/annotations").set("evenkeel.dev/main-container", containers.get(containers.size() - 1).get("name"));
+    return template;
+  }
+
+  /** Returns the {@code claims} of the fleet file's group, without the reuse policy, or null if Spark creates no claim. */
+  ObjectNode claims() {
+    JsonNode claim = claims.path(0);
+    for (JsonNode volume : pod.path("spec").path("volumes")) {
+      if (claim.isObject() && volume.path("persistentVolumeClaim").path("claimName").equals(claim.path("metadata").path("name"))) {
+        JsonNode spec = claim.path("spec");
+        ObjectNode json = ((ObjectNode) claim.path("metadata")).deepCopy().retain("labels", "annotations")
+            .put("volume", volume.path("name").asText())
+            .put("size", spec.path("resources").path("requests").path("storage").asText())
+            .put("access_mode", spec.path("accessModes").path(0).asText());
+        return spec.has("storageClassName") ? json.set("storage_class", spec.get("storageClassName")) : json;
+      }
+    }
+    return null;
+  }
+
+  /** Returns the pod and claims as text, without the names and order of the local directories, which are random. */
+  private String comparableText() {
+    ObjectNode copy = pod.deepCopy();
+    for (String list : List.of("env", "volumeMounts")) {
+      copy.findValues(list).forEach(items -> items.forEach(PodTemplate::blankLocalDirs));
+    }
+    return copy.toString() + claims;
+  }
+
+  private static void blankLocalDirs(JsonNode item) {
+    String name = item.path("name").asText();
+    if (name.equals("SPARK_LOCAL_DIRS") || name.startsWith("spark-local-dir-")) {
+      ((ObjectNode) item).remove(List.of("value", "mountPath"));
+    }
+  }
+}
