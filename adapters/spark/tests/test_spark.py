@@ -107,6 +107,18 @@ class Base(unittest.TestCase):
         self.assert_gone(lambda: processes(run.marker, ""), 5)
         return out, log
 
+    def start_cluster(self):
+        """Starts a control plane for this test and returns its kubeconfig path. Its pods are simulated and never register."""
+        if not CONTROL_PLANE.exists():
+            self.skipTest(f"{CONTROL_PLANE} is missing: run cargo build -p evenkeel-tests --bin control-plane")
+        control_plane = subprocess.Popen([CONTROL_PLANE, "10"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+        self.addCleanup(control_plane.wait)
+        self.addCleanup(control_plane.stdin.close)
+        self.addCleanup(control_plane.stdout.close)
+        file = control_plane.stdout.readline().strip()
+        self.assertTrue(file, "the control plane did not start; refusing to fall back to another cluster")
+        return file
+
     def assert_gone(self, condition, seconds):
         """Asserts that `condition` returns an empty result within the given number of seconds."""
         deadline = time.monotonic() + seconds
@@ -148,18 +160,6 @@ class Short(Base):
         run.wait_for(lambda: executors(run.marker))
         run.kill()
         self.assert_gone(lambda: processes(run.marker, ""), 10)
-
-    def start_cluster(self):
-        """Starts a control plane for this test and returns its kubeconfig path. Its pods are simulated and never register."""
-        if not CONTROL_PLANE.exists():
-            self.skipTest(f"{CONTROL_PLANE} is missing: run cargo build -p evenkeel-tests --bin control-plane")
-        control_plane = subprocess.Popen([CONTROL_PLANE, "10"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
-        self.addCleanup(control_plane.wait)
-        self.addCleanup(control_plane.stdin.close)
-        self.addCleanup(control_plane.stdout.close)
-        file = control_plane.stdout.readline().strip()
-        self.assertTrue(file, "the control plane did not start; refusing to fall back to another cluster")
-        return file
 
     def test_an_invalid_profile_aborts_only_its_own_jobs(self):
         out, _ = self.assert_succeeds(Run(HERE / "profiles.py", master="spark+evenkeel://kube", kubeconfig=self.start_cluster()))
