@@ -52,15 +52,36 @@ pub async fn measure(failures: usize) -> String {
     }
 
     let audit = env.plane.audit();
-    let [ours, theirs] =
-        CONTENDERS.map(|namespace| median(delays_ms(&audit, namespace)).expect("a pod has failed"));
-    format!(
-        "from a failure to its replacement, {PODS} pods, medians of {failures}\n\
-         evenkeel    {ours:6.1} ms\n\
-         replica-set {theirs:6.1} ms\n\
-         evenkeel / replica-set: {:.2}",
-        ours / theirs
-    )
+    let mut report = format!(
+        "from a failure to its replacement, {PODS} pods, medians of {failures} in ms\n\
+         contender     total  until sent  create  other writes\n"
+    );
+    let [ours, theirs] = CONTENDERS.map(|namespace| {
+        let all = replacements(&audit, namespace);
+        let median_of = |value: fn(&Replacement) -> f64| {
+            median(all.iter().map(value).collect()).expect("a pod has failed")
+        };
+        let total = median_of(|one| one.until_sent + one.create);
+        report += &format!(
+            "{namespace:<11} {total:7.1} {:11.1} {:7.1} {:13}\n",
+            median_of(|one| one.until_sent),
+            median_of(|one| one.create),
+            median_of(|one| f64::from(one.other_writes)),
+        );
+        total
+    });
+    report + &format!("evenkeel / replica-set: {:.2}", ours / theirs)
+}
+
+/// The steps of one replacement, as the API server's audit log shows them.
+struct Replacement {
+    /// Milliseconds from the arrival of the status patch to the arrival of the create. The server
+    /// stores the patch and sends the watch event, and the contender reacts.
+    until_sent: f64,
+    /// Milliseconds that the server took for the create.
+    create: f64,
+    /// Number of other writes in the namespace that arrived before the create was answered.
+    other_writes: u32,
 }
 
 async fn pod_names(env: &TestEnv, namespace: &str) -> Vec<String> {
@@ -71,21 +92,29 @@ async fn pod_names(env: &TestEnv, namespace: &str) -> Vec<String> {
         .collect()
 }
 
-/// Returns, for each failure, the time from the arrival of the status patch at the API server to
-/// the response to the next create.
-fn delays_ms(audit: &[AuditEvent], namespace: &str) -> Vec<f64> {
+/// Returns the replacement of each failed pod in `namespace`.
+fn replacements(audit: &[AuditEvent], namespace: &str) -> Vec<Replacement> {
     let creates = created(audit, namespace);
-    audit
-        .iter()
-        .filter(|event| event.namespace() == namespace && event.verb == "patch")
-        .filter(|event| event.subresource() == "status")
+    let events = || audit.iter().filter(|event| event.namespace() == namespace);
+    events()
+        .filter(|event| event.verb == "patch" && event.subresource() == "status")
         .map(|failure| {
-            let replacement = creates
+            let create = creates
                 .iter()
                 .find(|create| create.requested > failure.requested)
                 .expect("the failed pod is replaced");
-            let delay = replacement.responded.duration_since(failure.requested);
-            delay.as_secs_f64() * 1000.0
+            let is_other_write = |event: &&AuditEvent| {
+                ["delete", "update", "patch"].contains(&&*event.verb)
+                    && event.requested > failure.requested
+                    && event.requested < create.responded
+            };
+            let until_sent = create.requested.duration_since(failure.requested);
+            let in_server = create.responded.duration_since(create.requested);
+            Replacement {
+                until_sent: until_sent.as_secs_f64() * 1000.0,
+                create: in_server.as_secs_f64() * 1000.0,
+                other_writes: events().filter(is_other_write).map(|_| 1).sum(),
+            }
         })
         .collect()
 }
