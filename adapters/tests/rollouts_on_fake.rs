@@ -104,3 +104,18 @@ async fn max_unavailable_lets_a_rollout_pass_a_full_cluster() {
     (config.weather.nodes, config.weather.node_pods) = (1, 3);
     assert_needs_max_unavailable(&FakeCluster::new(World::new(config), "demo")).await;
 }
+
+/// Logs and the dashboard are updated only when the status channel changes.
+#[tokio::test(start_paused = true)]
+async fn stall_wakes_the_watchers_of_the_status() {
+    let cluster = healthy_cluster();
+    let fleet = start_three(&cluster).await;
+    cluster.world(|world| world.set_never_ready(true));
+    set_group(&fleet, "two", 0);
+    tokio::time::sleep(STALL / 2).await;
+    let mut status = fleet.handle.status();
+    status.mark_unchanged();
+    assert!(!is_stalled(&fleet));
+    let changed = tokio::time::timeout(STALL, status.changed()).await;
+    assert!(matches!(changed, Ok(Ok(()))) && is_stalled(&fleet));
+}

@@ -351,7 +351,7 @@ impl Task {
         let is_running = |controller: &Controller| controller.desired().shutdown.is_none();
         let may_idle_out = !matches!(input, Input::Desired(_)) && is_running(&self.controller);
         self.controller.handle(at, input);
-        self.publish_details();
+        let details_changed = self.store_details();
         if may_idle_out && !is_running(&self.controller) {
             self.handle
                 .record_idle_shutdown(self.controller.desired().shutdown);
@@ -360,6 +360,12 @@ impl Task {
         let outputs: Vec<Output> = std::iter::from_fn(|| self.controller.poll()).collect();
         if let Some(input) = recorded_input {
             self.record(at, &input, &outputs);
+        }
+        let has_status = outputs
+            .iter()
+            .any(|output| matches!(output, Output::Status(_)));
+        if details_changed && !has_status {
+            self.notify_status_watchers();
         }
         let mut finished = false;
         for output in outputs {
@@ -378,6 +384,19 @@ impl Task {
 
     /// Publishes the controller's details, together with the problems that only the shell detects.
     pub(super) fn publish_details(&self) {
+        if self.store_details() {
+            self.notify_status_watchers();
+        }
+    }
+
+    /// Wakes the receivers of the status although only its details have changed. Logs and the
+    /// dashboard read the details with each status.
+    fn notify_status_watchers(&self) {
+        self.status.send_modify(|_| {});
+    }
+
+    /// Updates the published details, and returns whether they have changed.
+    fn store_details(&self) -> bool {
         let mut details = self.controller.details().clone();
         for problem in self.owner_state.problems() {
             Arc::make_mut(&mut details).problems.insert(problem);
@@ -386,7 +405,7 @@ impl Task {
             let changed = !Arc::ptr_eq(published, &details) && *published != details;
             *published = details;
             changed
-        });
+        })
     }
 
     fn record(&mut self, at: Time, input: &Input, outputs: &[Output]) {
