@@ -35,6 +35,8 @@ mod node_autoscalers;
 #[cfg(feature = "fake")]
 mod nodes_on_fake;
 #[cfg(feature = "fake")]
+mod numbered_pods;
+#[cfg(feature = "fake")]
 mod on_fake;
 #[cfg(feature = "fake")]
 mod owner_on_fake;

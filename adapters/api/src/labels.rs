@@ -17,6 +17,9 @@ pub const QUEUE: &str = "kueue.x-k8s.io/queue-name";
 /// The annotation that names the main container. It is kubectl's own, so `kubectl logs` uses the
 /// same container.
 pub const MAIN_CONTAINER: &str = "kubectl.kubernetes.io/default-container";
+/// The annotation that names the main container of a pod whose default container for kubectl is
+/// another one. It takes precedence over [`MAIN_CONTAINER`].
+pub const MAIN_CONTAINER_OVERRIDE: &str = "evenkeel.dev/main-container";
 
 /// The annotation that marks when a rollout of an unchanged template was requested (ROLL).
 pub const ROLLED: &str = "evenkeel.dev/rolled-at";
@@ -26,6 +29,9 @@ pub const OWN_FOLDER: &str = "evenkeel.dev/own-folder";
 /// The annotation that selects the environment variables that a process inherits from its driver:
 /// `all`, or a comma-separated list of names.
 pub const INHERIT_ENV: &str = "evenkeel.dev/inherit-env";
+/// The annotation that names the volume of the executor's claim, if it is not
+/// [the default](crate::claim::VOLUME) (CLAIM).
+pub const CLAIM_VOLUME: &str = "evenkeel.dev/claim-volume";
 /// The annotation that lists the nodes that were excluded for a pod (GROW-7).
 pub const LEFT_OUT: &str = "evenkeel.dev/nodes-left-out";
 

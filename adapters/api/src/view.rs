@@ -88,7 +88,8 @@ pub fn view(pod: &Pod, fleet: &str, server_now: Timestamp) -> Result<PodView, No
 /// Returns the main container's name: the one in the annotation, or else the first container
 /// (SEE-1).
 pub fn main_container(pod: &Pod) -> Option<&str> {
-    let named = pod.metadata.annotations.get(labels::MAIN_CONTAINER);
+    let annotation = |key| pod.metadata.annotations.get(key);
+    let named = annotation(labels::MAIN_CONTAINER_OVERRIDE).or(annotation(labels::MAIN_CONTAINER));
     let first = || pod.spec.containers.first().map(|container| &container.name);
     named.or_else(first).map(String::as_str)
 }
@@ -342,9 +343,11 @@ pub fn resized(pod: &Pod, limit: u64) -> Option<(Name, u64)> {
 /// Returns the claims that the controller assigned to the pod. Claims that the template itself
 /// references are not managed.
 fn claims(pod: &Pod) -> Vec<Name> {
+    let name = pod.metadata.annotations.get(labels::CLAIM_VOLUME);
+    let name = name.map_or(claim::VOLUME, String::as_str);
     let volumes = pod.spec.volumes.iter();
     volumes
-        .filter(|volume| volume.name == claim::VOLUME)
+        .filter(|volume| volume.name == name)
         .filter_map(|volume| volume.persistent_volume_claim.as_ref())
         .map(|volume| volume.claim_name.as_str().into())
         .collect()

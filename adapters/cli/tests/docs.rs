@@ -313,6 +313,7 @@ fn labels_are_in_the_compatibility_page() {
         labels::FINISHED,
         labels::ROLLED,
         labels::MANAGED_BY.0,
+        labels::CLAIM_VOLUME,
     ] {
         assert!(text.contains(&format!("`{label}`")), "{label}");
     }

@@ -118,6 +118,17 @@ keys! {
         /// The Lease expires unless renewed within this time. The driver renews it three times as
         /// often.
         lease_duration: Duration => living.lease_duration | "LIVE-1" | "a duration: whole seconds, from 5s to 24h" | "`15s`" | "30s",
+        /// With `cluster: kube`, a local file that replaces the Lease. Safe only if every driver of
+        /// the fleet uses the same file.
+        lease_file: Option<String> | "LIVE-1" | "an absolute path" | "a Lease in the cluster" | "/var/lib/app/lease.json",
+        /// Whether Kubernetes Events are written, and read to explain stuck pods.
+        #[serde(deserialize_with = "switch")]
+        events: bool = true | "" | "`on` or `off`" | "`on`" | "off",
+        /// Whether pods with unknown fields are rejected. With `false`, the API server drops such
+        /// fields.
+        strict_fields: bool = true | "" | "SWITCH" | "`true`" | "false",
+        /// Pods are named this text followed by the executor's number.
+        pod_name_prefix: Option<String> | "GROW-3" | "the start of a pod name, at most 243 characters" | "pods are named `FLEET-exec-ID`" | "shop-worker-",
         /// An object in the same namespace whose deletion garbage-collects the executors.
         #[serde(deserialize_with = "owner")]
         owner: Option<Owner> | "LIVE-3" | "`driver`, `none`, or a map `{kind, name}`" | "`driver`, the pod that this runs in, where there is one; else `none`" | "{kind: Deployment, name: engine}",

@@ -203,7 +203,9 @@ pub(super) fn validate(
         let at = FieldPath::default().then("groups").then(&**group);
         let warnings = check::template_warnings(&template, group_keys, &at, cluster);
         diagnostics.warnings.extend(warnings);
-        let finish = |template| with_main_container(group, template, &keys.config);
+        let finish = |template| {
+            with_main_container(group, group_keys.with_options(template, &at)?, &keys.config)
+        };
         let fallbacks = group_keys.fallback_templates(&template, &at, finish);
         let fallbacks = fallbacks.map_err(to_file_error)?;
         let templates = || [&template].into_iter().chain(&fallbacks);
@@ -279,7 +281,7 @@ fn build_template(
         };
         (field, error.problem.to_string())
     })?;
-    with_main_container(group, template, config)
+    with_main_container(group, keys.with_options(template, &at)?, config)
 }
 
 /// Applies `config.main_container` to the template, if that key is set.

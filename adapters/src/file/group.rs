@@ -1,6 +1,7 @@
 //! The keys of a group.
 
 use super::{
+    check::Diagnostic,
     fallback::FallbackKeys,
     keys::keys,
     values::{
@@ -11,7 +12,7 @@ use super::{
 use crate::{
     api::labels,
     defaults,
-    template::{CLAIM_PATH, PodTemplate, ShortResources, ShortTemplate, TemplateError},
+    template::{CLAIM_PATH, FieldPath, PodTemplate, ShortResources, ShortTemplate, TemplateError},
 };
 use evenkeel_core::{
     Span,
@@ -103,6 +104,10 @@ keys! {
         /// Like `restricted`, but allows root. Without either key, root is allowed with more
         /// privileges.
         run_as_root: bool | "" | "SWITCH" | "`false`" | "true",
+        /// This text is replaced by the executor's number in all string values of the pod template.
+        number_placeholder: Option<String> | "" | "TEXT" | "nothing is replaced" | "EXECUTOR_NUMBER",
+        /// Whether containers get the `EVENKEEL_*` variables.
+        inject_env: bool = true | "" | "SWITCH" | "`true`" | "false",
         /// A full pod template, instead of `image`, `command`, `args`, `env`, `working_dir`,
         /// `grace_period`, `resources`, `node_selector`, `tolerations`, `restricted` and
         /// `run_as_root`.
@@ -223,6 +228,16 @@ pub struct ClaimKeys {
     /// Additional labels for new claims.
     #[serde(default)]
     pub labels: BTreeMap<String, String>,
+    /// Annotations for new claims.
+    #[serde(default)]
+    pub annotations: BTreeMap<String, String>,
+    /// The access mode of new claims. Defaults to `ReadWriteOnce`.
+    #[serde(default)]
+    pub access_mode: Option<String>,
+    /// The template's `persistentVolumeClaim` volume that refers to the executor's claim. By
+    /// default, the volume `evenkeel-claim` is added.
+    #[serde(default)]
+    pub volume: Option<String>,
     /// The pod's `fsGroup`, which makes the volume writable for a user other than root.
     #[serde(default)]
     pub fs_group: Option<u32>,
@@ -423,6 +438,32 @@ impl GroupKeys {
             Some(id) => template.with_fs_group(id),
             None => template,
         }
+    }
+
+    /// Applies the keys that control how pods and claims are built from the template. `path` is the
+    /// group's path.
+    pub(super) fn with_options(
+        &self,
+        mut template: PodTemplate,
+        path: &FieldPath,
+    ) -> Result<PodTemplate, Diagnostic> {
+        if let Some(placeholder) = &self.number_placeholder {
+            template = template.with_number_placeholder(placeholder);
+        }
+        if !self.inject_env {
+            template = template.without_injected_env();
+        }
+        let Some(claims) = &self.claims else {
+            return Ok(template);
+        };
+        if let Some(volume) = &claims.volume {
+            template = template.with_claim_volume(volume).ok_or_else(|| {
+                let message =
+                    format!("the template has no persistentVolumeClaim volume named {volume:?}");
+                (path.then("claims").then("volume"), message)
+            })?;
+        }
+        Ok(template.with_claim_fields(&claims.annotations, claims.access_mode.as_deref()))
     }
 
     /// Builds the template for `cluster: process`, which needs no image. Returns `None` if neither

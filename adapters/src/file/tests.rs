@@ -251,6 +251,26 @@ fn errors_are_one_line_with_position_problem_and_remedy() {
     }
 }
 
+#[test]
+fn invalid_lease_files_prefixes_and_placeholders_are_rejected() {
+    let prefix = |prefix: &str| config(&format!("pod_name_prefix: '{prefix}'"));
+    for valid in ["a", "a.b-", &"a".repeat(243)] {
+        parse(&prefix(valid), "f").expect("the prefix should be valid");
+    }
+    for invalid in ["", "-a", "A", "a-.", &"a".repeat(244)] {
+        let error = error_line(&prefix(invalid));
+        assert!(error.contains("not a valid start of a pod name"), "{error}");
+    }
+    for (text, expected) in [
+        (config("lease_file: lease.json"), "absolute path of a file"),
+        (config("lease_file: /var/"), "absolute path of a file"),
+        (group("image: i, number_placeholder: ''"), "not be empty"),
+    ] {
+        let error = error_line(&text);
+        assert!(error.contains(expected), "{error}");
+    }
+}
+
 const ERROR_CASES: &str = r#"
 group target: -3, image: i
     fleet.yaml:3:19: groups.small.target: -3 is negative; a target must be a whole number from 0 to 1073741824

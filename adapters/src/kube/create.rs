@@ -1,9 +1,7 @@
 //! Creates pods and claims, and checks the stored object, which admission control may have changed
 //! (SEE-4).
 
-use super::{
-    JSON, KubeCluster, create_path, delete_options, failed_write_outcome, transport::RequestError,
-};
+use super::{JSON, KubeCluster, delete_options, failed_write_outcome, transport::RequestError};
 use crate::{
     api::{answer::Write, decode, pod::Metadata, stored, waits::Known},
     lock::lock,
@@ -103,7 +101,7 @@ impl KubeCluster {
 
     /// Sends a create. Returns the stored object, or the outcome of the failed request.
     async fn post(&self, collection: &str, manifest: &str) -> Result<impl AsRef<[u8]>, Outcome> {
-        let (path, content) = (create_path(collection), Some((JSON, manifest.into())));
+        let (path, content) = (self.create_path(collection), Some((JSON, manifest.into())));
         let response = self
             .transport
             .write("create", Method::POST, &path, content)

@@ -1,6 +1,6 @@
 //! Server-side dry runs of creating pods and claims.
 
-use super::{ConnectError, JSON, KubeCluster, create_path};
+use super::{ConnectError, JSON, KubeCluster};
 use crate::api::answer::Refused;
 use http::{HeaderMap, Method, header::WARNING};
 
@@ -36,7 +36,7 @@ impl KubeCluster {
         collection: &str,
         manifest: String,
     ) -> Result<Verdict, ConnectError> {
-        let path = format!("{}&dryRun=All", create_path(collection));
+        let path = format!("{}&dryRun=All", self.create_path(collection));
         let content = Some((JSON, manifest.clone().into_bytes()));
         let error = |error| self.transport_error(&error);
         let response = self

@@ -27,6 +27,7 @@ pub(crate) mod events;
 mod gzip;
 mod karpenter;
 mod lease;
+mod lease_file;
 mod log;
 mod owner;
 mod owner_repair;
@@ -48,6 +49,7 @@ use self::{
     config::LoadedConfig,
     karpenter::KarpenterDetector,
     lease::LeaseObject,
+    lease_file::LeaseFile,
     transport::{RequestError, Transport, TransportError, encode},
 };
 use crate::{
@@ -81,6 +83,8 @@ use jiff::Timestamp;
 use serde_json::{Value, json};
 use std::{
     collections::BTreeMap,
+    io,
+    path::PathBuf,
     sync::{
         Arc, Mutex,
         atomic::{AtomicBool, Ordering},
@@ -101,12 +105,14 @@ const PROBE_TIMEOUT: Duration = Duration::from_secs(10);
 /// It requires these permissions in that namespace:
 ///
 /// - `list`, `watch`, `create`, `get`, `delete` and `patch` on `pods`.
-/// - `get`, `create`, `update` and `delete` on `leases.coordination.k8s.io`.
+/// - `get`, `create`, `update` and `delete` on `leases.coordination.k8s.io`, unless the Lease is
+///   [in a file](Self::with_lease_file).
 /// - `list`, `create`, `get` and `delete` on `persistentvolumeclaims`, if a group uses claims
 ///   (CLAIM), and `patch` to restore their owner (LIVE-3).
 /// - `patch` on `pods/resize`, if a group is resized (SIZE).
 /// - `get` on `pods/log`, to read executors' logs.
-/// - `list` on `events.events.k8s.io`, to explain stuck pods whose status gives no reason.
+/// - `list` on `events.events.k8s.io`, to explain stuck pods whose status gives no reason,
+///   unless that is [turned off](Self::without_pod_events).
 ///
 /// To write Events about the fleet, use a [`Reporter`].
 pub struct KubeCluster {
@@ -118,6 +124,10 @@ pub struct KubeCluster {
     claims_path: String,
     transport: Arc<Transport>,
     lease: LeaseObject,
+    /// The file that replaces `lease`, if any.
+    lease_file: Option<LeaseFile>,
+    reads_pod_events: bool,
+    strict_fields: bool,
     /// Pending reasons and node zones, collected from the pods seen so far.
     pod_cache: Arc<Mutex<Known>>,
     karpenter: KarpenterDetector,
@@ -186,11 +196,49 @@ impl KubeCluster {
             ),
             transport: Arc::new(transport),
             lease: LeaseObject::new(namespace, fleet),
+            lease_file: None,
+            reads_pod_events: true,
+            strict_fields: true,
             pod_cache: Arc::default(),
             karpenter: KarpenterDetector::default(),
             altered_claims: Mutex::default(),
             lists_claims: AtomicBool::new(false),
         }
+    }
+
+    /// Stores the fleet's Lease in the file at `path` instead of the cluster, so that no permission
+    /// for Leases is needed (LIVE-1).
+    ///
+    /// The file excludes only drivers that use the same file. Use it only if no other driver can run
+    /// this fleet, for example because the fleet's name is generated for one run of an application.
+    #[must_use]
+    pub fn with_lease_file(mut self, path: impl Into<PathBuf>) -> Self {
+        self.lease_file = Some(LeaseFile::new(path.into(), &self.namespace, &self.fleet));
+        self
+    }
+
+    /// Creates the directory of the [lease file](Self::with_lease_file), if one is set, and checks
+    /// that the file is usable. Call this at startup; otherwise the fleet keeps retrying.
+    ///
+    /// # Errors
+    /// Fails if the directory is not writable, or the file holds anything but this fleet's Lease.
+    pub fn check_lease_file(&self) -> io::Result<()> {
+        self.lease_file.as_ref().map_or(Ok(()), LeaseFile::check)
+    }
+
+    /// Never reads Events to explain stuck pods, so that no permission for them is needed.
+    #[must_use]
+    pub fn without_pod_events(mut self) -> Self {
+        self.reads_pod_events = false;
+        self
+    }
+
+    /// Sets whether the server rejects objects with unknown fields (the default), or drops those
+    /// fields.
+    #[must_use]
+    pub fn with_strict_fields(mut self, strict: bool) -> Self {
+        self.strict_fields = strict;
+        self
     }
 
     /// Returns the fleet's namespace.
@@ -270,8 +318,14 @@ impl KubeCluster {
 
     /// Creates an object in `collection`.
     async fn create(&self, collection: &str, manifest: String) -> Outcome {
-        self.write(Write::Create, &create_path(collection), manifest)
+        self.write(Write::Create, &self.create_path(collection), manifest)
             .await
+    }
+
+    /// Returns the request path for creating an object in `collection`.
+    fn create_path(&self, collection: &str) -> String {
+        let validation = if self.strict_fields { "Strict" } else { "Warn" };
+        format!("{collection}?fieldValidation={validation}&fieldManager=evenkeel")
     }
 
     fn pod_path(&self, name: &str) -> String {
@@ -544,7 +598,10 @@ impl Cluster for KubeCluster {
     }
 
     async fn lease(&self, request: LeaseRequest) -> Result<Option<Lease>, LeaseError> {
-        self.lease.execute(&self.transport, request).await
+        match &self.lease_file {
+            Some(file) => file.execute(request).await,
+            None => self.lease.execute(&self.transport, request).await,
+        }
     }
 
     fn calls(&self) -> BTreeMap<&'static str, u64> {
@@ -565,11 +622,6 @@ fn failed_write_outcome(write: Write, error: RequestError) -> Outcome {
         }
         RequestError::Transport(error) => Outcome::Unclear(error.failure()),
     }
-}
-
-/// Returns the request path for creating an object in `collection`.
-fn create_path(collection: &str) -> String {
-    format!("{collection}?fieldValidation=Strict&fieldManager=evenkeel")
 }
 
 /// Builds `DeleteOptions` with the given preconditions. The object's own grace period is never

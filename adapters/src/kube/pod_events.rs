@@ -33,6 +33,9 @@ impl KubeCluster {
         pod: &str,
         uid: Option<&Uid>,
     ) -> Result<Option<Waits>, Failure> {
+        if !self.reads_pod_events {
+            return Ok(None);
+        }
         let mut field_selector = format!("regarding.kind=Pod,regarding.name={pod}");
         if let Some(uid) = uid {
             field_selector += &format!(",regarding.uid={uid}");

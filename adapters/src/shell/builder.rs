@@ -7,6 +7,7 @@ use super::{
     },
     handle::{Events, Handle, Running},
     lease::{LeaseKeeper, identity::Identity, numbers::Numbers},
+    pod_names::NumberedPods,
     record::flight::{Recorder, Sink},
     reporting::{
         meter::Meter,
@@ -60,6 +61,7 @@ impl Fleet {
             groups_without_target: BTreeSet::new(),
             lease: true,
             identity: None,
+            pod_name_prefix: None,
             effects: false,
             recorder: None,
             record_buffer_bytes: 0,
@@ -78,6 +80,7 @@ pub struct FleetBuilder {
     groups_without_target: BTreeSet<Group>,
     lease: bool,
     identity: Option<Identity>,
+    pod_name_prefix: Option<String>,
     effects: bool,
     recorder: Option<Sink>,
     record_buffer_bytes: usize,
@@ -221,6 +224,15 @@ impl FleetBuilder {
         self
     }
 
+    /// Names each pod `prefix` followed by its executor's [number](Handle::number_of), instead of
+    /// `<fleet>-exec-<id>`. The prefix must be unique in the namespace, and must not change while
+    /// the fleet has pods. The cluster rejects the pods if their names are invalid. Findings and
+    /// flight records still use the default names.
+    pub fn pod_name_prefix(mut self, prefix: impl Into<String>) -> Self {
+        self.pod_name_prefix = Some(prefix.into());
+        self
+    }
+
     /// Sets whether targets outlive this controller. Off by default, because an engine that links
     /// this library usually computes its targets itself.
     ///
@@ -323,6 +335,10 @@ impl FleetBuilder {
             (Lease::On(Box::new(keeper)), numbers)
         } else {
             (Lease::Off, Numbers::without_lease())
+        };
+        let cluster: Arc<dyn Cluster> = match self.pod_name_prefix {
+            Some(prefix) => Arc::new(NumberedPods::new(cluster, prefix, numbers.clone())),
+            None => cluster,
         };
         self.desired.record_initial_groups();
         self.desired.origins.is_saving &= self.lease;

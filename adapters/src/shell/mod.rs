@@ -44,6 +44,7 @@ mod diagnostic;
 mod groups;
 mod handle;
 mod lease;
+mod pod_names;
 mod query;
 mod record;
 mod reporting;
@@ -72,5 +73,6 @@ pub use self::{
         LeaseKeeper, LeaseStep, always_ours, checkpoint::memory_of, keeper_of,
         saved_targets::kept_targets,
     },
+    pod_names::with_default_pod_names,
     record::flight::{Steps, open as open_record},
 };

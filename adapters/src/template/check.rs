@@ -1,11 +1,11 @@
 //! Validation of pod templates, before any pod is created from them.
 
 use super::{
-    names, object,
+    main_container_key, names, object,
     path::{FieldPath, Step},
     to_plain_string,
 };
-use crate::api::{claim::VOLUME, labels, quantity::Quantity};
+use crate::api::{claim::VOLUME, quantity::Quantity};
 use serde_json::{Map, Value, json};
 
 /// A validation error in a pod template.
@@ -160,7 +160,7 @@ fn validate_metadata(
             if !names::is_label_key(key) {
                 return invalid(field_path, TemplateProblem::NotALabelKey(key.clone()));
             }
-            if is_label && (key.starts_with("evenkeel.dev/") || key == labels::MANAGED_BY.0) {
+            if is_label && key.starts_with("evenkeel.dev/") {
                 return invalid(field_path, TemplateProblem::OursToSet);
             }
             let value = text(value, &field_path)?;
@@ -172,13 +172,14 @@ fn validate_metadata(
             }
         }
     }
-    let main = &mut metadata["annotations"][labels::MAIN_CONTAINER];
+    let key = main_container_key(metadata);
+    let main = &mut metadata["annotations"][key];
     if main.is_null() {
         *main = containers.first().cloned().into();
     }
     if !containers.iter().any(|name| main == name) {
         let (name, has) = (to_plain_string(main), containers.to_vec());
-        let field_path = path.then("annotations").then(labels::MAIN_CONTAINER);
+        let field_path = path.then("annotations").then(key);
         return invalid(field_path, TemplateProblem::NoSuchContainer { name, has });
     }
     Ok(())
@@ -419,7 +420,6 @@ spec {"containers": [GOOD], "initContainers": [GOOD]} | spec.initContainers[0].n
 spec {"restartPolicy": "Always", "containers": [GOOD]} | spec.restartPolicy | Always is not allowed
 metadata {"name": "x"} | metadata.name | sets this itself
 metadata {"labels": {"evenkeel.dev/group": "x"}} | metadata.labels["evenkeel.dev/group"] | sets this itself
-metadata {"labels": {"app.kubernetes.io/managed-by": "x"}} | metadata.labels["app.kubernetes.io/managed-by"] | sets this itself
 metadata {"labels": {"a": "b c"}} | metadata.labels.a | not a valid label value
 metadata {"labels": {"a": 1}} | metadata.labels.a | expected a string, found a number
 metadata {"labels": {"-": "b"}} | metadata.labels.- | not a valid label or annotation key

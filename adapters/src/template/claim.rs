@@ -1,7 +1,10 @@
 //! Manifests for executors' persistent volume claims, and the mounts that attach them to pods
 //! (CLAIM).
 
-use super::{Place, PodTemplate};
+use super::{
+    Place, PodTemplate,
+    options::{CLAIM_FIELDS, remove_annotation},
+};
 use crate::api::{claim::VOLUME, labels, quantity::binary};
 use evenkeel_core::{
     Name,
@@ -12,6 +15,8 @@ use std::{collections::BTreeMap, path::Path};
 
 /// The default path at which the main container mounts its claim.
 pub const CLAIM_PATH: &str = "/data";
+
+const DEFAULT_ACCESS_MODE: &str = "ReadWriteOnce";
 
 /// A claim to mount in a pod.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -63,8 +68,59 @@ impl PodTemplate {
         })
     }
 
+    /// Returns this template with its volume `name` referring to each executor's claim. Only the
+    /// volume's `claimName` is replaced, and no mount is added. Returns `None` if the template has
+    /// no `persistentVolumeClaim` volume with that name.
+    #[must_use]
+    pub fn with_claim_volume(&self, name: &str) -> Option<Self> {
+        let template = self.annotated(labels::CLAIM_VOLUME, name);
+        claim_volume_index(template.value()).map(|_| template)
+    }
+
+    /// Returns this template with annotations and an access mode for its group's new claims. This
+    /// does not change the hash.
+    #[cfg(feature = "file")]
+    pub(crate) fn with_claim_fields(
+        &self,
+        annotations: &BTreeMap<String, String>,
+        access_mode: Option<&str>,
+    ) -> Self {
+        let mut fields = json!({});
+        if !annotations.is_empty() {
+            fields["annotations"] = json!(annotations);
+        }
+        if let Some(mode) = access_mode.filter(|mode| *mode != DEFAULT_ACCESS_MODE) {
+            fields["accessModes"] = json!([mode]);
+        }
+        if fields == json!({}) {
+            return self.clone();
+        }
+        self.annotated(CLAIM_FIELDS, &fields.to_string())
+    }
+
+    /// Adds the annotations and the access mode that the template has for new claims to a claim's
+    /// manifest.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn complete_claim(&self, manifest: String) -> String {
+        let Some(Ok(fields)) = self
+            .annotation(CLAIM_FIELDS)
+            .map(serde_json::from_str::<Value>)
+        else {
+            return manifest;
+        };
+        super::modify_manifest(manifest, |claim| {
+            for (parent, key) in [("metadata", "annotations"), ("spec", "accessModes")] {
+                if let Some(value) = fields.get(key) {
+                    claim[parent][key] = value.clone();
+                }
+            }
+        })
+    }
+
     /// Checks that pods of this template can mount a claim at `path`. Conflicts are not checked if
-    /// the template mounts the volume `evenkeel-claim` itself.
+    /// the template mounts the volume `evenkeel-claim` itself, or has
+    /// [its own volume](Self::with_claim_volume) for the claim.
     ///
     /// # Errors
     /// The path is invalid, or the main container already mounts another volume there.
@@ -75,7 +131,7 @@ impl PodTemplate {
         if !below_root || path.contains(':') {
             return Err(ClaimPathError::NotAbsolute(path.to_owned()));
         }
-        if mounts_claim(self.value()) {
+        if mounts_claim(self.value()) || claim_volume_index(self.value()).is_some() {
             return Ok(());
         }
         let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
@@ -105,9 +161,31 @@ impl Place {
     }
 }
 
+/// Returns the index of the volume that the template designates for the executor's claim.
+fn claim_volume_index(pod: &Value) -> Option<usize> {
+    let name = pod["metadata"]["annotations"][labels::CLAIM_VOLUME].as_str()?;
+    let mut volumes = pod["spec"]["volumes"].as_array()?.iter();
+    volumes.position(|volume| volume["name"] == name && volume["persistentVolumeClaim"].is_object())
+}
+
+/// Makes the pod use the executor's claim, if it has one.
+pub(super) fn attach(pod: &mut Value, claim: Option<&ClaimMount>) {
+    if let (Some(mount), Some(index)) = (claim, claim_volume_index(pod)) {
+        let source = &mut pod["spec"]["volumes"][index]["persistentVolumeClaim"];
+        source["claimName"] = (*mount.claim).into();
+        return;
+    }
+    // The annotation would make a claim that the template itself names look managed.
+    remove_annotation(pod, labels::CLAIM_VOLUME);
+    if let Some(claim) = claim {
+        mount(pod, claim);
+    }
+}
+
 /// Adds the claim's volume to the pod, and mounts it in the main container unless the template
 /// mounts it itself.
-pub(super) fn mount(pod: &mut Value, main: &str, mount: &ClaimMount) {
+fn mount(pod: &mut Value, mount: &ClaimMount) {
+    let main = super::main_container_of(pod).clone();
     let template_mounts_claim = mounts_claim(pod);
     let spec = &mut pod["spec"];
     let volume = json!({"name": VOLUME, "persistentVolumeClaim": {"claimName": &*mount.claim}});
@@ -121,8 +199,8 @@ pub(super) fn mount(pod: &mut Value, main: &str, mount: &ClaimMount) {
     }
 }
 
-/// Returns the JSON manifest of the claim called `name`. Evenkeel's own labels take precedence over
-/// `extra_labels`.
+/// Returns the JSON manifest of the claim called `name`. The fleet and group labels take precedence
+/// over `extra_labels`.
 pub(crate) fn claim_manifest(
     context: &Place,
     name: &str,
@@ -139,13 +217,13 @@ pub(crate) fn claim_manifest(
             },
         },
         "spec": {
-            "accessModes": ["ReadWriteOnce"],
+            "accessModes": [DEFAULT_ACCESS_MODE],
             "resources": {"requests": {"storage": binary(claims.bytes)}},
         },
     });
     for (key, value) in extra_labels {
         let label = &mut claim["metadata"]["labels"][key];
-        if label.is_null() {
+        if label.is_null() || key == labels::MANAGED_BY.0 {
             *label = value.as_str().into();
         }
     }
@@ -251,6 +329,40 @@ mod tests {
                 Some(&explicit_mount)
             );
         }
+    }
+
+    #[test]
+    fn own_volume_gets_only_the_claim_name() {
+        let spec = |claim: &str| {
+            json!({
+                "containers": [{"name": "main", "image": "i", "terminationMessagePolicy": "File",
+                    "volumeMounts": [{"name": "spill", "mountPath": "/data"}]}],
+                "restartPolicy": "Never",
+                "volumes": [
+                    {"name": "tmp", "emptyDir": {}},
+                    {"name": "shared", "persistentVolumeClaim": {"claimName": "shared"}},
+                    {"name": "spill", "persistentVolumeClaim": {"claimName": claim, "readOnly": false}},
+                ],
+            })
+        };
+        let template = template(spec("OnDemand")).without_injected_env();
+        assert_eq!(template.with_claim_volume("tmp"), None);
+        let template = template.with_claim_volume("spill").expect("a volume");
+        assert_eq!(template.check_claim_path("/data"), Ok(()));
+        let managed_claims = |context: &Place, claim: &str| {
+            let text = template.manifest(context, ExecutorId::new(1, 1));
+            let mut pod: Value = serde_json::from_str(&text).expect("JSON");
+            assert_eq!(pod["spec"], spec(claim));
+            pod["metadata"]["uid"] = "u".into();
+            pod["metadata"]["resourceVersion"] = "1".into();
+            let pod = serde_json::from_value(pod).expect("a pod");
+            let view = crate::api::view::view(&pod, "demo", jiff::Timestamp::UNIX_EPOCH);
+            view.expect("a view").claims
+        };
+        let name = "demo-claim-1-1";
+        assert_eq!(managed_claims(&context(), name), [Name::from(name)]);
+        let claim = None;
+        assert!(managed_claims(&Place { claim, ..context() }, "OnDemand").is_empty());
     }
 
     #[test]

@@ -1,8 +1,6 @@
 //! Per-executor additions to a group's pod template.
 
-use super::{
-    avoid::exclude_nodes, grant::apply_grant, manifest::add_variables, protection::protect,
-};
+use super::{avoid::exclude_nodes, grant::apply_grant, protection::protect};
 use evenkeel_core::{ExecutorId, Name, Snapshot, config::More, input::Grant};
 use serde_json::Value;
 
@@ -17,7 +15,9 @@ pub(crate) struct Extras {
     pub avoid: Vec<Name>,
     /// Whether the pod is created with the annotations that protect it from autoscalers (SPOT).
     pub protect_from_autoscalers: bool,
-    /// Additional environment variables, such as the executor's number.
+    /// The executor's number, if one was assigned.
+    pub number: Option<u32>,
+    /// Additional environment variables, such as the executor's token.
     pub variables: Vec<(&'static str, String)>,
 }
 
@@ -38,11 +38,8 @@ impl Extras {
         }
     }
 
-    /// Applies the additions to a pod.
+    /// Applies the additions to a pod, except for the number and the variables.
     pub(super) fn apply_to(&self, pod: &mut Value) {
-        let variables = self.variables.iter();
-        let variables: Vec<_> = variables.map(|(name, value)| (*name, &**value)).collect();
-        add_variables(pod, &variables);
         apply_grant(pod, self.grant, self.more_disk);
         exclude_nodes(pod, &self.avoid);
         if self.protect_from_autoscalers {

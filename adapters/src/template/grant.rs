@@ -2,7 +2,7 @@
 //! (MORE).
 
 use super::{modify_manifest, parse_bytes};
-use crate::api::{labels, quantity::binary};
+use crate::api::quantity::binary;
 use evenkeel_core::{
     config::{GroupConfig, More},
     input::Grant,
@@ -19,7 +19,7 @@ pub(super) fn apply_grant(pod: &mut Value, grant: Grant, disk: Option<More>) {
     if grant == Grant::default() {
         return;
     }
-    let main = pod["metadata"]["annotations"][labels::MAIN_CONTAINER].clone();
+    let main = super::main_container_of(pod).clone();
     let main = main.as_str();
     let disk = grant.disk.zip(disk);
     let more_disk = |current: u64| {
@@ -100,6 +100,7 @@ fn raise_limit(container: &mut Value, resource: &str, limit: u64, new_limit: u64
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::api::labels;
 
     fn config() -> GroupConfig {
         let more = More {

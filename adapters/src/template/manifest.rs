@@ -56,7 +56,8 @@ impl PodTemplate {
         extras: &Extras,
     ) -> String {
         let id = executor.to_string();
-        let mut pod = Value::clone(self.value());
+        // Only a running fleet assigns numbers. In its first incarnation, they equal the sequence.
+        let mut pod = self.instantiate(extras.number.unwrap_or(executor.sequence));
         pod["apiVersion"] = "v1".into();
         pod["kind"] = "Pod".into();
         let metadata = &mut pod["metadata"];
@@ -66,15 +67,16 @@ impl PodTemplate {
             (labels::GROUP, &*context.group),
             (labels::EXECUTOR, &id),
             (labels::TEMPLATE, &labels::template_value(hash)),
-            labels::MANAGED_BY,
         ];
         for (key, value) in managed_labels {
             metadata["labels"][key] = value.into();
         }
-        context.set_owner(metadata);
-        if let Some(mount) = &context.claim {
-            claim::mount(&mut pod, self.main_container(), mount);
+        let managed_by = &mut metadata["labels"][labels::MANAGED_BY.0];
+        if managed_by.is_null() {
+            *managed_by = labels::MANAGED_BY.1.into();
         }
+        context.set_owner(metadata);
+        claim::attach(&mut pod, context.claim.as_ref());
         extras.apply_to(&mut pod);
         let mut variables = vec![
             ("EVENKEEL_FLEET", &*context.fleet),
@@ -82,13 +84,23 @@ impl PodTemplate {
             ("EVENKEEL_EXECUTOR_ID", &id),
         ];
         variables.extend(context.url.as_deref().map(|url| ("EVENKEEL_URL", url)));
+        let number = extras.number.map(|number| number.to_string());
+        variables.extend(
+            number
+                .as_deref()
+                .map(|text| ("EVENKEEL_EXECUTOR_NUMBER", text)),
+        );
+        variables.extend(extras.variables.iter().map(|(name, text)| (*name, &**text)));
+        if !self.injects_env() {
+            variables.clear();
+        }
         add_variables(&mut pod, &variables);
         pod.to_string()
     }
 }
 
 /// Adds `variables` to the environment of every container and init container.
-pub(super) fn add_variables(pod: &mut Value, variables: &[(&str, &str)]) {
+fn add_variables(pod: &mut Value, variables: &[(&str, &str)]) {
     for key in ["initContainers", "containers"] {
         let containers = pod["spec"].get_mut(key).and_then(Value::as_array_mut);
         for container in containers.into_iter().flatten() {
@@ -107,7 +119,9 @@ fn configure_container(container: &mut Value, variables: &[(&str, &str)]) {
         .map(|(name, value)| json!({"name": name, "value": value}));
     let user_env = container["env"].as_array().into_iter().flatten();
     let kept = user_env.filter(|entry| variables.iter().all(|(name, _)| entry["name"] != **name));
-    container["env"] = managed_env.chain(kept.cloned()).collect();
+    if !variables.is_empty() {
+        container["env"] = managed_env.chain(kept.cloned()).collect();
+    }
     let policy = &mut container["terminationMessagePolicy"];
     if policy.is_null() {
         *policy = "FallbackToLogsOnError".into();
@@ -132,6 +146,14 @@ mod tests {
             url: None,
             claim: None,
         }
+    }
+
+    #[test]
+    fn managed_by_label_of_the_template_is_kept() {
+        let template = json!({"metadata": {"labels": {labels::MANAGED_BY.0: "Helm"}},
+            "spec": {"containers": [{"name": "a", "image": "i"}]}});
+        let pod = pod(template, &context());
+        assert_eq!(pod["metadata"]["labels"][labels::MANAGED_BY.0], "Helm");
     }
 
     #[test]

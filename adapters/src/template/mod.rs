@@ -5,7 +5,8 @@
 //! the fleet's labels, an owner, and the environment variables `EVENKEEL_FLEET`, `EVENKEEL_GROUP`,
 //! `EVENKEEL_EXECUTOR_ID`, `EVENKEEL_EXECUTOR_NUMBER`, `EVENKEEL_EXECUTOR_TOKEN` and `EVENKEEL_URL`
 //! in its containers. `restartPolicy` is always `Never`: an executor that exits is replaced, not
-//! restarted.
+//! restarted. A template can [refer to the executor's number](PodTemplate::with_number_placeholder)
+//! and [omit the variables](PodTemplate::without_injected_env).
 //!
 //! Templates are identified by their hash. When a group's template changes, its outdated executors
 //! are replaced one at a time (ROLL).
@@ -34,6 +35,7 @@ mod many;
 pub mod names;
 #[doc(hidden)]
 pub mod object;
+mod options;
 mod parts;
 pub mod path;
 mod protection;
@@ -88,7 +90,7 @@ impl PodTemplate {
     /// # Errors
     /// The template has no container with that name.
     pub fn with_main_container(&self, name: &str) -> Result<Self, TemplateError> {
-        let named = self.annotated(labels::MAIN_CONTAINER, name);
+        let named = self.annotated(main_container_key(&self.pod["metadata"]), name);
         check::validate(Value::clone(&named.pod))?;
         Ok(named)
     }
@@ -132,6 +134,7 @@ impl PodTemplate {
     fn from_variants(pod: Value, restricted: Option<Value>) -> Self {
         // Sort the keys, so that the hash does not depend on serde_json's `preserve_order` feature.
         let mut canonical = restricted.as_ref().unwrap_or(&pod).clone();
+        options::remove_annotation(&mut canonical, options::CLAIM_FIELDS);
         canonical.sort_all_objects();
         Self {
             hash: fnv1a(canonical.to_string().as_bytes()),
@@ -169,9 +172,7 @@ impl PodTemplate {
     /// exits.
     #[must_use]
     pub fn main_container(&self) -> &str {
-        self.pod["metadata"]["annotations"][labels::MAIN_CONTAINER]
-            .as_str()
-            .unwrap_or_default()
+        main_container_of(&self.pod).as_str().unwrap_or_default()
     }
 
     /// Returns the difference between the main container's memory limit and request, in bytes, or 0
@@ -187,6 +188,20 @@ impl PodTemplate {
             _ => 0,
         }
     }
+}
+
+/// Returns the annotation that names the main container of the pod or template with this `metadata`.
+fn main_container_key(metadata: &Value) -> &'static str {
+    match metadata["annotations"][labels::MAIN_CONTAINER_OVERRIDE] {
+        Value::Null => labels::MAIN_CONTAINER,
+        _ => labels::MAIN_CONTAINER_OVERRIDE,
+    }
+}
+
+/// Returns the name in the main container's annotation of a pod or template, or null.
+pub(crate) fn main_container_of(pod: &Value) -> &Value {
+    let metadata = &pod["metadata"];
+    &metadata["annotations"][main_container_key(metadata)]
 }
 
 /// Formats a JSON value as text, without quotes around a string.
@@ -276,6 +291,25 @@ mod tests {
         assert_eq!(spare_between(json!(1000), json!(3000)), 2000);
         assert_eq!(spare(json!({"limits": {"memory": "3Gi"}})), 0);
         assert_eq!(spare(json!({})), 0);
+    }
+
+    #[test]
+    fn override_leaves_the_annotation_of_kubectl_alone() {
+        let containers = json!([{"name": "a", "image": "i"}, {"name": "b", "image": "i"}]);
+        for annotations in [
+            json!({labels::MAIN_CONTAINER_OVERRIDE: "b"}),
+            json!({labels::MAIN_CONTAINER_OVERRIDE: "b", labels::MAIN_CONTAINER: "injected"}),
+        ] {
+            let template = template(
+                json!({"metadata": {"annotations": annotations}, "spec": {"containers": containers}}),
+            );
+            assert_eq!(template.main_container(), "b");
+            assert_eq!(template.value()["metadata"]["annotations"], annotations);
+            let pod = serde_json::from_value(template.value().clone()).expect("a pod");
+            assert_eq!(crate::api::view::main_container(&pod), Some("b"));
+            let changed = template.with_main_container("a").expect("a container");
+            assert_eq!(changed.main_container(), "a");
+        }
     }
 
     #[test]

@@ -36,6 +36,14 @@ pub fn is_label_key(text: &str) -> bool {
     !name.is_empty() && is_label_value(name) && prefix.is_none_or(dns)
 }
 
+/// Returns `true` if `prefix` followed by any executor number is a valid pod name.
+#[must_use]
+pub fn is_pod_name_prefix(prefix: &str) -> bool {
+    let longest = format!("{prefix}{}", i32::MAX);
+    let mut labels = longest.split('.');
+    !prefix.is_empty() && longest.len() <= 253 && labels.all(|label| is_dns_label(label, 253))
+}
+
 /// Returns `true` if `text` is a valid environment variable name: non-empty printable ASCII without
 /// `=`.
 #[must_use]

@@ -1,6 +1,7 @@
 //! Extracts the pod template from a Kubernetes object, such as a pod or a workload that creates
 //! pods.
 
+use crate::api::labels::MAIN_CONTAINER_OVERRIDE;
 use serde_json::{Map, Value, json};
 
 /// The workload kinds, each with the JSON pointer to its pod template.
@@ -106,7 +107,7 @@ fn clean_metadata(metadata: &mut Map<String, Value>, has_controller_labels: bool
                 CONTROLLER_LABELS.contains(&&**key) || key.starts_with("batch.kubernetes.io/");
             !(has_controller_labels && is_controller_label
                 || DROPPED_KEYS.contains(&&**key)
-                || key.starts_with("evenkeel.dev/"))
+                || key.starts_with("evenkeel.dev/") && key != MAIN_CONTAINER_OVERRIDE)
         });
     }
 }

@@ -10,6 +10,7 @@ mod concurrent;
 mod ending;
 mod growing;
 mod killed;
+mod least_rights;
 mod quiet;
 mod records;
 mod secured;
@@ -27,6 +28,7 @@ const CASES: &[(&str, Case)] = cases! {
     ending: nothing_left_at_target_0, nothing_left_after_sigterm, nothing_left_after_a_drain, a_second_ctrl_c;
     records: flight;
     secured: restricted_and_logged;
+    least_rights: without_leases_and_events;
     bad_config: bad_kubeconfigs, proxy_starts_late;
     concurrent: two_drivers;
 };

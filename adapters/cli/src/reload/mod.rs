@@ -419,6 +419,16 @@ impl Reloader {
                 "config.lease_duration",
                 old.lease_duration != new.lease_duration,
             ),
+            ("config.lease_file", old.lease_file != new.lease_file),
+            (
+                "config.strict_fields",
+                old.strict_fields != new.strict_fields,
+            ),
+            ("config.events", old.events != new.events),
+            (
+                "config.pod_name_prefix",
+                old.pod_name_prefix != new.pod_name_prefix,
+            ),
             ("config.owner", old.owner != new.owner),
         ]
         .into_iter()

@@ -39,7 +39,7 @@ use evenkeel::{
     api::{owner::Owner, pod::OwnerReference},
     core::{config::EngineMode, input::Failure},
     fake::{FakeCluster, World, WorldConfig},
-    file::{ClusterKind, FleetFile},
+    file::{ClusterKind, ConfigKeys, FleetFile},
     kube::{self, ConnectError, KubeCluster, Pace, Reporter},
     port::{Cluster, LeaseError, LeaseRequest, ListWish},
     process::ProcessCluster,
@@ -180,7 +180,7 @@ async fn unless_stopped<T>(
 
 /// Reads the fleet's current state from the cluster and prints what running the file would change.
 async fn run_dry(args: &RunArgs, version: &Version) -> Result<Exit, CliError> {
-    let file = &version.file;
+    let (file, keys) = (&version.file, &version.keys.config);
     let (location, listing, lease) = match file.cluster {
         ClusterKind::Fake => {
             let fake = FakeCluster::new(World::new(WorldConfig::default()), &file.fleet);
@@ -199,7 +199,13 @@ async fn run_dry(args: &RunArgs, version: &Version) -> Result<Exit, CliError> {
             executor_owner(args, file)?;
             let (cluster, version) = {
                 let waiting_for = Cell::new(Some(DEFAULT_WAIT_SUBJECT));
-                await_cluster(args, file, &waiting_for, connect(args, file, &waiting_for)).await?
+                await_cluster(
+                    args,
+                    file,
+                    &waiting_for,
+                    connect(args, file, keys, &waiting_for),
+                )
+                .await?
             };
             let request = ListWish {
                 all: false,
@@ -225,6 +231,10 @@ async fn run_dry(args: &RunArgs, version: &Version) -> Result<Exit, CliError> {
         );
         CliError(Exit::Unreachable, reason)
     })?;
+    let listing = match &keys.pod_name_prefix {
+        Some(prefix) => shell::with_default_pod_names(listing, &file.fleet, prefix),
+        None => listing,
+    };
     let mut file = file.clone();
     if let (Ok(Some(lease)), false) = (&lease, args.reset_targets) {
         for (group, target) in shell::kept_targets(lease, |group| version.target(group)) {
@@ -276,7 +286,7 @@ async fn run_file(
     reload_requests: mpsc::Receiver<()>,
 ) -> Result<Exit, CliError> {
     let mut file = version.file.clone();
-    let main_container = version.keys.config.main_container.clone();
+    let keys = version.keys.config.clone();
     apply_seed(args, &mut file);
     let backend = match file.cluster {
         ClusterKind::Fake => fake_backend(&mut file),
@@ -286,7 +296,7 @@ async fn run_file(
                 args,
                 &file,
                 &waiting_for,
-                kube_backend(args, &file, &waiting_for),
+                kube_backend(args, &file, &keys, &waiting_for),
             );
             unless_stopped(&mut stops, connecting).await?
         }
@@ -302,7 +312,9 @@ async fn run_file(
         .as_ref()
         .and_then(|listener| listener.url_for_executors(is_remote));
     let registers = file.config.engine == EngineMode::Registering;
-    if listener.is_some() && advertised.is_none() && registers {
+    let groups = &version.keys.groups;
+    let passes_url = groups.is_empty() || groups.values().any(|group| group.inject_env);
+    if listener.is_some() && advertised.is_none() && registers && passes_url {
         print::warning(
             &"executors will not know the URL of the control API; set it with --advertise",
         );
@@ -348,7 +360,10 @@ async fn run_file(
     for (group, path) in file.claim_paths() {
         builder = builder.claim_path(group, path);
     }
-    if let Some(name) = main_container {
+    if let Some(prefix) = keys.pod_name_prefix {
+        builder = builder.pod_name_prefix(prefix);
+    }
+    if let Some(name) = keys.main_container {
         builder = builder.main_container(name);
     }
     if let Some(url) = advertised {
@@ -370,6 +385,7 @@ async fn run_file(
     let (server, users) = server.transpose()?.unzip();
     let reporter = backend
         .kube
+        .filter(|_| keys.events)
         .map(|kube| Reporter::start(kube, backend.owner, &running.handle, Pace::default()));
     let (mut view, reads_keys) = choose_view(args.format, &options.info, level, &running.handle);
     if reads_keys {
@@ -450,6 +466,7 @@ fn executor_owner(args: &RunArgs, file: &FleetFile) -> Result<Owner, String> {
 async fn connect(
     args: &RunArgs,
     file: &FleetFile,
+    keys: &ConfigKeys,
     waiting_for: &Cell<Option<&str>>,
 ) -> Result<(KubeCluster, String), CliError> {
     let unreachable =
@@ -460,12 +477,19 @@ async fn connect(
     waiting_for.set(Some(DEFAULT_WAIT_SUBJECT));
     // No request has been sent yet, so errors are about local files and count as usage errors. The
     // exceptions are a failed credential plugin and a missing cluster.
-    let cluster = connected.map_err(|error| match error {
+    let mut cluster = connected.map_err(|error| match error {
         ConnectError::Credentials
         | ConnectError::Unreachable { .. }
         | ConnectError::NotConfigured { .. } => unreachable(&error),
         error => error.to_string().into(),
     })?;
+    if let Some(path) = &keys.lease_file {
+        cluster = cluster.with_lease_file(path);
+    }
+    cluster = cluster.with_strict_fields(keys.strict_fields);
+    if !keys.events {
+        cluster = cluster.without_pod_events();
+    }
     let report = |message: String| {
         waiting_for.set(None);
         print::info(&message);
@@ -477,6 +501,8 @@ async fn connect(
         let all = std::iter::once(&group.template).chain(&group.fallbacks);
         all.map(move |template| (name, template))
     });
+    // Without strict validation, the server accepts fields that it does not support.
+    let templates = templates.filter(|_| keys.strict_fields);
     for warning in kube::lacks(&version, &file.config, templates) {
         print::warning(&warning);
     }
@@ -490,10 +516,14 @@ fn describe_namespace(cluster: &KubeCluster, version: &str) -> String {
 async fn kube_backend(
     args: &RunArgs,
     file: &FleetFile,
+    keys: &ConfigKeys,
     waiting_for: &Cell<Option<&str>>,
 ) -> Result<Backend, CliError> {
     let owner = executor_owner(args, file)?;
-    let (cluster, version) = connect(args, file, waiting_for).await?;
+    let (cluster, version) = connect(args, file, keys, waiting_for).await?;
+    if let (Some(path), Err(error)) = (&keys.lease_file, cluster.check_lease_file()) {
+        return Err(format!("config.lease_file: {path}: {error}").into());
+    }
     let request_timeout = Duration::from_millis(file.config.growing.request_timeout.0);
     let owner = timeout(request_timeout, cluster.resolve_owner(&owner)).await;
     let timed_out = |_| {

@@ -31,7 +31,7 @@ const MAX_CONCURRENT: usize = 8;
 type GroupWarnings = Result<(Group, Vec<String>), ConnectError>;
 
 /// Dry-runs one pod and one claim of each group, and prints the server's objections as warnings.
-pub fn check_pods(args: &ValidateArgs, file: FleetFile) {
+pub fn check_pods(args: &ValidateArgs, file: FleetFile, strict_fields: bool) {
     let deadline = Instant::now() + TIMEOUT;
     // Run on another thread, because a kubeconfig credential plugin can block its thread
     // indefinitely.
@@ -42,7 +42,7 @@ pub fn check_pods(args: &ValidateArgs, file: FleetFile) {
     let options = args.kube.options(&file);
     let mut remaining = file.groups.len();
     let (sender, receiver) = channel();
-    runtime.spawn(check_groups(options, file, sender));
+    runtime.spawn(check_groups(options, file, strict_fields, sender));
     let mut groups_by_warning: BTreeMap<String, Vec<Group>> = BTreeMap::new();
     let mut failure = None;
     while remaining > 0 && failure.is_none() {
@@ -85,10 +85,15 @@ fn print_skipped(reason: &dyn std::fmt::Display) {
     ));
 }
 
-async fn check_groups(options: KubeOptions, file: FleetFile, sender: Sender<GroupWarnings>) {
+async fn check_groups(
+    options: KubeOptions,
+    file: FleetFile,
+    strict_fields: bool,
+    sender: Sender<GroupWarnings>,
+) {
     // Send errors are ignored: the receiver stops listening after the timeout or the first error.
     let cluster = match KubeCluster::connect(&options, &file.fleet).await {
-        Ok(cluster) => Arc::new(cluster),
+        Ok(cluster) => Arc::new(cluster.with_strict_fields(strict_fields)),
         Err(error) => return drop(sender.send(Err(error))),
     };
     let permits = Arc::new(Semaphore::new(MAX_CONCURRENT));
@@ -105,6 +110,7 @@ async fn check_groups(options: KubeOptions, file: FleetFile, sender: Sender<Grou
             }),
         };
         let claim = placement.claim_manifest(file.config.group(&name));
+        let claim = claim.map(|manifest| group.template.complete_claim(manifest));
         tokio::spawn(async move {
             let _permit = permits.acquire().await;
             let warnings = check_group(&cluster, &group, &placement, claim).await;

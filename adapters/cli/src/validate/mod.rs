@@ -17,12 +17,12 @@ use evenkeel::{
 /// Validates the file and prints a one-line summary.
 pub fn validate(args: &ValidateArgs) -> Result<Exit, CliError> {
     let (name, text) = (stdio::input_name(&args.file), stdio::read_text(&args.file)?);
-    let file = file::parse_for(&text, &name, args.cluster.map(Into::into))?;
+    let (file, keys) = file::parse_with_keys(&text, &name, args.cluster.map(Into::into))?;
     print_warnings(&file);
     warn_unused_flags(&args.kube, false, file.cluster);
     let summary = format!("{name}: {}", summarize(&file));
     if file.cluster == ClusterKind::Kube && !args.offline {
-        cluster_check::check_pods(args, file);
+        cluster_check::check_pods(args, file, keys.config.strict_fields);
     }
     Ok(print::line(&summary))
 }

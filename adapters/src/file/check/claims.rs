@@ -1,14 +1,14 @@
 //! CLAIM: checks for the keys of a group's claims.
 
 use super::{super::group::ClaimKeys, Diagnostic, Diagnostics};
-use crate::{
-    api::labels,
-    template::{FieldPath, PodTemplate, TemplateProblem, names},
-};
+use crate::template::{CLAIM_PATH, FieldPath, PodTemplate, TemplateProblem, names};
 use serde_json::Value;
 
 /// The highest group id that the API server accepts.
 const MAX_GROUP_ID: u32 = i32::MAX.unsigned_abs();
+
+/// The access modes with which a pod can write to a claim.
+const ACCESS_MODES: [&str; 3] = ["ReadWriteOnce", "ReadWriteOncePod", "ReadWriteMany"];
 
 /// Checks the keys at `path` for values that conflict or that the API server would reject.
 pub(super) fn check_claims(claims: &ClaimKeys, path: &FieldPath, diagnostics: &mut Diagnostics) {
@@ -31,10 +31,26 @@ pub(super) fn check_claims(claims: &ClaimKeys, path: &FieldPath, diagnostics: &m
             format!("must be at most {MAX_GROUP_ID}"),
         );
     }
+    if let Some(mode) = &claims.access_mode
+        && !ACCESS_MODES.contains(&mode.as_str())
+    {
+        let message = format!("{mode:?} is not one of {}", ACCESS_MODES.join(", "));
+        diagnostics.error(path.then("access_mode"), message);
+    }
+    if claims.volume.is_some() && claims.path != CLAIM_PATH {
+        let message = "has no effect with volume, which the template mounts itself";
+        diagnostics.warn(path.then("mount_path"), message);
+    }
+    for key in claims.annotations.keys() {
+        if !names::is_label_key(key) {
+            let message = TemplateProblem::NotALabelKey(key.clone()).to_string();
+            diagnostics.error(path.then("annotations").then(key.as_str()), message);
+        }
+    }
     for (key, value) in &claims.labels {
         let message = if !names::is_label_key(key) {
             TemplateProblem::NotALabelKey(key.clone()).to_string()
-        } else if key.starts_with("evenkeel.dev/") || key == labels::MANAGED_BY.0 {
+        } else if key.starts_with("evenkeel.dev/") {
             "this label is reserved for Evenkeel; remove it".to_owned()
         } else if !names::is_label_value(value) {
             TemplateProblem::NotALabelValue(value.clone()).to_string()
@@ -128,16 +144,23 @@ mod tests {
     #[test]
     fn other_claim_keys_leave_the_template_hash_unchanged() {
         let hash = |keys: &str| valid(keys).groups["a"].template.hash();
-        let keys = "image: i, claims: {size: 1Gi, labels: {a: b}, keep_unusable: true}";
+        let keys = "image: i, claims: {size: 1Gi, labels: {a: b}, keep_unusable: true, \
+                    annotations: {c: d}, access_mode: ReadWriteOncePod}";
         assert_eq!(hash(keys), hash("image: i"));
     }
 
     #[test]
-    fn invalid_labels_and_group_ids_are_rejected() {
+    fn invalid_values_are_rejected() {
         for (keys, expected) in [
             ("labels: {'a b': c}", "not a valid label or annotation key"),
             ("labels: {a: 'b c'}", "not a valid label value"),
             ("labels: {evenkeel.dev/fleet: other}", "reserved"),
+            (
+                "annotations: {'a b': c}",
+                "not a valid label or annotation key",
+            ),
+            ("access_mode: ReadOnlyMany", "is not one of ReadWriteOnce, "),
+            ("volume: scratch", "no persistentVolumeClaim volume named"),
             ("fs_group: 2147483648", "must be at most 2147483647"),
         ] {
             let result = group(&format!("image: i, claims: {{size: 1Gi, {keys}}}"));

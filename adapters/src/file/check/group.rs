@@ -9,7 +9,7 @@ use super::{
     },
     Diagnostics,
 };
-use crate::{api::labels, template::FieldPath};
+use crate::template::{FieldPath, main_container_of};
 use evenkeel_core::{
     Span,
     config::{EngineMode, RollPolicy},
@@ -220,7 +220,7 @@ fn check_resource_increases(
 /// Returns the memory limit of the template's main container, or `None` unless it has both a memory
 /// request and a limit.
 fn main_memory_limit(template: &Value, keys: &ConfigKeys) -> Option<QuantityText> {
-    let annotated = template["metadata"]["annotations"][labels::MAIN_CONTAINER].as_str();
+    let annotated = main_container_of(template).as_str();
     let main = keys.main_container.as_deref().or(annotated);
     let containers = template["spec"]["containers"].as_array()?;
     let mut remaining = containers.iter();

@@ -173,6 +173,27 @@ fn check_cluster_keys(keys: &FleetKeys, cluster: ClusterKind, diagnostics: &mut 
              manage the same fleet; remove the key",
         );
     }
+    if let Some(path) = &keys.config.lease_file {
+        if !path.starts_with('/') || path.ends_with('/') {
+            let message = "must be the absolute path of a file, such as /var/lib/app/lease.json";
+            diagnostics.error(config("lease_file"), message);
+        } else if cluster != ClusterKind::Kube {
+            diagnostics.warn(config("lease_file"), "has no effect without cluster: kube");
+        }
+    }
+    if let Some(prefix) = &keys.config.pod_name_prefix {
+        if cluster == ClusterKind::Process {
+            diagnostics.error(config("pod_name_prefix"), NOT_FOR_PROCESSES);
+        } else if !names::is_pod_name_prefix(prefix) {
+            diagnostics.error(
+                config("pod_name_prefix"),
+                format!(
+                    "{prefix:?} is not a valid start of a pod name: use at most 243 lowercase \
+                     letters, digits, - and ., beginning with a letter or digit"
+                ),
+            );
+        }
+    }
     if keys.shutdown == Shutdown::Leave && keys.config.owner == Some(Owner::Driver) {
         diagnostics.error(
             config("owner"),
@@ -191,6 +212,7 @@ fn check_pod_fields(
     template: &Value,
     path: &FieldPath,
     namespace: Option<&str>,
+    strict_fields: bool,
     diagnostics: &mut Diagnostics,
 ) {
     let mut template = template.clone();
@@ -215,11 +237,18 @@ fn check_pod_fields(
             );
         }
     }
-    fields::check_template(&template, path, &mut diagnostics.warnings);
+    let mut warnings = Vec::new();
+    fields::check_template(&template, path, &mut warnings);
+    warnings.retain(|warning| strict_fields || fields::is_wrong_type(warning));
+    diagnostics.warnings.extend(warnings);
 }
 
 /// The warning for keys and fields that apply only to pods.
 const NO_EFFECT: &str = "has no effect on processes, which run as the driver's user";
+
+/// The error for keys that only pods support.
+const NOT_FOR_PROCESSES: &str =
+    "not supported with cluster: process; remove the key or use cluster: kube";
 
 fn check_group(
     group: &GroupKeys,
@@ -231,7 +260,7 @@ fn check_group(
     check_scaling_keys(group, path, config, diagnostics);
     group::check_features(group, path, config, diagnostics);
     fallbacks::check_fallbacks(group, path, diagnostics);
-    check_group_templates(group, path, namespace, diagnostics);
+    check_group_templates(group, path, namespace, config.strict_fields, diagnostics);
     if cluster == ClusterKind::Process {
         check_pod_only_keys(group, path, diagnostics);
     }
@@ -285,6 +314,7 @@ fn check_group_templates(
     group: &GroupKeys,
     path: &FieldPath,
     namespace: Option<&str>,
+    strict_fields: bool,
     diagnostics: &mut Diagnostics,
 ) {
     let fallbacks = group.fallbacks.iter().enumerate();
@@ -292,7 +322,13 @@ fn check_group_templates(
         fallbacks.map(|(index, fallback)| (&fallback.template, path.then("fallbacks").then(index)));
     for (template, path) in fallbacks.chain([(&group.template, path.clone())]) {
         if let Some(template) = template {
-            check_pod_fields(template, &path.then("template"), namespace, diagnostics);
+            check_pod_fields(
+                template,
+                &path.then("template"),
+                namespace,
+                strict_fields,
+                diagnostics,
+            );
         }
     }
 }
@@ -306,12 +342,11 @@ fn check_pod_only_keys(group: &GroupKeys, path: &FieldPath, diagnostics: &mut Di
         ("node_selector", !group.node_selector.is_empty()),
         ("tolerations", !group.tolerations.is_empty()),
         ("more_disk", group.more_disk.is_some()),
+        ("inject_env", !group.inject_env),
     ];
     for (key, is_set) in pod_only_keys {
         if is_set {
-            let message =
-                "not supported with cluster: process; remove the key or use cluster: kube";
-            diagnostics.error(path.then(key), message);
+            diagnostics.error(path.then(key), NOT_FOR_PROCESSES);
         }
     }
     let cpu_limit = path.then("resources").then("cpu_limit");
@@ -381,6 +416,10 @@ fn check_container_keys(
                  as 30s"
             ),
         );
+    }
+    if group.number_placeholder.as_deref() == Some("") {
+        let message = "must not be empty; use a text such as EXECUTOR_NUMBER";
+        diagnostics.error(path.then("number_placeholder"), message);
     }
     if group.restricted && group.run_as_root {
         diagnostics.error(

@@ -1,5 +1,5 @@
-//! Checks a pod template against the fields that Kubernetes publishes. Pods are created with strict
-//! field validation, so the API server rejects unknown fields.
+//! Checks a pod template against the fields that Kubernetes publishes. By default, pods are created
+//! with strict field validation, so the API server rejects unknown fields.
 
 use super::{FileError, check::Diagnostic, decode::closest, values::exact_integer};
 use crate::template::{
@@ -21,6 +21,12 @@ impl FileError {
     pub fn is_pod_mistake(&self) -> bool {
         self.what.starts_with(WRONG_TYPE) || self.what.starts_with(MISSPELLED)
     }
+}
+
+/// Returns whether a warning is about a value of the wrong type, which the API server rejects even
+/// without strict field validation.
+pub(super) fn is_wrong_type((_, message): &Diagnostic) -> bool {
+    message.starts_with(WRONG_TYPE)
 }
 
 /// Converts strings to integers and booleans in the pod fields that have those types, as YAML 1.1

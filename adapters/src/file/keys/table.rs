@@ -55,6 +55,9 @@ groups.NAME.claims.reuse | CLAIM | SWITCH | `true` | false | Whether a free clai
 groups.NAME.claims.wait | CLAIM | SWITCH | `false` | true | Whether executors wait for a free claim once claims reach the target.
 groups.NAME.claims.keep_unusable | CLAIM | SWITCH | `false` | true | Whether free claims that are too small or of another class are kept.
 groups.NAME.claims.labels | CLAIM | a map from names to text | none | {team: data} | Labels for new claims.
+groups.NAME.claims.annotations | CLAIM | a map from names to text | none | {backup: never} | Annotations for new claims.
+groups.NAME.claims.access_mode | CLAIM | `ReadWriteOnce`, `ReadWriteOncePod` or `ReadWriteMany` | implied `ReadWriteOnce` | ReadWriteOncePod | Access mode of new claims.
+groups.NAME.claims.volume | CLAIM | TEXT | a new volume `evenkeel-claim`, mounted at `mount_path` | scratch | The template's `persistentVolumeClaim` volume whose `claimName` is replaced.
 groups.NAME.claims.fs_group | CLAIM | NUMBER | the template's | 1000 | The pod's `fsGroup`, which lets non-root images write to the volume.
 groups.NAME.resize.threshold | SIZE | a whole number of percent, from 1 to 99 | `90` | 80 | Resize when the `memory` metric exceeds this percentage of the limit.
 groups.NAME.resize.percent | SIZE | a whole number of percent, at least 1 | `10` | 25 | Increase per resize.

@@ -7,7 +7,8 @@ use super::{
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Maps whose keys the user chooses.
-const FREE_FORM_MAPS: [&str; 5] = [
+const FREE_FORM_MAPS: [&str; 6] = [
+    "groups.NAME.claims.annotations",
     "groups.NAME.claims.labels",
     "groups",
     "groups.NAME.env",
@@ -206,6 +207,13 @@ fn examples_differ_from_defaults() {
         match key.path {
             "groups.NAME.template" => {
                 with.set("groups.NAME", &format!("{{template: {}}}", key.example))
+            }
+            "groups.NAME.claims.volume" => {
+                let volume = format!("{{name: {}, persistentVolumeClaim: {{}}}}", key.example);
+                let spec = format!("{{volumes: [{volume}], containers: [{{name: a, image: i}}]}}");
+                let claims = format!("{{size: 10Gi, volume: {}}}", key.example);
+                let group = format!("{{template: {{spec: {spec}}}, claims: {claims}}}");
+                with.set("groups.NAME", &group);
             }
             path => with.set(path, key.example),
         }

@@ -103,6 +103,10 @@ impl RequestMaker {
                 let claims = claims.ok_or_else(|| invalid(group, "claims are not configured"))?;
                 let labels = &config.group(group).claim_labels;
                 let manifest = claim_manifest(&self.pod_context(group, None), name, claims, labels);
+                let manifest = match self.newest_template(ExecutorId::new(1, 1), group) {
+                    Ok(template) => template.complete_claim(manifest),
+                    Err(_) => manifest,
+                };
                 let name = name.clone();
                 Request::CreateClaim { name, manifest }
             }
@@ -165,7 +169,7 @@ impl RequestMaker {
     /// Returns the group's newest template, instantiated for `executor`.
     fn newest_template(&self, executor: ExecutorId, group: &Group) -> Result<PodTemplate, Refusal> {
         let newest_template = self.templates.newest(group);
-        let template = newest_template.and_then(|hash| self.templates.get(hash));
+        let template = newest_template.and_then(|hash| self.templates.get_for_group(group, hash));
         let template = template.ok_or_else(|| invalid(group, "no template is defined"))?;
         catch_template_panic(group, executor, || template.of(executor))
     }

@@ -156,10 +156,7 @@ impl Task {
         };
         extras.protect_from_autoscalers = self.controller.config().shrinking.protect_busy;
         match self.numbers.assign(*executor) {
-            Ok(number) => {
-                let number = ("EVENKEEL_EXECUTOR_NUMBER", number.to_string());
-                extras.variables.push(number);
-            }
+            Ok(number) => extras.number = Some(number),
             // The numbers are exhausted, but the engine does not use them.
             Err(Refusal::Invalid(_)) if !self.numbers.is_in_use() => {}
             Err(refusal) => return Err(refusal),
