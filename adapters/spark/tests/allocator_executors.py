@@ -49,26 +49,27 @@ assert pod["spec"]["containers"][0]["resources"]["limits"]["memory"] == "984Mi"
 print("a resource profile got its own executor")
 sc.stop()
 
-sc = start({**DECOMMISSIONING, "executor.instances": 1})
+sc = start({**DECOMMISSIONING, "executor.instances": 2})
 backend = sc._jsc.sc().schedulerBackend()
+wait_until(lambda: registered() == {"1", "2"})
 cached = sc.range(1, numSlices=1).map(executor_id).cache()
-assert cached.collect() == ["1"]
+(owner,) = cached.collect()
+(other,) = registered() - {owner}
 pid = evenkeel_pid(sc)
 os.kill(pid, signal.SIGKILL)
 wait_until(lambda: evenkeel_pid(sc) not in (None, pid))
-wait_until(lambda: [executor["registered"] for executor in evenkeel_executors()] == [True])
-print("a restarted Evenkeel adopted the registered executor")
+wait_until(lambda: [executor["registered"] for executor in evenkeel_executors()] == [True, True])
+print("a restarted Evenkeel adopted the registered executors")
 
-# ExecutorRollPlugin makes the same call. The block can migrate only if a replacement starts while the executor still runs.
+# ExecutorRollPlugin makes the same call.
 info = sc._jvm.org.apache.spark.scheduler.ExecutorDecommissionInfo("test", sc._jvm.scala.Option.empty())
-assert backend.decommissionExecutor("1", info, False, False)
-wait_until(lambda: len(found := pods(sc)) == 1 and "1" not in found)
-assert cached.collect() == ["1"], "the block should have been migrated, not recomputed"
+assert backend.decommissionExecutor(owner, info, False, False)
+wait_until(lambda: len(found := pods(sc)) == 2 and owner not in found)
+assert cached.collect() == [owner], "the block should have been migrated, not recomputed"
 print("a decommissioned executor was replaced, and its block migrated")
 
-(replacement,) = registered()
-assert sc._jsc.sc().killAndReplaceExecutor(replacement)
-wait_until(lambda: len(found := pods(sc)) == 1 and replacement not in found)
+assert sc._jsc.sc().killAndReplaceExecutor(other)
+wait_until(lambda: len(found := pods(sc)) == 2 and other not in found)
 print("an executor that Spark killed was replaced")
 sc.stop()
 assert not pods(sc)

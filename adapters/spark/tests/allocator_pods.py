@@ -13,6 +13,10 @@ def running(sc, *ids):
     return wait_until(lambda: (found := pods(sc, "Running")).keys() == set(ids) and found)
 
 
+def cores(pod):
+    return next(variable["value"] for variable in pod["spec"]["containers"][0]["env"] if variable["name"] == "SPARK_EXECUTOR_CORES")
+
+
 # The token replaces the administrator's in the kubeconfig, and allows neither Leases nor Events.
 kubectl("create", "serviceaccount", "driver")
 kubectl("create", "role", "driver", "--verb=get,list,watch,create,update,patch,delete,deletecollection", "--resource=pods,configmaps,pvc,services")
@@ -63,6 +67,17 @@ with start({"kubernetes.executor.deleteOnTermination": "false", "kubernetes.exec
 wait_until(lambda: not Path(f"/proc/{pid}").exists())
 assert pods(sc).keys() == {"1", "2"}, pods(sc)
 print("deleteOnTermination=false kept the pods")
+
+# From 4.2, an executor that runs out of memory is replaced by one that runs a single task.
+with start({"executor.cores": 2, "kubernetes.executor.request.cores": 1}) as sc:
+    if tuple(map(int, sc.version.split(".")[:2])) >= (4, 2):
+        pod = running(sc, "1")["1"]
+        assert cores(pod) == "2"
+        # Report the loss as the allocator would if this executor had registered.
+        reason = sc._jvm.org.apache.spark.scheduler.ExecutorExited(52, True, "Evenkeel: app failed, exit code 52 (JVM OOM)")
+        sc._jsc.sc().schedulerBackend().doRemoveExecutor("1", reason)
+        fail(pod, 52)
+        wait_until(lambda: [cores(pod) for pod in pods(sc).values()] == ["1"])
 
 sc = start({"executor.maxNumFailures": 1, "kubernetes.executor.label.app": "failing"})
 for id in "12":

@@ -63,7 +63,7 @@ class Simulated(Base):
         self.assertIn("Max number of executor failures (1) reached", log)
         pods = subprocess.check_output([KUBECTL, "--kubeconfig", self.kubeconfig, "get", "pods", "-l", "app=failing", "-o", "json"])
         self.assertEqual([pod for pod in json.loads(pods)["items"] if "deletionTimestamp" not in pod["metadata"]], [])
-        self.assertEqual(log.count(IN_CHARGE), 4, log)
+        self.assertEqual(log.count(IN_CHARGE), 5, log)
         self.assertNotIn(HAND_OVER, log)
 
 

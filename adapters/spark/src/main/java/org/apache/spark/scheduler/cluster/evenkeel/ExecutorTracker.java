@@ -149,6 +149,9 @@ final class ExecutorTracker {
   }
 
   void onNotice(JsonNode notice) {
+    if (scheduler.sc().isStopped()) {
+      return; // The backend may no longer accept messages.
+    }
     String id = notice.path("number").asText();
     switch (notice.path("notice").asText()) {
       case "started":

@@ -170,6 +170,8 @@ final class Fleet {
         if (!json.path("shutdown").asText().equals("leave")) {
           stopReason = json.path("why").asText();
         }
+      } else if (line.contains("\"type\":\"trouble\"")) {
+        LOG.warn("Evenkeel: {}", JSON.readTree(line).path("trouble").asText());
       }
     }
   }
@@ -214,7 +216,7 @@ final class Fleet {
     }
     try {
       driver.onNotice(JSON.readTree(notice));
-    } catch (IOException | RuntimeException e) {
+    } catch (Exception e) { // Spark's Scala methods throw checked exceptions without declaring them.
       LOG.warn("Failed to handle a notice: {}", notice, e);
     }
   }

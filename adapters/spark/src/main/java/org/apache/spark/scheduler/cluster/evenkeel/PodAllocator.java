@@ -35,18 +35,16 @@ public final class PodAllocator {
   /** Short enough to leave time for Spark's own cleanup within the 30 s that a shutdown hook may take. */
   private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(10);
   private static final String SCHEDULER_FIELD = "org$apache$spark$scheduler$cluster$CoarseGrainedSchedulerBackend$$scheduler";
-  private static final String RECOVERY_MODE = "spark.kubernetes.allocation.recoveryMode.enabled";
 
   private final SparkConf conf;
   private final KubernetesClient client;
   private final Option<Pod> driverPod;
   private final String name;
   private final FailureLimit failureLimit;
+  private final RecoveryMode recoveryMode;
   private final FleetManager manager;
   private volatile SparkContext sc;
   private volatile ExecutorTracker executors;
-  /** The value of {@link #RECOVERY_MODE} with which the templates were built. */
-  private String recoveryMode;
   private boolean stopping;
 
   /** Starts Evenkeel without executors. If this throws, nothing is left running, and Spark's allocator can take over. */
@@ -62,7 +60,7 @@ public final class PodAllocator {
     new Thread(binary, "evenkeel-unpack").start();
     name = FleetManager.uniqueName(conf.get("spark.app.name"));
     failureLimit = new FailureLimit(conf);
-    recoveryMode = conf.get(RECOVERY_MODE, "");
+    recoveryMode = new RecoveryMode(conf);
     // In client mode, the backend would generate the id later. It uses this setting instead if present.
     conf.setIfMissing("spark.app.id", KubernetesConf.getKubernetesAppId());
     Path dir = FleetManager.createDir();
@@ -156,17 +154,10 @@ public final class PodAllocator {
   }
 
   private void onLoss(ExecutorLoss loss) {
-    if (sc.isStopped()) {
-      return;
-    }
     if (loss.isFailure) {
       failureLimit.onFailure(loss);
     }
-    // From 4.2, Spark enables its recovery mode after an executor has run out of memory, which changes later pods.
-    if (!conf.get(RECOVERY_MODE, "").equals(recoveryMode)) {
-      recoveryMode = conf.get(RECOVERY_MODE, "");
-      manager.reloadGroups();
-    }
+    recoveryMode.afterLoss(manager, executors);
   }
 
   /**

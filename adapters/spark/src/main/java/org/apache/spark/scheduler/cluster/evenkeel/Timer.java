@@ -31,7 +31,7 @@ final class Timer {
     return () -> {
       try {
         task.run();
-      } catch (RuntimeException | LinkageError e) {
+      } catch (Exception | LinkageError e) {
         LOG.warn("A background task failed", e);
       }
     };

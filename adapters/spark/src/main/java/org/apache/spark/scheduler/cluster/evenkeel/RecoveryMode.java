@@ -1,0 +1,47 @@
+package org.apache.spark.scheduler.cluster.evenkeel;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.util.ArrayList;
+import java.util.List;
+import org.apache.spark.SparkConf;
+
+/**
+ * Follows Spark's recovery mode. From 4.2, Spark enables it when an executor has run out of memory, and then builds
+ * executors that run one task at a time.
+ */
+final class RecoveryMode {
+  private static final String SETTING = "spark.kubernetes.allocation.recoveryMode.enabled";
+  /** How much older than the loss notice the replacement of the lost executor may be. */
+  private static final long MAX_NOTICE_DELAY_MS = 2000;
+
+  private final SparkConf conf;
+  /** The value of the setting with which the templates were built. */
+  private boolean enabled;
+
+  RecoveryMode(SparkConf conf) {
+    this.conf = conf;
+    this.enabled = conf.getBoolean(SETTING, false);
+  }
+
+  /** Rebuilds the templates if the loss that was just reported to Spark has changed the mode. */
+  void afterLoss(FleetManager manager, ExecutorTracker executors) {
+    if (conf.getBoolean(SETTING, false) == enabled) {
+      return;
+    }
+    enabled = !enabled;
+    long noticedAt = System.nanoTime();
+    manager.reloadGroups();
+    // Evenkeel has already created a replacement from the old template, so replace that one too.
+    manager.requests.submit(() -> {
+      JsonNode all = manager.call("GET", "/v1/executors", null).path("executors");
+      long maxAgeMs = (System.nanoTime() - noticedAt) / 1_000_000 + MAX_NOTICE_DELAY_MS;
+      List<String> outdated = new ArrayList<>();
+      for (JsonNode executor : all) {
+        if (executor.path("counting").asBoolean() && !executor.path("registered").asBoolean() && executor.path("age_ms").asLong() < maxAgeMs) {
+          outdated.add(executor.path("number").asText());
+        }
+      }
+      return executors.kill(outdated);
+    });
+  }
+}
