@@ -11,7 +11,7 @@ use crate::{
     encoded::{Denial, PodFlag},
     input::PodView,
     output::{Cause, Evidence},
-    types::{ActionId, ExecutorId, Group, Span},
+    types::{ActionId, ExecutorId, Group, Span, Time},
 };
 
 /// The inaccuracy of a pod's age, which is the difference of two timestamps in whole seconds.
@@ -20,16 +20,26 @@ const AGE_TOLERANCE: Span = Span::seconds(2);
 /// The message in the evidence of the executor's loss.
 const MESSAGE: &str = "admission control removed or changed the pod's evenkeel.dev labels";
 
-/// Returns whether `view` is a pod with changed labels that this executor's create produced, either
-/// in the attempt that was sent `elapsed` ago or in an earlier, unclear one. An older pod may have
-/// been detached on purpose from an earlier fleet of the same name, so it is foreign.
-pub(super) fn is_altered_create(view: &PodView, write: Option<&Write>, elapsed: Span) -> bool {
-    let was_unclear = matches!(write, Some(Write::Sent(sent)) if sent.unclear);
-    let is_new = view.age_ms <= elapsed.0.saturating_add(AGE_TOLERANCE.0);
-    view.has(PodFlag::LabelsChanged) && (is_new || was_unclear)
-}
-
 impl Snapshot {
+    /// Returns whether `view` is a pod with changed labels that this executor's create produced,
+    /// either in the attempt that was sent at `sent_at` or in an earlier one. An older pod may have
+    /// been detached on purpose from an earlier fleet of the same name, so it is foreign.
+    pub(super) fn is_altered_create(
+        &self,
+        view: &PodView,
+        write: Option<&Write>,
+        sent_at: Time,
+    ) -> bool {
+        let earliest = match write {
+            Some(Write::Sent(sent)) if sent.unclear => None,
+            // A proxy may have repeated an attempt that was refused.
+            Some(Write::Sent(sent)) if sent.tries > 0 => Some(self.leadership.since.min(sent_at)),
+            _ => Some(sent_at),
+        };
+        let max_age = |at: Time| self.now.since(at).0.saturating_add(AGE_TOLERANCE.0);
+        view.has(PodFlag::LabelsChanged) && earliest.is_none_or(|at| view.age_ms <= max_age(at))
+    }
+
     /// Returns whether a pod of the group that had its labels changed is still to be deleted.
     pub(crate) fn has_altered_pod(&self, group: &Group) -> bool {
         let blocks = || {

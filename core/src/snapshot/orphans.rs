@@ -179,7 +179,7 @@ impl Reducer<'_> {
         };
         if view.revision > orphan.revision {
             let not_deleted_yet = !matches!(orphan.write, Write::Acknowledged { .. });
-            if orphan.kind == OrphanKind::Ghost
+            if orphan.kind != OrphanKind::Kept
                 && not_deleted_yet
                 && classify::lost_label(self.config, view)
             {

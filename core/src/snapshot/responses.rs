@@ -1,9 +1,7 @@
 //! SEE-5, FAIL-3: applies the responses to actions.
 
 use super::{
-    InFlightAction, Precondition, Reducer,
-    altered::is_altered_create,
-    classify,
+    InFlightAction, Precondition, Reducer, classify,
     classify::Ownership,
     groups::{GroupState, HoldReason},
     limiter::{INITIAL_RETRY_DELAY, RequestSource, Response, Verb, retry_delay},
@@ -35,7 +33,7 @@ impl Reducer<'_> {
         };
         if let Outcome::Exists(Some(view)) = outcome
             && kind == WriteKind::Create
-            && is_altered_create(view, write, self.now.since(in_flight.at))
+            && self.is_altered_create(view, write, in_flight.at)
         {
             return self.on_labels_changed(id, action, view);
         }

@@ -227,5 +227,5 @@ altered-pod-ignored:
   found-by: [scenarios]
   edits:
     - file: core/src/snapshot/altered.rs
-      text: (is_new || was_unclear)
-      becomes: (is_new || was_unclear) && !PLANTED
+      text: view.age_ms <= max_age(at))
+      becomes: view.age_ms <= max_age(at)) && !PLANTED
