@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -16,6 +17,7 @@ import org.apache.spark.SparkConf;
 import org.apache.spark.SparkContext;
 import org.apache.spark.SparkException;
 import org.apache.spark.deploy.k8s.KubernetesConf;
+import org.apache.spark.deploy.k8s.submit.KubernetesClientUtils;
 import org.apache.spark.resource.ResourceProfile;
 import org.apache.spark.scheduler.TaskSchedulerImpl;
 import org.apache.spark.scheduler.cluster.CoarseGrainedSchedulerBackend;
@@ -55,9 +57,13 @@ public final class PodAllocator {
     this.conf = conf;
     this.client = client;
     this.driverPod = driverPod;
-    // Unpack the binary while Spark builds the pod.
-    FutureTask<String> binary = new FutureTask<>(() -> Binary.find(conf));
-    new Thread(binary, "evenkeel-unpack").start();
+    // Both steps are slow in a cold JVM, so run them while Spark builds the pod.
+    FutureTask<String> binary = inBackground("evenkeel-unpack", () -> Binary.find(conf));
+    if (driverPod.isEmpty()) {
+      // Without a driver pod, the client's first request would be for the ConfigMap, which the executors wait for.
+      String configMap = KubernetesClientUtils.configMapNameExecutor();
+      inBackground("evenkeel-connect", () -> client.configMaps().withName(configMap).get());
+    }
     name = FleetManager.uniqueName(conf.get("spark.app.name"));
     failureLimit = new FailureLimit(conf);
     recoveryMode = new RecoveryMode(conf);
@@ -77,6 +83,14 @@ public final class PodAllocator {
       manager.discard();
       throw e;
     }
+  }
+
+  private static <T> FutureTask<T> inBackground(String name, Callable<T> task) {
+    FutureTask<T> result = new FutureTask<>(task);
+    Thread thread = new Thread(result, name);
+    thread.setDaemon(true);
+    thread.start();
+    return result;
   }
 
   /** Describes the fleet for the log. */

@@ -5,7 +5,6 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.KubernetesClient;
-import io.fabric8.kubernetes.client.utils.Serialization;
 import java.io.IOException;
 import java.util.List;
 import org.apache.spark.SecurityManager;
@@ -91,8 +90,8 @@ final class PodTemplate {
       }
     }
 
-    private static ObjectNode toJson(Object model) throws IOException {
-      return (ObjectNode) Fleet.JSON.readTree(Serialization.asJson(model));
+    private ObjectNode toJson(Object model) throws IOException {
+      return (ObjectNode) Fleet.JSON.readTree(client.getKubernetesSerialization().asJson(model));
     }
   }
 
