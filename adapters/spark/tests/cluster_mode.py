@@ -29,7 +29,8 @@ PYTHON_JOB = ["local:///opt/jobs/gated.py"]
 JVM_JOB = ["--class", "Gated", "local:///opt/jobs/gated.jar"]
 RESULT = f"result: {sum(n * n for n in range(0, 1000, 2))} {sum(n * n for n in range(1, 1000, 2))}"
 
-WITH_EVENKEEL = {"kubernetes.allocation.pods.allocator": "dev.evenkeel.spark.Allocator", "jars": f"local://{JAR}"}
+ALLOCATOR = {"kubernetes.allocation.pods.allocator": "dev.evenkeel.spark.Allocator"}
+WITH_EVENKEEL = {**ALLOCATOR, "jars": f"local://{JAR}"}
 # Two executors with one task slot each, which fit on a node with two cores.
 SMALL = {
     "executor.instances": 2,

@@ -1,0 +1,233 @@
+"""Runs jobs in cluster mode with Evenkeel's allocator and real executors: `tests/node/up.sh python3 -m unittest test_cluster_mode`.
+
+Requires SPARK_HOME. The `Long` class also requires Helm, a jar that carries the binary, and KUBEFLOW, the output directory of
+kubeflow/build.sh. If DRIVER_LOGS is set, the drivers' logs are saved in that directory.
+"""
+
+import json
+import os
+import shutil
+import tempfile
+import unittest
+from pathlib import Path
+
+from cluster_mode import (
+    ALLOCATOR,
+    APACHE_RULES,
+    CLUSTER,
+    HERE,
+    IMAGE,
+    JAR,
+    JVM_JOB,
+    KUBEFLOW_RULES,
+    PYTHON_JOB,
+    RESULT,
+    SMALL,
+    TIMEOUT,
+    WITH_EVENKEEL,
+    Application,
+    build_image,
+    run,
+)
+
+KUBEFLOW = Path(os.environ.get("KUBEFLOW", HERE.parents[2] / "target/spark-operator"))
+CHART = KUBEFLOW / "source/charts/spark-operator-chart"
+EXAMPLE = HERE.parents[2] / "examples/kubernetes/spark-application.yaml"
+
+
+def parse_yaml(text):
+    """Returns the first object in a manifest."""
+    return json.JSONDecoder().raw_decode(run("kubectl", "patch", "--local", "-f-", "--type=merge", "-p{}", "-ojson", stdin=text))[0]
+
+
+def chart_rules():
+    """Returns the rules of the Role that Kubeflow's chart gives to drivers."""
+    return parse_yaml(run("helm", "template", CHART, "--show-only", "templates/spark/rbac.yaml"))["rules"]
+
+
+def claims_of(pods):
+    volumes = [volume for pod in pods for volume in pod["spec"]["volumes"]]
+    return [volume["persistentVolumeClaim"]["claimName"] for volume in volumes if "persistentVolumeClaim" in volume]
+
+
+class Case(unittest.TestCase):
+    def replace_executors(self, app):
+        """Kills one executor and evicts the other while both run a task. Returns their pods and those of the replacements."""
+        first = app.wait_for_tasks()
+        app.kill(first[0])
+        app.evict(first[1])
+        second = app.wait_for_tasks(besides=first)
+        for pod in first + second:
+            self.assertIn("evenkeel.dev/fleet", pod["metadata"]["labels"])
+        self.assertEqual(Path(f"/proc/{app.processes(second[0])[0]}").stat().st_uid, 185)
+        return first, second
+
+    def finish(self, app):
+        """Lets the job finish, checks its result and that Evenkeel managed its executors, and returns the driver's log."""
+        app.gate.open()
+        phase, log = app.wait_for_exit()
+        self.assertEqual(phase, "Succeeded")
+        self.assertTrue(RESULT in log.splitlines(), "the result is wrong or missing")
+        self.assertTrue("Evenkeel manages the executor pods" in log, "the allocator did not start")
+        self.assertFalse("Evenkeel hands over" in log, "the allocator handed over")
+        return log
+
+    def check_cleanup(self, app, *, resource=None, kept=()):
+        """Checks that the driver removed what it created, and that deleting the driver, or that resource, removes the rest."""
+        # spark-submit created the driver's pod and ConfigMaps, and the operator may add a Service for the UI.
+        kept = (f"pod/{app.driver}", "configmap/spark-drv-", "-podspec-conf-map", "-ui-svc", *kept)
+        app.wait_until("only the driver is left", lambda: all(any(part in name for part in kept) for name in app.leftovers()))
+        app.kubectl("delete", resource or f"pod/{app.driver}")
+        app.wait_until("nothing is left", lambda: not app.leftovers())
+
+
+class Short(Case):
+    def test_python_job_survives_kill_and_eviction(self):
+        build_image(jvm_jobs=False)
+        with Application("python") as app:
+            app.grant(KUBEFLOW_RULES)
+            app.submit(PYTHON_JOB, WITH_EVENKEEL)
+            self.replace_executors(app)
+            self.finish(app)
+            self.check_cleanup(app)
+
+
+class Long(Case):
+    @classmethod
+    def setUpClass(cls):
+        with tempfile.TemporaryDirectory() as root:
+            # The chart runs the image with the argument `controller` or `webhook`, which entrypoint.sh treats as a command.
+            commands = Path(root, "usr/local/bin")
+            commands.mkdir(parents=True)
+            shutil.copy(KUBEFLOW / "spark-operator", commands)
+            for name in ("controller", "webhook"):
+                (commands / name).write_text(f'#!/bin/sh\nexec spark-operator {name} "$@"\n')
+                (commands / name).chmod(0o755)
+            # The short test adds the jar with `spark.jars`. These tests have it among Spark's own jars.
+            jars = Path(root, "opt/spark/jars")
+            jars.mkdir(parents=True)
+            (jars / Path(JAR).name).symlink_to(JAR)
+            build_image(Path(root))
+
+    def test_short_test_uses_the_role_of_the_chart(self):
+        self.assertEqual(KUBEFLOW_RULES, chart_rules())
+
+    def test_python_job_with_on_demand_claims(self):
+        with Application("claims") as app:
+            app.grant(chart_rules())
+            # Nothing provisions volumes here. Spark's versions differ in the access mode that they request.
+            for number, mode in enumerate(["ReadWriteOnce", "ReadWriteOncePod"] * 6):
+                directory = CLUSTER / f"volume-{number}"
+                directory.mkdir()
+                directory.chmod(0o777)
+                spec = {"storageClassName": "local", "accessModes": [mode], "capacity": {"storage": "1Gi"}}
+                app.create("v1", "PersistentVolume", directory.name, spec={**spec, "hostPath": {"path": str(directory)}})
+            claim = {"options.claimName": "OnDemand", "options.storageClass": "local", "options.sizeLimit": "1Gi", "mount.path": "/data"}
+            prefix = "kubernetes.executor.volumes.persistentVolumeClaim.spark-local-dir-1"
+            app.submit(PYTHON_JOB, {**ALLOCATOR, **{f"{prefix}.{key}": value for key, value in claim.items()}})
+            first, second = self.replace_executors(app)
+            self.assertEqual(len(set(claims_of(first))), 2)
+            self.assertEqual(len(set(claims_of(second))), 2)
+            self.assertTrue(list(CLUSTER.glob("volume-*/blockmgr-*/*/shuffle_*")), "no executor wrote to its claim")
+            self.finish(app)
+            self.check_cleanup(app)
+
+    def test_jvm_job_through_the_operator(self):
+        with Application("operator") as app:
+            self.install_operator(app.name)
+            application = parse_yaml(EXAMPLE.read_text())
+            application["metadata"].update(name=app.name, namespace=app.name)
+            spec = application["spec"]
+            spec.pop("pythonVersion", None)
+            spec.update(type="Java", image=IMAGE, mainClass=JVM_JOB[1], mainApplicationFile=JVM_JOB[2], arguments=app.gate.arguments)
+            spec["sparkConf"]["spark.locality.wait"] = "0"
+            for role in ("driver", "executor"):
+                spec[role].update(cores=1, coreRequest="100m", memory="512m")
+            # Spark has no setting for tolerations, so only the operator's webhook can add this one.
+            toleration = {"key": "added-by-the-webhook", "operator": "Exists"}
+            spec["executor"].update(instances=SMALL["executor.instances"], tolerations=[toleration])
+            app.kubectl("create", "-f", "-", stdin=json.dumps(application))
+
+            first, second = self.replace_executors(app)
+            for pod in first + second:
+                self.assertIn(toleration, pod["spec"]["tolerations"])
+
+            def status():
+                return app.get("sparkapplications")[0]["status"]
+
+            names = [pod["metadata"]["name"] for pod in second]
+            app.wait_until(
+                "the operator tracks the replacements",
+                lambda: all(status().get("executorState", {}).get(name) == "RUNNING" for name in names),
+            )
+            self.finish(app)
+            app.wait_until("the operator reports success", lambda: status()["applicationState"]["state"] == "COMPLETED")
+            self.check_cleanup(app, resource=f"sparkapplication/{app.name}")
+
+    def install_operator(self, job_namespace):
+        """Installs Kubeflow's chart, which also creates the driver's service account and Role."""
+        registry, repository, tag = "docker.io", *f"library/{IMAGE}".split(":")
+        values = {"image": {"registry": registry, "repository": repository, "tag": tag}, "spark": {"jobNamespaces": [job_namespace]}}
+        release = ["spark-operator", "--namespace", "spark-operator"]
+        options = ["--create-namespace", "--values=-", "--wait", f"--timeout={TIMEOUT}s"]
+        run("helm", "install", *release, CHART, *options, stdin=json.dumps(values))
+        self.addCleanup(run, "helm", "uninstall", *release)
+
+    def test_read_only_root_under_apaches_role(self):
+        with Application("read-only") as app:
+            app.grant(APACHE_RULES)
+            # Spark itself needs these two directories to be writable.
+            writable = {"tmp": "/tmp", "work": "/opt/spark/work-dir"}
+            container = {
+                "name": "spark",
+                "securityContext": {"readOnlyRootFilesystem": True, "runAsNonRoot": True, "capabilities": {"drop": ["ALL"]}},
+                "volumeMounts": [{"name": name, "mountPath": path} for name, path in writable.items()],
+            }
+            spec = {"containers": [container], "volumes": [{"name": name, "emptyDir": {}} for name in writable]}
+            template = CLUSTER / "read-only.json"
+            template.write_text(json.dumps({"apiVersion": "v1", "kind": "Pod", "spec": spec}))
+            templates = {f"kubernetes.{role}.podTemplateFile": template for role in ("driver", "executor")}
+            app.submit(JVM_JOB, {**ALLOCATOR, **templates})
+            self.replace_executors(app)
+
+            (driver,) = app.get("pods", "spark-role=driver")
+            self.assertTrue(driver["spec"]["containers"][0]["securityContext"]["readOnlyRootFilesystem"])
+            programs = [os.readlink(f"/proc/{pid}/exe") for pid in app.processes(driver)]
+            (binary,) = {program for program in programs if Path(program).name.startswith("evenkeel")}
+            self.assertTrue(binary.startswith("/var/data/"), f"{binary} was not unpacked from {JAR}")
+            self.finish(app)
+            # Spark deletes these by label, which this Role does not allow. They are removed with the driver pod.
+            self.check_cleanup(app, kept=("configmap/spark-exec-", "-driver-svc"))
+
+    def test_kubelet_eviction_is_not_a_task_failure(self):
+        with Application("eviction") as app:
+            first = self.evict_by_kubelet(app, ALLOCATOR)
+            app.wait_for_tasks(1, besides=first)
+            self.assertRegex(self.finish(app), r"Lost executor \d+ .*Evenkeel: evicted")
+            self.check_cleanup(app)
+
+    def test_kubelet_eviction_fails_the_job_without_evenkeel(self):
+        with Application("eviction-without-evenkeel") as app:
+            self.evict_by_kubelet(app, {})
+            phase, log = app.wait_for_exit()
+            self.assertEqual(phase, "Failed")
+            self.assertRegex(log, r"failed 1 times.*exited caused by one of the running tasks")
+            self.assertRegex(log, r"brief reason: Evicted")
+
+    def evict_by_kubelet(self, app, settings):
+        """Starts a job that tolerates no task failure, and overfills a volume of one executor. Returns both executors."""
+        app.grant(chart_rules())
+        volume = "kubernetes.executor.volumes.emptyDir.small"
+        app.submit(JVM_JOB, {**settings, "task.maxFailures": 1, f"{volume}.mount.path": "/small", f"{volume}.options.sizeLimit": "1Mi"})
+        pods = app.wait_for_tasks()
+        name = pods[0]["metadata"]["name"]
+        app.kubectl("exec", name, "--", "dd", "if=/dev/zero", "of=/small/file", "bs=1M", "count=2")
+        app.wait_until(
+            "the kubelet has evicted the executor",
+            lambda: any(event["reason"] == "Evicted" and event["involvedObject"]["name"] == name for event in app.get("events")),
+        )
+        return pods
+
+
+if __name__ == "__main__":
+    unittest.main()
