@@ -8,10 +8,13 @@ import os
 import shutil
 import signal
 import socket
+import ssl
 import subprocess
 import tempfile
 import threading
 import time
+import urllib.parse
+import urllib.request
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any, TypeVar
@@ -20,6 +23,7 @@ HERE = Path(__file__).resolve().parent
 HOME = Path(os.environ["SPARK_HOME"])
 CLUSTER = Path(os.environ["CLUSTER"])
 HOST = "10.89.0.1"  # the address at which pods reach the API server and the tests
+TLS = ssl.create_default_context(cafile=CLUSTER / "certs/apiserver.crt")
 IMAGE = "spark:1"
 JAR = "/opt/spark/evenkeel-spark.jar"
 SERVICE_ACCOUNT = "spark-operator-spark"  # the name in Kubeflow's chart
@@ -41,6 +45,8 @@ SMALL = {
     "locality.wait": 0,
     "ui.enabled": "false",
 }
+# Spark's Kubernetes clients give up after 10 seconds by default, which a cold JVM on a loaded machine can exceed.
+CLIENT_TIMEOUTS = {f"kubernetes.{client}.{kind}Timeout": 120_000 for client in ("submission", "driver") for kind in ("connection", "request")}
 
 Object = dict[str, Any]
 T = TypeVar("T")
@@ -136,8 +142,11 @@ class Application:
         manifest = {"apiVersion": api_version, "kind": kind, "metadata": {"name": name}, **fields}
         self.kubectl("create", "-f", "-", stdin=json.dumps(manifest))
 
-    def get(self, kinds: str, selector: str = "") -> list[Object]:
-        return json.loads(self.kubectl("get", kinds, "-l", selector, "-o", "json"))["items"]
+    def get(self, resource: str, selector: str = "", api: str = "api/v1") -> list[Object]:
+        """Lists objects without kubectl, which uses too much CPU time for polling."""
+        url = f"https://{HOST}/{api}/namespaces/{self.name}/{resource}?{urllib.parse.urlencode({'labelSelector': selector})}"
+        with urllib.request.urlopen(urllib.request.Request(url, headers={"Authorization": "Bearer admin"}), context=TLS) as response:
+            return json.load(response)["items"]
 
     def grant(self, rules: list[Object]) -> None:
         """Creates the driver's service account, with these permissions only."""
@@ -149,6 +158,7 @@ class Application:
         """Runs spark-submit, which exits once it has created the driver pod. The keys of the settings omit `spark.`."""
         settings = {
             **SMALL,
+            **CLIENT_TIMEOUTS,
             "kubernetes.namespace": self.name,
             "kubernetes.container.image": IMAGE,
             "kubernetes.driver.pod.name": self.driver,
@@ -165,13 +175,13 @@ class Application:
         deadline = time.monotonic() + TIMEOUT
         while not (found := condition()):
             assert time.monotonic() < deadline, f"timed out waiting until {what}"
-            time.sleep(1)
+            time.sleep(0.5)
         return found
 
     def final_phase(self) -> str | None:
         """Returns `Succeeded` or `Failed` if the driver has exited."""
-        phase = self.kubectl("get", "pod", self.driver, "--ignore-not-found", "-o", "jsonpath={.status.phase}")
-        return phase if phase in ("Succeeded", "Failed") else None
+        phases = [pod["status"]["phase"] for pod in self.get("pods", "spark-role=driver")]
+        return next((phase for phase in phases if phase in ("Succeeded", "Failed")), None)
 
     def wait_for_tasks(self, count: int = 2, besides: list[Object] | None = None) -> list[Object]:
         """Waits until that many executors, other than the given ones, run a task at the gate. Returns their pods."""
@@ -212,5 +222,5 @@ class Application:
 
     def leftovers(self) -> list[str]:
         """Returns the pods, claims, ConfigMaps and Services in the namespace, except the ConfigMap that Kubernetes adds."""
-        names = self.kubectl("get", "pods,persistentvolumeclaims,configmaps,services", "-o", "name").split()
-        return [name for name in names if name != "configmap/kube-root-ca.crt"]
+        names = [f"{resource}/{item['metadata']['name']}" for resource in RESOURCES.split() for item in self.get(resource)]
+        return [name for name in names if name != "configmaps/kube-root-ca.crt"]

@@ -6,7 +6,9 @@ kubeflow/build.sh. If DRIVER_LOGS is set, the drivers' logs are saved in that di
 
 import json
 import os
+import re
 import shutil
+import subprocess
 import tempfile
 import unittest
 from pathlib import Path
@@ -14,6 +16,7 @@ from pathlib import Path
 from cluster_mode import (
     ALLOCATOR,
     APACHE_RULES,
+    CLIENT_TIMEOUTS,
     CLUSTER,
     HERE,
     IMAGE,
@@ -22,7 +25,6 @@ from cluster_mode import (
     KUBEFLOW_RULES,
     PYTHON_JOB,
     RESULT,
-    SMALL,
     TIMEOUT,
     WITH_EVENKEEL,
     Application,
@@ -43,6 +45,19 @@ def parse_yaml(text):
 def chart_rules():
     """Returns the rules of the Role that Kubeflow's chart gives to drivers."""
     return parse_yaml(run("helm", "template", CHART, "--show-only", "templates/spark/rbac.yaml"))["rules"]
+
+
+def write_template(app, spec):
+    """Writes a pod template file, and returns its path."""
+    path = CLUSTER / f"{app.name}.json"
+    path.write_text(json.dumps({"apiVersion": "v1", "kind": "Pod", "spec": spec}))
+    return path
+
+
+def restart_kubelet(*flags):
+    run("nodectl", "stop-kubelet", "node1")
+    # The kubelet keeps running, so its output must not be captured.
+    subprocess.run(["nodectl", "start-kubelet", "node1", *flags], check=True)
 
 
 def claims_of(pods):
@@ -70,14 +85,15 @@ class Case(unittest.TestCase):
         self.assertTrue(RESULT in log.splitlines(), "the result is wrong or missing")
         self.assertTrue("Evenkeel manages the executor pods" in log, "the allocator did not start")
         self.assertFalse("Evenkeel hands over" in log, "the allocator handed over")
+        self.assertFalse('Exception in thread "evenkeel' in log, "a thread of the allocator crashed")
         return log
 
     def check_cleanup(self, app, *, resource=None, kept=()):
         """Checks that the driver removed what it created, and that deleting the driver, or that resource, removes the rest."""
         # spark-submit created the driver's pod and ConfigMaps, and the operator may add a Service for the UI.
-        kept = (f"pod/{app.driver}", "configmap/spark-drv-", "-podspec-conf-map", "-ui-svc", *kept)
+        kept = (f"pods/{app.driver}", "configmaps/spark-drv-", "-podspec-conf-map", "-ui-svc", *kept)
         app.wait_until("only the driver is left", lambda: all(any(part in name for part in kept) for name in app.leftovers()))
-        app.kubectl("delete", resource or f"pod/{app.driver}")
+        app.kubectl("delete", resource or f"pods/{app.driver}")
         app.wait_until("nothing is left", lambda: not app.leftovers())
 
 
@@ -138,14 +154,13 @@ class Long(Case):
             application = parse_yaml(EXAMPLE.read_text())
             application["metadata"].update(name=app.name, namespace=app.name)
             spec = application["spec"]
-            spec.pop("pythonVersion", None)
-            spec.update(type="Java", image=IMAGE, mainClass=JVM_JOB[1], mainApplicationFile=JVM_JOB[2], arguments=app.gate.arguments)
-            spec["sparkConf"]["spark.locality.wait"] = "0"
+            spec.update(image=IMAGE, mainClass=JVM_JOB[1], mainApplicationFile=JVM_JOB[2], arguments=app.gate.arguments)
+            spec["sparkConf"] |= {f"spark.{key}": str(value) for key, value in {**CLIENT_TIMEOUTS, "locality.wait": 0}.items()}
             for role in ("driver", "executor"):
-                spec[role].update(cores=1, coreRequest="100m", memory="512m")
+                spec[role]["coreRequest"] = "100m"
             # Spark has no setting for tolerations, so only the operator's webhook can add this one.
             toleration = {"key": "added-by-the-webhook", "operator": "Exists"}
-            spec["executor"].update(instances=SMALL["executor.instances"], tolerations=[toleration])
+            spec["executor"]["tolerations"] = [toleration]
             app.kubectl("create", "-f", "-", stdin=json.dumps(application))
 
             first, second = self.replace_executors(app)
@@ -153,7 +168,7 @@ class Long(Case):
                 self.assertIn(toleration, pod["spec"]["tolerations"])
 
             def status():
-                return app.get("sparkapplications")[0]["status"]
+                return app.get("sparkapplications", api="apis/sparkoperator.k8s.io/v1beta2")[0]["status"]
 
             names = [pod["metadata"]["name"] for pod in second]
             app.wait_until(
@@ -184,8 +199,7 @@ class Long(Case):
                 "volumeMounts": [{"name": name, "mountPath": path} for name, path in writable.items()],
             }
             spec = {"containers": [container], "volumes": [{"name": name, "emptyDir": {}} for name in writable]}
-            template = CLUSTER / "read-only.json"
-            template.write_text(json.dumps({"apiVersion": "v1", "kind": "Pod", "spec": spec}))
+            template = write_template(app, spec)
             templates = {f"kubernetes.{role}.podTemplateFile": template for role in ("driver", "executor")}
             app.submit(JVM_JOB, {**ALLOCATOR, **templates})
             self.replace_executors(app)
@@ -197,13 +211,13 @@ class Long(Case):
             self.assertTrue(binary.startswith("/var/data/"), f"{binary} was not unpacked from {JAR}")
             self.finish(app)
             # Spark deletes these by label, which this Role does not allow. They are removed with the driver pod.
-            self.check_cleanup(app, kept=("configmap/spark-exec-", "-driver-svc"))
+            self.check_cleanup(app, kept=("configmaps/spark-exec-", "-driver-svc"))
 
     def test_kubelet_eviction_is_not_a_task_failure(self):
         with Application("eviction") as app:
             first = self.evict_by_kubelet(app, ALLOCATOR)
-            app.wait_for_tasks(1, besides=first)
-            self.assertRegex(self.finish(app), r"Lost executor \d+ .*Evenkeel: evicted")
+            app.wait_for_tasks(besides=first)
+            self.assertEqual(len(re.findall(r"Lost executor \d+ on .*Evenkeel: evicted", self.finish(app))), 2)
             self.check_cleanup(app)
 
     def test_kubelet_eviction_fails_the_job_without_evenkeel(self):
@@ -215,17 +229,30 @@ class Long(Case):
             self.assertRegex(log, r"brief reason: Evicted")
 
     def evict_by_kubelet(self, app, settings):
-        """Starts a job that tolerates no task failure, and overfills a volume of one executor. Returns both executors."""
+        """Starts a job that tolerates no task failure, and has the kubelet evict its executors for memory pressure on the node.
+
+        An executor that exceeds its own disk limit would not do: Evenkeel, like Spark, blames that eviction on the application.
+        """
         app.grant(chart_rules())
-        volume = "kubernetes.executor.volumes.emptyDir.small"
-        app.submit(JVM_JOB, {**settings, "task.maxFailures": 1, f"{volume}.mount.path": "/small", f"{volume}.options.sizeLimit": "1Mi"})
+        template = write_template(app, {"priorityClassName": "system-node-critical"})  # the kubelet never evicts critical pods
+        app.submit(JVM_JOB, {**settings, "task.maxFailures": 1, "kubernetes.driver.podTemplateFile": template})
         pods = app.wait_for_tasks()
-        name = pods[0]["metadata"]["name"]
-        app.kubectl("exec", name, "--", "dd", "if=/dev/zero", "of=/small/file", "bs=1M", "count=2")
-        app.wait_until(
-            "the kubelet has evicted the executor",
-            lambda: any(event["reason"] == "Evicted" and event["involvedObject"]["name"] == name for event in app.get("events")),
+        names = {pod["metadata"]["name"] for pod in pods}
+        app.kubectl("cordon", "node1")  # replacements wait until the pressure is over
+        # A hard threshold would also reduce the node's allocatable memory, and the kubelet would reject the running pods.
+        restart_kubelet(
+            "--eviction-soft=memory.available<99%", "--eviction-soft-grace-period=memory.available=1s", "--eviction-max-pod-grace-period=10"
         )
+        try:
+            app.wait_until(
+                "the executors have stopped",
+                lambda: not any(pod["metadata"]["name"] in names and pod["status"]["phase"] == "Running" for pod in app.get("pods")),
+            )
+        finally:
+            restart_kubelet()
+            app.kubectl("uncordon", "node1")
+        evictions = [event for event in app.get("events") if event["reason"] == "Evicted"]
+        self.assertIn("The node was low on resource: memory", evictions[0]["message"])
         return pods
 
 
