@@ -46,7 +46,9 @@ SMALL = {
     "ui.enabled": "false",
 }
 # Spark's Kubernetes clients give up after 10 seconds by default, which a cold JVM on a loaded machine can exceed.
-CLIENT_TIMEOUTS = {f"kubernetes.{client}.{kind}Timeout": 120_000 for client in ("submission", "driver") for kind in ("connection", "request")}
+CLIENT_TIMEOUTS = {
+    f"kubernetes.{client}.{kind}Timeout": 120_000 for client in ("submission", "driver") for kind in ("connection", "request")
+}
 
 Object = dict[str, Any]
 T = TypeVar("T")

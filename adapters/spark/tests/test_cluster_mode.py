@@ -217,7 +217,9 @@ class Long(Case):
         with Application("eviction") as app:
             first = self.evict_by_kubelet(app, ALLOCATOR)
             app.wait_for_tasks(besides=first)
-            self.assertEqual(len(re.findall(r"Lost executor \d+ on .*Evenkeel: evicted", self.finish(app))), 2)
+            # Spark logs the reason, or the allocator does if Spark has already removed the executor.
+            evicted = re.findall(r"[Ee]xecutor (\d+) (?:on \S+ Evenkeel|has ended): evicted", self.finish(app))
+            self.assertEqual(set(evicted), {"1", "2"})
             self.check_cleanup(app)
 
     def test_kubelet_eviction_fails_the_job_without_evenkeel(self):
