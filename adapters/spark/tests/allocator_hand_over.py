@@ -17,13 +17,14 @@ for settings in [
     {**on_demand_claim("a"), **on_demand_claim("b")},
     {"kubernetes.executor.podTemplateFile": template},
     {"kubernetes.executor.pod.featureSteps": "ShardStep"},
+    {"kubernetes.executor.enableApiWatcher": "false"},
     {"evenkeel.command": "/no/evenkeel"},
     {"evenkeel.command": "/bin/false"},
 ]:
     with start(settings) as sc:
         assert not is_evenkeel_in_charge(sc), settings
         assert "evenkeel.dev/fleet" not in wait_until(lambda: pods(sc).get("1"))["metadata"]["labels"]
-        wait_until(lambda: pod_watches() == 1)
+        wait_until(lambda: pod_watches() == (0 if "kubernetes.executor.enableApiWatcher" in settings else 1))
         if settings.get("evenkeel.command") == "/bin/false":
             fail(wait_until(lambda: pods(sc, "Running").get("1")))
             wait_until(lambda: pods(sc).keys() == {"2"})

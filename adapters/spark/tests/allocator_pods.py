@@ -27,6 +27,7 @@ with start({"kubernetes.authenticate.oauthTokenFile": token, "executor.instances
     assert is_evenkeel_in_charge(sc)
     before = running(sc, "1", "2")
     assert pod_watches() == 1, "only Evenkeel should watch pods"
+    assert not sc._jsc.sc().conf().contains("spark.kubernetes.executor.enableApiWatcher"), "the settings must stay reusable"
     print("Spark opened no pod watch")
 
     pid = evenkeel_pid(sc)

@@ -46,6 +46,7 @@ class Simulated(Base):
             "spark.kubernetes.executor.volumes.persistentVolumeClaim",
             "spark.kubernetes.executor.podTemplateFile",
             "spark.kubernetes.executor.pod.featureSteps",
+            "spark.kubernetes.executor.enableApiWatcher",
             "spark.evenkeel.command",
             "Evenkeel could not start (exit status 1)",
         ]

@@ -36,9 +36,6 @@ public final class Allocator extends ExecutorPodsAllocator {
     PodAllocator started = null;
     try {
       started = new PodAllocator(conf, security, steps, client, driverPod());
-      // Spark reads these settings after it has constructed the allocator, so the decision cannot wait until start().
-      // Without pod snapshots, Spark's lifecycle manager neither deletes pods nor reports losses.
-      conf.set("spark.kubernetes.executor.enableApiWatcher", "false").set("spark.kubernetes.executor.enableApiPolling", "false");
       LOG.info("Evenkeel manages the executor pods ({})", started);
     } catch (InterruptedException e) {
       throw e;
@@ -49,6 +46,12 @@ public final class Allocator extends ExecutorPodsAllocator {
       conf.set("spark.kubernetes.allocation.pods.allocator", "direct");
     }
     evenkeel = started;
+  }
+
+  /** Keeps the logger name of Spark's own messages after a hand-over. */
+  @Override
+  public String logName() {
+    return ExecutorPodsAllocator.class.getName();
   }
 
   @Override

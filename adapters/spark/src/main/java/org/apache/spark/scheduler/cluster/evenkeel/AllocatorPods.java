@@ -11,9 +11,12 @@ import org.apache.spark.deploy.ExecutorFailureTracker;
 import org.apache.spark.deploy.k8s.Config;
 import org.apache.spark.resource.ResourceProfile;
 import org.apache.spark.resource.ResourceProfile$;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Translates the settings of Spark's own allocator into a fleet file, for pods that Spark's feature steps build. */
 final class AllocatorPods implements ExecutorProvider {
+  private static final Logger LOG = LoggerFactory.getLogger(AllocatorPods.class);
   private static final String ALLOCATION = "spark.kubernetes.allocation.";
   /** The number of failed starts after which a group backs off, even if spark.executor.maxNumFailures allows more. */
   private static final int MAX_FAILED_STARTS = 20;
@@ -81,6 +84,7 @@ final class AllocatorPods implements ExecutorProvider {
     putLimit(config, ALLOCATION + "maxPendingPods");
     // An explicit batch size may be there to protect the cluster.
     if (conf.contains(ALLOCATION + "batch.size")) {
+      LOG.info("{}batch.size limits how fast pods are created; remove it for full speed", ALLOCATION);
       config.putObject("ramp").putObject("fixed").put("size", conf.getInt(ALLOCATION + "batch.size", 0))
           .put("every", conf.getTimeAsMs(ALLOCATION + "batch.delay", "1s") + "ms");
     }

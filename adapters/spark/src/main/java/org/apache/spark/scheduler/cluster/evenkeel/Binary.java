@@ -50,7 +50,7 @@ final class Binary {
       }
     }
     String problem = packed == null
-        ? "Cannot find the evenkeel binary on PATH or in a jar: install it"
+        ? "Cannot find the evenkeel binary on PATH or in a jar: build the jar with adapters/spark/build.sh, install the binary"
         : "Cannot run the jar's evenkeel binary (" + String.join("; ", errors)
             + "): add a writable directory that is not mounted noexec to spark.local.dir, or install the binary";
     throw new SparkException(problem + ", or specify its location with --conf " + SETTING + "=/path/to/evenkeel");

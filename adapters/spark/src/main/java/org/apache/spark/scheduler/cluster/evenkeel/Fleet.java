@@ -171,7 +171,9 @@ final class Fleet {
           stopReason = json.path("why").asText();
         }
       } else if (line.contains("\"type\":\"trouble\"")) {
-        LOG.warn("Evenkeel: {}", JSON.readTree(line).path("trouble").asText());
+        String message = JSON.readTree(line).path("trouble").asText();
+        boolean isForbidden = message.contains("the pods failed: access is forbidden");
+        LOG.warn("Evenkeel: {}{}", message, isForbidden ? ". The driver's Role must allow list and watch on pods" : "");
       }
     }
   }

@@ -36,6 +36,8 @@ public final class PodAllocator {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
   /** Short enough to leave time for Spark's own cleanup within the 30 s that a shutdown hook may take. */
   private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(10);
+  private static final String WATCHER = "spark.kubernetes.executor.enableApiWatcher";
+  private static final String POLLING = "spark.kubernetes.executor.enableApiPolling";
   private static final String SCHEDULER_FIELD = "org$apache$spark$scheduler$cluster$CoarseGrainedSchedulerBackend$$scheduler";
 
   private final SparkConf conf;
@@ -53,6 +55,9 @@ public final class PodAllocator {
   public PodAllocator(SparkConf conf, SecurityManager security, KubernetesExecutorBuilder steps, KubernetesClient client,
       Option<Pod> driverPod) throws SparkException, IOException, InterruptedException, ReflectiveOperationException {
     ResizePlugins.checkAbsent(conf);
+    if (!conf.getBoolean(WATCHER, true)) {
+      throw new SparkException(WATCHER + " is false, but Evenkeel has to watch pods");
+    }
     CoarseGrainedSchedulerBackend.class.getField(SCHEDULER_FIELD); // If it is missing, fail while a hand-over is possible.
     this.conf = conf;
     this.client = client;
@@ -83,6 +88,9 @@ public final class PodAllocator {
       manager.discard();
       throw e;
     }
+    // Spark reads these settings right after it has constructed the allocator, so the decision to hand over cannot wait
+    // until start(). Without pod snapshots, Spark's lifecycle manager neither deletes pods nor reports losses.
+    conf.set(WATCHER, "false").set(POLLING, "false");
   }
 
   private static <T> FutureTask<T> inBackground(String name, Callable<T> task) {
@@ -103,6 +111,8 @@ public final class PodAllocator {
   public void start(KubernetesClusterSchedulerBackend backend) {
     TaskSchedulerImpl scheduler = scheduler(backend);
     sc = scheduler.sc();
+    // Spark has read both by now. An application may reuse its settings for another SparkContext.
+    conf.remove(WATCHER).remove(POLLING);
     executors = manager.attach(backend, scheduler, backend::doRemoveExecutor, this::onLoss);
     BackendPoller poller = new BackendPoller(conf, backend, executors, manager.timer);
     manager.timer.every(POLL_INTERVAL, () -> {
