@@ -40,6 +40,8 @@ final class ExecutorLoss {
    * Spark, a pod that merely stays pending does not count.
    */
   final boolean isFailure;
+  /** Whether a node, the cluster or another client caused the loss. */
+  final boolean isExternal;
 
   /** Parses a {@code lost} notice. */
   ExecutorLoss(JsonNode notice) {
@@ -71,9 +73,10 @@ final class ExecutorLoss {
     }
     description = message.toString();
     isFailure = FAILURE_CAUSES.contains(name) || (name.equals("start_failed") && code > 0);
+    isExternal = EXTERNAL_CAUSES.contains(name);
     reason = INTENTIONAL_CAUSES.contains(name)
         ? ExecutorKilled$.MODULE$
-        : new ExecutorExited(code, !EXTERNAL_CAUSES.contains(name) && !NODE_FAILURE_CODES.contains(code),
+        : new ExecutorExited(code, !isExternal && !NODE_FAILURE_CODES.contains(code),
             "Evenkeel: " + description);
   }
 

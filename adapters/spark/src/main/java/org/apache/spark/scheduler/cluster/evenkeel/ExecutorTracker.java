@@ -202,7 +202,7 @@ final class ExecutorTracker {
     if (isRegistered(id)) {
       remove.accept(id, loss.reason);
     } else if (!registered && loss.reason != ExecutorKilled$.MODULE$) {
-      LOG.warn("Executor {} could not start: {}", id, loss.description);
+      LOG.warn("Executor {} {}: {}", id, loss.isExternal ? "was lost before it registered" : "could not start", loss.description);
       List<Group> affected = manager.groups.named(startNotice == null ? MissingNode.getInstance() : startNotice.path("group"));
       affected.forEach(group -> group.lastStartError = loss.description);
       if (affected.stream().anyMatch(group -> group.inBackoff)) {

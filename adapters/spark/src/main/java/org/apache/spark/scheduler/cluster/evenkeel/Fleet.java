@@ -75,6 +75,7 @@ final class Fleet {
   private volatile boolean stopping;
   /** The reason that Evenkeel reported for a shutdown that this driver did not request, or null. */
   private volatile String stopReason;
+  private volatile String lastDiagnostic = "";
 
   /** Stores the fleet file and the token in {@code dir}, which must be private to the user. */
   Fleet(Driver driver, Path dir, String binary, List<String> options, Map<String, String> environment) throws IOException {
@@ -173,9 +174,15 @@ final class Fleet {
       } else if (line.contains("\"type\":\"trouble\"")) {
         String message = JSON.readTree(line).path("trouble").asText();
         boolean isForbidden = message.contains("the pods failed: access is forbidden");
-        LOG.warn("Evenkeel: {}{}", message, isForbidden ? ". The driver's Role must allow list and watch on pods" : "");
+        lastDiagnostic = isForbidden ? message + ". The driver's Role must allow list and watch on pods" : message;
+        LOG.warn("Evenkeel: {}", lastDiagnostic);
       }
     }
+  }
+
+  /** Returns the problem that Evenkeel reported most recently, or an empty string. */
+  String lastDiagnostic() {
+    return lastDiagnostic;
   }
 
   private static void forwardStderr(BufferedReader lines, Deque<String> stderrTail) throws IOException {

@@ -101,7 +101,9 @@ final class GroupMonitor {
       JsonNode unmet = status.path(group.name()).path("unmet");
       List<String> reasons = new ArrayList<>();
       unmet.fields().forEachRemaining(entry -> {
-        String message = entry.getValue().path("says").path(0).path("says").asText();
+        // The status does not include the error of a failed list.
+        String fallback = entry.getKey().equals("not_synced") ? fleet.lastDiagnostic() : "";
+        String message = entry.getValue().path("says").path(0).path("says").asText(fallback);
         if (!message.isEmpty() || !TRANSIENT_REASONS.contains(entry.getKey())) {
           reasons.add(entry.getKey().replace('_', ' ') + (message.isEmpty() ? "" : ": " + message));
         }
