@@ -206,7 +206,8 @@ class Long(Case):
 
             (driver,) = app.get("pods", "spark-role=driver")
             self.assertTrue(driver["spec"]["containers"][0]["securityContext"]["readOnlyRootFilesystem"])
-            programs = [os.readlink(f"/proc/{pid}/exe") for pid in app.processes(driver)]
+            links = [Path(f"/proc/{pid}/exe") for pid in app.processes(driver)]
+            programs = [os.readlink(link) for link in links if link.exists()]  # a zombie process has no executable
             (binary,) = {program for program in programs if Path(program).name.startswith("evenkeel")}
             self.assertTrue(binary.startswith("/var/data/"), f"{binary} was not unpacked from {JAR}")
             self.finish(app)
