@@ -720,8 +720,8 @@ async fn pid_from_another_boot_is_not_adopted() {
     assert!(is_alive(&member), "the unrelated process was not killed");
     shut_down(fleet, Shutdown::Delete).await;
     kill_process(member, Signal::KILL).expect("the test owns the process");
-    // Killing the worker also terminates its children.
-    kill_process(pids[0], Signal::KILL).expect("the test owns the process");
+    // Clean up the first worker, unless it has exited already. This also terminates its children.
+    let _ = kill_process(pids[0], Signal::KILL);
     wait_for_exit(&pids).await;
 }
 
