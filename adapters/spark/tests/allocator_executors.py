@@ -20,7 +20,7 @@ backend = sc._jsc.sc().schedulerBackend()
 
 
 def registered():
-    return {id for id in backend.getExecutorIds().mkString(" ").split() if backend.isExecutorActive(id)}
+    return set(filter(backend.isExecutorActive, backend.getExecutorIds().mkString(" ").split()))
 
 
 def executor_id(_):

@@ -40,13 +40,22 @@ def pods(sc, phase=None):
 
 def pod_watches():
     """Returns the number of open pod watches in a single namespace. Kubernetes' own components watch all namespaces."""
-    counts = re.findall(r'^apiserver_longrunning_requests{.*resource="pods",scope="namespace".*verb="WATCH".*} (\d+)', kubectl("get", "--raw", "/metrics"), re.M)
+    counts = re.findall(
+        r'^apiserver_longrunning_requests{.*resource="pods",scope="namespace".*verb="WATCH".*} (\d+)',
+        kubectl("get", "--raw", "/metrics"),
+        re.M,
+    )
     return sum(map(int, counts))
 
 
 def fail(pod, exit_code=1, **status):
     """Reports a simulated pod as failed, as a kubelet would."""
-    container = {**pod["status"]["containerStatuses"][0], "ready": False, "started": False, "state": {"terminated": {"exitCode": exit_code}}}
+    container = {
+        **pod["status"]["containerStatuses"][0],
+        "ready": False,
+        "started": False,
+        "state": {"terminated": {"exitCode": exit_code}},
+    }
     patch = {"status": {"phase": "Failed", "containerStatuses": [container], **status}}
     kubectl("patch", "pod", pod["metadata"]["name"], "--subresource=status", "--type=merge", "-p", json.dumps(patch))
 

@@ -19,7 +19,13 @@ def cores(pod):
 
 # The token replaces the administrator's in the kubeconfig, and allows neither Leases nor Events.
 kubectl("create", "serviceaccount", "driver")
-kubectl("create", "role", "driver", "--verb=get,list,watch,create,update,patch,delete,deletecollection", "--resource=pods,configmaps,pvc,services")
+kubectl(
+    "create",
+    "role",
+    "driver",
+    "--verb=get,list,watch,create,update,patch,delete,deletecollection",
+    "--resource=pods,configmaps,pvc,services",
+)
 kubectl("create", "rolebinding", "driver", "--role=driver", "--serviceaccount=default:driver")
 token = Path("token").absolute()
 token.write_text(kubectl("create", "token", "driver").strip())
@@ -47,7 +53,9 @@ with start({"kubernetes.authenticate.oauthTokenFile": token, "executor.instances
 wait_until(lambda: not pods(sc) and not objects(sc, "configmaps"))
 
 kubectl("run", "driver", "--image=spark")
-with start({"kubernetes.driver.pod.name": "driver", "kubernetes.driver.waitToReusePersistentVolumeClaim": "true", **on_demand_claim("data")}) as sc:
+with start(
+    {"kubernetes.driver.pod.name": "driver", "kubernetes.driver.waitToReusePersistentVolumeClaim": "true", **on_demand_claim("data")}
+) as sc:
     assert is_evenkeel_in_charge(sc)
     first = wait_until(lambda: pods(sc).get("1"))
     (claim,) = wait_until(lambda: objects(sc, "pvc"))
@@ -81,8 +89,8 @@ with start({"executor.cores": 2, "kubernetes.executor.request.cores": 1}) as sc:
         wait_until(lambda: [cores(pod) for pod in pods(sc).values()] == ["1"])
 
 sc = start({"executor.maxNumFailures": 1, "kubernetes.executor.label.app": "failing"})
-for id in "12":
-    fail(running(sc, id)[id], 137, reason="Evicted", message="The node was low on resource: memory.")
+for number in "12":
+    fail(running(sc, number)[number], 137, reason="Evicted", message="The node was low on resource: memory.")
 fail(running(sc, "3")["3"])
 pod = running(sc, "4")["4"]
 print("evictions and one failure stayed within the limit", flush=True)

@@ -12,7 +12,7 @@ max_size=${MAX_SIZE:-16000000}
 fail() { echo "$0: $1" >&2; exit 1; }
 size=$(stat -c %s "$jar")
 echo "$jar has $size bytes"
-[ "$size" -le $max_size ] || fail "the jar is over the limit of $max_size bytes"
+[ "$size" -le "$max_size" ] || fail "the jar is over the limit of $max_size bytes"
 
 dir=$(mktemp -d)
 trap 'rm -rf "$dir"' EXIT

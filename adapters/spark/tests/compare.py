@@ -139,7 +139,7 @@ def run_rounds(server: ApiServer, executors: int, rounds: int, webhook: bool, ja
 
 
 def summary(values: list[float]) -> str:
-    return f"{statistics.median(values):.1f} ({min(values):.1f}–{max(values):.1f})"
+    return f"{statistics.median(values):.1f} ({min(values):.1f} to {max(values):.1f})"
 
 
 def main() -> None:

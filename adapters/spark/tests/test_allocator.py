@@ -17,7 +17,11 @@ from test_spark import HERE, HOME, JAR, Base, Run
 KUBECTL = Path(os.environ.get("KUBEBUILDER_ASSETS", HERE.parents[2] / "target/control-plane"), "kubectl")
 IN_CHARGE = "Evenkeel manages the executor pods"
 HAND_OVER = "Evenkeel hands over to Spark's allocator: "
-SETTINGS = {"kubernetes.allocation.pods.allocator": "dev.evenkeel.spark.Allocator", "kubernetes.container.image": "spark:1", "executor.instances": 1}
+SETTINGS = {
+    "kubernetes.allocation.pods.allocator": "dev.evenkeel.spark.Allocator",
+    "kubernetes.container.image": "spark:1",
+    "executor.instances": 1,
+}
 
 
 class Links(unittest.TestCase):
@@ -37,7 +41,9 @@ class Simulated(Base):
 
     def test_each_hand_over_names_its_reason(self):
         classes = self.enterContext(tempfile.TemporaryDirectory())
-        subprocess.run(["javac", "--release", "11", "-proc:none", "-cp", HOME / "jars/*", "-d", classes, HERE / "ShardStep.java"], check=True)
+        subprocess.run(
+            ["javac", "--release", "11", "-proc:none", "-cp", HOME / "jars/*", "-d", classes, HERE / "ShardStep.java"], check=True
+        )
         out, log = self.assert_succeeds(self.submit("allocator_hand_over.py", **{"driver.extraClassPath": classes}))
         self.assertEqual(len(out.splitlines()), 1, out)
         self.assertNotIn(IN_CHARGE, log)
