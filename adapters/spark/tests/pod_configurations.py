@@ -62,11 +62,16 @@ TEMPLATE_VOLUMES = {
         "containers": [{"name": "spark"}],
         "volumes": [
             {"name": "config", "configMap": {"name": "config", "defaultMode": 0o440}},
-            {"name": "token", "projected": {"sources": [{"downwardAPI": {"items": [{"path": "a", "fieldRef": {"fieldPath": "metadata.labels"}}]}}]}},
+            {
+                "name": "token",
+                "projected": {"sources": [{"downwardAPI": {"items": [{"path": "a", "fieldRef": {"fieldPath": "metadata.labels"}}]}}]},
+            },
             {"name": "vault", "csi": {"driver": "secrets.example.com", "volumeAttributes": {"class": "spark"}}},
             {
                 "name": "scratch",
-                "ephemeral": {"volumeClaimTemplate": {"spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}}},
+                "ephemeral": {
+                    "volumeClaimTemplate": {"spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}},
+                },
             },
         ],
     },
