@@ -245,6 +245,12 @@ pub async fn delete_forbidden(env: &mut TestEnv) {
     assert_eq!(fleet.pods().await.len(), 3);
     assert_eq!(engine.lost(), [], "the executor still exists");
     env.user("no-delete", permissions()).await;
+    // Notices and the status arrive on separate channels, so wait for both.
+    engine
+        .wait_until("the killed executor is lost", TIMEOUT, |engine| {
+            !engine.lost().is_empty()
+        })
+        .await;
     engine.wait_for_target(TIMEOUT).await;
     assert_eq!(engine.lost(), [(ExecutorId::new(1, 1), Cause::Killed)]);
     assert_eq!(
