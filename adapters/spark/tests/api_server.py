@@ -105,9 +105,14 @@ class ApiServer(Client):
 
     def clear(self) -> None:
         """Removes all pods, claims and ConfigMaps directly from etcd, which is much faster than deleting them."""
-        for resource in ("pods", "persistentvolumeclaims", "configmaps"):
+
+        def is_cleared(resource: str) -> bool:
+            # Delete in each attempt, because a create of a stopped driver may still be in flight.
             self._in_etcd("deleterange", resource)
-            wait_until(lambda resource=resource: not self.items(resource, "resourceVersion=0"), "the API server's cache is empty")
+            return not self.items(resource, "resourceVersion=0")
+
+        for resource in ("pods", "persistentvolumeclaims", "configmaps"):
+            wait_until(lambda resource=resource: is_cleared(resource), "the API server's cache is empty")
 
     def _in_etcd(self, operation: str, resource: str, **options: bool) -> dict[str, Any]:
         prefix = f"/registry/{resource}/default"

@@ -48,7 +48,8 @@ class SamePods(unittest.TestCase):
 
         cls.directory = Path(cls.enterClassContext(tempfile.TemporaryDirectory(ignore_cleanup_errors=True)))
         cls.server = cls.enterClassContext(api_server(cls.directory))
-        subprocess.run(["javac", "-proc:none", "-cp", f"{HOME}/jars/*", "-d", cls.directory, HERE / "CustomStep.java"], check=True)
+        javac = ["javac", "--release", "11", "-proc:none", "-cp", f"{HOME}/jars/*", "-d", cls.directory]
+        subprocess.run([*javac, HERE / "CustomStep.java"], check=True)
         options = f"-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Djava.io.tmpdir={cls.directory}"  # less CPU for short runs
         args = ["--driver-class-path", f"{JAR}:{cls.directory}", "--driver-java-options", options, "pyspark-shell"]
         env = environment(cls.directory) | {"PYSPARK_SUBMIT_ARGS": shlex.join(args)}
