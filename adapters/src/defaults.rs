@@ -120,5 +120,6 @@ pub fn group() -> GroupConfig {
         more_disk: None,
         price: None,
         pool: false,
+        self_reporting: None,
     }
 }

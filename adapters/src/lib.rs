@@ -76,6 +76,7 @@ mod token;
 
 pub use evenkeel_api as api;
 pub use evenkeel_core as core;
+pub use evenkeel_core::work;
 /// The earlier name of [`messages`].
 #[doc(hidden)]
 pub use messages as words;

@@ -171,7 +171,8 @@ const fn describe_reason(reason: Reason) -> [&'static str; 3] {
         Reason::Excess => [
             "too many",
             "there are more executors than desired, and none can be removed",
-            "have the engine release some, or set scale_down: idle",
+            "have the engine release some, or set scale_down: idle; with self_reporting, wait \
+             until workers are idle",
         ],
         Reason::Idle => [
             "suspended while idle",
@@ -259,6 +260,11 @@ const fn describe_reason(reason: Reason) -> [&'static str; 3] {
             "the rollout has made no progress for roll.progress_timeout",
             "fix or restore the template; if there is no spare quota or capacity, set \
              roll.max_unavailable",
+        ],
+        Reason::WaitingForTasks => [
+            "finishing tasks",
+            "the worker was chosen for removal, but has not confirmed that it has no task",
+            "wait, set busy_timeout, or kill the worker",
         ],
         Reason::Terminating => [
             "terminating",

@@ -87,6 +87,15 @@ pub struct GroupView {
     #[serde(default)]
     #[cfg_attr(feature = "openapi", schema(required))]
     pub ready: u64,
+    /// With `self_reporting`, the number of current, running executors that have a task or have not
+    /// reported recently. Otherwise 0.
+    #[serde(default)]
+    #[cfg_attr(feature = "openapi", schema(required))]
+    pub busy: u64,
+    /// With `self_reporting`, the number of current executors that are idle. Otherwise 0.
+    #[serde(default)]
+    #[cfg_attr(feature = "openapi", schema(required))]
+    pub idle: u64,
     /// An alias of `desired`.
     pub target: u64,
     /// The older name of `current`.
@@ -222,6 +231,8 @@ impl GroupView {
             desired: group.target,
             current: group.counting,
             ready: group.serving,
+            busy: 0,
+            idle: 0,
             target: group.target,
             counting: group.counting,
             serving: group.serving,

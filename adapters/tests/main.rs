@@ -58,3 +58,5 @@ mod upgrade;
 mod valid;
 #[cfg(feature = "fake")]
 mod waiting_on_fake;
+#[cfg(all(feature = "fake", feature = "http"))]
+mod work_over_http;

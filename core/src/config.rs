@@ -64,6 +64,14 @@ impl Config {
         self
     }
 
+    /// Returns the config of the group's workers, or `None` unless they report on themselves (WORK).
+    #[must_use]
+    pub fn self_reporting(&self, group: &str) -> Option<&SelfReporting> {
+        let group = self.group(group);
+        let is_possible = self.engine == EngineMode::Registering && !group.pool;
+        group.self_reporting.as_ref().filter(|_| is_possible)
+    }
+
     /// Whether any group has persistent volume claims (CLAIM).
     #[must_use]
     pub fn uses_claims(&self) -> bool {
@@ -164,7 +172,7 @@ pub struct Shrinking {
     /// nodes (SPOT). The shell sets the annotations.
     #[serde(default)]
     pub protect_busy: bool,
-    /// Maximum duration of a drain (SHRINK-2).
+    /// Maximum duration of a drain (SHRINK-2). [`Span::NEVER`] means no limit.
     pub drain_timeout: Span,
     /// Rate limit for deleting excess executors (SHRINK-5). `None` means no limit.
     pub max_deletes: Option<DeleteBudget>,
@@ -338,6 +346,20 @@ pub struct GroupConfig {
     /// of a hired executor never counts as a failure.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub pool: bool,
+    /// Set if the executors report on themselves whether they are busy (WORK). Ignored in a pool and
+    /// without an engine.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub self_reporting: Option<SelfReporting>,
+}
+
+/// The timeouts of a group whose executors report on themselves (WORK).
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SelfReporting {
+    /// An `idle` report expires after this long, and the worker then counts as busy.
+    pub report_timeout: Span,
+    /// A worker that a rollout or a lower target has chosen is deleted after this long, even if it
+    /// is busy. `None` waits indefinitely.
+    pub busy_timeout: Option<Span>,
 }
 
 impl GroupConfig {

@@ -185,6 +185,8 @@ reasons! {
         PodNotReady => Some(Unmet::WaitingForRegistration),
         /// The rollout has made no progress for `roll.progress_timeout` (ROLL).
         RolloutStalled => None,
+        /// The worker was chosen for removal, but has not confirmed that it has no task (WORK).
+        WaitingForTasks => None,
         /// The executor no longer counts, but is still draining, or its pod is not gone yet.
         Terminating => None,
         /// A write to the executor's pod is in flight, or its result has not been observed (SEE-5).

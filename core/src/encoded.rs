@@ -9,12 +9,14 @@
 //! | --- | --- |
 //! | [`Denial`] | the message of [`Refusal::NotPermitted`] |
 //! | [`ClusterMetric`] | an [`EngineReport::Metric`] with a reserved name |
+//! | [`WorkReport`] | an [`EngineReport::Metric`] with a reserved name |
 //! | [`PodFlag`] | an entry of [`PodView::waiting`] |
 
 use crate::{
     details::Reason,
     input::{EngineReport, PodView, Refusal},
     types::{ExecutorId, Name},
+    work::WorkState,
 };
 use serde::{Deserialize, Serialize};
 
@@ -180,6 +182,59 @@ impl ClusterMetric {
     /// Returns the disk limit among an executor's stored metrics, which `lookup` finds by name.
     pub(crate) fn disk_limit(lookup: impl FnOnce(&str) -> Option<i64>) -> Option<u64> {
         lookup(EngineReport::DISK_LIMIT)?.try_into().ok()
+    }
+}
+
+/// The report of a self-reporting worker that receives a reply (WORK).
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct WorkReport {
+    /// The worker's id.
+    pub executor: ExecutorId,
+    /// The reported state.
+    pub state: WorkState,
+    /// The report's position among the worker's reports, if the worker numbers them.
+    pub sequence: Option<u64>,
+}
+
+impl WorkReport {
+    /// The metric's name is this prefix and the state. Its value is the sequence number, or -1.
+    const PREFIX: &str = "cluster/work/";
+
+    /// Creates a report.
+    #[must_use]
+    pub fn new(executor: ExecutorId, state: WorkState, sequence: Option<u64>) -> Self {
+        Self {
+            executor,
+            state,
+            sequence,
+        }
+    }
+
+    /// Returns the engine report that carries this report.
+    #[must_use]
+    pub fn encode(self) -> EngineReport {
+        let signed = |sequence: u64| sequence.try_into().unwrap_or(i64::MAX);
+        EngineReport::Metric {
+            executor: self.executor,
+            name: format!("{}{}", Self::PREFIX, self.state.name()).into(),
+            value: self.sequence.map_or(-1, signed),
+        }
+    }
+
+    /// Decodes an engine report. Returns `None` if it does not carry a worker's report.
+    #[must_use]
+    pub fn decode(report: &EngineReport) -> Option<Self> {
+        let EngineReport::Metric {
+            executor,
+            name,
+            value,
+        } = report
+        else {
+            return None;
+        };
+        let state = WorkState::from_name(name.strip_prefix(Self::PREFIX)?)?;
+        Some(Self::new(*executor, state, (*value).try_into().ok()))
     }
 }
 

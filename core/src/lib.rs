@@ -23,6 +23,7 @@ pub mod plan;
 mod reconcile;
 mod snapshot;
 pub mod types;
+pub mod work;
 
 /// The earlier name of [`types`].
 #[doc(hidden)]

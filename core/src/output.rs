@@ -174,7 +174,7 @@ pub enum Notice {
         executor: ExecutorId,
         /// The rule that caused the drain.
         why: Why,
-        /// When the executor is deleted even if it has not drained.
+        /// When the executor is deleted even if it has not drained, or [`Time::NEVER`].
         deadline: Time,
     },
     /// The executor registered too late: its pod is being deleted. Give it no work.

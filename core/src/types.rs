@@ -119,6 +119,9 @@ fn signed(span: Span) -> i64 {
 pub struct Span(pub u64);
 
 impl Span {
+    /// A duration that never elapses.
+    pub const NEVER: Span = Span(u64::MAX);
+
     /// Returns a duration of `n` seconds.
     #[must_use]
     pub const fn seconds(n: u64) -> Span {

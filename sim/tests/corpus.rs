@@ -44,6 +44,14 @@ fn pool_never_double_hires_or_loses_an_executor() {
 }
 
 #[test]
+fn workers_are_never_deleted_during_a_granted_task() {
+    for seed in 0..12 {
+        let result = play(&generate::test_case(seed, None, &Mix::Workers));
+        assert_eq!(result.violation, None, "seed {seed}");
+    }
+}
+
+#[test]
 fn test_case_round_trips_through_yaml() {
     for seed in 0..20 {
         let case = generate::test_case(seed, Some(Size::Small), &Mix::Swarm);

@@ -159,6 +159,13 @@ fn explain_group(name: &str, group: &GroupView, now: Span, history: &History) ->
     if let count @ 1.. = group.rolling {
         let _ = writeln!(text, "  {count}: a rollout is replacing the executor.");
     }
+    if group.busy > 0 {
+        let (busy, idle) = (group.busy, group.idle);
+        let _ = writeln!(
+            text,
+            "  {busy} busy, {idle} idle: a lower target removes only idle workers."
+        );
+    }
     let mut failures_reported = false;
     // Reasons can share a key of `unmet`. The cluster's messages go with the first of them.
     let mut unreported = group.unmet.clone();

@@ -177,7 +177,9 @@ fn relay_notices(
                     *wrote_output = true;
                 }
                 Some("drain") => {
-                    let times = line["deadline"].as_u64().zip(line["at"].as_u64());
+                    // The largest deadline stands for `drain_timeout: never`.
+                    let deadline = line["deadline"].as_u64().filter(|end| *end < u64::MAX);
+                    let times = deadline.zip(line["at"].as_u64());
                     report_disruption("evicted", times.map(|(end, now)| end.saturating_sub(now)));
                     print::info(&format!(
                         "the pool will reclaim executor {} soon",

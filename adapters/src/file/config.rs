@@ -4,8 +4,8 @@ use super::{
     group::GroupKeys,
     keys::keys,
     values::{
-        Amount, Bound, Duration, OrNever, Share, at_least_one, keyword_or_map, number, stands_for,
-        switch,
+        Amount, Bound, Duration, OrNever, Share, at_least_one, duration_or_never, keyword_or_map,
+        number, stands_for, switch,
     },
 };
 use crate::{api::owner::Owner, defaults};
@@ -54,7 +54,8 @@ keys! {
         /// Whether Cluster Autoscaler and Karpenter may evict only idle executors.
         protect_busy: bool => shrinking.protect_busy | "SPOT" | "SWITCH" | "`false`" | "true",
         /// An executor is deleted after draining for this long.
-        drain_timeout: Duration => shrinking.drain_timeout | "SHRINK-2" | "DURATION" | "`5m`" | "10m",
+        #[serde(deserialize_with = "duration_or_never")]
+        drain_timeout: Duration => shrinking.drain_timeout | "SHRINK-2" | "OR_NEVER" | "`5m`" | "10m",
         /// Rate limit for deletions during scale-down.
         max_deletes: MaxDeletes => shrinking.max_deletes | "SHRINK-5" | "a map `{size, every}`, or `none`" | "`none`" | "{size: 10, every: 1m}",
         /// If a pod list lacks this fraction of at least 10 executors, a relist must confirm it.

@@ -16,7 +16,7 @@ use crate::{
 };
 use evenkeel_core::{
     Span,
-    config::{Claims, GroupConfig, More, Replace, Resize, Roll, RollPolicy, Shrink},
+    config::{Claims, GroupConfig, More, Replace, Resize, Roll, RollPolicy, SelfReporting, Shrink},
     input::GroupWish,
 };
 use serde::{Deserialize, Deserializer, de::Error};
@@ -75,6 +75,12 @@ keys! {
         /// Whether executors wait for a client to hire them. Lowering the target removes waiting
         /// executors.
         pool: bool => pool | "POOL" | "SWITCH" | "`false`" | "true",
+        /// Whether workers report on themselves. A lower target or a rollout then spares busy ones.
+        self_reporting: bool | "WORK" | "SWITCH" | "`false`" | "true",
+        /// With `self_reporting`, an older `idle` report counts as busy.
+        report_timeout: Option<Duration> | "WORK" | "a duration, not 0" | "implied `30s`" | "1m",
+        /// With `self_reporting`, how long a lower target or a rollout waits for a chosen worker.
+        busy_timeout: Option<OrNever> | "WORK" | "OR_NEVER" | "implied `never`" | "6h",
         /// With `cluster: process`, whether each executor starts in its own temporary directory.
         own_folder: bool | "" | "SWITCH" | "`false`" | "true",
         /// With `cluster: process`, additional environment variables inherited from the driver.
@@ -378,13 +384,18 @@ impl GroupKeys {
     /// The default of `idle_timeout`.
     pub const IDLE_TIMEOUT: Span = Span::seconds(60);
 
+    /// The default of `report_timeout`.
+    const REPORT_TIMEOUT: Span = Span::seconds(30);
+
     /// Returns the core's [`GroupConfig`] without the fallbacks, which
     /// [`fallbacks_of`](Self::fallbacks_of) provides.
     #[must_use]
     pub fn config(&self) -> GroupConfig {
         GroupConfig {
             shrink: match self.shrink {
-                ShrinkKey::Asked if self.pool => Shrink::Idle { timeout: Span(0) },
+                ShrinkKey::Asked if self.pool || self.self_reporting => {
+                    Shrink::Idle { timeout: Span(0) }
+                }
                 ShrinkKey::Asked => Shrink::Asked,
                 ShrinkKey::Idle => Shrink::Idle {
                     timeout: self.idle_timeout.map_or(Self::IDLE_TIMEOUT, |span| span.0),
@@ -405,6 +416,12 @@ impl GroupKeys {
             minimum: self.core_minimum(),
             more_memory: self.more_memory.as_ref().map(MoreKeys::config),
             more_disk: self.more_disk.as_ref().map(MoreKeys::config),
+            self_reporting: self.self_reporting.then(|| SelfReporting {
+                report_timeout: self
+                    .report_timeout
+                    .map_or(Self::REPORT_TIMEOUT, |span| span.0),
+                busy_timeout: self.busy_timeout.and_then(|span| span.0),
+            }),
             ..self.settings()
         }
     }

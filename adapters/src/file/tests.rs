@@ -347,13 +347,13 @@ group image: i, resources: {memory: 4Gi}, resize: {max: 2Gi}
 config max_concurrent_creates: 0
     fleet.yaml:2:34: config.max_concurrent_creates: 0 is not allowed; use 1 or more
 config drain_timeout: 90
-    fleet.yaml:2:25: config.drain_timeout: 90 has no unit; write 90s for seconds
+    fleet.yaml:2:25: config.drain_timeout: 90 has no unit; write 90s for seconds, or never
 config drain_timeout: -5
-    fleet.yaml:2:25: config.drain_timeout: -5 is negative; use a duration of 0 or more, such as 90s
+    fleet.yaml:2:25: config.drain_timeout: -5 is negative; use a duration of 0 or more, such as 90s, or never
 config drain_timeout: soon
-    fleet.yaml:2:25: config.drain_timeout: "soon" is not a valid duration; use a whole number followed by ms, s, m or h, such as 90s
-config drain_timeout: never
-    fleet.yaml:2:25: config.drain_timeout: "never" is not a valid duration; use a whole number followed by ms, s, m or h, such as 90s
+    fleet.yaml:2:25: config.drain_timeout: "soon" is not a valid duration; use a whole number followed by ms, s, m or h, such as 90s, or never
+config stuck_after: never
+    fleet.yaml:2:23: config.stuck_after: "never" is not a valid duration; use a whole number followed by ms, s, m or h, such as 90s
 config relist_every: 1.5h
     fleet.yaml:2:24: config.relist_every: "1.5h" is not a valid duration; use a whole number followed by ms, s, m or h, such as 90s, or never
 config relist_every: 0
@@ -366,6 +366,10 @@ config failure_window: 0
     fleet.yaml:2:26: config.failure_window: 0 would expire every failure immediately; use a value such as 1h, or raise max_failures
 config quota_retry: 0
     fleet.yaml:2:23: config.quota_retry: 0 would retry an exceeded quota without any delay; use a value such as 10s
+group image: i, self_reporting: true, pool: true
+    fleet.yaml:3:37: groups.small.self_reporting: conflicts with pool, because the pool reports on its executors; remove one of them
+group image: i, self_reporting: true, report_timeout: 0
+    fleet.yaml:3:59: groups.small.report_timeout: 0 would count every worker as busy; use a value such as 30s
 config watch_idle_timeout: 0
     fleet.yaml:2:30: config.watch_idle_timeout: 0 would restart the watch continuously; use a value such as 90s
 config quota_retry: 3m
@@ -504,6 +508,8 @@ config max_executors: 0
     fleet.yaml:2:25: config.max_executors: 0 prevents all executors from being created; remove the key for no limit
 group image: i, max_pending: 0
     fleet.yaml:3:34: groups.small.max_pending: 0 prevents all executors from being created; remove the key for no limit
+group image: i, busy_timeout: 5s
+    fleet.yaml:3:35: groups.small.busy_timeout: has no effect without self_reporting: true
 group image: i, idle_timeout: 5s
     fleet.yaml:3:35: groups.small.idle_timeout: has no effect without scale_down: idle
 config start_timeout: 1m

@@ -105,6 +105,9 @@ impl Duration {
 
 impl fmt::Display for Duration {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.0 == Span::NEVER {
+            return f.write_str("never");
+        }
         let millis = self.0.0;
         let fits = |(unit_millis, _): &(u64, &str)| {
             millis >= *unit_millis && millis.is_multiple_of(*unit_millis)
@@ -188,6 +191,14 @@ impl<'de> Deserialize<'de> for OrNever {
         };
         scalar(deserializer, "a duration such as 90s, or never", parse)
     }
+}
+
+/// Deserializes a duration, or `never` as [`Span::NEVER`].
+pub(super) fn duration_or_never<'de, D: Deserializer<'de>>(
+    deserializer: D,
+) -> Result<Duration, D::Error> {
+    let OrNever(span) = OrNever::deserialize(deserializer)?;
+    Ok(Duration(span.unwrap_or(Span::NEVER)))
 }
 
 impl<'de> Deserialize<'de> for Share {

@@ -90,7 +90,15 @@ pub(super) enum Access {
 }
 
 /// The reports that an executor may send about itself.
-const REPORTS: [&str; 6] = ["registered", "idle", "busy", "drained", "failed", "metrics"];
+const REPORTS: [&str; 7] = [
+    "registered",
+    "idle",
+    "busy",
+    "drained",
+    "failed",
+    "metrics",
+    "work",
+];
 
 impl Access {
     /// Returns a 403 error unless these permissions allow `request`.

@@ -48,6 +48,7 @@ pub(super) mod generated {
             executors::failed,
             executors::disrupted,
             executors::metrics,
+            work::report,
             pool::standby,
             pool::hire,
         )

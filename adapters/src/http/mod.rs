@@ -38,6 +38,7 @@ mod pool;
 mod problem;
 mod reports;
 mod slots;
+pub(crate) mod work;
 
 /// Used by the test that checks that `openapi.json` is up to date.
 #[cfg(feature = "openapi")]
@@ -323,6 +324,7 @@ fn router(api: Api, auth: Arc<Auth>) -> Router {
         .route("/v1/executors/{id}/failed", post(executors::failed))
         .route("/v1/executors/{id}/disrupted", post(executors::disrupted))
         .route("/v1/executors/{id}/metrics", post(executors::metrics))
+        .route("/v1/executors/{id}/work", post(work::report))
         .route("/v1/executors/{id}/standby", post(pool::standby))
         .route(
             "/v1/hires",

@@ -113,6 +113,9 @@ pub fn desired(change: &DesiredChange) -> String {
 
 /// Describes a report from the engine.
 pub fn engine(report: &EngineReport) -> String {
+    if let Some(work) = evenkeel_core::encoded::WorkReport::decode(report) {
+        return format!("{} reports that it is {}", work.executor, work.state.name());
+    }
     match report {
         EngineReport::Registered(id) => format!("{id} has registered"),
         EngineReport::Idle { executor, keep } => format!("{executor} is idle (keep {keep})"),

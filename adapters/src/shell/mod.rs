@@ -49,6 +49,7 @@ mod query;
 mod record;
 mod reporting;
 mod task;
+mod work;
 
 pub use builder::{Fleet, FleetBuilder, StartError};
 pub use diagnostic::{Budget, Diagnostic, Operation, Trouble};

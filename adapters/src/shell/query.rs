@@ -30,7 +30,8 @@ impl Handle {
     }
 
     /// Returns the groups of a recent `status` with their precise reasons and queued executors.
-    /// Unlike [`look`](Self::look), this does not wait, and omits the cluster's messages and costs.
+    /// Unlike [`look`](Self::look), this does not wait, and omits the cluster's messages, costs and
+    /// the numbers of busy and idle workers.
     #[must_use]
     pub fn group_views(&self, status: &Status) -> BTreeMap<Group, GroupView> {
         let details = self.details.borrow().clone();
@@ -142,6 +143,10 @@ impl Handle {
                     unmet.says = messages;
                 }
             }
+        }
+        for (group, view) in &mut fleet_status.groups {
+            let workers = snapshot.workers(&lock(&self.desired).requests.config, group);
+            (view.busy, view.idle) = workers.unwrap_or_default();
         }
         let (spent, removed_groups, until) = self.compute_spending(snapshot);
         for (group, spent) in &spent {

@@ -85,7 +85,7 @@ impl Planner<'_> {
                 // Another client is deleting the pod, so notify the engine whether or not this
                 // controller holds the lease.
                 (Why::End1, grace) => Span::seconds(u64::from(grace.unwrap_or(0))),
-                _ if self.gate.is_open() => self.config.shrinking.drain_timeout,
+                _ if self.gate.is_open() => executor.drain_timeout(self.config),
                 _ => continue,
             };
             // SPOT: a disruption may end the executor before the drain timeout.

@@ -294,7 +294,7 @@ impl Planner<'_> {
         if roll.on_change && !outdated.is_empty() {
             let outdated = outdated.iter().copied();
             let outdated = outdated.filter(|id| !in_progress(id) && !picked.contains(id));
-            let more = pick_by_policy(snapshot, roll, outdated, limit - picked.len());
+            let more = pick_idle_first(snapshot, roll, outdated, limit - picked.len());
             picked.extend(more);
         }
         if picked.len() < limit {
@@ -339,6 +339,29 @@ fn is_in_progress(
     let mut rolls = summary.rolls.iter();
     rolls.any(|(old, new)| old == id || *new == Some(*id))
         || released.iter().any(|(old, _)| old == id)
+}
+
+/// WORK: like [`pick_by_policy`], but picks idle self-reporting workers before all others.
+fn pick_idle_first(
+    snapshot: &Snapshot,
+    roll: &Roll,
+    candidates: impl Iterator<Item = ExecutorId>,
+    limit: usize,
+) -> Vec<ExecutorId> {
+    let is_idle = |id: &ExecutorId| {
+        let executor = snapshot.executors.get(id);
+        executor.is_some_and(Executor::is_idle_worker)
+    };
+    let (idle, others): (Vec<_>, Vec<_>) = candidates.partition(is_idle);
+    let mut picked = pick_by_policy(snapshot, roll, idle.into_iter(), limit);
+    let remaining = limit - picked.len();
+    picked.extend(pick_by_policy(
+        snapshot,
+        roll,
+        others.into_iter(),
+        remaining,
+    ));
+    picked
 }
 
 /// Returns the first `limit` candidates according to the rollout policy. Ties go to the older

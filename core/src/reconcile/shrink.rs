@@ -71,10 +71,23 @@ impl Planner<'_> {
                 continue;
             }
             excess = self.remove_victims(summary, excess);
+            excess = excess.saturating_sub(self.surplus_for_rollout(summary));
             if excess > 0 {
                 self.release_idle(summary, excess);
             }
         }
+    }
+
+    /// WORK: returns how many excess workers stay to serve as replacements. A restarted driver would
+    /// otherwise remove an idle replacement, because the old worker that it replaces is still busy.
+    fn surplus_for_rollout(&self, summary: &GroupSummary<'_>) -> u64 {
+        let roll = &self.config.group(summary.group).roll;
+        let can_roll = roll.on_change && summary.target > 0 && self.stopped.is_none();
+        if !can_roll || self.config.self_reporting(summary.group).is_none() {
+            return 0;
+        }
+        let replacements = u64::from(summary.state.tally.outdated.min(roll.at_once));
+        replacements.saturating_sub(summary.rolls.len() as u64)
     }
 
     /// Uses up one removal of the delete budget. Returns `false` if none is left.

@@ -71,7 +71,8 @@ impl Planner<'_> {
             (Reason::Starting, tally.starting),
             (unready, tally.unready + unavailable - pod_not_ready),
             (Reason::PodNotReady, pod_not_ready),
-            (Reason::Terminating, tally.leaving),
+            (Reason::WaitingForTasks, tally.finishing_tasks),
+            (Reason::Terminating, tally.leaving - tally.finishing_tasks),
         ] {
             self.record_shortfall(index, reason, u64::from(executors), None);
         }

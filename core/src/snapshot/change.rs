@@ -181,6 +181,7 @@ impl<S: Scope> Reducer<'_, S> {
         if healthy && is_probe {
             self.mark_healthy(id, executor);
         }
+        executor.apply_worker_transitions(self.config, self.now);
         let drain_ends_at = index::drain_ends_at(self.config, executor);
         if drain_ends_at.is_some_and(|ends| ends <= self.now) {
             executor.lifecycle.finish_drain();

@@ -235,6 +235,9 @@ impl Reducer<'_> {
     }
 
     pub(super) fn apply_report(&mut self, report: &EngineReport) {
+        if self.apply_worker_report(report) {
+            return;
+        }
         match report {
             // With `engine: none`, registrations are ignored and running takes their place
             // (SHRINK-2).

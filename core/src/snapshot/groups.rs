@@ -78,6 +78,10 @@ pub(crate) struct Tally {
     pub billable: u32,
     /// Executors that count and are waiting in a scheduling queue.
     pub queued: u32,
+    /// Self-reporting executors that count and are idle (WORK).
+    pub idle_workers: u32,
+    /// Leaving self-reporting executors that may still have a task (WORK).
+    pub finishing_tasks: u32,
 }
 
 impl Tally {
@@ -163,6 +167,8 @@ counters! {
     Idle => idle,
     Billable => billable,
     Queued => queued,
+    IdleWorker => idle_workers,
+    FinishingTasks => finishing_tasks,
 }
 
 /// The [`Tally`] counters that one executor contributes to.

@@ -309,6 +309,7 @@ impl<S: Scope> Reducer<'_, S> {
         let stuck = due_at(executor.write.stuck_at(config), WakeReason::Relist);
         let overdue = due_at(executor.overdue_at(config), WakeReason::Overdue);
         due_at(drain_ends_at(config, executor), WakeReason::DrainTimeout);
+        due_at(executor.idle_expires_at(config), WakeReason::Idle);
         let start_deadline = executor.start_deadline(config, now);
         if let StartDeadline::At(at, reason) = start_deadline {
             due_at(Some(at), reason);
@@ -390,7 +391,7 @@ pub(super) fn drain_ends_at(config: &Config, executor: &Executor) -> Option<Time
             until,
             ..
         } => {
-            let ends = Time::from(notified_at).after(config.shrinking.drain_timeout);
+            let ends = Time::from(notified_at).after(executor.drain_timeout(config));
             Some(until.map_or(ends, |until| ends.min(until.into())))
         }
         _ => None,
@@ -416,6 +417,12 @@ fn victim_key(config: &Config, executor: &Executor) -> Option<(Rank, Moment)> {
     // one.
     let protected = config.engine == EngineMode::Registering && executor.is_registered();
     if !matches!(executor.lifecycle, Lifecycle::Wanted) || protected {
+        return None;
+    }
+    // WORK: a delete without a revision could take effect after the next controller has granted the
+    // worker a task, so an unclear create is resolved first.
+    let is_refused = matches!(executor.write.failed_create(), Some((_, false)));
+    if executor.revision().is_none() && !is_refused && executor.is_self_reporting(config) {
         return None;
     }
     if let (Pod::Unseen { .. }, Some((_, unclear))) =
@@ -482,6 +489,7 @@ fn counter_flags(
     if !counts {
         let finished = executor.is_finished();
         counter_flags.add(Counter::Leaving, true);
+        counter_flags.add(Counter::FinishingTasks, executor.is_finishing_tasks(config));
         counter_flags.add(
             Counter::Stopping,
             !finished && !executor.is_terminating_unscheduled(),
@@ -523,6 +531,7 @@ fn counter_flags(
     counter_flags.add(Counter::Counting, true);
     counter_flags.add(Counter::Ready, executor.is_ready(config));
     counter_flags.add(Counter::Healthy, healthy);
+    counter_flags.add(Counter::IdleWorker, executor.is_idle_worker());
     counter_flags.add(Counter::Outdated, executor.outdated);
     match class {
         Class::Requested => {

@@ -197,5 +197,6 @@ impl Reducer<'_> {
         self.leadership.incarnation = incarnation;
         self.next_sequence = 1;
         self.reindex_all(before);
+        self.inherit_workers();
     }
 }

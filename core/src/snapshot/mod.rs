@@ -45,6 +45,7 @@ pub(crate) mod startup;
 mod stored;
 mod tombstones;
 mod view;
+mod workers;
 
 pub use costs::Spent;
 pub(crate) use failures::CheckpointFingerprint;

@@ -2,7 +2,11 @@
 
 use super::values::{CausePattern, GroupedIds, Ids, MetricValues, Observations, Ordered};
 use evenkeel::{
-    core::{Group, input::Shutdown},
+    core::{
+        Group,
+        input::Shutdown,
+        work::{WorkReply, WorkState},
+    },
     file::{Bytes, ConfigKeys, Duration, GroupKeys, OrNever},
 };
 use serde::Deserialize;
@@ -63,6 +67,8 @@ pub enum Step {
     Watch(WatchStep),
     /// Delivers reports and requests from the engine.
     Engine(EngineKeys),
+    /// Delivers reports from self-reporting workers, and asserts the replies (WORK).
+    Work(ById<WorkKeys>),
     /// Disruption notices (SPOT).
     Disrupt(ById<DisruptReason>),
     /// Virtual time passes.
@@ -149,6 +155,21 @@ pub struct EngineKeys {
     pub failed: ById<String>,
     pub resume: bool,
     pub metrics: ById<MetricValues>,
+}
+
+/// One report in a `work` step.
+#[derive(Debug, Deserialize)]
+#[serde(
+    deny_unknown_fields,
+    expecting = "a map such as {state: busy, reply: continue}"
+)]
+pub struct WorkKeys {
+    pub state: WorkState,
+    #[serde(default)]
+    pub seq: Option<u64>,
+    /// The expected reply. Compared only if the key is present.
+    #[serde(default)]
+    pub reply: Option<WorkReply>,
 }
 
 /// Responses to requests that a `silence` reply left pending.
@@ -265,6 +286,7 @@ impl Step {
             Self::List(_) => "list",
             Self::Watch(_) => "watch",
             Self::Engine(_) => "engine",
+            Self::Work(_) => "work",
             Self::Disrupt(_) => "disrupt",
             Self::Advance(_) => "advance",
             Self::Replies(_) => "replies",

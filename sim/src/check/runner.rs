@@ -14,6 +14,7 @@ use super::{
 use evenkeel::{
     core::{
         ExecutorId, Group, Input, Name, Span,
+        encoded::WorkReport,
         input::{
             ClaimView, DesiredChange, EngineReport, GroupWish, KillReason, Memory, MemoryView,
             PodView, WatchEnd, WatchEvent,
@@ -219,6 +220,21 @@ impl<'a> Runner<'a> {
                 WatchStep::Silent => harness.silence_watch(),
             },
             Step::Engine(keys) => self.run_engine_step(keys)?,
+            Step::Work(reports) => {
+                let mut mismatches = Vec::new();
+                for (id, keys) in &reports.0 {
+                    let id = id.resolve(harness.incarnation());
+                    let report = WorkReport::new(id, keys.state, keys.seq);
+                    harness.send_and_settle(Input::Engine(report.encode()))?;
+                    let controller = &harness.controller;
+                    let got = controller.snapshot().work_reply(controller.config(), id);
+                    if let Some(expected) = keys.reply.filter(|expected| *expected != got) {
+                        let (expected, got) = (variant_name(&expected), variant_name(&got));
+                        mismatches.push(format!("reply to {id}: expected {expected}, got {got}"));
+                    }
+                }
+                return Ok(Some(mismatches).filter(|list| !list.is_empty()));
+            }
             Step::Disrupt(reasons) => {
                 for (id, reason) in &reasons.0 {
                     let reason = match reason {

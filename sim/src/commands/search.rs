@@ -40,8 +40,9 @@ pub struct Args {
     /// Number of threads. Defaults to the number of CPUs.
     #[arg(long)]
     jobs: Option<usize>,
-    /// Faults to inject: a comma-separated list of kinds, `swarm` for a random subset per seed, or
-    /// `pool` for test cases with a pool and its clients. `list` prints all kinds.
+    /// Faults to inject: a comma-separated list of kinds, `swarm` for a random subset per seed,
+    /// `pool` for a pool and its clients, or `workers` for self-reporting workers. `list` prints all
+    /// kinds.
     #[arg(long, default_value = "swarm")]
     faults: String,
     /// Size of the test cases: `small` (up to 8 executors, 10 minutes), `middle` (up to 50, 2
@@ -277,6 +278,7 @@ fn parse_mix(faults: &str) -> Result<Mix, String> {
     match faults {
         "swarm" => return Ok(Mix::Swarm),
         "pool" => return Ok(Mix::Pool),
+        "workers" => return Ok(Mix::Workers),
         _ => {}
     }
     let kinds: Result<Vec<Kind>, String> =

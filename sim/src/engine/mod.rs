@@ -3,15 +3,16 @@
 
 mod basic;
 mod pool;
+mod workers;
 
 pub use basic::{BasicEngine, EngineBehavior};
 
 use crate::test_case::EngineFault;
 use evenkeel::core::{
-    Config, ExecutorId, Group, Input, Span, Status, Time,
+    Config, Controller, ExecutorId, Group, Input, Span, Status, Time,
     config::EngineMode,
     input::{DesiredChange, EngineReport, GroupWish},
-    output::Notice,
+    output::{Notice, Why},
 };
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -39,6 +40,9 @@ pub trait Engine {
     /// notice.
     fn overheard(&mut self, _driver: u32, _notice: &Notice, _ctx: &mut EngineContext<'_>) {}
 
+    /// Called when the API server has applied a controller's delete of an executor's pod.
+    fn deleted(&mut self, _executor: ExecutorId, _rule: Why, _ctx: &mut EngineContext<'_>) {}
+
     /// Called when the controller's status changes.
     fn status(&mut self, status: &Arc<Status>, ctx: &mut EngineContext<'_>);
 
@@ -65,12 +69,19 @@ pub trait Engine {
     }
 }
 
-/// Returns the built-in engine that matches `config`: [`BasicEngine`], a pool, or [`NoEngine`].
+/// Returns the built-in engine that matches `config`: [`BasicEngine`], a pool, self-reporting
+/// workers, or [`NoEngine`].
 #[must_use]
 pub fn default_engine(behavior: EngineBehavior, config: &Config) -> Box<dyn Engine> {
     match config.engine {
         EngineMode::None => Box::new(NoEngine),
         _ if config.every_group().any(|group| group.pool) => Box::<pool::PoolEngine>::default(),
+        _ if config
+            .every_group()
+            .any(|group| group.self_reporting.is_some()) =>
+        {
+            Box::new(workers::Workers::new(config.clone()))
+        }
         EngineMode::Registering => Box::new(BasicEngine::new(behavior, config.clone())),
     }
 }
@@ -89,6 +100,8 @@ pub struct EngineContext<'a> {
     pub driver: Option<u32>,
     /// Whether the current controller holds the lease and is active.
     pub leads: bool,
+    /// The current controller, or `None` if it is paused or none is running.
+    pub(crate) controller: Option<&'a Controller>,
     pub(crate) violation: &'a mut Option<(&'static str, String)>,
     pub(crate) inputs: &'a mut Vec<(Span, Input)>,
     pub(crate) timers: &'a mut Vec<(Span, u64)>,

@@ -4,6 +4,7 @@
 mod config;
 mod faults;
 mod pool;
+mod workers;
 
 use crate::{
     engine::EngineBehavior,
@@ -82,6 +83,9 @@ pub enum Mix {
     /// Each test case runs a pool, with the faults that are relevant to pools. The requested size
     /// is ignored.
     Pool,
+    /// Each test case runs self-reporting workers through scale-ins and rollouts. The requested size
+    /// is ignored.
+    Workers,
 }
 
 /// Generates the test case for `seed`. If `size` is `None`, 90% of the test cases are small, 9%
@@ -90,6 +94,9 @@ pub enum Mix {
 pub fn test_case(seed: u64, size: Option<Size>, mix: &Mix) -> TestCase {
     if *mix == Mix::Pool {
         return pool::test_case(seed);
+    }
+    if *mix == Mix::Workers {
+        return workers::test_case(seed);
     }
     let mut rng = Generator(fastrand::Rng::with_seed(seed));
     let size = size.unwrap_or_else(|| match rng.below(100) {
@@ -254,7 +261,7 @@ const PROCESS_KINDS: [Kind; 7] = [
 fn generate_kinds(rng: &mut Generator, mix: &Mix) -> Vec<Kind> {
     match mix {
         Mix::Only(kinds) => kinds.clone(),
-        Mix::Swarm | Mix::Pool => {
+        Mix::Swarm | Mix::Pool | Mix::Workers => {
             // Usually enable few kinds and occasionally many, because some faults mask others.
             let share = rng.choose(&[2u8, 5, 10, 20, 40]);
             let own_stream_kinds = [

@@ -11,13 +11,14 @@ use super::{
 use evenkeel::core::{
     ActionId, Config, ExecutorId, Group, RequestId, Revision, Time,
     config::AtRest,
-    encoded::PodFlag,
+    encoded::{PodFlag, WorkReport},
     input::{
         DesiredChange, EngineReport, GroupWish, Input, KillReason, LeaseNews, Outcome, Phase,
         PodView, Refusal, Shutdown, WatchEvent,
     },
     output::{Action, Notice, Why},
     plan::Finding,
+    work::WorkState,
 };
 use serde::Serialize;
 use stale_lists::StaleLists;
@@ -416,6 +417,9 @@ impl ControllerModel {
     }
 
     fn on_engine_report(&mut self, report: &EngineReport) {
+        if let Some(work) = WorkReport::decode(report) {
+            return self.on_work_report(work);
+        }
         match report {
             EngineReport::Registered(id) => {
                 let record = self.record_mut(*id);
@@ -438,6 +442,20 @@ impl ControllerModel {
                     unwanted && is_known && (record.registered || record.started);
             }
             EngineReport::Metric { .. } => {}
+        }
+    }
+
+    /// WORK: a worker's report counts only once the controller has seen its pod running.
+    fn on_work_report(&mut self, work: WorkReport) {
+        let known = self.executors.get(&work.executor);
+        if !known.is_some_and(|record| record.started) {
+            return;
+        }
+        let record = self.record_mut(work.executor);
+        if work.state == WorkState::Drained {
+            (record.drained, record.released) = (true, true);
+        } else if !record.marked_for_deletion || record.conditional_delete {
+            record.registered = true;
         }
     }
 

@@ -4,7 +4,7 @@
 
 use super::{Fact, FactKind, GroundTruth, Invariant, Result, ground_truth::ActualPod, violated};
 use evenkeel::core::{
-    ExecutorId, Input, Output,
+    ExecutorId, Input, Output, Span,
     config::{EngineMode, Shrink},
     input::{EngineReport, Outcome, PodView},
     output::{Action, Notice, Why},
@@ -253,7 +253,10 @@ fn is_still_draining(
         rule,
         Why::Shrink2 | Why::Shrink4 | Why::Roll | Why::Live4 | Why::Spot
     );
-    let timeout = ground_truth.config.shrinking.drain_timeout;
+    let timeout = match (ground_truth.config.self_reporting(&record.group), rule) {
+        (Some(workers), Why::Shrink2 | Why::Roll) => workers.busy_timeout.unwrap_or(Span::NEVER),
+        _ => ground_truth.config.shrinking.drain_timeout,
+    };
     let is_waiting = record
         .draining
         .is_some_and(|requested_at| ground_truth.now < requested_at.after(timeout));

@@ -432,6 +432,9 @@ impl Simulation {
                 wanted: &self.desired.groups,
                 driver: driver.map(|process| process.serial),
                 leads: driver.is_some_and(|process| process.controller.snapshot().is_acting()),
+                controller: driver
+                    .filter(|process| process.paused_until.is_none())
+                    .map(|process| &process.controller),
                 violation: &mut violation,
                 inputs: &mut inputs,
                 timers: &mut timers,

@@ -359,6 +359,9 @@ impl Simulation {
             outcome: &outcome,
             late: write.is_duplicate || write.timed_out,
         });
+        if let (Action::Delete { executor, .. }, Outcome::Done { .. }) = (&write.action, &outcome) {
+            self.call_engine(|engine, ctx| engine.deleted(*executor, write.rule, ctx));
+        }
         self.sync_pod_changes();
         outcome
     }

@@ -61,6 +61,11 @@ fn format_fleet(fleet: &FleetStatus) -> String {
         [name.to_string(), desired, current, ready, reason]
     }));
     text += &table(&rows);
+    for (name, group) in &fleet.groups {
+        if group.busy + group.idle > 0 {
+            let _ = writeln!(text, "{name}: {} busy, {} idle.", group.busy, group.idle);
+        }
+    }
     for finding in &fleet.findings {
         let _ = writeln!(text, "Finding: {}.", messages::finding(finding));
     }

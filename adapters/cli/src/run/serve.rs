@@ -132,6 +132,14 @@ fn raise_nofile_limit() {
 
 /// Returns the address to listen on: `--listen`, or a free loopback port if a pool needs one.
 fn listen_address(args: &RunArgs, file: &FleetFile) -> Result<Option<SocketAddr>, CliError> {
+    // The address must be fixed, because workers keep it across restarts of the driver.
+    let mut groups = file.groups.keys();
+    let has_workers = groups.any(|group| file.config.self_reporting(group).is_some());
+    if has_workers && args.listen.is_none() && file.cluster != ClusterKind::Fake {
+        let reason = "self_reporting workers connect to the control API; pass --listen and, for \
+                      pods, --advertise and --token-file";
+        return Err(reason.into());
+    }
     let pools = count_pools(file);
     if args.listen.is_some() || pools == 0 {
         return Ok(args.listen);

@@ -1,4 +1,4 @@
-//! ROLL, CLAIM, SIZE, MORE, POOL: checks for group keys that conflict with each other or with
+//! ROLL, CLAIM, SIZE, MORE, POOL, WORK: checks for group keys that conflict with each other or with
 //! `engine: none`.
 
 use super::{
@@ -32,6 +32,7 @@ pub(super) fn check_features(
     if group.pool {
         check_pool(&path.then("pool"), keys, diagnostics);
     }
+    check_self_reporting(group, path, keys, diagnostics);
     check_resize(group, path, keys, diagnostics);
     check_resource_increases(group, path, keys, diagnostics);
 }
@@ -46,6 +47,39 @@ fn check_pool(path: &FieldPath, keys: &ConfigKeys, diagnostics: &mut Diagnostics
         let message = "with config.max_idle, a pool that is unused for that long has no executors until \
              its target changes";
         diagnostics.warn(path.clone(), message);
+    }
+}
+
+fn check_self_reporting(
+    group: &GroupKeys,
+    path: &FieldPath,
+    keys: &ConfigKeys,
+    diagnostics: &mut Diagnostics,
+) {
+    if !group.self_reporting {
+        for (key, is_set) in [
+            ("report_timeout", group.report_timeout.is_some()),
+            ("busy_timeout", group.busy_timeout.is_some()),
+        ] {
+            if is_set {
+                diagnostics.warn(path.then(key), "has no effect without self_reporting: true");
+            }
+        }
+        return;
+    }
+    if keys.engine == EngineMode::None {
+        let message = "conflicts with config.engine: none, which ignores all reports; remove \
+                       config.engine";
+        diagnostics.error(path.then("self_reporting"), message);
+    }
+    if group.pool {
+        let message = "conflicts with pool, because the pool reports on its executors; remove \
+                       one of them";
+        diagnostics.error(path.then("self_reporting"), message);
+    }
+    if group.report_timeout.is_some_and(|span| span.0 == Span(0)) {
+        let message = "0 would count every worker as busy; use a value such as 30s";
+        diagnostics.error(path.then("report_timeout"), message);
     }
 }
 

@@ -153,6 +153,7 @@ fn minimal_doc(key: &Key) -> Doc {
         }
         ["groups", _, "more_disk", ..] => &[("more_disk.max", "8Gi")],
         ["groups", _, "idle_timeout"] => &[("shrink", "idle")],
+        ["groups", _, "report_timeout" | "busy_timeout"] => &[("self_reporting", "true")],
         ["groups", _, "minimum_timeout"] => &[("minimum", "8")],
         _ => &[],
     };

@@ -31,6 +31,10 @@ impl Executor {
     /// Returns whether the executor is known not to serve, so that releasing it costs the group no
     /// capacity. An adopted executor with a Ready pod may only be about to register again.
     pub fn is_out_of_service(&self, config: &Config) -> bool {
+        // WORK: a worker that has not reported might never confirm a drain, so GROW-6 handles it.
+        if !self.is_registered() && self.is_self_reporting(config) {
+            return false;
+        }
         let unregistered = !self.is_ready(config) && !self.adopted;
         config.group(&self.group).roll.wait_for_ready
             && (self.ready_since().is_none() || unregistered)

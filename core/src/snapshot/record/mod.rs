@@ -5,12 +5,14 @@ mod lifecycle;
 mod pod;
 mod resize;
 mod start_deadline;
+mod worker;
 mod write;
 
 pub(crate) use self::{
     lifecycle::{DeferredRequest, Disruption, Lifecycle, TerminationReason},
     pod::{ContainerError, ContainerReport, CreateResponse, Pod, PodDetails, Seen, StartupPhase},
     start_deadline::StartDeadline,
+    worker::Worker,
     write::{Sent, Write, WriteKind},
 };
 
@@ -117,7 +119,7 @@ pub(crate) struct Idle {
     pub keep: i32,
 }
 
-/// Optional per-executor data for ROLL, CLAIM, SIZE and MORE.
+/// Optional per-executor data for ROLL, CLAIM, SIZE, MORE and WORK.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Extra {
     pub metrics: BTreeMap<Name, i64>,
@@ -130,6 +132,8 @@ pub(crate) struct Extra {
     /// MORE: the extra resources that the executor is created with, beyond its template.
     #[serde(default)]
     pub grant: Grant,
+    #[serde(default, skip_serializing_if = "Worker::is_default")]
+    pub worker: Worker,
 }
 
 impl Executor {

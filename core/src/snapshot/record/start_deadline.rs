@@ -75,8 +75,10 @@ impl Executor {
         let (deadline, reason) = match seen.class {
             Class::Pending => {
                 // ROLL: an outdated executor would be replaced as soon as it ran, and the resources
-                // that its old template requests may never become available.
-                if self.outdated && !seen.on_node && config.group(&self.group).roll.on_change {
+                // that its old template requests may never become available. WORK: unlike
+                // a rollout's delete, this one fails if the pod has started and may have a task.
+                let may_go = !seen.on_node || self.is_self_reporting(config);
+                if self.outdated && may_go && config.group(&self.group).roll.on_change {
                     return StartDeadline::Expired(Cause::Rolled);
                 }
                 // An unscheduled pod has not failed at anything, and may get a node at any time.
@@ -107,6 +109,9 @@ impl Executor {
                     return StartDeadline::Expired(Cause::Released);
                 }
                 (deadline, WakeReason::StartTimeout)
+            }
+            Class::Running if self.may_have_reported_elsewhere(config) => {
+                return StartDeadline::Unlimited;
             }
             Class::Running if config.engine == EngineMode::Registering => {
                 let deadline = growing

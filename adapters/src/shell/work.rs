@@ -1,0 +1,32 @@
+//! WORK: the method of [`Handle`] that serves self-reporting workers.
+
+use super::handle::{Closed, Handle};
+use crate::lock::lock;
+use evenkeel_core::{
+    ExecutorId, Input,
+    encoded::WorkReport,
+    work::{WorkReply, WorkState},
+};
+
+impl Handle {
+    /// Applies the report of a worker in a `self_reporting` group, and returns the reply, which the
+    /// caller must pass on to the worker. The first report also registers the worker. An `idle` or
+    /// `busy` report is ignored if its `sequence` is lower than that of an earlier one.
+    ///
+    /// If the worker cannot act on replies, use [`busy`](Self::busy) and [`idle`](Self::idle)
+    /// instead. It is then deleted without a confirmation, once it is chosen and reported idle.
+    ///
+    /// # Errors
+    /// The fleet has ended.
+    pub async fn report_work(
+        &self,
+        executor: ExecutorId,
+        state: WorkState,
+        sequence: Option<u64>,
+    ) -> Result<WorkReply, Closed> {
+        let report = WorkReport::new(executor, state, sequence).encode();
+        self.send(Input::Engine(report).into())?;
+        let snapshot = self.snapshot().await?;
+        Ok(snapshot.work_reply(&lock(&self.desired).requests.config, executor))
+    }
+}

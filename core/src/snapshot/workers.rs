@@ -1,0 +1,193 @@
+//! WORK: applies the reports of self-reporting workers, and computes the replies.
+
+use super::{
+    Reducer, Snapshot,
+    record::{EngineState, Executor, Idle, Lifecycle},
+};
+use crate::{
+    config::Config,
+    encoded::WorkReport,
+    input::EngineReport,
+    output::{Cause, Why},
+    types::{ExecutorId, Group},
+    work::{WorkReply, WorkState},
+};
+
+/// A report that a worker is busy or idle.
+#[derive(Clone, Copy)]
+struct Activity {
+    /// The priority for keeping an idle worker, or `None` if the worker is busy.
+    keep: Option<i32>,
+    sequence: Option<u64>,
+    /// Whether the worker receives a reply.
+    confirms: bool,
+}
+
+impl Snapshot {
+    /// Returns the reply to a worker whose report has just been applied (WORK).
+    #[must_use]
+    pub fn work_reply(&self, config: &Config, id: ExecutorId) -> WorkReply {
+        let Some(executor) = self.executors.get(&id) else {
+            return match self.is_known_id(id) {
+                true => WorkReply::Stop,
+                false => WorkReply::Wait,
+            };
+        };
+        // The delete of a pod that was not running is canceled if the pod has started since.
+        let may_survive = matches!(
+            executor.lifecycle,
+            Lifecycle::MarkedForDeletion {
+                precondition: Some(_),
+                ..
+            }
+        );
+        if !self.desired_known {
+            WorkReply::Wait
+        } else if !executor.is_self_reporting(config) {
+            WorkReply::NotEnabled
+        } else if !executor.counts() && !may_survive {
+            WorkReply::Stop
+        } else if executor.counts() && executor.worker().confirms && self.is_acting() {
+            WorkReply::Continue
+        } else {
+            WorkReply::Wait
+        }
+    }
+
+    /// Returns how many of a self-reporting group's current, running executors are busy and how
+    /// many are idle. An executor without a recent report counts as busy (WORK).
+    #[must_use]
+    pub fn workers(&self, config: &Config, group: &Group) -> Option<(u64, u64)> {
+        config.self_reporting(group)?;
+        let tally = &self.groups.get(group)?.tally;
+        let busy = (tally.ready + tally.unready).saturating_sub(tally.idle_workers);
+        Some((busy.into(), tally.idle_workers.into()))
+    }
+}
+
+impl Reducer<'_> {
+    /// Applies `report` if it falls under WORK. Returns `false` for all other reports.
+    pub(super) fn apply_worker_report(&mut self, report: &EngineReport) -> bool {
+        let work = WorkReport::decode(report);
+        let (id, keep) = match (work, report) {
+            (Some(work), _) => (work.executor, (work.state == WorkState::Idle).then_some(0)),
+            (None, EngineReport::Idle { executor, keep }) => (*executor, Some(*keep)),
+            (None, EngineReport::Busy(executor)) => (*executor, None),
+            // Only the worker itself knows that it will not take another task.
+            (None, EngineReport::Drained(id)) => {
+                return self.executors.get(id).is_some_and(|executor| {
+                    executor.worker().confirms && executor.is_self_reporting(self.config)
+                });
+            }
+            (None, _) => return false,
+        };
+        let executor = self.executors.get(&id);
+        let Some(executor) = executor.filter(|executor| executor.is_self_reporting(self.config))
+        else {
+            // Workers repeat their reports, so those about unknown executors need no buffer.
+            return work.is_some();
+        };
+        // Any controller may have a delete in flight for a revision at which the pod was not
+        // running. That delete is certain to fail only once the pod has been seen running.
+        if !executor.is_running() && !executor.is_registered() {
+            return true;
+        }
+        if work.is_some_and(|work| work.state == WorkState::Drained) {
+            // The worker may be confirming the decision of an earlier incarnation.
+            self.release(id, Why::Shrink2, Cause::Released);
+            self.change(id, |_, executor| executor.lifecycle.finish_drain());
+        } else {
+            let activity = Activity {
+                keep,
+                sequence: work.and_then(|work| work.sequence),
+                confirms: work.is_some(),
+            };
+            self.apply_activity(id, activity);
+        }
+        true
+    }
+
+    /// Registers the worker, and records whether it is busy or idle.
+    fn apply_activity(&mut self, id: ExecutorId, activity: Activity) {
+        let now = self.now;
+        let has_changed = self.change(id, |reducer, executor| {
+            let (before, was_idle) = (executor.worker(), executor.is_idle_worker());
+            let sequence = activity.sequence.unwrap_or(before.sequence);
+            let is_deleted = matches!(
+                executor.lifecycle,
+                Lifecycle::MarkedForDeletion { .. } | Lifecycle::Ended { .. }
+            );
+            if sequence < before.sequence || is_deleted {
+                return false;
+            }
+            reducer.mark_healthy(id, executor);
+            let (at, idle) = match executor.engine {
+                EngineState::Registered { at, idle } => (at, idle),
+                EngineState::Unknown => (now, None),
+            };
+            let since = idle.map_or(now, |idle| idle.since);
+            let idle = activity.keep.map(|keep| Idle { since, keep });
+            executor.engine = EngineState::Registered { at, idle };
+            executor.with_extra(|extra| {
+                extra.worker.reported_at = Some(now);
+                extra.worker.sequence = sequence;
+                extra.worker.confirms |= activity.confirms;
+            });
+            was_idle != executor.is_idle_worker()
+        });
+        if has_changed == Some(true) {
+            self.replace_idle_worker_first(id);
+        }
+    }
+
+    /// ROLL: after worker `id` has become busy or idle, reassigns a replacement that is still
+    /// starting from a busy outdated worker to an idle one.
+    fn replace_idle_worker_first(&mut self, id: ExecutorId) -> Option<()> {
+        let executor = self.executors.get(&id)?;
+        let group = executor.group.clone();
+        let state = self.groups.get(&group)?;
+        let (rolls, candidates) = (&state.rolls, &state.candidates);
+        if !self.config.group(&group).roll.on_change {
+            return None;
+        }
+        let is_idle = |id: &ExecutorId| {
+            let executor = self.executors.get(id);
+            executor.is_some_and(Executor::is_idle_worker)
+        };
+        // A worker that does not serve keeps its turn, because it holds up the whole rollout.
+        let can_wait = |id: &ExecutorId| {
+            candidates.outdated.contains(id)
+                && !candidates.out_of_service.contains(id)
+                && !is_idle(id)
+        };
+        let can_go = |id: &ExecutorId| {
+            let mut rolls = rolls.iter();
+            candidates.outdated.contains(id)
+                && is_idle(id)
+                && !rolls.any(|(old, new)| old == id || *new == Some(*id))
+        };
+        let (busy, idle) = if can_go(&id) {
+            (rolls.keys().copied().find(can_wait)?, id)
+        } else if rolls.contains_key(&id) && can_wait(&id) {
+            (id, candidates.outdated.iter().copied().find(can_go)?)
+        } else {
+            return None;
+        };
+        let rolls = &mut self.groups.get_mut(&group)?.rolls;
+        let new = rolls.remove(&busy)?;
+        rolls.insert(idle, new);
+        Some(())
+    }
+
+    /// Discards what the last incarnation knew about idle workers. They may have reported to another
+    /// controller since.
+    pub(super) fn inherit_workers(&mut self) {
+        let config = self.config;
+        for id in self.ids_where(|executor| executor.is_self_reporting(config)) {
+            self.change(id, |_, executor| {
+                executor.clear_idle();
+                executor.with_extra(|extra| extra.worker.inherited = true);
+            });
+        }
+    }
+}
