@@ -38,8 +38,13 @@ fn size(seed: u64) -> Size {
     }
 }
 
-fn generate_case(seed: u64) -> TestCase {
-    generate::test_case(seed, Some(size(seed)), &Mix::Swarm)
+fn generate_case(bug: &Bug, seed: u64) -> TestCase {
+    // Only its own fault mix has self-reporting workers.
+    let mix = match &*bug.spec.rule {
+        "WORK" => Mix::Workers,
+        _ => Mix::Swarm,
+    };
+    generate::test_case(seed, Some(size(seed)), &mix)
 }
 
 /// Returns the first `max` seeds with the small test cases first, because a medium one takes as
@@ -83,7 +88,7 @@ impl Search {
         };
         let (tried, mut panics) = (seeds.len(), 0_u64);
         for seed in seeds {
-            let case = generate_case(seed);
+            let case = generate_case(bug, seed);
             let run =
                 switch::with_bug_on_thread(bug, || catch_unwind(AssertUnwindSafe(|| play(&case))));
             let Ok(run) = run else {

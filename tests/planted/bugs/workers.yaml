@@ -1,0 +1,28 @@
+# Bugs planted in WORK: workers that report on themselves.
+
+confirmation-not-awaited:
+  rule: WORK
+  what: a chosen worker is deleted once its last report is idle, without its confirmation
+  found-by: [W1, scenarios]
+  edits:
+    - file: core/src/snapshot/record/worker.rs
+      text: "&& !self.worker().confirms"
+      becomes: "&& (PLANTED || !self.worker().confirms)"
+
+silent-worker-times-out:
+  rule: WORK
+  what: a restarted driver deletes a worker that has not reported within register_timeout
+  found-by: [W1, scenarios]
+  edits:
+    - file: core/src/snapshot/record/worker.rs
+      text: (self.adopted || self.worker().inherited) &&
+      becomes: (self.adopted || self.worker().inherited) && !PLANTED &&
+
+idle-never-expires:
+  rule: WORK
+  what: a worker stays idle however old its last report is
+  found-by: [scenarios]
+  edits:
+    - file: core/src/snapshot/record/worker.rs
+      text: if expires_at <= now {
+      becomes: if expires_at <= now && !PLANTED {
