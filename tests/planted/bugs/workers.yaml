@@ -3,7 +3,7 @@
 confirmation-not-awaited:
   rule: WORK
   what: a chosen worker is deleted once its last report is idle, without its confirmation
-  found-by: [W1, scenarios]
+  found-by: [S4, scenarios]
   edits:
     - file: core/src/snapshot/record/worker.rs
       text: "&& !self.worker().confirms"
