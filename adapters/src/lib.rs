@@ -30,6 +30,7 @@
 //! | `fake` | an in-memory Kubernetes with virtual time, for your tests |
 //! | `file` | fleet files |
 //! | `http` | a control API for engines in other languages, and metrics |
+//! | `operator` | the internals of `evenkeel operator`; not a stable API |
 //! | `page` | flight records rendered as HTML pages |
 //!
 //! `core` makes the decisions, without side effects. An engine needs its types, but none of its
@@ -54,6 +55,9 @@ pub mod meaning;
 mod merge;
 #[doc(hidden)]
 pub mod messages;
+#[cfg(feature = "operator")]
+#[doc(hidden)]
+pub mod operator;
 #[cfg(feature = "page")]
 pub mod page;
 #[doc(hidden)]

@@ -9,7 +9,7 @@ use std::{
 
 const CLUSTER_ADAPTERS: [&str; 3] = ["fake", "kube", "process"];
 /// The adapters that drive or present a fleet. They are built on the shell.
-const FRONT_ENDS: [&str; 4] = ["file", "http", "page", "reporter"];
+const FRONT_ENDS: [&str; 5] = ["file", "http", "operator", "page", "reporter"];
 /// The shell's types that the crate root re-exports.
 const SHELL_EXPORTS: [&str; 5] = ["Event", "Fleet", "FleetBuilder", "Handle", "Running"];
 /// Keeps the public path `kube::Reporter`. The adapter itself does not use the reporter.

@@ -2,7 +2,12 @@
 
 use crate::control_plane::{Admin, ControlPlane};
 use async_trait::async_trait;
-use evenkeel::{api::answer::Refused, core::Revision, kube::KubeCluster, port::Cluster};
+use evenkeel::{
+    api::answer::Refused,
+    core::Revision,
+    kube::{KubeCluster, shared::SharedConnection},
+    port::Cluster,
+};
 use evenkeel_conformance::conformance::{FLEET, Stage};
 use serde_json::{Value, json};
 use std::{sync::Arc, time::Duration};
@@ -13,7 +18,10 @@ pub struct KubeStage {
     plane: Arc<Mutex<ControlPlane>>,
     admin: Admin,
     namespace: String,
-    cluster: Arc<KubeCluster>,
+    direct: Arc<KubeCluster>,
+    /// Set if the fleets share one watch, as in the operator.
+    shared: Option<Arc<SharedConnection>>,
+    cluster: Arc<dyn Cluster>,
 }
 
 impl KubeStage {
@@ -29,8 +37,18 @@ impl KubeStage {
             plane,
             admin,
             namespace: namespace.into(),
+            direct: cluster.clone(),
+            shared: None,
             cluster,
         }
+    }
+
+    /// Makes the stage's fleets share one cluster-wide watch.
+    #[must_use]
+    pub fn with_shared_watch(mut self) -> Self {
+        self.shared = Some(SharedConnection::new(self.direct.clone(), true));
+        self.cluster = self.cluster_of(FLEET);
+        self
     }
 
     fn pods(&self) -> String {
@@ -64,7 +82,10 @@ impl Stage for KubeStage {
     }
 
     fn cluster_of(&self, fleet: &str) -> Arc<dyn Cluster> {
-        Arc::new(self.cluster.for_fleet(fleet))
+        match &self.shared {
+            Some(shared) => Arc::new(shared.cluster(&self.namespace, fleet)),
+            None => Arc::new(self.direct.for_fleet(fleet)),
+        }
     }
 
     async fn create(&self, manifest: &str) -> Revision {

@@ -1,5 +1,6 @@
 //! Runs the conformance cases on the Kubernetes adapter with a real control plane: `cargo test -p
-//! evenkeel-tests --test conformance_kube`.
+//! evenkeel-tests --test conformance_kube`. The cases named `shared::…` use the operator's shared
+//! watch.
 
 use evenkeel_conformance::conformance::CASES;
 use evenkeel_tests::{
@@ -28,9 +29,13 @@ fn main() {
         .map(|plane| runtime.block_on(async { plane.lock().await.minor_version().await }));
     // Cases that stop the server take this lock for writing.
     let server = Arc::new(RwLock::new(()));
-    let trials = CASES.iter().enumerate().map(|(number, case)| {
+    // The two variants of a case are adjacent, so that they wait at the same time.
+    let cases = CASES
+        .iter()
+        .flat_map(|case| [("kube", case), ("shared", case)]);
+    let trials = cases.enumerate().map(|(number, (variant, case))| {
         let (runtime, running, server) = (runtime.clone(), running.clone(), server.clone());
-        let trial = Trial::test(format!("kube::{}", case.name), move || {
+        let trial = Trial::test(format!("{variant}::{}", case.name), move || {
             let plane = running.expect("cases are ignored without a control plane");
             let _shared;
             let _alone;
@@ -41,7 +46,10 @@ fn main() {
             }
             let run = || {
                 runtime.block_on(async {
-                    let stage = KubeStage::new(plane.clone(), &format!("case-{number}")).await;
+                    let mut stage = KubeStage::new(plane.clone(), &format!("case-{number}")).await;
+                    if variant == "shared" {
+                        stage = stage.with_shared_watch();
+                    }
                     (case.run)(Arc::new(stage)).await;
                 });
             };
@@ -54,7 +62,7 @@ fn main() {
         let too_old = minor.is_some_and(|minor| minor < case.since);
         if too_old {
             eprintln!(
-                "SKIPPED kube::{}: requires Kubernetes 1.{} or later",
+                "SKIPPED {variant}::{}: requires Kubernetes 1.{} or later",
                 case.name, case.since
             );
         }

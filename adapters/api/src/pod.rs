@@ -70,7 +70,9 @@ impl OwnerReference {
     pub fn may_be_controller(&self) -> bool {
         matches!(
             (&*self.api_version, &*self.kind),
-            ("v1", "Pod" | "ConfigMap" | "Service") | ("apps/v1", "Deployment")
+            ("v1", "Pod" | "ConfigMap" | "Service")
+                | ("apps/v1", "Deployment")
+                | ("evenkeel.dev/v1alpha1", "Fleet")
         )
     }
 }

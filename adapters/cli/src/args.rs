@@ -1,6 +1,8 @@
 //! Command-line arguments and help text.
 
-use crate::{complete, hire, log, manage::args as manage, stdio};
+use crate::{
+    client::resource::ResourceArgs, complete, hire, log, manage::args as manage, operator, stdio,
+};
 use clap::{
     Args, Parser, Subcommand, ValueEnum,
     builder::{PathBufValueParser, TypedValueParser},
@@ -140,6 +142,9 @@ Examples:
 
   # Import an object from a cluster
   kubectl get deployment web -o yaml | evenkeel import -
+
+  # Convert a Deployment into a Fleet resource
+  evenkeel import deployment.yaml --resource
 
 The format is detected from the content of the file. Supported formats:
   Spark       spark-defaults.conf or a ConfigMap that contains it, a script
@@ -329,6 +334,12 @@ pub enum Command {
     /// Run a job on an idle executor from a pool
     #[command(after_help = hire::HELP)]
     Hire(hire::Args),
+    /// Run the Fleet resources of a Kubernetes cluster
+    #[command(after_help = operator::HELP)]
+    Operator(operator::Args),
+    /// Print the CustomResourceDefinition of the Fleet resource
+    #[command(after_help = operator::CRD_HELP)]
+    Crd,
     /// Generate a shell completion script
     #[command(after_help = COMPLETIONS_HELP)]
     Completions(CompletionsArgs),
@@ -436,9 +447,17 @@ impl KubeArgs {
     /// file.
     pub fn options(&self, file: &FleetFile) -> KubeOptions {
         KubeOptions {
+            namespace: self.namespace.clone().or_else(|| file.namespace.clone()),
+            ..self.flags()
+        }
+    }
+
+    /// Converts the flags to the library's options, for a command without a fleet file.
+    pub fn flags(&self) -> KubeOptions {
+        KubeOptions {
             kubeconfig: self.kubeconfig.clone(),
             context: self.context.clone(),
-            namespace: self.namespace.clone().or_else(|| file.namespace.clone()),
+            namespace: self.namespace.clone(),
         }
     }
 }
@@ -492,6 +511,9 @@ pub struct ImportArgs {
     /// Override a Spark setting, like --conf of spark-submit; can be repeated
     #[arg(long, value_name = "KEY=VALUE", value_parser = parse_setting)]
     pub set: Vec<(String, String)>,
+    /// Generate a Fleet resource for the operator instead of a fleet file
+    #[arg(long)]
+    pub resource: bool,
     /// Output options.
     #[command(flatten)]
     pub to: OutputArgs,
@@ -557,6 +579,9 @@ pub struct ExplainArgs {
     /// Explain only this group
     #[arg(add = ArgValueCandidates::new(complete::groups_or_executors))]
     pub group: Option<String>,
+    /// Selects a Fleet resource.
+    #[command(flatten)]
+    pub resource: ResourceArgs,
 }
 
 /// Arguments of `evenkeel completions`.
@@ -612,7 +637,8 @@ fn regular_path_parser(reason: &'static str) -> impl TypedValueParser<Value = Pa
     })
 }
 
-fn parse_address(text: &str) -> Result<SocketAddr, String> {
+/// Parses an IP address and a port.
+pub fn parse_address(text: &str) -> Result<SocketAddr, String> {
     let invalid = |_| "expected an IP address and a port, e.g. 127.0.0.1:7370".to_owned();
     text.parse().map_err(invalid)
 }

@@ -69,11 +69,14 @@ fn is_blocked_by_failures(group: &GroupView) -> bool {
 
 /// Queries the fleet and prints the explanation.
 pub fn explain(args: &ExplainArgs) -> Result<Exit, CliError> {
-    let (fleet, api, only_group) = fetch_status(args)?;
-    // The history is empty if the run keeps no flight record in memory.
-    let history = match fleet.groups.values().any(is_blocked_by_failures) {
-        true => api.get("past").unwrap_or_default(),
-        false => History::default(),
+    let (fleet, api, only_group) = match args.resource.connect(args.whom.fleet.as_deref())? {
+        Some(resource) => (resource.status()?, None, args.group.clone()),
+        None => fetch_status(args).map(|(fleet, api, group)| (fleet, Some(api), group))?,
+    };
+    // The history is empty if the run keeps no flight record in memory, as the operator doesn't.
+    let history = match api.filter(|_| fleet.groups.values().any(is_blocked_by_failures)) {
+        Some(api) => api.get("past").unwrap_or_default(),
+        None => History::default(),
     };
     let groups = fleet.groups.iter();
     let groups =
@@ -87,8 +90,10 @@ pub fn explain(args: &ExplainArgs) -> Result<Exit, CliError> {
         .collect();
     match (&only_group, text.is_empty()) {
         (Some(group), true) => Err(responses::unknown_group(&fleet, group)),
-        (None, true) => Ok(print::line(&format!("fleet {} has no groups", fleet.fleet))),
-        (_, false) => {
+        (None, true) if fleet.problems.is_empty() => {
+            Ok(print::line(&format!("fleet {} has no groups", fleet.fleet)))
+        }
+        _ => {
             let findings = fleet.findings.iter().map(messages::finding);
             text.extend(findings.map(|finding| format!("Finding: {finding}.\n")));
             text.extend(fleet.problems.iter().map(|problem| {

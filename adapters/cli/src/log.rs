@@ -26,15 +26,16 @@ const RUN_TARGET: &str = "evenkeel::run";
 /// level is treated as a typo.
 const KNOWN_TARGETS: [&str; 4] = ["evenkeel", "kube", "hyper", "tower"];
 
-/// Initializes logging from the arguments, falling back to the environment. Returns the level
-/// filter for the output of `evenkeel run`.
-pub fn init(args: LogArgs) -> LevelFilter {
+/// Initializes logging from the arguments, falling back to the environment and then to the
+/// `default` filter. Returns the level filter for the output of `evenkeel run`.
+pub fn init(args: LogArgs, default: Option<&str>) -> LevelFilter {
     let mut warnings = Vec::new();
     let json = args
         .log_format
         .unwrap_or_else(|| format_from_env(&mut warnings))
         == LogFormat::Json;
     let filter = args.log.or_else(|| filter_from_env(&mut warnings));
+    let filter = filter.or_else(|| default?.parse().ok());
     let run_level = filter.as_ref().map_or(LevelFilter::INFO, run_output_level);
     // Suppress the log while it would overwrite the live view.
     let stderr = io::stderr.with_filter(|_| !show::is_log_suppressed());

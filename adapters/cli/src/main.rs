@@ -11,6 +11,7 @@ mod import;
 mod log;
 mod manage;
 mod messages;
+mod operator;
 mod print;
 mod reload;
 mod replay;
@@ -30,7 +31,8 @@ use std::process::ExitCode;
 fn main() -> ExitCode {
     complete::complete_if_requested();
     let cli = Cli::parse();
-    let run_level = log::init(cli.log);
+    let default_log = matches!(cli.command, Command::Operator(_)).then_some(operator::DEFAULT_LOG);
+    let run_level = log::init(cli.log, default_log);
     let result = match cli.command {
         Command::Run(args) => run::run(&args, run_level),
         Command::Validate(args) => validate::validate(&args),
@@ -49,6 +51,8 @@ fn main() -> ExitCode {
         Command::Stop(args) => manage::stop(&args),
         Command::Logs(args) => manage::logs(&args),
         Command::Hire(args) => hire::hire(&args),
+        Command::Operator(args) => operator::operator(&args),
+        Command::Crd => Ok(operator::crd()),
         Command::Completions(args) => Ok(complete::script(args.shell)),
     };
     let report_error = |CliError(exit, message)| {

@@ -3,7 +3,7 @@
 use crate::{
     kit::assert_contains,
     manage::{FAKE, Machine, kill_and_wait},
-    pool,
+    pool, resource,
     waits::{Run, SOON},
 };
 use std::{
@@ -42,6 +42,10 @@ const CASES: &str = "
 2 report other.yaml
 0 completions bash
 2 completions no-such-shell
+0 crd
+2 crd extra
+2 operator --kubeconfig missing
+3 operator --kubeconfig kubeconfig
 0 status demo
 2 status demo --format yaml
 3 status absent
@@ -150,6 +154,9 @@ fn help_lists_exactly_the_statuses_that_each_command_returns() {
     observe("run", run.wait_for_exit(SOON).0);
     for status in pool::statuses_of_unfinished_hires() {
         observe("hire", status);
+    }
+    for status in resource::statuses_of_ended_operators() {
+        observe("operator", status);
     }
     assert_eq!(observed, documented(&machine));
 }

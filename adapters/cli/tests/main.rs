@@ -22,6 +22,7 @@ mod pool;
 mod processes;
 mod python;
 mod reload;
+mod resource;
 mod run_output;
 mod secrets;
 mod server;

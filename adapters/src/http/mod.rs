@@ -39,6 +39,8 @@ mod problem;
 mod reports;
 mod slots;
 pub(crate) mod work;
+#[cfg(feature = "operator")]
+pub(crate) mod worker_api;
 
 /// Used by the test that checks that `openapi.json` is up to date.
 #[cfg(feature = "openapi")]

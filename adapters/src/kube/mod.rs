@@ -34,6 +34,9 @@ mod owner_repair;
 mod plugin;
 mod pod_events;
 mod proxy;
+#[cfg(feature = "operator")]
+#[doc(hidden)]
+pub mod shared;
 mod transport;
 mod version;
 mod watch;

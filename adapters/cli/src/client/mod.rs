@@ -3,5 +3,6 @@
 pub mod api;
 pub mod leftovers;
 pub mod local;
+pub mod resource;
 pub mod responses;
 pub mod token;

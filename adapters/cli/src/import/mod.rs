@@ -12,6 +12,7 @@ mod manifest;
 mod placeholders;
 mod pods;
 mod ray;
+mod resource;
 mod submit;
 mod template;
 mod workloads;
@@ -134,7 +135,11 @@ pub fn import(args: &ImportArgs) -> Result<Exit, CliError> {
         }
         Content::Unrecognized(_, error) => Err(error),
     };
-    finish(&generated?, &warnings, &args.to)
+    let generated = match args.resource {
+        true => resource::convert(generated?, &name)?,
+        false => generated?,
+    };
+    finish(&generated, &warnings, &args.to)
 }
 
 /// Runs `evenkeel import-spark`.

@@ -1,7 +1,7 @@
 //! Arguments and help text of the subcommands that manage a running fleet. The fleet is always the
 //! first positional argument.
 
-use crate::{args::path_parser, complete};
+use crate::{args::path_parser, client::resource::ResourceArgs, complete};
 use clap::{Args, ValueEnum};
 use clap_complete::engine::ArgValueCandidates;
 use evenkeel::core::input::Shutdown;
@@ -17,6 +17,9 @@ Examples:
 
   # Show a fleet that was started with --listen
   evenkeel status http://127.0.0.1:7370
+
+  # Show the Fleet resource tasks in the namespace shop
+  evenkeel status tasks -n shop
 
   # Check in a script whether the fleet is at its target
   evenkeel status demo --format json | jq .at_target
@@ -40,6 +43,9 @@ Examples:
 
   # Scale a fleet that was started with --listen
   evenkeel scale http://127.0.0.1:7370 small=5
+
+  # Scale the Fleet resource tasks, whose only group is workers
+  evenkeel scale tasks workers=5 -n shop
 
 After a crash or `stop --executors leave`, the next run keeps the new targets,
 unless the fleet file's have changed or it is started with --reset-targets.
@@ -182,11 +188,14 @@ pub struct StatusArgs {
     #[command(flatten)]
     pub whom: FleetSelector,
     /// Also list each executor
-    #[arg(short, long)]
+    #[arg(short, long, conflicts_with = "ResourceArgs")]
     pub executors: bool,
     /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text)]
     pub format: Format,
+    /// Selects a Fleet resource.
+    #[command(flatten)]
+    pub resource: ResourceArgs,
 }
 
 /// Arguments of `evenkeel scale`.
@@ -199,6 +208,9 @@ pub struct ScaleArgs {
     #[arg(allow_negative_numbers = true)]
     #[arg(value_name = "GROUP=N", add = ArgValueCandidates::new(complete::groups_or_executors))]
     pub groups: Vec<String>,
+    /// Selects a Fleet resource.
+    #[command(flatten)]
+    pub resource: ResourceArgs,
 }
 
 /// Arguments of `evenkeel roll`.

@@ -2,17 +2,16 @@
 
 use super::{args::ScaleArgs, warn_if_inactive};
 use crate::{
-    client::{api::Api, responses},
+    client::{api::Api, resource::Resource, responses},
     exit::{CliError, Exit},
     messages::executors,
     print,
 };
-use evenkeel::{core::types::ID_PART_MAX, shell::ScaleError, status::FleetStatus};
+use evenkeel::{core::types::ID_PART_MAX, operator::GROUP, shell::ScaleError, status::FleetStatus};
 use http::Method;
 use serde_json::json;
 use std::{
     collections::BTreeMap,
-    fmt::Write,
     thread::sleep,
     time::{Duration, Instant},
 };
@@ -43,6 +42,9 @@ pub fn scale(args: &ScaleArgs) -> Result<Exit, CliError> {
     let mut selector = args.whom.clone();
     let first = selector.fleet.take_if(|fleet| is_target(fleet));
     let amounts = parse_targets(first.iter().chain(&args.groups))?;
+    if let Some(resource) = args.resource.connect(selector.fleet.as_deref())? {
+        return scale_resource(&resource, &amounts);
+    }
     let (api, fleet) = selector.leader()?;
     // Check all arguments before changing anything.
     let mut targets = BTreeMap::new();
@@ -62,14 +64,7 @@ pub fn scale(args: &ScaleArgs) -> Result<Exit, CliError> {
             let _ = print::text(&text);
             return Err(error.into());
         }
-        let count = executors(*target);
-        let _ = match target_of(&fleet, group) {
-            Some(before) if before == *target => {
-                writeln!(text, "{group} already has a target of {count}")
-            }
-            Some(before) => writeln!(text, "{group} scaled to {count} (was {before})"),
-            None => writeln!(text, "{group} scaled to {count}"),
-        };
+        text += &describe_change(group, target_of(&fleet, group), *target);
     }
     let exit = print::text(&text);
     let needs_executors = |fleet: &FleetStatus| {
@@ -82,6 +77,26 @@ pub fn scale(args: &ScaleArgs) -> Result<Exit, CliError> {
         warn_if_inactive(&fleet);
     }
     Ok(exit)
+}
+
+/// Sets `spec.replicas` of a Fleet resource.
+fn scale_resource(resource: &Resource, amounts: &BTreeMap<&str, Amount>) -> Result<Exit, CliError> {
+    let Some(amount) = amounts.get(GROUP).filter(|_| amounts.len() == 1) else {
+        return Err(format!("the only group of a Fleet is {GROUP}; specify {GROUP}=N").into());
+    };
+    let before = Some(resource.replicas()?);
+    let target = new_target(GROUP, *amount, before)?;
+    resource.scale(target)?;
+    Ok(print::text(&describe_change(GROUP, before, target)))
+}
+
+fn describe_change(group: &str, before: Option<u64>, target: u64) -> String {
+    let count = executors(target);
+    match before {
+        Some(before) if before == target => format!("{group} already has a target of {count}\n"),
+        Some(before) => format!("{group} scaled to {count} (was {before})\n"),
+        None => format!("{group} scaled to {count}\n"),
+    }
 }
 
 /// Suggests `a=2` for the arguments `a 2`.

@@ -7,11 +7,18 @@ use crate::{
     messages, print,
 };
 use evenkeel::{core::Span, status::FleetStatus};
-use serde_json::Value;
+use serde_json::{Value, json};
 use std::fmt::Write;
 
 /// Prints the status of the fleet, and its executors if requested.
 pub fn status(args: &StatusArgs) -> Result<Exit, CliError> {
+    if let Some(resource) = args.resource.connect(args.whom.fleet.as_deref())? {
+        let fleet = resource.status()?;
+        return Ok(match args.format {
+            Format::Json => print::line(&json!(fleet).to_string()),
+            Format::Text => print::text(&format_fleet(&fleet)),
+        });
+    }
     let api = args.whom.api()?;
     let mut fleet: Value = api.get("fleet")?;
     let response = args.executors.then(|| api.get::<Value>("executors"));
@@ -114,7 +121,6 @@ fn table<const N: usize>(rows: &[[String; N]]) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use serde_json::json;
 
     fn format_with(ready: u64, reason: &str) -> String {
         let reason =

@@ -1,0 +1,125 @@
+//! The commands for the Fleet resource that need no cluster.
+
+use crate::{
+    server,
+    waits::{Run, SOON},
+};
+use serde_json::{Value, json};
+use std::{
+    fs,
+    io::Write,
+    process::{Command, Stdio},
+    sync::atomic::{AtomicBool, Ordering::SeqCst},
+};
+
+/// Runs the command, and returns its exit code, standard output and standard error.
+fn evenkeel(arguments: &str, input: &str) -> (i32, String, String) {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_evenkeel"));
+    command.args(arguments.split(' ')).stdin(Stdio::piped());
+    let child = command.stdout(Stdio::piped()).stderr(Stdio::piped());
+    let mut child = child.spawn().expect("the command starts");
+    let stdin = child.stdin.as_mut().expect("a pipe");
+    stdin.write_all(input.as_bytes()).expect("input is written");
+    let output = child.wait_with_output().expect("the command ends");
+    let text = |bytes| String::from_utf8(bytes).expect("text");
+    let code = output.status.code().expect("an exit code");
+    (code, text(output.stdout), text(output.stderr))
+}
+
+/// Runs two operators against a mock server, and returns their exit statuses. Another holder takes
+/// the leader Lease from the first. The second waits for that holder, and is stopped.
+pub fn statuses_of_ended_operators() -> [i32; 2] {
+    let is_created = AtomicBool::new(false);
+    let address = server::serve(move |request, body| {
+        let metadata = json!({"uid": "u", "resourceVersion": "1"});
+        let is_lease = request.contains("/leases");
+        let (code, object) = match request.split(' ').next() {
+            Some("POST") => {
+                is_created.store(true, SeqCst);
+                let lease: Value = serde_json::from_slice(body).expect("JSON");
+                (201, json!({"metadata": metadata, "spec": lease["spec"]}))
+            }
+            Some("PUT") => (409, json!({"kind": "Status", "reason": "Conflict"})),
+            _ if is_lease && is_created.load(SeqCst) => {
+                let spec = json!({"holderIdentity": "other", "leaseDurationSeconds": 3600});
+                (200, json!({"metadata": metadata, "spec": spec}))
+            }
+            _ if is_lease => {
+                let details = json!({"name": "evenkeel-operator.leader", "kind": "leases"});
+                (
+                    404,
+                    json!({"kind": "Status", "reason": "NotFound", "details": details}),
+                )
+            }
+            _ if request.contains("/secrets/") => (200, json!({"data": {"token-key": "a2V5"}})),
+            _ => (200, json!({"metadata": metadata, "items": []})),
+        };
+        (code, String::new(), object.to_string())
+    });
+    let dir = tempfile::tempdir().expect("a directory");
+    fs::write(dir.path().join("config"), server::kubeconfig(address)).expect("written");
+    let start = || Run::start(dir.path(), &["operator", "--kubeconfig", "config"]);
+    let deposed = start();
+    deposed.wait_for_output("lost the leader Lease");
+    let standby = start();
+    standby.wait_for_output("held by the holder other");
+    standby.signal("-TERM");
+    let statuses = [deposed, standby].map(|run| run.wait_for_exit(SOON).0);
+    assert_eq!(statuses, [1, 0]);
+    statuses
+}
+
+const DEPLOYMENT: &str = "
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: tasks, namespace: shop}
+spec:
+  replicas: 8
+  strategy: {rollingUpdate: {maxSurge: 2, maxUnavailable: 0}}
+  template:
+    spec:
+      restartPolicy: Always
+      containers: [{name: worker, image: 'worker:1'}]
+";
+
+#[test]
+fn chart_has_the_current_definition() {
+    let chart = include_str!("../../helm/files/crd.yaml");
+    let hint = "run `evenkeel crd > adapters/helm/files/crd.yaml`";
+    assert!(evenkeel("crd", "").1 == chart, "{hint}");
+}
+
+#[test]
+fn deployment_is_imported_as_a_fleet() {
+    let (code, text, errors) = evenkeel("import - --resource", DEPLOYMENT);
+    assert_eq!((code, &*errors), (0, ""));
+    let template = json!({"spec": {"containers": [{"name": "worker", "image": "worker:1"}]}});
+    let expected = json!({
+        "apiVersion": "evenkeel.dev/v1alpha1",
+        "kind": "Fleet",
+        "metadata": {"name": "tasks", "namespace": "shop"},
+        "spec": {"replicas": 8, "roll": {"maxSurge": 2, "maxUnavailable": 0}, "template": template},
+    });
+    assert_eq!(evenkeel::file::from_yaml::<Value>(&text, ""), Ok(expected));
+}
+
+#[test]
+fn import_reports_what_a_fleet_lacks() {
+    let input = format!("{DEPLOYMENT}  minReadySeconds: 20\n");
+    let (code, _, errors) = evenkeel("import - --resource", &input);
+    assert_eq!(code, 1);
+    assert!(errors.contains("minReadySeconds: a Fleet has"), "{errors}");
+    let two = format!("{DEPLOYMENT}---{}", DEPLOYMENT.replace("tasks", "mail"));
+    let (code, _, errors) = evenkeel("import - --resource", &two);
+    assert_eq!(code, 2);
+    assert!(errors.contains("a single workload"), "{errors}");
+}
+
+#[test]
+fn resource_needs_a_name() {
+    for arguments in ["status -n a", "explain -n a", "scale -n a workers=1"] {
+        let (code, _, errors) = evenkeel(arguments, "");
+        assert_eq!(code, 2, "{arguments}");
+        assert!(errors.contains("name of a Fleet is required"), "{errors}");
+    }
+}

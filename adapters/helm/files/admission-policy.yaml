@@ -1,0 +1,31 @@
+# The operator creates a Fleet's pods, so writing a Fleet must require the permission to create them. The scale and status
+# subresources are not matched, so that autoscalers work.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: fleets.evenkeel.dev
+  annotations: {helm.sh/resource-policy: keep}
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+    - apiGroups: [evenkeel.dev]
+      apiVersions: ["*"]
+      operations: [CREATE, UPDATE]
+      resources: [fleets]
+  validations:
+  # Changes to metadata are exempt, because the garbage collector has to remove its finalizers.
+  - expression: >-
+      (oldObject != null && object.spec == oldObject.spec) ||
+      authorizer.group('').resource('pods').namespace(request.namespace).check('create').allowed()
+    reason: Forbidden
+    message: writing a Fleet requires permission to create pods in its namespace
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: fleets.evenkeel.dev
+  annotations: {helm.sh/resource-policy: keep}
+spec:
+  policyName: fleets.evenkeel.dev
+  validationActions: [Deny]

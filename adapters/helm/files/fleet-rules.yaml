@@ -1,0 +1,17 @@
+# The operator's permissions in each namespace whose Fleets it runs.
+- apiGroups: [evenkeel.dev]
+  resources: [fleets]
+  verbs: [get, list, watch]
+- apiGroups: [evenkeel.dev]
+  resources: [fleets/status]
+  verbs: [patch]
+- apiGroups: [""]
+  resources: [pods]
+  verbs: [get, list, watch, create, patch, delete]
+# Setting the owner of a Lease requires `delete` where OwnerReferencesPermissionEnforcement is enabled.
+- apiGroups: [coordination.k8s.io]
+  resources: [leases]
+  verbs: [get, create, update, patch, delete]
+- apiGroups: [events.k8s.io]
+  resources: [events]
+  verbs: [list, create, patch]

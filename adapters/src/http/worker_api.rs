@@ -1,0 +1,130 @@
+//! The operator's listener. It serves the work reports of many fleets, each under its own path, and
+//! none of the other routes of the control API, which can start arbitrary pods.
+
+use super::{connections::LimitedListener, peer::Peer, problem::Problem, work};
+use crate::{Handle, lock::lock, token::ExecutorTokens};
+use axum::{
+    Router,
+    extract::{ConnectInfo, Path, State},
+    http::{HeaderMap, StatusCode, Uri, header},
+    response::Response,
+    routing::{get, post},
+};
+use evenkeel_core::ExecutorId;
+use std::{
+    collections::{BTreeSet, HashMap},
+    io,
+    sync::{
+        Arc, Mutex, Weak,
+        atomic::{AtomicBool, Ordering::Relaxed},
+    },
+};
+use tokio::{net::TcpListener, sync::Semaphore};
+
+/// Maximum number of reports of one fleet that are processed at a time. It keeps a flood from one
+/// fleet's workers from taking the connection slots of all others.
+const MAX_REPORTS_PER_FLEET: usize = 32;
+
+/// The receiver of one fleet's reports.
+pub(crate) struct Endpoint {
+    handle: Handle,
+    tokens: ExecutorTokens,
+    reports: Semaphore,
+    reporters: Mutex<BTreeSet<ExecutorId>>,
+}
+
+impl Endpoint {
+    /// Creates an endpoint that accepts the executor tokens that are derived from `key`.
+    pub fn new(handle: Handle, key: &str) -> Arc<Self> {
+        Arc::new(Self {
+            tokens: ExecutorTokens::new(handle.fleet(), key),
+            handle,
+            reports: Semaphore::new(MAX_REPORTS_PER_FLEET),
+            reporters: Mutex::default(),
+        })
+    }
+
+    /// Returns the executors that have reported, and forgets those for which `exists` is false.
+    pub fn reporters(&self, exists: impl Fn(&ExecutorId) -> bool) -> BTreeSet<ExecutorId> {
+        let mut reporters = lock(&self.reporters);
+        reporters.retain(exists);
+        reporters.clone()
+    }
+
+    fn authenticate(&self, headers: &HeaderMap) -> Option<ExecutorId> {
+        let value = headers.get(header::AUTHORIZATION)?.as_bytes();
+        let (scheme, token) = value.split_at_checked(7)?;
+        let executor = self.tokens.verify(token);
+        executor.filter(|_| scheme.eq_ignore_ascii_case(b"Bearer "))
+    }
+}
+
+/// The running fleets, by namespace and name.
+#[derive(Default)]
+pub(crate) struct Registry {
+    endpoints: Mutex<HashMap<(String, String), Weak<Endpoint>>>,
+    is_leading: AtomicBool,
+}
+
+impl Registry {
+    /// Serves `endpoint` until it is dropped.
+    pub fn insert(&self, namespace: &str, name: &str, endpoint: &Arc<Endpoint>) {
+        let mut endpoints = lock(&self.endpoints);
+        endpoints.retain(|_, endpoint| endpoint.strong_count() > 0);
+        let key = (namespace.to_owned(), name.to_owned());
+        endpoints.insert(key, Arc::downgrade(endpoint));
+    }
+
+    /// Makes `/readyz` succeed, so that a Service sends reports to this operator.
+    pub fn set_leading(&self) {
+        self.is_leading.store(true, Relaxed);
+    }
+}
+
+pub(crate) async fn serve(listener: TcpListener, registry: Arc<Registry>) -> io::Result<()> {
+    let ready =
+        async |State(registry): State<Arc<Registry>>| match registry.is_leading.load(Relaxed) {
+            true => Ok("ok\n"),
+            false => Err(unavailable("waiting for the leader Lease")),
+        };
+    let route = "/fleets/{namespace}/{name}/v1/executors/{id}/work";
+    let router = Router::new()
+        .route(route, post(report))
+        .route("/healthz", get(async || "ok\n"))
+        .route("/readyz", get(ready))
+        .fallback(async || Problem::not_found("the operator serves only the reports of workers"))
+        .with_state(registry);
+    let router = router.into_make_service_with_connect_info::<Peer>();
+    axum::serve(LimitedListener::new(listener), router).await
+}
+
+fn unavailable(reason: &str) -> Problem {
+    Problem::new(StatusCode::SERVICE_UNAVAILABLE, reason)
+}
+
+async fn report(
+    State(registry): State<Arc<Registry>>,
+    ConnectInfo(peer): ConnectInfo<Peer>,
+    Path((namespace, name, id)): Path<(String, String, String)>,
+    uri: Uri,
+    headers: HeaderMap,
+) -> Result<Response, Problem> {
+    peer.slot.mark_requested();
+    let endpoint = lock(&registry.endpoints).get(&(namespace, name)).cloned();
+    let endpoint = endpoint.as_ref().and_then(Weak::upgrade);
+    let endpoint = endpoint.ok_or_else(|| unavailable("this operator is not running the Fleet"))?;
+    let Some(executor) = endpoint.authenticate(&headers) else {
+        let reason =
+            "missing or invalid token: send `Authorization: Bearer $EVENKEEL_EXECUTOR_TOKEN`";
+        return Err(Problem::new(StatusCode::UNAUTHORIZED, reason));
+    };
+    if id != executor.to_string() {
+        let reason = format!("the token of executor {executor} only allows its own reports");
+        return Err(Problem::new(StatusCode::FORBIDDEN, reason));
+    }
+    let overloaded = || unavailable("too many reports are in progress; try again later");
+    let _permit = endpoint.reports.try_acquire().map_err(|_| overloaded())?;
+    let _active = peer.slot.begin_request(true).ok_or_else(overloaded)?;
+    lock(&endpoint.reporters).insert(executor);
+    Ok(work::respond(&endpoint.handle, executor, uri.query()).await)
+}

@@ -1,0 +1,163 @@
+//! One fleet's view of a [`SharedConnection`].
+
+use super::{SharedConnection, Term, fleet_lease::FleetLease};
+use crate::{
+    api::{pod::OwnerReference, waits::Waits},
+    kube::KubeCluster,
+    port::{
+        Cluster, Lease, LeaseError, LeaseRequest, ListWish, LogError, LogText, LogWish, Request,
+    },
+};
+use async_trait::async_trait;
+use evenkeel_core::{
+    Name, Revision, Uid,
+    input::{Failure, Listing, Outcome, Refusal, WatchEnd, WatchEvent},
+};
+use futures::stream::BoxStream;
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
+use tokio::time::timeout;
+
+/// How long a write waits for its turn. It is well below the request timeout, so that a write that
+/// was never sent is reported as refused instead of unclear.
+const MAX_QUEUE_TIME: Duration = Duration::from_secs(5);
+
+/// A [`Cluster`] for one fleet that uses the shared watch and the shared request limits.
+pub struct SharedCluster {
+    shared: Arc<SharedConnection>,
+    direct: Arc<KubeCluster>,
+    /// Set if a leader Lease stands in for the renewals of the fleet's own.
+    lease: Option<FleetLease>,
+}
+
+impl SharedCluster {
+    pub(super) fn new(shared: Arc<SharedConnection>, direct: KubeCluster) -> Self {
+        Self {
+            shared,
+            direct: Arc::new(direct),
+            lease: None,
+        }
+    }
+
+    /// Allows writes only during `term`, stops renewing the fleet's Lease, and makes `owner` the
+    /// owner of that Lease.
+    pub(crate) fn during(mut self, term: Term, owner: OwnerReference) -> Self {
+        self.lease = Some(FleetLease::new(term, owner));
+        self
+    }
+
+    /// Returns the client that sends the fleet's own requests.
+    pub(crate) fn direct(&self) -> Arc<KubeCluster> {
+        self.direct.clone()
+    }
+
+    fn may_write(&self) -> bool {
+        let lease = self.lease.as_ref();
+        lease.is_none_or(|lease| lease.term.is_active())
+    }
+
+    /// Runs `write` when it is its turn, unless the leader's term has ended by then.
+    async fn in_turn(&self, write: impl Future<Output = Outcome>) -> Outcome {
+        match timeout(MAX_QUEUE_TIME, self.shared.writes.acquire()).await {
+            Ok(_permit) if self.may_write() => write.await,
+            _ => Outcome::Refused(Refusal::TooLate),
+        }
+    }
+}
+
+#[async_trait]
+impl Cluster for SharedCluster {
+    fn fleet(&self) -> &str {
+        self.direct.fleet()
+    }
+
+    fn place(&self) -> Option<String> {
+        self.direct.place()
+    }
+
+    async fn list(&self, options: ListWish) -> Result<Listing, Failure> {
+        self.list_within(options, Duration::MAX).await
+    }
+
+    async fn list_within(&self, options: ListWish, timeout: Duration) -> Result<Listing, Failure> {
+        // A list must be fresh (SEE-5), so it is never served from the shared watch.
+        let _permit = self.shared.lists.acquire().await;
+        self.direct.list_within(options, timeout).await
+    }
+
+    async fn watch(&self, from: Revision) -> Result<BoxStream<'static, WatchEvent>, WatchEnd> {
+        self.shared.pods.subscribe(&self.direct, from).await
+    }
+
+    async fn ready(&self) {
+        self.direct.ready().await;
+    }
+
+    async fn execute(&self, request: Request) -> Outcome {
+        self.in_turn(self.direct.execute(request)).await
+    }
+
+    async fn resize_of(&self, pod: &str, limit: u64) -> Option<(Name, u64)> {
+        self.direct.resize_of(pod, limit).await
+    }
+
+    async fn annotate(
+        &self,
+        pod: &str,
+        uid: &Uid,
+        annotations: &[(&'static str, Option<&'static str>)],
+    ) -> Outcome {
+        self.in_turn(self.direct.annotate(pod, uid, annotations))
+            .await
+    }
+
+    async fn has_karpenter(&self) -> bool {
+        self.shared.base.has_karpenter().await
+    }
+
+    fn take_ownerless(&self) -> bool {
+        self.direct.take_ownerless()
+    }
+
+    async fn own(&self, owner: &OwnerReference) -> Result<(), Failure> {
+        let _permit = self.shared.lists.acquire().await;
+        match self.may_write() {
+            true => self.direct.own(owner).await,
+            false => Err(Failure::TimedOut),
+        }
+    }
+
+    async fn owner_now(&self, owner: &OwnerReference) -> Result<Option<OwnerReference>, Failure> {
+        self.direct.owner_now(owner).await
+    }
+
+    async fn lease(&self, request: LeaseRequest) -> Result<Option<Lease>, LeaseError> {
+        match &self.lease {
+            Some(lease) => lease.execute(&self.direct, request).await,
+            None => self.direct.lease(request).await,
+        }
+    }
+
+    fn waits_for(&self, pod: &str) -> Option<Waits> {
+        self.direct.waits_for(pod)
+    }
+
+    async fn told_of(&self, pod: &str) -> Result<Option<Waits>, Failure> {
+        self.direct.told_of(pod).await
+    }
+
+    async fn reason_from_events(&self, pod: &str, uid: &Uid) -> Result<Option<Waits>, Failure> {
+        self.direct.reason_from_events(pod, uid).await
+    }
+
+    fn zone_of(&self, node: &str) -> Option<String> {
+        self.direct.zone_of(node)
+    }
+
+    async fn log(&self, pod: &str, options: LogWish) -> Result<LogText, LogError> {
+        self.direct.log(pod, options).await
+    }
+
+    fn calls(&self) -> BTreeMap<&'static str, u64> {
+        self.direct.calls()
+    }
+}

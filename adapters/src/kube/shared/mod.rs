@@ -1,0 +1,69 @@
+//! A connection that many fleets share, as in the operator. Each fleet still gets its own
+//! [`Cluster`](crate::port::Cluster), so the shell and the core run unchanged.
+//!
+//! The fleets share one pod watch, one renewed Lease, and limits on concurrent requests.
+
+mod cluster;
+mod fleet_lease;
+pub(crate) mod objects;
+mod pod_router;
+mod pod_watch;
+mod term;
+
+pub use cluster::SharedCluster;
+pub(crate) use term::Term;
+
+use self::{objects::Objects, pod_watch::PodWatch};
+use super::KubeCluster;
+use std::sync::Arc;
+use tokio::sync::Semaphore;
+
+/// Maximum number of concurrent pod and claim writes of all fleets. Waiting writes are served in
+/// order of arrival, so fleets take turns if each has a lower limit of its own.
+const MAX_WRITES: u32 = 64;
+/// Maximum number of concurrent lists. All fleets relist when the shared watch expires.
+const MAX_LISTS: usize = 16;
+
+/// The state that all fleets on one connection share.
+pub struct SharedConnection {
+    base: Arc<KubeCluster>,
+    objects: Objects,
+    pods: Arc<PodWatch>,
+    writes: Semaphore,
+    lists: Semaphore,
+}
+
+impl SharedConnection {
+    /// Shares the connection of `base` among the fleets in its namespace, or in all namespaces.
+    #[must_use]
+    pub fn new(base: Arc<KubeCluster>, all_namespaces: bool) -> Arc<Self> {
+        let pods_path = match all_namespaces {
+            true => "/api/v1/pods".to_owned(),
+            false => base.pods_path.clone(),
+        };
+        Arc::new(Self {
+            objects: Objects::new(base.clone()),
+            pods: PodWatch::new(base.transport.clone(), pods_path),
+            base,
+            writes: Semaphore::new(MAX_WRITES as usize),
+            lists: Semaphore::new(MAX_LISTS),
+        })
+    }
+
+    /// Returns the client for one fleet.
+    #[must_use]
+    pub fn cluster(self: &Arc<Self>, namespace: &str, fleet: &str) -> SharedCluster {
+        let (transport, server) = (self.base.transport.shared(), self.base.server.clone());
+        let direct = KubeCluster::new(transport, server, namespace, fleet);
+        SharedCluster::new(self.clone(), direct)
+    }
+
+    pub(crate) fn objects(&self) -> &Objects {
+        &self.objects
+    }
+
+    /// Waits until the writes that have already started are complete.
+    pub(crate) async fn flush_writes(&self) {
+        drop(self.writes.acquire_many(MAX_WRITES).await);
+    }
+}

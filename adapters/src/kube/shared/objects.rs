@@ -1,0 +1,159 @@
+//! Requests for objects of any kind as plain JSON. They use the adapter's transport, so credentials
+//! and connections are refreshed as they are for pods.
+
+use crate::{
+    api::{decode, lines::Lines},
+    kube::{
+        JSON, KubeCluster,
+        transport::{RequestError, Response, ServerClock, Transport},
+        watch,
+    },
+};
+use bytes::Bytes;
+use evenkeel_core::{
+    Revision,
+    input::{Failure, WatchEnd},
+};
+use http::Method;
+use serde_json::Value;
+use std::{sync::Arc, time::Duration};
+use tokio::{sync::Semaphore, time::timeout};
+
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
+/// The server sends a bookmark every minute, so a watch that is silent for longer is broken.
+const WATCH_IDLE_TIMEOUT: Duration = Duration::from_secs(80);
+const MAX_CONCURRENT_REQUESTS: usize = 16;
+
+/// A failed request.
+#[derive(Clone, Debug, thiserror::Error)]
+#[error("{message}")]
+pub(crate) struct ObjectError {
+    /// The HTTP status, if the server responded.
+    pub code: Option<u16>,
+    pub message: String,
+}
+
+/// A client for objects of any kind.
+pub(crate) struct Objects {
+    base: Arc<KubeCluster>,
+    requests: Semaphore,
+}
+
+impl Objects {
+    pub fn new(base: Arc<KubeCluster>) -> Self {
+        let requests = Semaphore::new(MAX_CONCURRENT_REQUESTS);
+        Self { base, requests }
+    }
+
+    pub async fn get(&self, path: &str) -> Result<Value, ObjectError> {
+        self.request("get", Method::GET, path, None).await
+    }
+
+    pub async fn create(&self, collection: &str, object: &Value) -> Result<Value, ObjectError> {
+        self.request("create", Method::POST, collection, Some((JSON, object)))
+            .await
+    }
+
+    /// Sends a JSON patch if `patch` is an array, and a merge patch otherwise.
+    pub async fn patch(&self, path: &str, patch: &Value) -> Result<Value, ObjectError> {
+        let content_type = match patch.is_array() {
+            true => "application/json-patch+json",
+            false => "application/merge-patch+json",
+        };
+        let path = format!("{path}?fieldManager=evenkeel");
+        self.request("patch", Method::PATCH, &path, Some((content_type, patch)))
+            .await
+    }
+
+    /// Passes each object of a collection to `on_item`, and returns the revision of the list.
+    pub async fn list(
+        &self,
+        collection: &str,
+        mut on_item: impl FnMut(&[u8]),
+    ) -> Result<Revision, Failure> {
+        let on_item = move |item: &[u8], _| on_item(item);
+        self.base
+            .list_pages(collection, "", REQUEST_TIMEOUT, on_item)
+            .await
+    }
+
+    pub async fn watch(&self, collection: &str, from: Revision) -> Result<RawWatch, WatchEnd> {
+        RawWatch::open(&self.base.transport, collection, "", from).await
+    }
+
+    async fn request(
+        &self,
+        verb: &'static str,
+        method: Method,
+        path: &str,
+        content: Option<(&'static str, &Value)>,
+    ) -> Result<Value, ObjectError> {
+        let content = content.map(|(kind, body)| (kind, body.to_string().into_bytes()));
+        let _permit = self.requests.acquire().await;
+        let request = self.base.transport.request(verb, method, path, content);
+        let (code, message) = match timeout(REQUEST_TIMEOUT, request).await {
+            Ok(Ok(body)) => match serde_json::from_slice(&body) {
+                Ok(object) => return Ok(object),
+                Err(error) => (None, format!("invalid response: {error}")),
+            },
+            Ok(Err(RequestError::Refused(refused))) => {
+                (Some(refused.code), refused.message.to_string())
+            }
+            Ok(Err(RequestError::Transport(error))) => {
+                (None, self.base.transport_error(&error).to_string())
+            }
+            Err(_) => (None, "the request timed out".to_owned()),
+        };
+        Err(ObjectError { code, message })
+    }
+}
+
+/// An open watch whose events are not decoded yet.
+pub(crate) struct RawWatch {
+    response: Response,
+    lines: Lines,
+}
+
+impl RawWatch {
+    /// Opens a watch. `selector` is a percent-encoded label selector.
+    pub(super) async fn open(
+        transport: &Transport,
+        collection: &str,
+        selector: &str,
+        from: Revision,
+    ) -> Result<Self, WatchEnd> {
+        let path = format!(
+            "{collection}?watch=1&allowWatchBookmarks=true&resourceVersion={from}&labelSelector={selector}&timeoutSeconds={}",
+            watch::timeout_s()
+        );
+        match timeout(REQUEST_TIMEOUT, transport.open("watch", &path)).await {
+            Ok(Ok(response)) => Ok(Self {
+                response,
+                lines: Lines::default(),
+            }),
+            Ok(Err(RequestError::Refused(refused))) => Err(decode::gone(&refused)),
+            Ok(Err(error)) => Err(WatchEnd::Failed(error.failure())),
+            Err(_) => Err(WatchEnd::Failed(Failure::TimedOut)),
+        }
+    }
+
+    /// Returns the next event, or why the watch has ended. A silent watch counts as expired,
+    /// because the cluster may have been restored to a revision before the watch's.
+    pub async fn next_line(&mut self) -> Result<Bytes, WatchEnd> {
+        loop {
+            if let Some(line) = self.lines.next_line() {
+                return Ok(line);
+            }
+            let chunk = timeout(WATCH_IDLE_TIMEOUT, self.response.chunk()).await;
+            let Ok(Some(chunk)) = chunk.map_err(|_| WatchEnd::Expired)? else {
+                return Err(WatchEnd::Closed);
+            };
+            let pushed = self.lines.push(&chunk);
+            pushed.map_err(|_| WatchEnd::Failed(Failure::Undecodable))?;
+        }
+    }
+
+    pub(super) fn clock(&self) -> ServerClock {
+        self.response.clock
+    }
+}

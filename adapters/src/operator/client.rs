@@ -1,0 +1,115 @@
+//! Reads and scales a Fleet through the API server, for the command line.
+
+use super::{
+    resource::{Resource, collection},
+    status::{INVALID_SPEC, STALLED, Status},
+};
+use crate::{
+    kube::{
+        KubeCluster,
+        shared::objects::{ObjectError, Objects},
+    },
+    port::Cluster,
+    status::{FleetStatus, ProblemView},
+};
+use serde::Deserialize;
+use serde_json::json;
+use std::sync::Arc;
+
+/// Why a request for a Fleet has failed.
+#[derive(Clone, Debug, thiserror::Error)]
+#[error("{message}")]
+#[non_exhaustive]
+pub struct FleetClientError {
+    /// The HTTP status, if the server responded with an error.
+    pub code: Option<u16>,
+    message: String,
+}
+
+/// A client for one Fleet object.
+pub struct FleetClient {
+    objects: Objects,
+    name: String,
+    namespace: String,
+}
+
+impl FleetClient {
+    /// Returns a client for the Fleet with the name and the namespace of `cluster`'s fleet.
+    #[must_use]
+    pub fn new(cluster: KubeCluster) -> Self {
+        Self {
+            name: cluster.fleet().to_owned(),
+            namespace: cluster.namespace().to_owned(),
+            objects: Objects::new(Arc::new(cluster)),
+        }
+    }
+
+    /// Returns the status that the operator has last written. Its problems include a spec that is
+    /// invalid or has not been applied yet.
+    ///
+    /// # Errors
+    /// Fails if the Fleet cannot be read.
+    pub async fn status(&self) -> Result<FleetStatus, FleetClientError> {
+        let object = self.objects.get(&self.path()).await;
+        let object = object.map_err(|error| self.error(error))?;
+        let resource = Resource::deserialize(&object).unwrap_or_default();
+        let status = Status::parse(&resource.status);
+        let mut fleet = FleetStatus::deserialize(&status.details).unwrap_or_default();
+        fleet.fleet = self.name.as_str().into();
+        let invalid = status.condition(STALLED);
+        let (problem, message, remedy) = match invalid.filter(|it| it.reason == INVALID_SPEC) {
+            _ if status.observed_generation != resource.metadata.generation => (
+                "not_observed",
+                "the operator has not applied the latest spec yet",
+                "check that an operator runs for this namespace",
+            ),
+            Some(invalid) => (
+                "invalid_spec",
+                &*invalid.message,
+                "correct the Fleet's spec",
+            ),
+            None => return Ok(fleet),
+        };
+        fleet.at_target = false;
+        fleet.problems.push(ProblemView {
+            problem: problem.to_owned(),
+            message: message.to_owned(),
+            remedy: remedy.to_owned(),
+        });
+        Ok(fleet)
+    }
+
+    /// Returns `spec.replicas`, from the scale subresource.
+    ///
+    /// # Errors
+    /// Fails if the subresource cannot be read.
+    pub async fn replicas(&self) -> Result<u64, FleetClientError> {
+        let scale = self.objects.get(&format!("{}/scale", self.path())).await;
+        let scale = scale.map_err(|error| self.error(error))?;
+        // The server omits a zero.
+        Ok(scale["spec"]["replicas"].as_u64().unwrap_or(0))
+    }
+
+    /// Sets `spec.replicas` through the scale subresource.
+    ///
+    /// # Errors
+    /// Fails if the server rejects the change.
+    pub async fn scale(&self, replicas: u64) -> Result<(), FleetClientError> {
+        let path = format!("{}/scale", self.path());
+        let patch = json!({"spec": {"replicas": replicas}});
+        let result = self.objects.patch(&path, &patch).await;
+        result.map(drop).map_err(|error| self.error(error))
+    }
+
+    fn path(&self) -> String {
+        format!("{}/{}", collection(Some(&self.namespace)), self.name)
+    }
+
+    fn error(&self, ObjectError { code, message }: ObjectError) -> FleetClientError {
+        let message = match code {
+            Some(404) => format!("no Fleet {} in namespace {}", self.name, self.namespace),
+            _ => message,
+        };
+        FleetClientError { code, message }
+    }
+}

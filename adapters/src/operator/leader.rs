@@ -1,0 +1,124 @@
+//! Leader election: the one Lease that an operator renews on behalf of all its fleets.
+
+use crate::{
+    kube::{KubeCluster, shared::Term},
+    messages,
+    port::{Cluster, LeaseError},
+    shell::{Identity, LeaseKeeper, LeaseStep},
+};
+use evenkeel_core::{
+    Span, Time,
+    config::Living,
+    input::{Failure, LeaseNews},
+    output::LeaseWish,
+};
+use jiff::Timestamp;
+use std::time::{Duration, Instant, SystemTime};
+use tokio::time::{sleep, timeout};
+
+/// The Lease is named like that of a fleet with this name, which no real fleet can have.
+const NAME: &str = "operator.leader";
+const DURATION: Span = Span::seconds(15);
+const RENEW_INTERVAL: Duration = Duration::from_secs(3);
+const RETRY_INTERVAL: Duration = Duration::from_secs(1);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
+
+pub(super) struct Leader {
+    cluster: KubeCluster,
+    keeper: LeaseKeeper,
+    started: Instant,
+    incarnation: u32,
+    term: Term,
+}
+
+impl Leader {
+    pub fn new(cluster: &KubeCluster) -> Self {
+        Self {
+            cluster: cluster.for_fleet(NAME),
+            keeper: LeaseKeeper::new(Identity::of_this_process(None), DURATION),
+            started: Instant::now(),
+            incarnation: 0,
+            term: Term::default(),
+        }
+    }
+
+    pub fn term(&self) -> Term {
+        self.term.clone()
+    }
+
+    /// Waits until this operator is the leader.
+    pub async fn acquire(&mut self) {
+        let mut last_message = String::new();
+        loop {
+            let message = match self.execute(LeaseWish::Take).await {
+                LeaseNews::Held { incarnation, .. } => {
+                    self.incarnation = incarnation;
+                    return tracing::info!("acquired the leader Lease");
+                }
+                LeaseNews::Failed(failure) => messages::failure(&failure),
+                _ => {
+                    let holder = self.keeper.waits_for();
+                    format!(
+                        "held by {}",
+                        holder.as_deref().unwrap_or("another operator")
+                    )
+                }
+            };
+            if message != last_message {
+                tracing::warn!("waiting for the leader Lease: {message}");
+                last_message = message;
+            }
+            sleep(RETRY_INTERVAL).await;
+        }
+    }
+
+    /// Renews the Lease, and returns when another operator has taken it. While the server is
+    /// unreachable, the term runs out. A later renewal proves that there was no other leader.
+    pub async fn hold(&mut self) {
+        let mut delay = RENEW_INTERVAL;
+        loop {
+            sleep(delay).await;
+            let renewal = LeaseWish::Renew {
+                incarnation: self.incarnation,
+                memory: None,
+            };
+            delay = match self.execute(renewal).await {
+                LeaseNews::Renewed { .. } => RENEW_INTERVAL,
+                LeaseNews::Failed(failure) => {
+                    if delay == RENEW_INTERVAL {
+                        let failure = messages::failure(&failure);
+                        tracing::warn!("cannot renew the leader Lease: {failure}");
+                    }
+                    RETRY_INTERVAL
+                }
+                _ => return self.term.end(),
+            };
+        }
+    }
+
+    /// Releases the Lease if it is held, so that the next operator need not wait for its expiry.
+    pub async fn release(&mut self) {
+        self.execute(LeaseWish::GiveUp).await;
+    }
+
+    /// Runs one lease operation, and extends the term if the Lease was acquired or renewed.
+    async fn execute(&mut self, operation: LeaseWish) -> LeaseNews {
+        let (start, started) = ((Instant::now(), SystemTime::now()), self.started);
+        let now = || Time(u64::try_from(started.elapsed().as_millis()).unwrap_or(u64::MAX));
+        let mut step = self.keeper.begin(now(), Timestamp::now(), operation);
+        let result = loop {
+            let request = match step {
+                LeaseStep::Ask(request) => request,
+                LeaseStep::Say(result) => break result,
+            };
+            let response = timeout(REQUEST_TIMEOUT, self.cluster.lease(request)).await;
+            let response = response.unwrap_or(Err(LeaseError::Failed(Failure::TimedOut)));
+            step = self.keeper.answered(now(), Timestamp::now(), response);
+        };
+        if let LeaseNews::Held { .. } | LeaseNews::Renewed { .. } = result {
+            let duration = Duration::from_millis(DURATION.0 - Living::MARGIN.0);
+            self.term.extend(start, duration);
+        }
+        result
+    }
+}

@@ -1,0 +1,133 @@
+//! The operator, which runs one fleet for each `Fleet` object in a cluster.
+//!
+//! It is the engine of each fleet: it passes on the spec and the workers' reports, and publishes
+//! the status. All decisions about executors remain with the core.
+//!
+//! This module serves the `evenkeel` command, and is not a stable API.
+
+mod client;
+mod crd;
+mod fleets;
+mod leader;
+mod probe;
+mod publisher;
+mod resource;
+mod runner;
+mod settings;
+mod status;
+mod token_key;
+mod workers;
+
+pub use client::{FleetClient, FleetClientError};
+pub use crd::definition;
+pub use settings::{GROUP, spec_from_file};
+
+use self::leader::Leader;
+use crate::{
+    http::worker_api::{self, Registry},
+    kube::{
+        KubeCluster,
+        shared::{SharedConnection, Term},
+    },
+};
+use std::{pin::pin, sync::Arc, time::Duration};
+use tokio::{net::TcpListener, sync::Semaphore, time::timeout};
+
+/// Maximum number of fleets that acquire their Leases and list their pods at the same time.
+const MAX_STARTING: usize = 8;
+/// How long writes in flight may take at shutdown before the leader Lease is released.
+const FLUSH_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// Options of the operator.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Options {
+    /// Whether to run the Fleets of all other namespaces, instead of those in the operator's own.
+    pub all_namespaces: bool,
+    /// The URL at which workers reach the operator's listener.
+    pub url: Option<String>,
+}
+
+/// Why the operator has stopped.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum OperatorError {
+    /// The operator could not start.
+    #[error("{0}")]
+    Setup(String),
+    /// Another operator has taken over.
+    #[error("lost the leader Lease; the workers keep running")]
+    LostLeadership,
+}
+
+/// The state that the runners of all Fleets share.
+struct Context {
+    connection: Arc<SharedConnection>,
+    options: Options,
+    /// The namespace of the leader Lease and of the token key.
+    namespace: String,
+    token_key: String,
+    term: Term,
+    registry: Arc<Registry>,
+    starting: Arc<Semaphore>,
+}
+
+/// Runs the operator in the namespace of `cluster` until `stop` resolves. Workers report to
+/// `listener`. They keep running however the operator ends.
+///
+/// # Errors
+/// Fails if the Fleets or the token key cannot be read at startup, or if leadership is lost.
+pub async fn run(
+    cluster: KubeCluster,
+    listener: Option<TcpListener>,
+    options: Options,
+    stop: impl Future<Output = ()>,
+) -> Result<(), OperatorError> {
+    let mut leader = Leader::new(&cluster);
+    let namespace = cluster.namespace().to_owned();
+    let connection = SharedConnection::new(Arc::new(cluster), options.all_namespaces);
+    let collection = resource::collection((!options.all_namespaces).then_some(&namespace));
+    let (objects, mut stop) = (connection.objects(), pin!(stop));
+    let setup = async {
+        fleets::check_access(objects, &collection).await?;
+        token_key::load(objects, &namespace).await
+    };
+    let token_key = tokio::select! {
+        key = setup => key.map_err(OperatorError::Setup)?,
+        () = &mut stop => return Ok(()),
+    };
+    let context = Arc::new(Context {
+        connection: connection.clone(),
+        options,
+        namespace,
+        token_key,
+        term: leader.term(),
+        registry: Arc::default(),
+        starting: Arc::new(Semaphore::new(MAX_STARTING)),
+    });
+    let server = listener.map(|listener| worker_api::serve(listener, context.registry.clone()));
+    let server = server.map(tokio::spawn);
+    let lead = async {
+        leader.acquire().await;
+        context.registry.set_leading();
+        tokio::select! {
+            () = leader.hold() => {}
+            () = fleets::run(context.clone(), collection) => {}
+        }
+    };
+    // Holding the future keeps the fleets alive until the term has ended. They then can't release
+    // their Leases, which a standalone driver could take while the operator restarts.
+    let mut lead = Box::pin(lead);
+    let result = tokio::select! {
+        () = &mut lead => Err(OperatorError::LostLeadership),
+        () = stop => Ok(()),
+    };
+    context.term.end();
+    drop(lead);
+    if let Some(server) = server {
+        server.abort();
+    }
+    let _ = timeout(FLUSH_TIMEOUT, connection.flush_writes()).await;
+    leader.release().await;
+    result
+}

@@ -1,0 +1,101 @@
+//! Asks a worker that cannot report whether it is busy, with an HTTP request to its pod.
+
+use bytes::Bytes;
+use http::{Request, header, uri::PathAndQuery};
+use http_body_util::{BodyExt, Empty, Limited};
+use hyper_util::{client::legacy::Client, rt::TokioExecutor};
+use serde::Deserialize;
+use serde_json::Value;
+use std::{
+    net::{IpAddr, SocketAddr},
+    num::NonZeroU16,
+    time::Duration,
+};
+use tokio::time::timeout;
+
+const TIMEOUT: Duration = Duration::from_secs(3);
+const MAX_BODY_BYTES: usize = 64;
+
+/// A worker's response to a probe.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Activity {
+    Busy,
+    Idle,
+}
+
+/// The `probe` of a Fleet. It has no host, so it can only reach the Fleet's own pods.
+#[derive(Clone, Debug, Deserialize)]
+pub(super) struct Probe {
+    port: NonZeroU16,
+    path: String,
+}
+
+impl Probe {
+    pub fn parse(value: &Value) -> Result<Self, String> {
+        let probe = Self::deserialize(value).map_err(|error| format!("spec.probe: {error}"))?;
+        if !probe.path.starts_with('/') || probe.path.parse::<PathAndQuery>().is_err() {
+            return Err("spec.probe.path: expected a URL path, such as /busy".to_owned());
+        }
+        Ok(probe)
+    }
+
+    /// Polls the pod at `ip`. Returns `None` unless it responds with `busy` or `idle` in time.
+    pub async fn poll(&self, ip: IpAddr) -> Option<Activity> {
+        let address = SocketAddr::new(ip, self.port.get());
+        let request = Request::get(format!("http://{address}{}", self.path));
+        let request = request.header(header::CONNECTION, "close");
+        let request = request.body(Empty::<Bytes>::new()).ok()?;
+        let exchange = async {
+            let client = Client::builder(TokioExecutor::new()).build_http();
+            let response = client.request(request).await.ok();
+            let response = response.filter(|response| response.status().is_success())?;
+            let body = Limited::new(response.into_body(), MAX_BODY_BYTES);
+            Some(body.collect().await.ok()?.to_bytes())
+        };
+        match timeout(TIMEOUT, exchange).await.ok()??.trim_ascii() {
+            b"busy" => Some(Activity::Busy),
+            b"idle" => Some(Activity::Idle),
+            _ => None,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use axum::{Router, http::StatusCode, routing::get};
+    use serde_json::json;
+
+    #[tokio::test]
+    async fn only_a_successful_busy_or_idle_counts() {
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await;
+        let listener = listener.expect("a free port");
+        let address = listener.local_addr().expect("an address");
+        let router = Router::new()
+            .route("/busy", get(async || "busy"))
+            .route("/idle", get(async || "idle\n"))
+            .route("/other", get(async || "ok"))
+            .route("/long", get(async || format!("idle{:100}", "")))
+            .route("/error", get(async || (StatusCode::BAD_GATEWAY, "idle")));
+        tokio::spawn(axum::serve(listener, router).into_future());
+        for (path, expected) in [
+            ("/busy", Some(Activity::Busy)),
+            ("/idle", Some(Activity::Idle)),
+            ("/other", None),
+            ("/long", None),
+            ("/error", None),
+        ] {
+            let probe = Probe::parse(&json!({"port": address.port(), "path": path}));
+            let activity = probe.expect("valid").poll(address.ip()).await;
+            assert_eq!(activity, expected, "{path}");
+        }
+    }
+
+    #[test]
+    fn path_must_begin_with_a_slash() {
+        for path in ["", "busy", "@host/", "/a b"] {
+            let probe = Probe::parse(&json!({"port": 80, "path": path}));
+            assert!(probe.is_err(), "{path}");
+        }
+    }
+}

@@ -1,0 +1,261 @@
+//! Translates between a Fleet's spec and a fleet file.
+//!
+//! Only the keys in [`ALLOWED`] are copied. A Fleet therefore cannot choose its cluster, namespace,
+//! owner or lease, even if the server stores fields that the schema does not have.
+
+use super::{probe::Probe, resource::Resource};
+use crate::file::{
+    self, FileError, FleetFile,
+    keys::{self, Key},
+};
+use serde_json::{Map, Value, json};
+
+/// The name of a Fleet's only group.
+pub const GROUP: &str = "workers";
+
+/// The fleet-file keys that a Fleet may set, besides `target` and `template`.
+const ALLOWED: [&str; 8] = [
+    "groups.NAME.busy_timeout",
+    "groups.NAME.max_pending",
+    "groups.NAME.roll.every",
+    "groups.NAME.roll.at_once",
+    "groups.NAME.roll.max_unavailable",
+    "groups.NAME.roll.progress_timeout",
+    "config.protect_busy",
+    "config.start_timeout",
+];
+
+/// Without this annotation, Argo CD shows a pod that never restarts as progressing.
+const ARGO_ANNOTATION: &str = "argocd.argoproj.io/ignore-restart-policy";
+/// One fleet's share of the concurrent writes of the shared connection.
+const MAX_CONCURRENT_CREATES: u32 = 16;
+
+/// An allowed key, with its location in both formats.
+pub(super) struct Setting {
+    pub key: &'static Key,
+    /// The path below `spec`, such as `roll`, `maxSurge`.
+    pub in_spec: Vec<String>,
+    /// The path in a fleet file, such as `groups`, `workers`, `roll`, `max_surge`.
+    in_file: Vec<String>,
+}
+
+pub(super) fn settings() -> impl Iterator<Item = Setting> {
+    let allowed = keys::all().filter(|key| ALLOWED.contains(&key.path));
+    allowed.map(|key| {
+        let path = key.standard_path().replace(keys::NAME, GROUP);
+        let in_file: Vec<String> = path.split('.').map(str::to_owned).collect();
+        let below = &in_file[if in_file[0] == "config" { 1 } else { 2 }..];
+        let in_spec = below.iter().map(|name| camel_case(name)).collect();
+        Setting {
+            key,
+            in_spec,
+            in_file,
+        }
+    })
+}
+
+/// Converts `max_surge` to `maxSurge`.
+fn camel_case(name: &str) -> String {
+    let (first, rest) = name.split_once('_').unwrap_or((name, ""));
+    format!("{first}{}", pascal_case(rest))
+}
+
+/// Converts `backing_off` to `BackingOff`.
+pub(super) fn pascal_case(name: &str) -> String {
+    let capitalize = |word: &str| {
+        let (initial, rest) = word.split_at(word.len().min(1));
+        initial.to_uppercase() + rest
+    };
+    name.split('_').map(capitalize).collect()
+}
+
+/// Replaces the names of fleet-file keys in a message with the names that a Fleet uses.
+pub(super) fn with_spec_names(text: &str) -> String {
+    let mut text = text.to_owned();
+    for setting in settings() {
+        if let Some((old, new)) = setting.in_file.last().zip(setting.in_spec.last()) {
+            text = text.replace(old, new);
+        }
+    }
+    text
+}
+
+fn get<'a>(value: &'a Value, path: &[String]) -> &'a Value {
+    path.iter().fold(value, |value, step| &value[step])
+}
+
+fn set(value: &mut Value, path: &[String], new: Value) {
+    *path.iter().fold(value, |value, step| &mut value[step]) = new;
+}
+
+/// A validated spec.
+pub(super) struct Spec {
+    pub file: FleetFile,
+    pub probe: Option<Probe>,
+}
+
+impl Spec {
+    /// Validates a Fleet's spec. The error names the field and the problem.
+    pub fn of(fleet: &Resource) -> Result<Self, String> {
+        let spec = &fleet.spec;
+        // Spread the relists of many fleets over five minutes.
+        let uid = fleet.metadata.uid.bytes();
+        let spread = uid.fold(0, |sum, byte| (sum * 31 + u32::from(byte)) % 300);
+        let mut file = json!({
+            "fleet": fleet.metadata.name,
+            "cluster": "kube",
+            "shutdown": "leave",
+            "config": {
+                "on_max_failures": "back_off",
+                "drain_timeout": "never",
+                "max_concurrent_creates": MAX_CONCURRENT_CREATES,
+                "relist_every": format!("{}s", 300 + spread),
+            },
+            "groups": {GROUP: {
+                "target": spec["replicas"],
+                "template": pod_template(spec["template"].clone()),
+                "self_reporting": true,
+            }},
+        });
+        for setting in settings() {
+            let value = get(spec, &setting.in_spec);
+            if !value.is_null() {
+                set(&mut file, &setting.in_file, value.clone());
+            }
+        }
+        let probe = Some(&spec["probe"]).filter(|probe| !probe.is_null());
+        Ok(Self {
+            file: file::parse(&file.to_string(), "").map_err(|error| describe(&error))?,
+            probe: probe.map(Probe::parse).transpose()?,
+        })
+    }
+}
+
+/// Adapts a template that may have been copied from a Deployment.
+fn pod_template(mut template: Value) -> Value {
+    if let Some(Value::Object(spec)) = template.get_mut("spec") {
+        spec.retain(|key, value| key != "restartPolicy" || value != "Always");
+    }
+    let mut map = template.as_object_mut();
+    for key in ["metadata", "annotations"] {
+        map = map.and_then(|map| {
+            let value = map.entry(key).or_insert(Value::Null);
+            if value.is_null() {
+                *value = json!({});
+            }
+            value.as_object_mut()
+        });
+    }
+    if let Some(annotations) = map {
+        annotations.entry(ARGO_ANNOTATION).or_insert("true".into());
+    }
+    template
+}
+
+fn describe(error: &FileError) -> String {
+    let (field, group) = (error.field.to_string(), format!("groups.{GROUP}"));
+    let field = field.strip_prefix(&group).or(field.strip_prefix("config"));
+    let field = match field {
+        Some(".target") => "spec.replicas".to_owned(),
+        Some(field) => format!("spec{field}"),
+        None => "metadata.name".to_owned(),
+    };
+    with_spec_names(&format!("{field}: {}", error.what))
+}
+
+/// Converts a fleet file whose only group is [`GROUP`] into the spec of a Fleet. Also returns the
+/// paths of the keys that a Fleet does not have.
+#[must_use]
+pub fn spec_from_file(file: &Value) -> (Value, Vec<String>) {
+    let group = &file["groups"][GROUP];
+    let mut spec = json!({"replicas": group["target"], "template": group["template"]});
+    let in_group = |key: &str| format!("groups.{GROUP}.{key}");
+    let mut handled = vec![in_group("target"), in_group("template")];
+    handled.extend(["fleet", "cluster", "namespace", "config.engine"].map(str::to_owned));
+    for setting in settings() {
+        let value = get(file, &setting.in_file);
+        if !value.is_null() {
+            set(&mut spec, &setting.in_spec, value.clone());
+            handled.push(setting.in_file.join("."));
+        }
+    }
+    let mut omitted = Vec::new();
+    if let Value::Object(root) = file {
+        collect_unhandled("", root, &handled, &mut omitted);
+    }
+    (spec, omitted)
+}
+
+fn collect_unhandled(
+    prefix: &str,
+    map: &Map<String, Value>,
+    handled: &[String],
+    omitted: &mut Vec<String>,
+) {
+    for (key, value) in map {
+        let path = format!("{prefix}{key}");
+        match value {
+            _ if handled.contains(&path) => {}
+            Value::Object(map) => collect_unhandled(&format!("{path}."), map, handled, omitted),
+            _ => omitted.push(path),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::file::ClusterKind;
+
+    fn parse(extra: Value) -> Result<Spec, String> {
+        let pod = json!({"restartPolicy": "Always", "containers": [{"name": "w", "image": "w:1"}]});
+        let mut fleet = Resource {
+            spec: json!({"replicas": 3, "template": {"spec": pod}}),
+            ..Resource::default()
+        };
+        fleet.metadata.name = "tasks".into();
+        for (key, value) in extra.as_object().into_iter().flatten() {
+            fleet.spec[key] = value.clone();
+        }
+        Spec::of(&fleet)
+    }
+
+    #[test]
+    fn every_allowed_key_is_in_the_table_and_takes_effect() {
+        assert_eq!(settings().count(), ALLOWED.len());
+        let plain = parse(json!({})).expect("a Deployment's template is valid");
+        for setting in settings() {
+            let mut spec = json!({});
+            let example = file::from_yaml(setting.key.example, "").expect("YAML");
+            set(&mut spec, &setting.in_spec, example);
+            let config = parse(spec).expect(setting.key.path).file.config;
+            assert_ne!(config, plain.file.config, "{}", setting.key.path);
+        }
+    }
+
+    #[test]
+    fn other_keys_have_no_effect() {
+        let spec = json!({"cluster": "process", "namespace": "other", "owner": "none",
+            "lease": "off", "config": {"lease": "off"}, "command": ["sh"], "simulation": {}});
+        let file = parse(spec).expect("valid").file;
+        assert_eq!((file.cluster, file.lease), (ClusterKind::Kube, true));
+        assert!(file.namespace.is_none() && file.owner.is_none() && file.weather.is_none());
+    }
+
+    #[test]
+    fn errors_name_the_field_of_the_fleet() {
+        let foreign = json!({"metadata": {"namespace": "other"},
+            "spec": {"containers": [{"name": "w", "image": "w:1"}]}});
+        for (spec, field) in [
+            (json!({"replicas": -1}), "spec.replicas: "),
+            (json!({"startTimeout": "soon"}), "spec.startTimeout: "),
+            (json!({"roll": {"maxSurge": "x"}}), "spec.roll.maxSurge: "),
+            (json!({"template": {"metadata": 5}}), "spec.template"),
+            (json!({"template": foreign}), "spec.template.metadata."),
+            (json!({"probe": {"port": 0}}), "spec.probe"),
+        ] {
+            let error = parse(spec).err().expect(field);
+            assert!(error.starts_with(field), "{error}");
+        }
+    }
+}

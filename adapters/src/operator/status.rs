@@ -1,0 +1,274 @@
+//! Computes a Fleet's `status`. The conditions follow kstatus, which Helm and Flux use.
+
+use super::settings::{GROUP, pascal_case, with_spec_names};
+use crate::{
+    api::labels,
+    json::variant_name,
+    status::{FleetStatus, GroupView},
+};
+use evenkeel_core::{
+    Time,
+    details::Reason,
+    plan::{Class, Unmet},
+};
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use std::collections::BTreeSet;
+
+pub(super) const READY: &str = "Ready";
+pub(super) const STALLED: &str = "Stalled";
+pub(super) const INVALID_SPEC: &str = "InvalidSpec";
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub(super) struct Status {
+    pub observed_generation: i64,
+    replicas: u64,
+    ready_replicas: u64,
+    updated_replicas: u64,
+    busy_replicas: u64,
+    selector: String,
+    reporting_templates: Vec<String>,
+    conditions: Vec<Condition>,
+    /// A [`FleetStatus`] without its times, which refer to the clock of one controller.
+    #[serde(skip_serializing_if = "Value::is_null")]
+    pub details: Value,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub(super) struct Condition {
+    r#type: String,
+    status: String,
+    pub reason: String,
+    pub message: String,
+    observed_generation: i64,
+    last_transition_time: String,
+}
+
+/// What a running fleet contributes to the status.
+pub(super) struct Observation {
+    pub fleet: FleetStatus,
+    /// The hashes of the templates whose workers report.
+    pub reporting: BTreeSet<u64>,
+    /// The hash of the current template.
+    pub template: u64,
+}
+
+/// The overall state of a Fleet.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Phase {
+    Ready,
+    Reconciling,
+    Stalled,
+}
+
+/// Returns whether the controller holds its Lease and has listed its pods, so that its counts are
+/// meaningful.
+pub(super) fn is_synced(fleet: &FleetStatus) -> bool {
+    let is_waiting = |group: &GroupView| {
+        let mut waits = [Unmet::NoDesired, Unmet::NoLease, Unmet::NotSynced].into_iter();
+        waits.any(|unmet| group.unmet.contains_key(&unmet))
+    };
+    let group = fleet.groups.get(GROUP);
+    group.is_some_and(|group| !is_waiting(group))
+}
+
+impl Status {
+    /// Parses a stored status. One that is missing or invalid is empty.
+    pub fn parse(stored: &Value) -> Self {
+        Self::deserialize(stored).unwrap_or_default()
+    }
+
+    pub fn reporting_templates(&self) -> BTreeSet<u64> {
+        let hashes = self.reporting_templates.iter();
+        hashes
+            .filter_map(|hash| labels::template_hash(hash))
+            .collect()
+    }
+
+    /// Returns the condition of this type if it is true.
+    pub fn condition(&self, kind: &str) -> Option<&Condition> {
+        let mut conditions = self.conditions.iter();
+        conditions.find(|condition| condition.r#type == kind && condition.status == "True")
+    }
+
+    /// Returns the status that follows this one. `error` says why the spec was not applied. Counts
+    /// that are not known keep their values, so that autoscalers never see a false zero.
+    pub fn next(
+        &self,
+        (name, generation): (&str, i64),
+        observation: Option<Observation>,
+        error: Option<&str>,
+        now: &str,
+    ) -> Self {
+        let mut next = Self {
+            observed_generation: generation,
+            selector: labels::selector(name, false),
+            ..self.clone()
+        };
+        let mut set = |kind: &str, is_true: bool, reason: &str, message: &str| {
+            let status = if is_true { "True" } else { "False" };
+            let mut before = self.conditions.iter();
+            let before = before.find(|old| old.r#type == kind && old.status == status);
+            let since = before.map_or(now, |old| &old.last_transition_time);
+            let condition = Condition {
+                r#type: kind.to_owned(),
+                status: status.to_owned(),
+                reason: reason.to_owned(),
+                message: message.to_owned(),
+                observed_generation: generation,
+                last_transition_time: since.to_owned(),
+            };
+            let mut conditions = next.conditions.iter_mut();
+            match conditions.find(|old| old.r#type == kind) {
+                Some(old) => *old = condition,
+                None => next.conditions.push(condition),
+            }
+        };
+        let (phase, reason, message) = match (error, &observation) {
+            (Some(error), _) => (Phase::Stalled, INVALID_SPEC.to_owned(), error.to_owned()),
+            (None, Some(observation)) => assess(&observation.fleet),
+            (None, None) => (Phase::Reconciling, "Starting".to_owned(), String::new()),
+        };
+        set(READY, phase == Phase::Ready, &reason, &message);
+        for (kind, of) in [
+            ("Reconciling", Phase::Reconciling),
+            (STALLED, Phase::Stalled),
+        ] {
+            let message = if phase == of { message.as_str() } else { "" };
+            set(kind, phase == of, &reason, message);
+        }
+        let Some(observation) = observation else {
+            return next;
+        };
+        if is_synced(&observation.fleet) {
+            match observation.reporting.contains(&observation.template) {
+                true => set("Reporting", true, "WorkersReport", ""),
+                false => set("Reporting", false, "NoReports", NO_REPORTS),
+            }
+            next.set_counts(&observation);
+        }
+        next.details = without_times(observation.fleet);
+        next
+    }
+
+    fn set_counts(&mut self, observation: &Observation) {
+        let group = &observation.fleet.groups[GROUP];
+        let requested = group.by_class.get(&Class::Requested).copied();
+        self.replicas = group.current.saturating_sub(requested.unwrap_or(0));
+        self.ready_replicas = group.ready;
+        self.updated_replicas = self.replicas.saturating_sub(group.outdated);
+        self.busy_replicas = group.busy;
+        let hashes = observation.reporting.iter().copied();
+        self.reporting_templates = hashes.map(labels::template_value).collect();
+    }
+}
+
+const NO_REPORTS: &str = "no worker with the current template has reported or responded to a \
+    probe; without a probe, these workers count as idle";
+
+/// Returns the phase of a running fleet, with a reason and a message.
+fn assess(fleet: &FleetStatus) -> (Phase, String, String) {
+    let Some(group) = fleet.groups.get(GROUP) else {
+        return (Phase::Reconciling, "Starting".to_owned(), String::new());
+    };
+    // Busy workers above the target may stay for hours, so they must not hold up a deployment.
+    if is_synced(fleet) && group.ready.saturating_sub(group.outdated) >= group.desired {
+        let message = format!("{} of {} workers are ready", group.ready, group.desired);
+        return (Phase::Ready, "Available".to_owned(), message);
+    }
+    let reasons = group.all_reasons();
+    let stalled = |reason| matches!(reason, Reason::RolloutStalled | Reason::Halted);
+    let main = reasons.iter().find(|view| stalled(view.reason));
+    let main = main.or(reasons.iter().find(|view| view.reason != Reason::Excess));
+    let Some(main) = main else {
+        let message = format!("{} workers have an outdated template", group.outdated);
+        return (Phase::Reconciling, "RollingOut".to_owned(), message);
+    };
+    let mut message = with_spec_names(&main.message);
+    // A stalled rollout has no explanation of its own, but its replacements may have one.
+    let own = main.unmet.and_then(|unmet| group.unmet.get(&unmet));
+    let mut explained = own.into_iter().chain(group.unmet.values());
+    if let Some(from_cluster) = explained.find_map(|unmet| unmet.says.first()) {
+        message = format!("{message}: {}", from_cluster.says);
+    }
+    let phase = match stalled(main.reason) {
+        true => Phase::Stalled,
+        false => Phase::Reconciling,
+    };
+    (phase, pascal_case(&variant_name(&main.reason)), message)
+}
+
+fn without_times(mut fleet: FleetStatus) -> Value {
+    (fleet.now, fleet.place) = (Time(0), None);
+    fleet.nodes_left_out.clear();
+    for group in fleet.groups.values_mut() {
+        group.unmet.values_mut().for_each(|view| view.until = None);
+        group.reasons.iter_mut().for_each(|view| view.until = None);
+    }
+    serde_json::to_value(fleet).unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::status::UnmetView;
+
+    fn observe([desired, ready, outdated]: [u64; 3], unmet: Option<Unmet>) -> Option<Observation> {
+        let group = GroupView {
+            desired,
+            current: ready,
+            ready,
+            outdated,
+            unmet: unmet
+                .into_iter()
+                .map(|unmet| (unmet, UnmetView::default()))
+                .collect(),
+            ..GroupView::default()
+        };
+        let mut fleet = FleetStatus::default();
+        fleet.groups.insert(GROUP.into(), group);
+        Some(Observation {
+            fleet,
+            reporting: BTreeSet::from([7]),
+            template: 7,
+        })
+    }
+
+    #[test]
+    fn ready_needs_enough_updated_workers_and_ignores_excess() {
+        for (counts, unmet, kind, reason) in [
+            ([2, 2, 0], None, READY, "Available"),
+            ([0, 0, 0], None, READY, "Available"),
+            ([2, 5, 0], Some(Unmet::Excess), READY, "Available"),
+            ([2, 3, 1], Some(Unmet::Excess), READY, "Available"),
+            ([2, 2, 1], None, "Reconciling", "RollingOut"),
+            ([2, 1, 0], Some(Unmet::Quota), "Reconciling", "Quota"),
+            ([0, 0, 0], Some(Unmet::NoLease), "Reconciling", "NoLease"),
+        ] {
+            let status = Status::default().next(("a", 1), observe(counts, unmet), None, "t");
+            let condition = status.condition(kind).expect(kind);
+            assert_eq!(condition.reason, reason, "{counts:?}");
+            assert_eq!(status.condition(READY).is_some(), kind == READY);
+        }
+    }
+
+    #[test]
+    fn status_is_stable_and_keeps_what_is_not_known() {
+        let first = Status::default().next(("a", 1), observe([2, 2, 0], None), None, "t1");
+        let stored = Status::parse(&serde_json::to_value(&first).expect("JSON"));
+        assert_eq!(
+            stored.next(("a", 1), observe([2, 2, 0], None), None, "t2"),
+            first
+        );
+        let unsynced = observe([2, 0, 0], Some(Unmet::NotSynced));
+        let restarted = first.next(("a", 1), unsynced, None, "t2");
+        let invalid = first.next(("a", 2), None, Some("spec.template: wrong"), "t2");
+        assert!(invalid.condition(STALLED).is_some());
+        for status in [restarted, invalid] {
+            assert_eq!(status.replicas, 2);
+            assert_eq!(status.reporting_templates(), BTreeSet::from([7]));
+        }
+    }
+}

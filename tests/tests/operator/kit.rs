@@ -1,0 +1,234 @@
+//! A control plane with the Fleet resource, and an operator that has only the chart's permissions.
+
+use evenkeel_tests::{
+    control_plane::{Admin, ControlPlane, workspace},
+    end_to_end::{Child, Command, binary},
+};
+use serde_json::{Value, json};
+use std::{
+    net::TcpListener,
+    time::{Duration, Instant},
+};
+use tokio::{
+    io::{AsyncReadExt, AsyncWriteExt},
+    net::TcpStream,
+};
+
+pub const OPERATOR_USER: &str = "fleet-controller";
+pub const TIMEOUT: Duration = Duration::from_secs(180);
+
+pub struct Cluster {
+    pub plane: ControlPlane,
+    pub admin: Admin,
+    port: u16,
+    operator: Option<Child>,
+}
+
+/// A running pod of a Fleet.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Worker {
+    pub name: String,
+    pub image: String,
+    /// The URL path of its reports.
+    pub path: String,
+    pub token: String,
+}
+
+pub fn fleets(namespace: &str) -> String {
+    format!("/apis/evenkeel.dev/v1alpha1/namespaces/{namespace}/fleets")
+}
+
+pub fn fleet(name: &str, replicas: u64) -> Value {
+    let pod =
+        json!({"restartPolicy": "Always", "containers": [{"name": "worker", "image": "worker:1"}]});
+    json!({"apiVersion": "evenkeel.dev/v1alpha1", "kind": "Fleet", "metadata": {"name": name},
+        "spec": {"replicas": replicas, "template": {"spec": pod}}})
+}
+
+pub fn items(list: &Value) -> &[Value] {
+    list.as_array().map_or(&[], Vec::as_slice)
+}
+
+pub fn text(value: &Value) -> String {
+    value.as_str().unwrap_or_default().to_owned()
+}
+
+/// Returns the condition of this type if it is true for the Fleet's latest spec.
+pub fn condition<'a>(fleet: &'a Value, kind: &str) -> Option<&'a Value> {
+    items(&fleet["status"]["conditions"]).iter().find(|it| {
+        let is_current = it["observedGeneration"] == fleet["metadata"]["generation"];
+        it["type"] == kind && it["status"] == "True" && is_current
+    })
+}
+
+impl Cluster {
+    /// Starts a control plane on which the operator may run cluster-wide from the namespace `system`.
+    pub async fn start(nodes: usize, namespaces: &[&str]) -> Self {
+        let plane = ControlPlane::builder().scheduler(true);
+        let plane = plane.controller_manager(true).kwok_nodes(nodes);
+        let plane = plane.start().await;
+        let listener = TcpListener::bind(("127.0.0.1", 0)).expect("a free port");
+        let cluster = Self {
+            admin: plane.admin(),
+            plane,
+            port: listener.local_addr().expect("an address").port(),
+            operator: None,
+        };
+        for namespace in ["system"].iter().chain(namespaces) {
+            cluster.admin.create_namespace(namespace).await;
+        }
+        for (scope, name) in [
+            ("clusterroles", "fleet"),
+            ("namespaces/system/roles", "secret"),
+        ] {
+            let path = workspace().join(format!("adapters/helm/files/{name}-rules.yaml"));
+            let rules = std::fs::read_to_string(path).expect("the chart's rules");
+            let rules: Value = evenkeel::file::from_yaml(&rules, name).expect("YAML");
+            let role = json!({"metadata": {"name": name}, "rules": rules});
+            let path = format!("/apis/rbac.authorization.k8s.io/v1/{scope}");
+            cluster.admin.post(&path, &role).await.expect("a role");
+        }
+        cluster.sh(&format!(
+            "evenkeel crd | kubectl apply -f -
+            kubectl apply -f adapters/helm/files/admission-policy.yaml
+            kubectl create clusterrolebinding fleet --clusterrole=fleet --user={OPERATOR_USER}
+            kubectl -n system create rolebinding secret --role=secret --user={OPERATOR_USER}
+            kubectl -n system create secret generic evenkeel-operator"
+        ));
+        let user = format!("kubectl --as={OPERATOR_USER} -n system");
+        let check = format!("{user} get fleets && {user} get secret evenkeel-operator");
+        cluster.until_ok(&check).await;
+        cluster
+    }
+
+    /// Runs a shell script in which `kubectl` and `evenkeel` act as the administrator.
+    pub fn sh(&self, script: &str) -> String {
+        let binary = binary().display();
+        self.plane
+            .shell(&format!("evenkeel() {{ '{binary}' \"$@\"; }}\n{script}"))
+    }
+
+    /// Runs a command that must fail, and returns its output.
+    pub fn refused(&self, command: &str) -> String {
+        self.sh(&format!("if {command} 2>&1; then exit 1; fi"))
+    }
+
+    /// Repeats a command until it succeeds.
+    pub async fn until_ok(&self, command: &str) {
+        let script = format!("if ({command}) >/dev/null 2>&1; then echo ok; fi");
+        self.until(command, async || !self.sh(&script).is_empty())
+            .await;
+    }
+
+    pub async fn until(&self, what: &str, mut check: impl AsyncFnMut() -> bool) {
+        let deadline = Instant::now() + TIMEOUT;
+        while !check().await {
+            if Instant::now() > deadline {
+                let state = self.sh("kubectl get pods -A; kubectl get fleets -A -o yaml");
+                let log = self.operator.as_ref().map(Child::tail).unwrap_or_default();
+                panic!("timed out waiting until {what}\n{state}\n{log}");
+            }
+            tokio::time::sleep(Duration::from_millis(300)).await;
+        }
+    }
+
+    pub fn start_operator(&mut self) {
+        let address = format!("127.0.0.1:{}", self.port);
+        let command = Command::new()
+            .args(["operator", "--namespace=system", "--all-namespaces"])
+            .arg(format!("--listen={address}"))
+            .arg(format!("--advertise=http://{address}"))
+            .env("KUBECONFIG", self.plane.kubeconfig_for(OPERATOR_USER));
+        self.operator = Some(command.start());
+    }
+
+    pub fn operator(&self) -> &Child {
+        self.operator.as_ref().expect("the operator runs")
+    }
+
+    pub fn take_operator(&mut self) -> Child {
+        self.operator.take().expect("the operator runs")
+    }
+
+    /// Returns the Fleet `tasks`.
+    pub async fn tasks(&self, namespace: &str) -> Value {
+        let path = format!("{}/tasks", fleets(namespace));
+        self.admin.get(&path).await.expect("a Fleet")
+    }
+
+    /// Returns the pods of a namespace that run and are not being deleted.
+    pub async fn workers(&self, namespace: &str) -> Vec<Worker> {
+        let path = format!("/api/v1/namespaces/{namespace}/pods");
+        let pods = self.admin.get(&path).await.expect("a list");
+        let running = items(&pods["items"]).iter().filter(|pod| {
+            pod["status"]["phase"] == "Running" && pod["metadata"]["deletionTimestamp"].is_null()
+        });
+        let worker = |pod: &Value| {
+            let container = &pod["spec"]["containers"][0];
+            let variable = |name: &str| {
+                let found = items(&container["env"])
+                    .iter()
+                    .find(|it| it["name"] == name);
+                text(&found.expect(name)["value"])
+            };
+            let origin = format!("http://127.0.0.1:{}", self.port);
+            let url = variable("EVENKEEL_URL");
+            let prefix = url.strip_prefix(&origin).expect("the advertised URL");
+            let id = variable("EVENKEEL_EXECUTOR_ID");
+            Worker {
+                name: text(&pod["metadata"]["name"]),
+                image: text(&container["image"]),
+                path: format!("{prefix}/v1/executors/{id}/work"),
+                token: variable("EVENKEEL_EXECUTOR_TOKEN"),
+            }
+        };
+        running.map(worker).collect()
+    }
+
+    /// Sends a POST request to the operator. Returns the status and the body, or 0 without a response.
+    pub async fn post(&self, path: &str, token: &str) -> (u16, String) {
+        let exchange = async {
+            let mut stream = TcpStream::connect(("127.0.0.1", self.port)).await.ok()?;
+            let request = format!("POST {path} HTTP/1.0\r\nAuthorization: Bearer {token}\r\n\r\n");
+            stream.write_all(request.as_bytes()).await.ok()?;
+            let mut response = String::new();
+            stream.read_to_string(&mut response).await.ok()?;
+            let (head, body) = response.split_once("\r\n\r\n")?;
+            Some((head.split(' ').nth(1)?.parse().ok()?, body.to_owned()))
+        };
+        exchange.await.unwrap_or_default()
+    }
+
+    /// Sends a worker's report, and returns the reply.
+    pub async fn report(&self, worker: &Worker, state: &str) -> String {
+        let path = format!("{}?state={state}", worker.path);
+        self.post(&path, &worker.token).await.1
+    }
+
+    /// Acts as the workers in `shop` until `is_done` holds for them and their Fleet. The workers in
+    /// `busy` have a task, and must keep running.
+    pub async fn work_until(
+        &self,
+        what: &str,
+        busy: &[Worker],
+        is_done: impl Fn(&[Worker], &Value) -> bool,
+    ) -> Vec<Worker> {
+        let mut workers = Vec::new();
+        self.until(what, async || {
+            workers = self.workers("shop").await;
+            for worker in busy {
+                assert!(workers.contains(worker), "{} was deleted", worker.name);
+            }
+            for worker in &workers {
+                if busy.contains(worker) {
+                    self.report(worker, "busy").await;
+                } else if self.report(worker, "idle").await == "stop" {
+                    self.report(worker, "drained").await;
+                }
+            }
+            is_done(&workers, &self.tasks("shop").await)
+        })
+        .await;
+        workers
+    }
+}

@@ -1,0 +1,290 @@
+//! The operator on a real control plane with KWOK nodes, used through kubectl. No program runs in
+//! the pods, so the test sends their reports.
+//!
+//! `cargo test -p evenkeel-tests --test operator`. With `-- --ignored --nocapture`, it runs the
+//! benchmark instead; `FLEETS` sets its size.
+
+mod benchmark;
+mod kit;
+
+use evenkeel_tests::control_plane::should_skip_without_kubectl;
+use kit::{Cluster, TIMEOUT, Worker, condition, fleet, fleets, text};
+use rustix::process::Signal;
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+
+const LEASES: &str = "/apis/coordination.k8s.io/v1/namespaces";
+
+/// The steps build on each other, because a control plane is expensive. The workers of the Fleet in
+/// `shop` report, and those of its namesake in `other` never do.
+#[tokio::test(flavor = "multi_thread")]
+async fn fleet_from_apply_to_delete() {
+    if should_skip_without_kubectl("fleet_from_apply_to_delete") {
+        return;
+    }
+    let mut cluster = Cluster::start(2, &["shop", "other"]).await;
+    apply_and_inspect(&mut cluster).await;
+    refuse_forbidden_fleets(&cluster).await;
+    accept_only_own_tokens(&cluster).await;
+    let busy = scale_in_around_busy_workers(&cluster).await;
+    survive_invalid_edit_and_kill(&mut cluster, &busy).await;
+    roll_out_around_busy_worker(&cluster, &busy[..1]).await;
+    scale_workers_that_never_report(&cluster).await;
+    renew_only_the_leader_lease(&cluster).await;
+    explain_pods_that_the_server_rejects(&cluster).await;
+    drain_and_delete(&mut cluster).await;
+}
+
+fn is_ready_with(count: usize) -> impl Fn(&[Worker], &Value) -> bool {
+    move |workers, fleet| {
+        let is_counted = fleet["status"]["replicas"] == count;
+        workers.len() == count && is_counted && condition(fleet, "Ready").is_some()
+    }
+}
+
+fn apply(namespace: &str, fleet: &Value) -> String {
+    format!("echo '{fleet}' | kubectl -n {namespace} apply -f -")
+}
+
+fn patch(spec: Value) -> String {
+    let patch = json!({"spec": spec});
+    format!("kubectl -n shop patch fleet tasks --type=merge -p '{patch}'")
+}
+
+fn with_container(name: &str, image: &str) -> Value {
+    json!({"template": {"spec": {"containers": [{"name": name, "image": image}]}}})
+}
+
+#[track_caller]
+fn assert_has(text: &str, part: &str) {
+    assert!(text.contains(part), "{part:?} is not in:\n{text}");
+}
+
+async fn apply_and_inspect(cluster: &mut Cluster) {
+    cluster.sh(&apply("shop", &fleet("tasks", 4)));
+    let unobserved = cluster.tasks("shop").await;
+    assert_eq!(unobserved["status"]["observedGeneration"], -1);
+    assert_has(&cluster.sh("evenkeel explain tasks -n shop"), "not applied");
+    cluster.start_operator();
+    cluster.sh(&apply("other", &fleet("tasks", 2)));
+    cluster
+        .work_until("it is ready", &[], is_ready_with(4))
+        .await;
+    cluster.sh("kubectl -n shop wait fleet/tasks --for=condition=Ready --timeout=120s");
+    let table = cluster.sh("kubectl -n shop get ekf");
+    let table = table.split_whitespace().collect::<Vec<_>>().join(" ");
+    assert_has(
+        &table,
+        "DESIRED CURRENT READY UP-TO-DATE BUSY STATUS AGE tasks 4 4 4 4",
+    );
+    let event = "kubectl -n shop describe fleet tasks | grep 'Normal *Available'";
+    cluster.until_ok(event).await;
+    let help = "kubectl explain fleet.spec.roll.maxSurge | grep 'above the target'";
+    cluster.until_ok(help).await;
+    let scale = cluster.sh("kubectl -n shop get fleet tasks --subresource=scale -o json");
+    assert_has(&scale, "evenkeel.dev/fleet=tasks");
+    assert_has(&cluster.sh("evenkeel status tasks -n shop"), "workers  4 ");
+    assert_has(
+        &cluster.refused("evenkeel status mail -n shop"),
+        "no Fleet mail",
+    );
+}
+
+async fn refuse_forbidden_fleets(cluster: &Cluster) {
+    for key in ["cluster", "namespace", "owner", "lease", "simulation"] {
+        let mut forbidden = fleet("forbidden", 1);
+        forbidden["spec"][key] = "process".into();
+        let refusal = cluster.refused(&apply("shop", &forbidden));
+        assert_has(&refusal, &format!("unknown field \"spec.{key}\""));
+    }
+    for name in ["1st", "a.b", &"a".repeat(41)] {
+        assert_has(
+            &cluster.refused(&apply("shop", &fleet(name, 1))),
+            "DNS label",
+        );
+    }
+    cluster.sh(&apply("system", &fleet("tasks", 1)));
+    cluster.sh("kubectl -n system wait fleet/tasks --for=condition=Stalled --timeout=120s");
+    assert_eq!(cluster.sh("kubectl -n system get pods -o name"), "");
+
+    cluster.sh(
+        "kubectl -n shop create role fleets --verb='*' --resource=fleets,fleets/scale
+        kubectl -n shop create rolebinding fleets --role=fleets --user=guest",
+    );
+    let create = apply("shop", &fleet("guest", 1)) + " --as=guest --dry-run=server";
+    let edit = patch(with_container("worker", "guest:1")) + " --as=guest --dry-run=server";
+    for command in [create, edit] {
+        let refused = format!("{command} 2>&1 | grep 'requires permission to create pods'");
+        cluster.until_ok(&refused).await;
+    }
+    cluster.sh("kubectl -n shop scale fleet/tasks --replicas=4 --as=guest
+        kubectl -n shop label fleet/tasks team=a --as=guest");
+}
+
+async fn accept_only_own_tokens(cluster: &Cluster) {
+    cluster.sh("kubectl -n other wait fleet/tasks --for=condition=Ready --timeout=120s");
+    let (own, other) = (
+        cluster.workers("shop").await,
+        cluster.workers("other").await,
+    );
+    let path = format!("{}?state=idle", own[0].path);
+    assert_eq!(cluster.post(&path, &own[0].token).await.0, 200);
+    assert_eq!(cluster.post(&path, &own[1].token).await.0, 403);
+    for token in [&*other[0].token, &other[1].token, ""] {
+        assert_eq!(cluster.post(&path, token).await.0, 401);
+    }
+    for path in [
+        &*own[0].path.replace("/work", "/kill"),
+        "/v1/fleet/shutdown",
+    ] {
+        assert_eq!(cluster.post(path, &own[0].token).await.0, 404);
+    }
+}
+
+/// Returns the two busy workers, which are all that is left.
+async fn scale_in_around_busy_workers(cluster: &Cluster) -> Vec<Worker> {
+    let workers = cluster.workers("shop").await;
+    // Whether the oldest or the newest pods were preferred, one of these would go.
+    let busy = vec![workers[0].clone(), workers[3].clone()];
+    let both_busy = |_: &[Worker], fleet: &Value| fleet["status"]["busyReplicas"] == 2;
+    cluster.work_until("two are busy", &busy, both_busy).await;
+    cluster.sh("kubectl -n shop scale fleet/tasks --replicas=0");
+    cluster
+        .work_until("the idle ones are gone", &busy, is_ready_with(2))
+        .await
+}
+
+async fn survive_invalid_edit_and_kill(cluster: &mut Cluster, busy: &[Worker]) {
+    cluster.sh(&patch(with_container("Not Valid", "worker:2")));
+    let is_stalled = |_: &[Worker], fleet: &Value| condition(fleet, "Stalled").is_some();
+    cluster.work_until("it is stalled", busy, is_stalled).await;
+    let field = "spec.template.spec.containers[0].name";
+    assert_has(&cluster.sh("evenkeel explain tasks -n shop"), field);
+    let event = "kubectl -n shop describe fleet tasks | grep 'Warning *InvalidSpec'";
+    cluster.until_ok(event).await;
+
+    cluster.take_operator().kill().await;
+    // The next operator has never seen a valid spec.
+    cluster.sh(&patch(json!({"startTimeout": "5m"})));
+    cluster.start_operator();
+    cluster
+        .work_until("it is still stalled", busy, is_stalled)
+        .await;
+    assert_eq!(cluster.tasks("shop").await["status"]["replicas"], 2);
+    cluster.sh(&patch(with_container("worker", "worker:1")));
+    let workers = cluster
+        .work_until("they are adopted", busy, is_ready_with(2))
+        .await;
+    assert_eq!(workers, busy);
+    let is_accepted = async || cluster.report(&busy[0], "busy").await == "continue";
+    cluster
+        .until("the old token is accepted", is_accepted)
+        .await;
+}
+
+async fn roll_out_around_busy_worker(cluster: &Cluster, busy: &[Worker]) {
+    let scaled = cluster.sh("evenkeel scale tasks workers=+3 -n shop");
+    assert_has(&scaled, "scaled to 3 executors (was 0)");
+    cluster
+        .work_until("there are three", busy, |workers, fleet| {
+            is_ready_with(3)(workers, fleet) && fleet["status"]["busyReplicas"] == 1
+        })
+        .await;
+    cluster.sh(&patch(with_container("worker", "worker:2")));
+    let outdated = |workers: &[Worker]| workers.iter().filter(|it| it.image == "worker:1").count();
+    cluster
+        .work_until("only the busy one is outdated", busy, |workers, fleet| {
+            outdated(workers) == 1 && condition(fleet, "Ready").is_some()
+        })
+        .await;
+    cluster
+        .work_until("the rollout is complete", &[], |workers, fleet| {
+            outdated(workers) == 0 && is_ready_with(3)(workers, fleet)
+        })
+        .await;
+}
+
+async fn scale_workers_that_never_report(cluster: &Cluster) {
+    cluster.sh(
+        "kubectl -n other wait fleet/tasks --for=condition=Reporting=False --timeout=120s
+        kubectl -n other scale fleet/tasks --replicas=1",
+    );
+    let has_one = async || cluster.workers("other").await.len() == 1;
+    cluster.until("one worker is left", has_one).await;
+}
+
+async fn renew_only_the_leader_lease(cluster: &Cluster) {
+    let revision = async |path: String| {
+        let object = cluster.admin.get(&path).await.expect("the object");
+        text(&object["metadata"]["resourceVersion"])
+    };
+    let (mut unchanged, mut renewals) = (Vec::new(), BTreeSet::new());
+    cluster
+        .until(
+            "a converged Fleet is not written for several renewals",
+            async || {
+                let lease = revision(format!("{LEASES}/other/leases/evenkeel-tasks")).await;
+                let current = vec![lease, revision(format!("{}/tasks", fleets("other"))).await];
+                if current != unchanged {
+                    unchanged = current;
+                    renewals.clear();
+                }
+                renewals.insert(
+                    revision(format!("{LEASES}/system/leases/evenkeel-operator.leader")).await,
+                );
+                renewals.len() > 3
+            },
+        )
+        .await;
+}
+
+async fn explain_pods_that_the_server_rejects(cluster: &Cluster) {
+    let before = cluster.workers("shop").await;
+    let with_policy = |policy: Value| patch(json!({"template": {"spec": {"dnsPolicy": policy}}}));
+    cluster.sh(&with_policy("Invalid".into()));
+    let is_explained = |_: &[Worker], fleet: &Value| {
+        let conditions = fleet["status"]["conditions"].to_string();
+        conditions.contains("dnsPolicy") && condition(fleet, "Ready").is_none()
+    };
+    let workers = cluster
+        .work_until("the status says why", &[], is_explained)
+        .await;
+    assert_eq!(workers, before);
+    cluster.sh(&with_policy(Value::Null));
+    cluster
+        .work_until("it is ready again", &[], is_ready_with(3))
+        .await;
+}
+
+async fn drain_and_delete(cluster: &mut Cluster) {
+    let node = cluster.sh("kubectl -n shop get pods -o jsonpath='{.items[0].spec.nodeName}'");
+    cluster.sh(&format!("kubectl drain {node} --timeout=120s"));
+    cluster
+        .work_until("they are replaced", &[], is_ready_with(3))
+        .await;
+
+    // A new Fleet may meet the pods and the Lease of its namesake.
+    let old = cluster.workers("shop").await;
+    cluster.sh("kubectl -n shop delete fleet tasks");
+    cluster.sh(&apply("shop", &fleet("tasks", 1)));
+    cluster
+        .work_until("only the new Fleet has a worker", &[], |workers, fleet| {
+            is_ready_with(1)(workers, fleet) && !old.contains(&workers[0])
+        })
+        .await;
+
+    let has_one = async || cluster.workers("other").await.len() == 1;
+    cluster
+        .until("the other Fleet has its worker", has_one)
+        .await;
+    let before = cluster.workers("other").await;
+    let operator = cluster.take_operator();
+    operator.signal(Signal::TERM);
+    assert_eq!(operator.wait_with_output(TIMEOUT).await.code(), Some(0));
+    assert_eq!(cluster.workers("other").await, before);
+    // Deleting needs no operator.
+    cluster.sh("kubectl -n other delete fleet tasks");
+    cluster
+        .until_ok("test -z \"$(kubectl -n other get pods,leases -o name)\"")
+        .await;
+}
