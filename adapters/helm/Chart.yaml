@@ -1,0 +1,8 @@
+apiVersion: v2
+name: evenkeel
+description: Runs Fleets, sets of worker pods whose scale-in and rollouts remove only idle workers
+type: application
+version: 0.1.0
+appVersion: 0.1.0
+# ValidatingAdmissionPolicy is stable since 1.30.
+kubeVersion: ">=1.30.0-0"

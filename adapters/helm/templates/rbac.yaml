@@ -1,0 +1,29 @@
+{{- $kind := ternary "ClusterRole" "Role" .Values.allNamespaces -}}
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: evenkeel-operator
+  namespace: {{ .Release.Namespace | quote }}
+{{- range $role := list (list $kind "evenkeel-operator" "fleet-rules") (list "Role" "evenkeel-operator-secret" "secret-rules") }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: {{ index $role 0 }}
+metadata:
+  name: {{ index $role 1 }}
+  {{- if eq (index $role 0) "Role" }}
+  namespace: {{ $.Release.Namespace | quote }}
+  {{- end }}
+rules:
+{{ $.Files.Get (printf "files/%s.yaml" (index $role 2)) }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: {{ index $role 0 }}Binding
+metadata:
+  name: {{ index $role 1 }}
+  {{- if eq (index $role 0) "Role" }}
+  namespace: {{ $.Release.Namespace | quote }}
+  {{- end }}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: {{ index $role 0 }}, name: {{ index $role 1 }}}
+subjects:
+- {kind: ServiceAccount, name: evenkeel-operator, namespace: {{ $.Release.Namespace | quote }}}
+{{- end }}

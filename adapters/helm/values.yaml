@@ -1,0 +1,24 @@
+# The operator's image. Build it with examples/kubernetes/Dockerfile.
+image: ""
+imagePullSecrets: []
+
+# Whether to run the Fleets of all other namespaces, instead of those in the release's own.
+allNamespaces: false
+
+# Whether to install the Fleet resource, its admission policy and its roles for users. Set it to false in every release but the first.
+# The resource and the policy are kept on uninstall, because deleting the resource would delete all workers.
+clusterResources: true
+
+# The URL at which workers reach the operator; $(POD_IP) is replaced. The default is the chart's Service.
+advertise: ""
+
+resources:
+  requests: {cpu: 50m, memory: 64Mi}
+  limits: {memory: 512Mi}
+
+nodeSelector: {}
+priorityClassName: ""
+# If the node is lost, start another operator after 30 seconds instead of the default 5 minutes.
+tolerations:
+- {key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 30}
+- {key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 30}
