@@ -104,7 +104,8 @@ impl Status {
     ) -> Self {
         let mut next = Self {
             observed_generation: generation,
-            selector: labels::selector(name, false),
+            // kubectl cannot parse `!=` in the selector of a scale subresource.
+            selector: labels::selector(name, true),
             ..self.clone()
         };
         let mut set = |kind: &str, is_true: bool, reason: &str, message: &str| {

@@ -17,9 +17,9 @@ use futures::stream::BoxStream;
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use tokio::time::timeout;
 
-/// How long a write waits for its turn. It is well below the request timeout, so that a write that
+/// How long a write waits for its turn. It is below the request timeout, so that a write that
 /// was never sent is reported as refused instead of unclear.
-const MAX_QUEUE_TIME: Duration = Duration::from_secs(5);
+const MAX_QUEUE_TIME: Duration = Duration::from_secs(20);
 
 /// A [`Cluster`] for one fleet that uses the shared watch and the shared request limits.
 pub struct SharedCluster {
